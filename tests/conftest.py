@@ -26,7 +26,7 @@ def pytest_configure(config: pytest.Config) -> None:
         stack = ExitStack()
         config.add_cleanup(stack.close)
         home = Path(stack.enter_context(TemporaryDirectory()))
-        os.environ[servers.SHARED_RABBITMQ] = stack.enter_context(servers.rabbitmq(home))
+        os.environ[servers.SHARED_RABBITMQ] = stack.enter_context(servers.run_rabbitmq(home))
 
 
 @pytest.fixture(scope="session")
@@ -49,25 +49,25 @@ def django_db_setup(django_test_environment: None, django_db_blocker: DjangoDbBl
 
 @pytest.fixture(scope="session", autouse=True)
 def _tables_are_emptied_after_tests_with_real_transactions() -> Iterator[None]:
-    requests = database.Requests()
+    requests = database.RequestCounter()
 
-    def emptied(_: TransactionTestCase) -> None:
+    def empty_tables(_: TransactionTestCase) -> None:
         requests.wait()
         database.empty()
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(TransactionTestCase, "_fixture_teardown", emptied)
+        patch.setattr(TransactionTestCase, "_fixture_teardown", empty_tables)
         yield
 
 
 @pytest.fixture
 def design_document() -> dict[str, Any]:
     """The document of the draft. A module that needs another one overrides this fixture."""
-    return landscape.document()
+    return landscape.build_document()
 
 
 @pytest.fixture
-def made(request: pytest.FixtureRequest, db: None, design_document: dict[str, Any]) -> states.Made:
+def made(request: pytest.FixtureRequest, db: None, design_document: dict[str, Any]) -> states.Fixtures:
     """The shared states that this test requests, restored from stored rows. Steps whose fixtures the test overrides are
     created by their fixtures.
     """
@@ -79,7 +79,11 @@ def made(request: pytest.FixtureRequest, db: None, design_document: dict[str, An
         if step in request.fixturenames:
             farthest = step
     within_s = states.RECENT_S if "just_now" in request.fixturenames else states.STALE_AFTER_S
-    extensions = [found for each in definitions.values() if (found := states.EXTENSIONS.get(each[-1].func))]
+    extensions = [
+        extension
+        for fixture_defs in definitions.values()
+        if (extension := states.EXTENSIONS.get(fixture_defs[-1].func))
+    ]
     return states.restore(farthest, design_document, extensions, within_s=within_s) if farthest else {}
 
 
@@ -89,57 +93,57 @@ def just_now() -> None:
 
 
 @pytest.fixture
-def ann(made: states.Made) -> Person:
+def ann(made: states.Fixtures) -> Person:
     """An architect for all teams."""
-    return made.get("ann") or states.person("ann")
+    return made.get("ann") or states.create_person("ann")
 
 
 @pytest.fixture
-def cora(made: states.Made) -> Person:
+def cora(made: states.Fixtures) -> Person:
     """The lead of the consumer team."""
-    return made.get("cora") or states.person("cora")
+    return made.get("cora") or states.create_person("cora")
 
 
 @pytest.fixture
-def paul(made: states.Made) -> Person:
+def paul(made: states.Fixtures) -> Person:
     """The lead of the provider team."""
-    return made.get("paul") or states.person("paul")
+    return made.get("paul") or states.create_person("paul")
 
 
 @pytest.fixture
-def ivy(made: states.Made) -> Person:
+def ivy(made: states.Fixtures) -> Person:
     """A member of the platform team."""
-    return made.get("ivy") or states.person("ivy")
+    return made.get("ivy") or states.create_person("ivy")
 
 
 @pytest.fixture
-def zoe(made: states.Made) -> Person:
+def zoe(made: states.Fixtures) -> Person:
     """An approver."""
-    return made.get("zoe") or states.person("zoe")
+    return made.get("zoe") or states.create_person("zoe")
 
 
 @states.shared_fixture
 def ops() -> Person:
     """An engineer who will be on call, but has no special rights yet."""
-    return landscape.person("ops", "Otto Ops")
+    return landscape.create_person("ops", "Otto Ops")
 
 
 @states.shared_fixture
 def oncall() -> Person:
     """An on-call engineer, who may override settings, redrive messages and reveal masked values."""
-    return landscape.person("otto", "Otto Oncall", group="on-call")
+    return landscape.create_person("otto", "Otto Oncall", group="on-call")
 
 
 @pytest.fixture
-def mallory(made: states.Made) -> Person:
+def mallory(made: states.Fixtures) -> Person:
     """A user without any rights except to sign in."""
-    return landscape.person("mallory", "Mallory Moss")
+    return landscape.create_person("mallory", "Mallory Moss")
 
 
 @pytest.fixture
 def mia(catalog: landscape.Catalog) -> Person:
     """A member of the consumer team who isn't a lead."""
-    person = landscape.person("mia", "Mia Marsh")
+    person = landscape.create_person("mia", "Mia Marsh")
     Membership.objects.create(team=catalog.teams["checkout"], person=person)
     return person
 
@@ -151,23 +155,23 @@ def ann_in_team(catalog: landscape.Catalog, ann: Person) -> None:
 
 
 @pytest.fixture
-def ada(made: states.Made) -> Person:
+def ada(made: states.Fixtures) -> Person:
     """An administrator."""
-    return made.get("ada") or states.person("ada")
+    return made.get("ada") or states.create_person("ada")
 
 
 @pytest.fixture
-def catalog(made: states.Made, ada: Person, cora: Person, paul: Person, ivy: Person) -> landscape.Catalog:
+def catalog(made: states.Fixtures, ada: Person, cora: Person, paul: Person, ivy: Person) -> landscape.Catalog:
     """Teams with their leads, two systems and three environments."""
-    return made.get("catalog") or landscape.catalog(by=ada, cora=cora, paul=paul, ivy=ivy)
+    return made.get("catalog") or landscape.create_catalog(by=ada, cora=cora, paul=paul, ivy=ivy)
 
 
 @pytest.fixture
 def integration(
-    made: states.Made, catalog: landscape.Catalog, ann: Person, design_document: dict[str, Any]
+    made: states.Fixtures, catalog: landscape.Catalog, ann: Person, design_document: dict[str, Any]
 ) -> Integration:
     """The integration "Orders to payments" with a complete draft 0.1 by ann."""
-    return made.get("integration") or states.integration(design_document, by=ann)
+    return made.get("integration") or states.create_integration(design_document, by=ann)
 
 
 @pytest.fixture
@@ -177,9 +181,9 @@ def draft(integration: Integration) -> Revision:
 
 
 @pytest.fixture
-def review(made: states.Made, draft: Revision, ann: Person) -> Review:
+def review(made: states.Fixtures, draft: Revision, ann: Person) -> Review:
     """The open review of the draft."""
-    return made.get("review") or states.submitted(draft, by=ann)
+    return made.get("review") or states.submit(draft, by=ann)
 
 
 @pytest.fixture
@@ -187,17 +191,17 @@ def sign(ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person) -> l
     """`sign(review, "author", …)` signs for these roles, each with the user who has it. Without roles, it signs for all
     five.
     """
-    return states.signer({"ann": ann, "cora": cora, "paul": paul, "ivy": ivy, "zoe": zoe})
+    return states.build_signer({"ann": ann, "cora": cora, "paul": paul, "ivy": ivy, "zoe": zoe})
 
 
 @pytest.fixture
-def approved(made: states.Made, review: Review, sign: landscape.Signs) -> Integration:
+def approved(made: states.Fixtures, review: Review, sign: landscape.Signs) -> Integration:
     """The active integration "Orders to payments", with 1.0 in force and released in every environment."""
-    return made.get("approved") or states.approved(review, sign)
+    return made.get("approved") or states.approve(review, sign)
 
 
 @pytest.fixture
-def as_owner(made: states.Made) -> None:
+def as_owner(made: states.Fixtures) -> None:
     """Connects to the database as the owner of its tables, who is only restricted by triggers and constraints."""
     database.become_owner()
 

@@ -14,7 +14,7 @@ from django.db.backends.utils import CursorWrapper
 
 from tests.support import template_database
 
-KEPT = frozenset(
+PRESERVED_TABLES = frozenset(
     {
         "auth_group",
         "auth_group_permissions",
@@ -32,17 +32,17 @@ Rows = dict[str, bytes]
 
 def database_url() -> str:
     """Return the URL of the test database for another process of the product, with the product's role."""
-    return _url("dbname", "host", "port", "user", "password", "options")
+    return _build_url("dbname", "host", "port", "user", "password", "options")
 
 
 def owner_url() -> str:
     """Return the URL of the test database for the owner of its tables."""
-    return _url("dbname", "host", "port", "user", "password")
+    return _build_url("dbname", "host", "port", "user", "password")
 
 
-def _url(*names: str) -> str:
-    wanted = connection.get_connection_params()
-    return template_database.database_url({name: wanted[name] for name in names if name in wanted})
+def _build_url(*names: str) -> str:
+    params = connection.get_connection_params()
+    return template_database.database_url({name: params[name] for name in names if name in params})
 
 
 def disconnect() -> None:
@@ -75,41 +75,43 @@ def without_triggers() -> Iterator[CursorWrapper]:
         cursor.execute("SET LOCAL session_replication_role = DEFAULT")
 
 
-def owner() -> psycopg.Connection:
+def connect_as_owner() -> psycopg.Connection:
     """Return a separate connection for statements that can't run in a transaction."""
-    wanted = connection.get_connection_params() | {"options": "", "cursor_factory": None}
-    return psycopg.connect(**wanted, autocommit=True)
+    params = connection.get_connection_params() | {"options": "", "cursor_factory": None}
+    return psycopg.connect(**params, autocommit=True)
 
 
 @cache
-def tables() -> list[str]:
+def list_tables() -> list[str]:
     """Return all tables that tests write to."""
-    return [each for each in connection.introspection.table_names() if each not in KEPT]
+    return [table for table in connection.introspection.table_names() if table not in PRESERVED_TABLES]
 
 
-def filled(cursor: CursorWrapper, among: list[str]) -> list[str]:
+def list_filled_tables(cursor: CursorWrapper, table_names: list[str]) -> list[str]:
     """Return the tables that have rows."""
-    if among:
-        cursor.execute(" UNION ALL ".join(f"SELECT '{each}' WHERE EXISTS (SELECT FROM \"{each}\")" for each in among))
+    if table_names:
+        cursor.execute(
+            " UNION ALL ".join(f"SELECT '{table}' WHERE EXISTS (SELECT FROM \"{table}\")" for table in table_names)
+        )
     return [name for (name,) in cursor.fetchall()]
 
 
-def has_rows(*among: str) -> bool:
+def has_rows(*table_names: str) -> bool:
     with connection.cursor() as cursor:
-        return bool(filled(cursor, list(among)))
+        return bool(list_filled_tables(cursor, list(table_names)))
 
 
-def copied_rows() -> Rows:
+def copy_rows() -> Rows:
     """Return all rows of the database."""
     with as_owner() as cursor:
-        found = {}
-        for table in filled(cursor, tables()):
+        rows_by_table = {}
+        for table in list_filled_tables(cursor, list_tables()):
             with cursor.copy(f'COPY "{table}" TO STDOUT') as rows:
-                found[table] = b"".join(rows)
-        return found
+                rows_by_table[table] = b"".join(rows)
+        return rows_by_table
 
 
-def put_back(rows: Rows) -> None:
+def restore_rows(rows: Rows) -> None:
     """Insert these rows into the empty tables. The sequences are already past their keys."""
     with without_triggers() as cursor:
         for table, content in rows.items():
@@ -120,31 +122,31 @@ def put_back(rows: Rows) -> None:
 def empty() -> None:
     """Delete all rows that were left by tests with real transactions."""
     with without_triggers() as cursor:
-        for table in filled(cursor, tables()):
+        for table in list_filled_tables(cursor, list_tables()):
             cursor.execute(f'DELETE FROM "{table}"')
 
 
-def is_of_server() -> bool:
+def is_server_thread() -> bool:
     """Return whether this thread belongs to the live test server. Tests themselves run in the main thread."""
     return threading.current_thread() is not threading.main_thread()
 
 
-class Requests:
+class RequestCounter:
     """Counts the requests that the live test server is handling. A closed page may still have sent one."""
 
     def __init__(self) -> None:
-        self.under_way = 0
+        self.in_flight = 0
         request_started.connect(self.begin)
         request_finished.connect(self.end)
 
     def begin(self, **_: Any) -> None:
-        self.under_way += is_of_server()
+        self.in_flight += is_server_thread()
 
     def end(self, **_: Any) -> None:
-        self.under_way -= is_of_server()
+        self.in_flight -= is_server_thread()
 
     def wait(self, seconds: float = 10) -> None:
         """Wait until all requests are finished."""
         deadline = time.monotonic() + seconds
-        while self.under_way > 0 and time.monotonic() < deadline:
+        while self.in_flight > 0 and time.monotonic() < deadline:
             time.sleep(0.005)

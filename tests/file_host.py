@@ -12,10 +12,10 @@ class _Handler(BaseHTTPRequestHandler):
 
     def do_GET(self):
         self.server.credentials.add(self.headers.get("Authorization"))
-        found = self.server.files.get(self.path, 404)
-        self.send_response(found if isinstance(found, int) else 200)
+        content = self.server.files.get(self.path, 404)
+        self.send_response(content if isinstance(content, int) else 200)
         self.end_headers()
-        self.wfile.write(found if isinstance(found, bytes) else str(found).encode())
+        self.wfile.write(content if isinstance(content, bytes) else str(content).encode())
 
     def log_message(self, *_):
         pass

@@ -27,7 +27,7 @@ class Fleet:
         releases.publish(self.old, self.environment, by=by)
         self.call()
 
-    def served(self) -> Any:
+    def read_served_settings(self) -> Any:
         newest = Release.objects.filter(integration=self.integration, environment=self.environment).latest("number")
         return json.loads(bytes(newest.body))
 
@@ -39,7 +39,7 @@ class Fleet:
 
     def call(self, at: datetime | None = None, **with_new_version: int) -> None:
         """Report 100 more calls of each instance, with other counts for those that use the new version."""
-        served = self.served()
+        served = self.read_served_settings()
         for name, totals in self.totals.items():
             is_chosen = hash_instance_name(name) in served.get("rollout", {}).get("instances", ())
             totals.update({"calls": 100} | (with_new_version if is_chosen else {}))

@@ -104,25 +104,25 @@ class Catalog:
     environments: dict[str, Environment]
 
 
-def document(**sections: Any) -> dict[str, Any]:
+def build_document(**sections: Any) -> dict[str, Any]:
     """Return the complete document, with these sections replaced."""
     return copy.deepcopy(DOCUMENT) | sections
 
 
-def person(username: str, name: str, *, group: str = "") -> Person:
+def create_person(username: str, name: str, *, group: str = "") -> Person:
     """Create a user whose password is the username."""
     first, _, last = name.partition(" ")
-    made = Person.objects.create_user(username, f"{username}@example.com", username, first_name=first, last_name=last)
+    user = Person.objects.create_user(username, f"{username}@example.com", username, first_name=first, last_name=last)
     if group:
-        made.groups.add(group_of(group))
-    return made
+        user.groups.add(get_group(group))
+    return user
 
 
-def group_of(name: str) -> Group:
+def get_group(name: str) -> Group:
     return Group.objects.get(name=name)
 
 
-def catalog(*, by: Person, cora: Person, paul: Person, ivy: Person) -> Catalog:
+def create_catalog(*, by: Person, cora: Person, paul: Person, ivy: Person) -> Catalog:
     people = {"checkout": cora, "payments": paul, "platform": ivy}
     teams = {
         slug: catalogs.save_team(
@@ -144,7 +144,7 @@ def catalog(*, by: Person, cora: Person, paul: Person, ivy: Person) -> Catalog:
     return Catalog(teams, systems, environments)
 
 
-def signer(people: dict[str, Person]) -> Signs:
+def make_signer(people: dict[str, Person]) -> Signs:
     def sign(review: Review, *roles: str) -> None:
         for role in roles or people:
             by = people[role]
@@ -153,6 +153,6 @@ def signer(people: dict[str, Person]) -> Signs:
     return sign
 
 
-def bulk_integrations(count: int, *, by: Person, **fields: Any) -> None:
+def create_integrations(count: int, *, by: Person, **fields: Any) -> None:
     """Create many integrations without versions, for tests of lists."""
     baker.make("registry.Integration", count, created_by=by, _bulk_create=True, **fields)

@@ -54,36 +54,40 @@ SECTIONS: dict[str, Any] = {
 }
 
 
-def document(**sections: Any) -> dict[str, Any]:
+def build_document(**sections: Any) -> dict[str, Any]:
     """Return the usual document with a topic that has a dead-letter topic."""
-    return landscape.document(**SECTIONS | sections)
+    return landscape.build_document(**SECTIONS | sections)
 
 
-def integration(*, by: Person) -> Integration:
+def create_integration(*, by: Person) -> Integration:
     """Create the integration "Orders to payments" with this module's document."""
-    return integrations.create(name="Orders to payments", slug="orders-to-payments", document=document(), by=by)
+    return integrations.create(name="Orders to payments", slug="orders-to-payments", document=build_document(), by=by)
 
 
-def broker(environment: Environment, *, kind: str = "redis-streams", slug: str = "", **more: Any) -> Broker:
+def create_broker(environment: Environment, *, kind: str = "redis-streams", slug: str = "", **overrides: Any) -> Broker:
     """Create a broker that doesn't exist on the network."""
-    named = {"slug": slug or f"broker-{next(_numbers)}", "url": "redis://127.0.0.1:1/0", "created_at": timezone.now()}
-    return Broker.objects.create(environment=environment, kind=kind, **named | more)
+    defaults = {
+        "slug": slug or f"broker-{next(_numbers)}",
+        "url": "redis://127.0.0.1:1/0",
+        "created_at": timezone.now(),
+    }
+    return Broker.objects.create(environment=environment, kind=kind, **defaults | overrides)
 
 
-def source(integration: Integration, at: Broker, *, by: Person | None = None, **more: Any) -> DeadLetterSource:
+def create_source(integration: Integration, at: Broker, *, by: Person | None = None, **more: Any) -> DeadLetterSource:
     """Create a source for the topic orders.events. With `by`, this user has agreed that messages are copied, and it was
     read all the time.
     """
     now = timezone.now()
     agreed: dict[str, Any] = {"consented_by": by, "consented_at": now, "read_through_at": now + timedelta(days=2)}
     read = agreed | {"mode": DeadLetterSource.Mode.CURSOR} if by else {}
-    given = {"topic": "orders.events", "place": f"orders.events.dead.{next(_numbers)}", "created_at": now}
+    defaults = {"topic": "orders.events", "place": f"orders.events.dead.{next(_numbers)}", "created_at": now}
     return DeadLetterSource.objects.create(
-        integration=integration, broker=at, sealed_key=sealing.generate_key(), **given | read | more
+        integration=integration, broker=at, sealed_key=sealing.generate_key(), **defaults | read | more
     )
 
 
-def letter(
+def create_letter(
     of: DeadLetterSource, *, body: bytes = b'{"order": 1}', headers: Any = (), key: bytes | None = None, **more: Any
 ) -> DeadLetter:
     """Create a message with its payload, as if it had been collected."""
@@ -95,7 +99,7 @@ def letter(
         defaults={"error_class": error, "first_at": now, "last_at": now},
     )
     DeadLetterGroup.objects.filter(pk=group.pk).update(letters=F("letters") + 1)
-    given = {
+    defaults = {
         "id_kind": DeadLetter.IdKind.OFFSET,
         "identity": str(number),
         "position": str(number),
@@ -107,15 +111,17 @@ def letter(
         "size": len(body),
         "ordering_key": key.decode() if key else "",
     }
-    made = DeadLetter.objects.create(source=of, group=group, **given | more)
-    payloads.store(of, [(made, BrokerMessage("", body, tuple((name, value) for name, value in headers), key))])
+    dead_letter = DeadLetter.objects.create(source=of, group=group, **defaults | more)
+    payloads.store(of, [(dead_letter, BrokerMessage("", body, tuple((name, value) for name, value in headers), key))])
     DeadLetterSource.objects.filter(pk=of.pk).update(harvested=F("harvested") + 1)
-    hour, _ = GroupHour.objects.get_or_create(group=group, hour=truncate_to_hour(made.died_at), defaults={"letters": 0})
+    hour, _ = GroupHour.objects.get_or_create(
+        group=group, hour=truncate_to_hour(dead_letter.died_at), defaults={"letters": 0}
+    )
     GroupHour.objects.filter(pk=hour.pk).update(letters=F("letters") + 1)
-    return made
+    return dead_letter
 
 
-def sent_again(letter: DeadLetter, *, by: Person, state: str = "confirmed") -> RedriveAttempt:
+def create_redrive_attempt(letter: DeadLetter, *, by: Person, state: str = "confirmed") -> RedriveAttempt:
     """Create a redrive attempt for this message with this result."""
     now = timezone.now()
     job = RedriveJob.objects.create(
@@ -131,13 +137,15 @@ def sent_again(letter: DeadLetter, *, by: Person, state: str = "confirmed") -> R
     item_state = RedriveItem.State.REFUSED if is_refused else RedriveItem.State.SENT
     item = RedriveItem.objects.create(job=job, letter=letter, position=1, state=item_state)
     last = DeadLetter.State.OPEN if is_refused else DeadLetter.State.PUBLISHED
-    for each in (DeadLetter.State.QUEUED, DeadLetter.State.PUBLISHING, last):
-        assert ledger.move(letter, each)
-    sent: dict[str, Any] = {"state": state, "settled_at": now, "claimed_at": now, "lease_until": now}
-    return RedriveAttempt.objects.create(item=item, letter=letter, number=1, fence=1, wire_id=letter.wire_id, **sent)
+    for next_state in (DeadLetter.State.QUEUED, DeadLetter.State.PUBLISHING, last):
+        assert ledger.move(letter, next_state)
+    attempt_fields: dict[str, Any] = {"state": state, "settled_at": now, "claimed_at": now, "lease_until": now}
+    return RedriveAttempt.objects.create(
+        item=item, letter=letter, number=1, fence=1, wire_id=letter.wire_id, **attempt_fields
+    )
 
 
-def taken(source: DeadLetterSource, *messages: BrokerMessage) -> list[DeadLetter]:
+def collect(source: DeadLetterSource, *messages: BrokerMessage) -> list[DeadLetter]:
     """Collect these messages in one batch. Return the new dead letters."""
     DeadLetterSource.objects.filter(pk=source.pk).update(lease_until=None)
     reader = leases.claim(source.pk)

@@ -7,5 +7,5 @@ from tests.states import shared_fixture
 
 @shared_fixture
 def oncall(ops: Person) -> Person:
-    ops.groups.add(landscape.group_of("on-call"))
+    ops.groups.add(landscape.get_group("on-call"))
     return ops

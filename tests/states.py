@@ -23,7 +23,7 @@ from registry.services.authoring import integrations
 from registry.services.review import submitting
 from tests import database, landscape
 
-Made = dict[str, Any]
+Fixtures = dict[str, Any]
 """The values of a state's fixtures, by fixture name."""
 
 PEOPLE: dict[str, tuple[str, str]] = {
@@ -37,34 +37,36 @@ PEOPLE: dict[str, tuple[str, str]] = {
 SEATS = {"author": "ann", "consumer_lead": "cora", "provider_lead": "paul", "platform": "ivy", "approver": "zoe"}
 
 
-def person(username: str) -> Person:
+def create_person(username: str) -> Person:
     name, group = PEOPLE[username]
-    return landscape.person(username, name, group=group)
+    return landscape.create_person(username, name, group=group)
 
 
-def integration(document: dict[str, Any], *, by: Person) -> Integration:
+def create_integration(document: dict[str, Any], *, by: Person) -> Integration:
     return integrations.create(name="Orders to payments", slug="orders-to-payments", document=document, by=by)
 
 
-def submitted(draft: Revision, *, by: Person) -> Review:
+def submit(draft: Revision, *, by: Person) -> Review:
     return submitting.submit(draft, by=by, if_match=draft.etag, change_note="First version")
 
 
-def signer(people: Made) -> landscape.Signs:
-    return landscape.signer({role: people[username] for role, username in SEATS.items()})
+def build_signer(people: Fixtures) -> landscape.Signs:
+    return landscape.make_signer({role: people[username] for role, username in SEATS.items()})
 
 
-def approved(review: Review, sign: landscape.Signs) -> Integration:
+def approve(review: Review, sign: landscape.Signs) -> Integration:
     sign(review)
     return Integration.objects.select_related("current", "in_force").get(pk=review.integration_id)
 
 
-STEPS: dict[str, Callable[[Made], Any]] = {
-    "catalog": lambda made: landscape.catalog(by=made["ada"], cora=made["cora"], paul=made["paul"], ivy=made["ivy"]),
-    "integration": lambda made: integration(made["design_document"], by=made["ann"]),
-    "draft": lambda made: made["integration"].current,
-    "review": lambda made: submitted(made["draft"], by=made["ann"]),
-    "approved": lambda made: approved(made["review"], signer(made)),
+STEPS: dict[str, Callable[[Fixtures], Any]] = {
+    "catalog": lambda fixtures: landscape.create_catalog(
+        by=fixtures["ada"], cora=fixtures["cora"], paul=fixtures["paul"], ivy=fixtures["ivy"]
+    ),
+    "integration": lambda fixtures: create_integration(fixtures["design_document"], by=fixtures["ann"]),
+    "draft": lambda fixtures: fixtures["integration"].current,
+    "review": lambda fixtures: submit(fixtures["draft"], by=fixtures["ann"]),
+    "approved": lambda fixtures: approve(fixtures["review"], build_signer(fixtures)),
 }
 """The steps in order. Each one uses the results of the previous ones."""
 NEEDS = {"catalog": ("ada", "cora", "paul", "ivy"), "integration": ("ann",), "approved": ("zoe",)}
@@ -83,17 +85,20 @@ def shared_fixture(extension: Extension) -> Any:
     """
     name = extension.__name__
 
-    def fixture(made: Made, **needed: Any) -> Any:
+    def fixture(made: Fixtures, **needed: Any) -> Any:
         return made[name] if name in made else extension(**needed)
 
     vars(fixture)["__signature__"] = inspect.Signature(
-        [inspect.Parameter(each, inspect.Parameter.KEYWORD_ONLY) for each in ("made", *parameters(extension))]
+        [
+            inspect.Parameter(parameter, inspect.Parameter.KEYWORD_ONLY)
+            for parameter in ("made", *list_parameters(extension))
+        ]
     )
     EXTENSIONS[fixture] = extension
     return pytest.fixture(fixture, name=name)
 
 
-def parameters(function: Callable[..., Any]) -> list[str]:
+def list_parameters(function: Callable[..., Any]) -> list[str]:
     return list(inspect.signature(function).parameters)
 
 
@@ -114,55 +119,55 @@ class State:
 
 
 _demo: dict[str, database.Rows] = {}
-_kept: dict[object, State] = {}
+_states: dict[object, State] = {}
 
 
 @cache
-def _valkey() -> Redis:
+def _get_valkey() -> Redis:
     return Redis.from_url(settings.REDIS_URL)
 
 
 def forget_caches() -> None:
     """Clear the cache, which may refer to earlier rows with the same IDs."""
     prefix = settings.CACHES["default"]["KEY_PREFIX"]
-    client = _valkey()
+    client = _get_valkey()
     if keys := list(client.scan_iter(f"{prefix}:*", count=10_000)):
         client.delete(*keys)
 
 
-def build(farthest: str, document: dict[str, Any]) -> Made:
+def build(farthest: str, document: dict[str, Any]) -> Fixtures:
     """Run all steps up to this one, using the services."""
-    made: Made = {"design_document": document}
+    fixtures: Fixtures = {"design_document": document}
     for step, make in STEPS.items():
-        made |= {username: person(username) for username in NEEDS.get(step, ())}
-        made[step] = make(made)
+        fixtures |= {username: create_person(username) for username in NEEDS.get(step, ())}
+        fixtures[step] = make(fixtures)
         if step == farthest:
             break
-    return made
+    return fixtures
 
 
-def extend(made: Made, extensions: Sequence[Extension]) -> Made:
+def extend(fixtures: Fixtures, extensions: Sequence[Extension]) -> Fixtures:
     """Run each extension as soon as all that it requests is there."""
-    known = made | {"just_now": None} | ({"sign": signer(made)} if "approved" in made else {})
-    for each in extensions:
-        if each.__name__ not in made and known.keys() >= set(parameters(each)):
-            value = each(**{name: known[name] for name in parameters(each)})
-            return extend(made | {each.__name__: value}, extensions)
-    return made
+    available = fixtures | {"just_now": None} | ({"sign": build_signer(fixtures)} if "approved" in fixtures else {})
+    for extension in extensions:
+        if extension.__name__ not in fixtures and available.keys() >= set(list_parameters(extension)):
+            value = extension(**{name: available[name] for name in list_parameters(extension)})
+            return extend(fixtures | {extension.__name__: value}, extensions)
+    return fixtures
 
 
 def restore_demo() -> None:
     """Restore the data of the demo. The first time, it is loaded with its command."""
     if rows := _demo.get("rows"):
-        database.put_back(rows)
+        database.restore_rows(rows)
     else:
         call_command("load_demo", stdout=io.StringIO())
-        _demo["rows"] = database.copied_rows()
+        _demo["rows"] = database.copy_rows()
 
 
 def restore(
     farthest: str, document: dict[str, Any], extensions: Sequence[Extension] = (), *, within_s: float = STALE_AFTER_S
-) -> Made:
+) -> Fixtures:
     """Return the same as `build` and `extend`, from stored rows that are at most `within_s` old. Does nothing if the
     database already has data.
     """
@@ -170,15 +175,15 @@ def restore(
         return {}
     forget_caches()
     steps, now = (farthest, json.dumps(document, sort_keys=True)), time.monotonic()
-    state = _kept.get((*steps, *extensions))
+    state = _states.get((*steps, *extensions))
     if state and now - state.at <= within_s and now - state.extended_at <= RECENT_S:
-        database.put_back(state.rows)
-        again: Made = pickle.loads(state.made)
-        return again
+        database.restore_rows(state.rows)
+        restored: Fixtures = pickle.loads(state.made)
+        return restored
     if extensions:
-        made = extend(restore(farthest, document, within_s=within_s), extensions)
-        _kept[*steps, *extensions] = State(database.copied_rows(), pickle.dumps(made), _kept[steps].at, now)
+        fixtures = extend(restore(farthest, document, within_s=within_s), extensions)
+        _states[*steps, *extensions] = State(database.copy_rows(), pickle.dumps(fixtures), _states[steps].at, now)
     else:
-        made = build(farthest, document)
-        _kept[steps] = State(database.copied_rows(), pickle.dumps(made), now)
-    return made
+        fixtures = build(farthest, document)
+        _states[steps] = State(database.copy_rows(), pickle.dumps(fixtures), now)
+    return fixtures

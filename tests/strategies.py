@@ -101,7 +101,7 @@ _TEXTS: list[tuple[Any, st.SearchStrategy[str]]] = [
 
 def parts(part: type[Part]) -> st.SearchStrategy[Any]:
     """Generate parts of this type, in which each field is either missing or within its range."""
-    return st.builds(part, **{name: _field(name, info) for name, info in part.model_fields.items()})
+    return st.builds(part, **{name: _build_field_strategy(name, info) for name, info in part.model_fields.items()})
 
 
 def records() -> st.SearchStrategy[DesignRecord]:
@@ -114,19 +114,19 @@ def _records() -> st.SearchStrategy[DesignRecord]:
     return parts(DesignRecord)
 
 
-def _field(name: str, info: FieldInfo) -> st.SearchStrategy[Any]:
+def _build_field_strategy(name: str, info: FieldInfo) -> st.SearchStrategy[Any]:
     annotation = info.annotation
     if get_origin(annotation) is tuple:
-        return st.lists(_value(get_args(annotation)[0], ()), max_size=3).map(tuple)
+        return st.lists(_build_value_strategy(get_args(annotation)[0], ()), max_size=3).map(tuple)
     if isinstance(annotation, type) and issubclass(annotation, Part):
-        return _value(annotation, ())
-    inner = next(each for each in get_args(annotation) if each is not type(None))
-    return st.none() | _value(inner, info.metadata)
+        return _build_value_strategy(annotation, ())
+    inner = next(argument for argument in get_args(annotation) if argument is not type(None))
+    return st.none() | _build_value_strategy(inner, info.metadata)
 
 
-def _value(annotation: Any, metadata: Any) -> st.SearchStrategy[Any]:
-    for known, texts in _TEXTS:
-        if annotation == known:
+def _build_value_strategy(annotation: Any, metadata: Any) -> st.SearchStrategy[Any]:
+    for text_type, texts in _TEXTS:
+        if annotation == text_type:
             return texts
     if get_origin(annotation) is Literal:
         return st.sampled_from(get_args(annotation))
@@ -137,11 +137,11 @@ def _value(annotation: Any, metadata: Any) -> st.SearchStrategy[Any]:
     if annotation == Status:
         return st.sampled_from((200, 401, 404, 429, 500, 503))
     if annotation in (Integer, Port):
-        return _whole(metadata)
+        return _build_integer_strategy(metadata)
     raise TypeError(f"no strategy for {annotation!r}")
 
 
-def _whole(metadata: Any) -> st.SearchStrategy[int]:
-    low = next((each.ge for each in metadata if hasattr(each, "ge")), 0)
-    high = next((each.le for each in metadata if hasattr(each, "le")), 10**9)
+def _build_integer_strategy(metadata: Any) -> st.SearchStrategy[int]:
+    low = next((constraint.ge for constraint in metadata if hasattr(constraint, "ge")), 0)
+    high = next((constraint.le for constraint in metadata if hasattr(constraint, "le")), 10**9)
     return st.sampled_from((low, min(low + 3, high), min(500, high), high)) | st.integers(low, high)

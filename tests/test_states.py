@@ -20,45 +20,47 @@ ALWAYS_NEW = re.compile(
 """IDs of users, hashes, times, signatures and salts, which always differ."""
 
 
-def told() -> dict[str, list[str]]:
+def dump_tables() -> dict[str, list[str]]:
     """Return all rows by table, without keys and other values that always differ."""
     with connection.cursor() as cursor:
-        found = {}
-        for table in database.filled(cursor, database.tables()):
+        rows_by_table = {}
+        for table in database.list_filled_tables(cursor, database.list_tables()):
             cursor.execute(f'SELECT to_jsonb(t) FROM "{table}" t')
-            found[table] = sorted(ALWAYS_NEW.sub("…", str(without_keys(row))) for (row,) in cursor.fetchall())
-        return found
+            rows_by_table[table] = sorted(ALWAYS_NEW.sub("…", str(drop_keys(row))) for (row,) in cursor.fetchall())
+        return rows_by_table
 
 
-def without_keys(row: str) -> dict[str, Any]:
+def drop_keys(row: str) -> dict[str, Any]:
     return {name: value for name, value in json.loads(row).items() if name != "id" and not name.endswith("_id")}
 
 
 def source(approved: Integration, ann: Person) -> DeadLetterSource:
-    broker = letters.broker(Environment.objects.get(slug="production"), slug="main")
-    return letters.source(approved, broker, by=ann, place="orders.dead")
+    broker = letters.create_broker(Environment.objects.get(slug="production"), slug="main")
+    return letters.create_source(approved, broker, by=ann, place="orders.dead")
 
 
 def letter(source: DeadLetterSource) -> DeadLetter:
-    return letters.letter(source, identity="1", position="1", wire_id="evt-1")
+    return letters.create_letter(source, identity="1", position="1", wire_id="evt-1")
 
 
 @pytest.mark.parametrize(
-    ("farthest", "extensions"), [*((each, []) for each in states.STEPS), ("approved", [letter, source])]
+    ("farthest", "extensions"), [*((step, []) for step in states.STEPS), ("approved", [letter, source])]
 )
 def test_a_restored_state_equals_a_newly_built_one(db: None, farthest: str, extensions: list[states.Extension]) -> None:
-    document = landscape.document()
+    document = landscape.build_document()
     built = states.extend(states.build(farthest, document), extensions)
-    expected = told()
+    expected = dump_tables()
     database.empty()
     states.restore(farthest, document, extensions)
     database.empty()
     restored = states.restore(farthest, document, extensions)
-    assert told() == expected
+    assert dump_tables() == expected
     assert events.verify().is_whole
-    assert shown(restored) == shown(built)
-    assert [payloads.decrypt(each).body for each in DeadLetter.objects.all()] == [b'{"order": 1}'] * bool(extensions)
+    assert describe(restored) == describe(built)
+    assert [payloads.decrypt(dead_letter).body for dead_letter in DeadLetter.objects.all()] == [b'{"order": 1}'] * bool(
+        extensions
+    )
 
 
-def shown(made: states.Made) -> dict[str, str]:
-    return {name: value.wire_id if isinstance(value, DeadLetter) else str(value) for name, value in made.items()}
+def describe(fixtures: states.Fixtures) -> dict[str, str]:
+    return {name: value.wire_id if isinstance(value, DeadLetter) else str(value) for name, value in fixtures.items()}

@@ -63,7 +63,7 @@ def prepare() -> None:
 
     with step("Making tables"):
         call_command("migrate", interactive=False, verbosity=0)
-    stand.furnish([f"orders{mark}dead-{number}" for mark in ".-" for number in range(99)])
+    stand.seed_registry([f"orders{mark}dead-{number}" for mark in ".-" for number in range(99)])
 
 
 def measure_rates(stack: ExitStack, options: argparse.Namespace) -> "list[Rate]":

@@ -148,7 +148,7 @@ class BareSqs(Bare):
     def __init__(self, world: World, place: Place) -> None:
         super().__init__(world, place)
         assert isinstance(world, SqsWorld)
-        self.client, self.queue = world.client, world.queue(place)
+        self.client, self.queue = world.client, world.get_queue_url(place)
 
     def read(self, count: int) -> None:
         seen = 0

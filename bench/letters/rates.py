@@ -34,12 +34,12 @@ from tests.registry.dead_letters.brokers.worlds import (
 TOO_LONG_S = 60
 WORLDS: dict[str, tuple[type[World], Callable[[Path], AbstractContextManager[str]] | None, str]] = {
     "Redis Streams": (RedisStreamsWorld, None, "Valkey"),
-    "NATS JetStream": (NatsWorld, servers.nats, ""),
-    "RabbitMQ, quorum queue": (QuorumWorld, servers.rabbitmq, ""),
-    "RabbitMQ, classic queue": (ClassicWorld, servers.rabbitmq, ""),
-    "RabbitMQ, stream": (StreamWorld, servers.rabbitmq, ""),
-    "Kafka": (KafkaWorld, servers.kafka, "the mock cluster of its C client, no real broker"),
-    "SQS": (SqsWorld, servers.sqs, "moto, which is slow; no real SQS"),
+    "NATS JetStream": (NatsWorld, servers.run_nats, ""),
+    "RabbitMQ, quorum queue": (QuorumWorld, servers.run_rabbitmq, ""),
+    "RabbitMQ, classic queue": (ClassicWorld, servers.run_rabbitmq, ""),
+    "RabbitMQ, stream": (StreamWorld, servers.run_rabbitmq, ""),
+    "Kafka": (KafkaWorld, servers.run_mock_kafka, "the mock cluster of its C client, no real broker"),
+    "SQS": (SqsWorld, servers.run_sqs, "moto, which is slow; no real SQS"),
 }
 _numbers = itertools.count(1)
 

@@ -63,7 +63,7 @@ QUERIES = {
     "/lists/integrations/labels/": "?act=tag&all=1",
 }
 """The query that a route needs, by its end."""
-_kept: dict[str, Any] = {}
+_cache: dict[str, Any] = {}
 PARAMETER = re.compile(r"<(?:(\w+):)?(\w+)>")
 
 
@@ -74,52 +74,52 @@ class Side:
     values: dict[str, object]
 
     def url(self, route):
-        def value(found):
-            before = route[: found.start()].rstrip("/").rpartition("/")[2]
-            given = self.values.get(f"{before}/{found[2]}") or self.values.get(found[2])
-            return quote(str(given or (0 if found[1] == "int" else "none")))
+        def substitute(match):
+            before = route[: match.start()].rstrip("/").rpartition("/")[2]
+            value = self.values.get(f"{before}/{match[2]}") or self.values.get(match[2])
+            return quote(str(value or (0 if match[1] == "int" else "none")))
 
-        return PARAMETER.sub(value, route + QUERIES.get(route.rpartition(">")[2], ""))
+        return PARAMETER.sub(substitute, route + QUERIES.get(route.rpartition(">")[2], ""))
 
 
-def routes(patterns=None, prefix="/"):
+def iter_routes(patterns=None, prefix="/"):
     """Yield every route. Django's admin has permissions of its own, and is represented by its first page."""
-    for each in get_resolver().url_patterns if patterns is None else patterns:
-        if isinstance(each, URLResolver) and each.app_name != "admin":
-            yield from routes(each.url_patterns, prefix + str(each.pattern))
+    for pattern in get_resolver().url_patterns if patterns is None else patterns:
+        if isinstance(pattern, URLResolver) and pattern.app_name != "admin":
+            yield from iter_routes(pattern.url_patterns, prefix + str(pattern.pattern))
         else:
-            yield prefix + str(each.pattern)
+            yield prefix + str(pattern.pattern)
 
 
 def set_up(kind):
     """Return a user of this kind, and the own and the foreign side."""
-    own, foreign = sides()
+    own_side, foreign = load_sides()
     states.forget_caches()
-    person = landscape.person("kim", "Kim Kerr")
-    person.groups.set(map(landscape.group_of, KINDS.get(kind, ())))
+    person = landscape.create_person("kim", "Kim Kerr")
+    person.groups.set(map(landscape.get_group, KINDS.get(kind, ())))
     person.is_external = kind == "external"
     person.save()
     if kind in IN_TEAM:
         Membership.objects.create(person=person, team=Team.objects.get(slug="customer"))
-    return person, own, foreign
+    return person, own_side, foreign
 
 
-def sides():
+def load_sides():
     """Create both sides the first time, and restore their rows afterwards."""
-    if _kept:
-        database.put_back(_kept["rows"])
-        return _kept["sides"]
+    if _cache:
+        database.restore_rows(_cache["rows"])
+        return _cache["sides"]
     states.restore_demo()
-    own = side("orders-to-loyalty", "Own", system="loyalty-service", team="customer")
-    foreign = side(
+    own_side = create_side("orders-to-loyalty", "Own", system="loyalty-service", team="customer")
+    foreign = create_side(
         "orders-to-payments", "Foreign", system="payment-service", team="payments", topics_of="delivery-slots"
     )
-    _kept.update(rows=database.copied_rows(), sides=(own, foreign))
-    return own, foreign
+    _cache.update(rows=database.copy_rows(), sides=(own_side, foreign))
+    return own_side, foreign
 
 
-def side(slug, word, *, system, team, topics_of=""):
-    integration, place = Integration.objects.get(slug=slug), Environment.objects.get(slug="staging")
+def create_side(slug, word, *, system, team, topics_of=""):
+    integration, environment = Integration.objects.get(slug=slug), Environment.objects.get(slug="staging")
     by, approved, now = integration.created_by, integration.in_force, timezone.now()
     assert approved is not None
     draft, soon = revisions.start_draft(integration, by=by), now + timedelta(hours=1)
@@ -128,23 +128,25 @@ def side(slug, word, *, system, team, topics_of=""):
     followed = integration.followed_sources.create(
         url=word, schedule="manual", followed_by=by, read_at=now, outcome="unchanged"
     )
-    source = letters.source(integration, letters.broker(place, slug=word.lower()), by=by, place=f"{word}.dead")
+    source = letters.create_source(
+        integration, letters.create_broker(environment, slug=word.lower()), by=by, place=f"{word}.dead"
+    )
     secret = f"{word.lower()}-card-number"
-    letter = letters.letter(source, body=secret.encode(), error_class=f"{word}Error", facts={"card": secret})
-    job = letters.sent_again(letter, by=by, state="refused").item.job
+    letter = letters.create_letter(source, body=secret.encode(), error_class=f"{word}Error", facts={"card": secret})
+    job = letters.create_redrive_attempt(letter, by=by, state="refused").item.job
     thread = Thread.objects.create(revision=draft, opened_by=by, opened_at=now, updated_at=now)
     comment = Comment.objects.create(thread=thread, by=by, at=now, text=word)
-    here = {"integration": integration, "environment": place}
+    scope = {"integration": integration, "environment": environment}
     contract, ops = approved.record.contracts[0], Person.objects.get(username="ops")
     patch = {"contracts": {contract.name: {"circuit_breaker": {"forced": "open"}}}}
-    override = overrides.begin(integration, place, patch=patch, minutes=60, reason=word, by=ops)
+    override = overrides.begin(integration, environment, patch=patch, minutes=60, reason=word, by=ops)
     scheduled = ScheduledRelease.objects.create(
-        **here, revision=approved, due_at=soon, reason=word, scheduled_by=by, scheduled_at=now
+        **scope, revision=approved, due_at=soon, reason=word, scheduled_by=by, scheduled_at=now
     )
     rollout = Rollout.objects.create(
-        **here,
+        **scope,
         revision=approved,
-        release=integration.releases.filter(environment=place).earliest("number"),
+        release=integration.releases.filter(environment=environment).earliest("number"),
         chosen_instances=1,
         total_instances=2,
         tolerance_percent=5,
@@ -152,7 +154,7 @@ def side(slug, word, *, system, team, topics_of=""):
         started_at=now,
         due_at=soon,
     )
-    Alert.objects.create(**here, fingerprint=word, name=word, severity="critical", started_at=now, seen_at=now)
+    Alert.objects.create(**scope, fingerprint=word, name=word, severity="critical", started_at=now, seen_at=now)
     messaging = Revision.objects.filter(integration__slug=topics_of or slug).latest("id").record
     return Side(
         ANYWHERE
@@ -179,7 +181,7 @@ def side(slug, word, *, system, team, topics_of=""):
             "overrides/key": override.pk,
             "rollouts/key": rollout.pk,
             "scheduled/key": scheduled.pk,
-            "release": integration.releases.filter(environment=place).earliest("number").number,
+            "release": integration.releases.filter(environment=environment).earliest("number").number,
             "digest": approved.content_hash,
             "contract": contract.name,
             "consumer": contract.consumer,

@@ -37,23 +37,23 @@ QUERIES = (
 )
 
 
-def signed_in(person):
+def sign_in(person):
     client = Client()
     client.force_login(person)
     return client
 
 
-def text_of(response):
+def read_text(response):
     return response.getvalue().decode(errors="replace").replace("<mark>", "").replace("</mark>", "")
 
 
-def foreign_names(url, text):
+def find_foreign_names(url, text):
     """Return the foreign names in a response, apart from those that it repeats from the request."""
     return {name for name in company.FOREIGN.findall(text) if name not in url}
 
 
 def test_every_route_has_a_row():
-    assert sorted(MATRIX) == sorted(set(company.routes()))
+    assert sorted(MATRIX) == sorted(set(company.iter_routes()))
 
 
 def test_the_matrix_never_gives_external_users_anything_foreign():
@@ -63,29 +63,29 @@ def test_the_matrix_never_gives_external_users_anything_foreign():
 
 
 @pytest.mark.parametrize("kind", ["anonymous", *company.KINDS])
-def test_each_kind_of_user_reads_what_the_matrix_says(kind):
-    person, own, foreign = company.set_up(kind)
-    client = Client() if kind == "anonymous" else signed_in(person)
+def test_get_statuses_match_the_matrix_for_each_user_kind(kind):
+    person, own_side, foreign = company.set_up(kind)
+    client = Client() if kind == "anonymous" else sign_in(person)
     statuses, texts = {}, dict[str, str]()
-    for route in company.routes():
-        responses = {url: client.get(url) for url in dict.fromkeys((own.url(route), foreign.url(route)))}
-        statuses[route] = "/".join(str(each.status_code) for each in responses.values())
-        texts |= {url: text_of(each) for url, each in responses.items()}
+    for route in company.iter_routes():
+        responses = {url: client.get(url) for url in dict.fromkeys((own_side.url(route), foreign.url(route)))}
+        statuses[route] = "/".join(str(response.status_code) for response in responses.values())
+        texts |= {url: read_text(response) for url, response in responses.items()}
 
     with_body = [url for url, text in texts.items() if company.FOREIGN_BODY in text]
     assert bool(with_body) == (kind in ("operator", "auditor")), with_body
     if kind == "external":
-        public = {own.url(route) for route, row in MATRIX.items() if row["anonymous"] == "200"}
-        named = {url: foreign_names(url, text) for url, text in texts.items() if url not in public}
-        assert {url: names for url, names in named.items() if names} == {}
+        public = {own_side.url(route) for route, row in MATRIX.items() if row["anonymous"] == "200"}
+        names_by_url = {url: find_foreign_names(url, text) for url, text in texts.items() if url not in public}
+        assert {url: names for url, names in names_by_url.items() if names} == {}
     assert statuses == {route: row[kind] for route, row in MATRIX.items()}
 
 
-def test_searches_filters_and_menus_name_nothing_foreign_even_after_an_employee_opened_them():
+def test_searches_and_menus_leak_no_foreign_names_from_the_cache():
     person, _, _ = company.set_up("external")
-    employee, external = signed_in(Person.objects.get(username="ann")), signed_in(person)
-    assert [url for url in QUERIES if not foreign_names(url, text_of(employee.get(url)))] == []
-    assert {url: names for url in QUERIES if (names := foreign_names(url, text_of(external.get(url))))} == {}
+    employee, external = sign_in(Person.objects.get(username="ann")), sign_in(person)
+    assert [url for url in QUERIES if not find_foreign_names(url, read_text(employee.get(url)))] == []
+    assert {url: names for url in QUERIES if (names := find_foreign_names(url, read_text(external.get(url))))} == {}
 
 
 def test_a_token_has_the_limits_of_its_user():
@@ -97,27 +97,29 @@ def test_a_token_has_the_limits_of_its_user():
         if route.startswith("/api/v1/") and row["external"].startswith("200"):
             response = client.get(url := foreign.url(route))
             assert str(response.status_code) == row["external"][-3:], url
-            assert foreign_names(url, text_of(response)) == set(), url
+            assert find_foreign_names(url, read_text(response)) == set(), url
 
 
-def writes(client, url):
+def collect_write_statuses(client, url):
     """Return the statuses of all methods that write."""
     if url.startswith("/api/"):
-        return {client.generic(each, url, "{}", "application/json").status_code for each in ("POST", "PUT", "DELETE")}
+        return {
+            client.generic(method, url, "{}", "application/json").status_code for method in ("POST", "PUT", "DELETE")
+        }
     return {client.post(url).status_code}
 
 
 def test_an_external_user_with_every_role_writes_nothing_foreign():
-    person, own, foreign = company.set_up("external")
-    client, before = signed_in(person), Event.objects.count()
-    urls = [foreign.url(route) for route in MATRIX if foreign.url(route) != own.url(route)]
-    assert {url: other for url in urls if (other := writes(client, url) - {403, 404, 405})} == {}
+    person, own_side, foreign = company.set_up("external")
+    client, before = sign_in(person), Event.objects.count()
+    urls = [foreign.url(route) for route in MATRIX if foreign.url(route) != own_side.url(route)]
+    assert {url: other for url in urls if (other := collect_write_statuses(client, url) - {403, 404, 405})} == {}
     assert Event.objects.count() == before
 
 
 def test_an_auditor_changes_nothing_even_with_other_roles():
-    person, own, _ = company.set_up("operator")
-    person.groups.add(*map(landscape.group_of, ("auditors", "lead-architects")))
-    client = signed_in(person)
-    urls = [own.url(route) for route in MATRIX if not route[1:].startswith(PERSONAL_ROUTES)]
+    person, own_side, _ = company.set_up("operator")
+    person.groups.add(*map(landscape.get_group, ("auditors", "lead-architects")))
+    client = sign_in(person)
+    urls = [own_side.url(route) for route in MATRIX if not route[1:].startswith(PERSONAL_ROUTES)]
     assert [url for url in urls if client.post(url).status_code != 403] == []

@@ -20,7 +20,7 @@ from tests.console.browsing import browse, form
 @pytest.fixture
 def erik(catalog, integration):
     """An external architect in the consumer team."""
-    person = landscape.person("erik", "Erik Extern", group="architects")
+    person = landscape.create_person("erik", "Erik Extern", group="architects")
     person.is_external = True
     person.save()
     Membership.objects.create(person=person, team=catalog.teams["checkout"])
@@ -39,7 +39,7 @@ def request_of(person):
         yield
 
 
-def slugs():
+def list_slugs():
     return list(Integration.objects.values_list("slug", flat=True))
 
 
@@ -47,71 +47,71 @@ def test_every_table_has_a_rule():
     """Give a new table a foreign key that leads to an integration, or a line in registry/scoping/tables.py."""
     ruled = tables.CONDITIONS | tables.QUERIES
     assert [
-        each
-        for each in tables.list_limited_models()
-        if not (each._meta.db_table in ruled or tables.build_condition(each))
+        model
+        for model in tables.list_limited_models()
+        if not (model._meta.db_table in ruled or tables.build_condition(model))
     ] == []
 
 
 def test_an_external_user_without_a_team_sees_only_the_platform_team_and_environments(approved, erik):
     erik.memberships.all().delete()
     with request_of(erik):
-        filled = {each.__name__ for each in tables.list_limited_models() if each._default_manager.first()}
+        filled = {model.__name__ for model in tables.list_limited_models() if model._default_manager.first()}
     assert filled == {"Team", "Membership", "SearchEntry", "SearchWord"}
 
 
 def test_joins_totals_and_handwritten_sql_are_limited(erik, foreign, ann):
     with request_of(erik), connection.cursor() as cursor:
-        assert slugs() == ["orders-to-payments"]
+        assert list_slugs() == ["orders-to-payments"]
         assert Revision.objects.count() == 1
-        assert [vars(each)["n"] for each in Integration.objects.annotate(n=Count("revisions"))] == [1]
+        assert [vars(row)["n"] for row in Integration.objects.annotate(n=Count("revisions"))] == [1]
         assert not Person.objects.filter(pk__in=Revision.objects.filter(integration=foreign).values("created_by"))
         cursor.execute("WITH RECURSIVE every AS (SELECT slug FROM registry_integration) SELECT * FROM every")
         assert cursor.fetchall() == [("orders-to-payments",)]
-    assert slugs() == ["orders-to-payments", "payroll"]
+    assert list_slugs() == ["orders-to-payments", "payroll"]
 
 
 def test_a_transaction_sees_all_rows_from_its_first_lock_to_its_end(erik, foreign, integration):
     with request_of(erik):
         with transaction.atomic():
-            assert "payroll" not in slugs()
+            assert "payroll" not in list_slugs()
             Integration.objects.select_for_update().get(pk=integration.pk)
-            assert "payroll" in slugs()
+            assert "payroll" in list_slugs()
         with transaction.atomic():
-            assert "payroll" not in slugs()
+            assert "payroll" not in list_slugs()
         Person.objects.filter(pk=erik.pk).update(wants_mail=False)
-        assert "payroll" not in slugs()
+        assert "payroll" not in list_slugs()
 
 
 def test_an_auditor_from_another_company_sees_everything(erik, foreign):
-    erik.groups.add(landscape.group_of("auditors"))
+    erik.groups.add(landscape.get_group("auditors"))
     with request_of(erik):
-        assert "payroll" in slugs()
+        assert "payroll" in list_slugs()
 
 
-def test_an_external_architect_sees_what_they_create(erik, foreign):
+def test_external_architect_sees_integrations_they_create(erik, foreign):
     with request_of(erik):
         integrations.create(name="Mine", slug="mine", by=erik)
-        assert slugs() == ["mine", "orders-to-payments"]
+        assert list_slugs() == ["mine", "orders-to-payments"]
 
 
 def test_a_bulk_change_neither_changes_nor_names_foreign_integrations(erik, foreign, integration):
     with request_of(erik):
         outcome = labels.set_owner([foreign.pk, integration.pk], erik, by=erik)
-        assert (outcome.changed, outcome.refused, slugs()) == (1, [], ["orders-to-payments"])
+        assert (outcome.changed, outcome.refused, list_slugs()) == (1, [], ["orders-to-payments"])
 
 
-def test_findings_keep_their_place_and_lose_the_details_of_foreign_integrations(erik, foreign):
-    own, other = (
+def test_findings_about_foreign_integrations_are_redacted(erik, foreign):
+    own_finding, other = (
         Finding("chain-retries", Severity.WARNING, "contracts", slug, slug, (RelatedPlace(slug, "0.1", "draft", ""),))
         for slug in ("orders-to-payments", "payroll")
     )
     stored = {"message": "payroll", "mend": "payroll", "others": [asdict(other.others[0])]}
-    assert scoping.redact([own, other]) == [own, other]
+    assert scoping.redact([own_finding, other]) == [own_finding, other]
     with request_of(erik):
         hidden = Finding("chain-retries", Severity.WARNING, "contracts", findings.MESSAGE, findings.FIX)
-        assert scoping.redact([own, other]) == [own, hidden]
-        assert scoping.redact([replace(own, others=own.others * 8)]) == [hidden]
+        assert scoping.redact([own_finding, other]) == [own_finding, hidden]
+        assert scoping.redact([replace(own_finding, others=own_finding.others * 8)]) == [hidden]
         assert scoping.redact_stored([stored]) == [{"message": findings.MESSAGE, "mend": findings.FIX, "others": []}]
 
 
@@ -137,16 +137,16 @@ def test_after_leaving_the_team_an_external_user_gets_no_notices(review, erik, a
     threads.reply(thread, text="Because.", by=ann)
     erik.memberships.all().delete()
     threads.reply(thread, text="And another thing.", by=ann)
-    assert [each.text.splitlines()[-1] for each in Notice.objects.filter(person=erik)] == ["Because."]
+    assert [notice.text.splitlines()[-1] for notice in Notice.objects.filter(person=erik)] == ["Because."]
 
 
 @pytest.mark.parametrize("way", ["", "autosave/"])
-def test_an_external_architect_who_removes_their_own_team_loses_access_and_no_edit(erik, way):
+def test_external_architect_removing_own_team_saves_edit_and_loses_access(erik, way):
     client, page = browse(erik), "/integrations/orders-to-payments/edit/parties/"
     values = form(client.get(page), "sheet")
     values = {name: "payments" if value == "checkout" else value for name, value in values.items()}
     assert client.post(page + way, values).status_code in (200, 302)
-    assert [each.team for each in Revision.objects.get().record.parties] == ["payments", "payments"]
+    assert [party.team for party in Revision.objects.get().record.parties] == ["payments", "payments"]
     assert client.get(page).status_code == 404
 
 

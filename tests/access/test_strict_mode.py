@@ -14,12 +14,14 @@ from tests import landscape, letters
 @pytest.fixture
 def ben(approved):
     """An architect without a team."""
-    return landscape.person("ben", "Ben Brown", group="architects")
+    return landscape.create_person("ben", "Ben Brown", group="architects")
 
 
 @pytest.fixture
 def letter(approved, catalog, ada):
-    return letters.letter(letters.source(approved, letters.broker(catalog.environments["production"]), by=ada))
+    return letters.create_letter(
+        letters.create_source(approved, letters.create_broker(catalog.environments["production"]), by=ada)
+    )
 
 
 def test_an_architect_edits_the_records_of_their_own_teams(approved, ben, catalog):
@@ -30,22 +32,26 @@ def test_an_architect_edits_the_records_of_their_own_teams(approved, ben, catalo
     assert revisions.start_draft(approved, by=ben).version == "1.1"
 
 
-def test_an_architect_edits_what_they_own_or_have_just_created(approved, ben, ann):
+def test_architect_edits_owned_and_newly_created_integrations(approved, ben, ann):
     assert permissions.may_edit(ben, integrations.create(name="New", slug="fresh", by=ben))
     labels.set_owner([approved.pk], ben, by=ann)
     assert permissions.may_edit(ben, approved)
 
 
-def test_messages_are_for_the_teams_and_people_on_call(letter, mia, paul, oncall, ada, ann, zoe, mallory):
+def test_only_team_members_and_on_call_read_messages(letter, mia, paul, oncall, ada, ann, zoe, mallory):
     everyone = (mia, paul, oncall, ada, ann, zoe, mallory)
-    assert [each for each in everyone if permissions.may_read_messages(each, letter.source_id)] == [mia, paul, oncall]
+    assert [person for person in everyone if permissions.may_read_messages(person, letter.source_id)] == [
+        mia,
+        paul,
+        oncall,
+    ]
     for read in (actions.get_masked_content, actions.download_unmasked):
         with pytest.raises(NotAllowed):
             read(letter, by=mallory)
 
 
 def test_an_approver_reads_messages_while_a_redrive_waits_for_approval(letter, oncall, zoe):
-    letters.sent_again(letter, by=oncall)
+    letters.create_redrive_attempt(letter, by=oncall)
     assert not permissions.may_read_messages(zoe, letter.source_id)
     RedriveJob.objects.update(state="awaiting_approval", needs_second=True)
     assert permissions.may_read_messages(zoe, letter.source_id)

@@ -13,38 +13,38 @@ from tests.api.checked import CheckedClient
 from tests.landscape import Catalog
 from tests.states import shared_fixture
 
-Speak = Callable[[Person], CheckedClient]
-Issue = Callable[..., tuple[Token, str]]
+ClientFactory = Callable[[Person], CheckedClient]
+TokenFactory = Callable[..., tuple[Token, str]]
 
 
-def with_token(plain: str) -> CheckedClient:
-    return CheckedClient(headers={"authorization": f"Bearer {plain}"})
+def make_token_client(secret: str) -> CheckedClient:
+    return CheckedClient(headers={"authorization": f"Bearer {secret}"})
 
 
 @pytest.fixture
-def speak() -> Speak:
+def speak() -> ClientFactory:
     """`speak(ann)` returns a client with a personal token of ann."""
 
-    def client(person: Person) -> CheckedClient:
-        _, plain = tokens.issue_personal(name="laptop", person=person, by=person)
-        return with_token(plain)
+    def make_client(person: Person) -> CheckedClient:
+        _, secret = tokens.issue_personal(name="laptop", person=person, by=person)
+        return make_token_client(secret)
 
-    return client
+    return make_client
 
 
 @pytest.fixture
-def issue(catalog: Catalog, ada: Person) -> Issue:
+def issue(catalog: Catalog, ada: Person) -> TokenFactory:
     """`issue("order-service", "production")` returns a service token and its text."""
 
-    def issued(system: str, environment: str) -> tuple[Token, str]:
+    def issue_token(system: str, environment: str) -> tuple[Token, str]:
         place = catalog.environments[environment]
         return tokens.issue_service(name="ci", system=catalog.systems[system], environment=place, by=ada)
 
-    return issued
+    return issue_token
 
 
 @pytest.fixture
-def token(approved: Integration, issue: Issue) -> str:
+def token(approved: Integration, issue: TokenFactory) -> str:
     """A token of the consumer system for production, where 1.0 is released."""
     return issue("order-service", "production")[1]
 

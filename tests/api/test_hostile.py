@@ -7,7 +7,7 @@ import pytest
 
 from registry.models import Person, Revision
 from tests.api.checked import CheckedClient
-from tests.api.conftest import Speak
+from tests.api.conftest import ClientFactory
 
 LIST = "/api/v1/integrations"
 DRAFT = f"{LIST}/orders-to-payments/revisions/draft"
@@ -53,26 +53,30 @@ SEND = {"save": ("put", DRAFT), "create": ("post", LIST), "submit": ("post", f"{
 
 @pytest.mark.parametrize("text", TEXTS)
 @pytest.mark.large_input
-def test_a_draft_survives(draft: Revision, ann: Person, speak: Speak, text: str) -> None:
+def test_hostile_body_is_refused_and_leaves_the_draft_unchanged(
+    draft: Revision, ann: Person, speak: ClientFactory, text: str
+) -> None:
     kind, body, status = TEXTS[text]
     client = speak(ann)
-    answer = client.put(DRAFT, body, content_type=f"application/{kind}", headers={"If-Match": draft.etag})
-    assert answer.status_code == status, answer.content
-    assert answer.json()["detail"]
+    response = client.put(DRAFT, body, content_type=f"application/{kind}", headers={"If-Match": draft.etag})
+    assert response.status_code == status, response.content
+    assert response.json()["detail"]
     if status == 422:
-        assert all(each["pointer"] for each in answer.json()["errors"])
+        assert all(error["pointer"] for error in response.json()["errors"])
     draft.refresh_from_db()
     assert draft.lock_version == 1
 
 
 @pytest.mark.parametrize("text", [name for name, (kind, _, _) in TEXTS.items() if kind == "json"])
 @pytest.mark.parametrize("way", ["create", "submit"])
-def test_other_bodies_are_read_the_same_way(draft: Revision, ann: Person, speak: Speak, way: str, text: str) -> None:
+def test_create_and_submit_refuse_hostile_bodies(
+    draft: Revision, ann: Person, speak: ClientFactory, way: str, text: str
+) -> None:
     method, address = SEND[way]
-    answer = sender(speak(ann), method)(
+    response = get_client_method(speak(ann), method)(
         address, TEXTS[text][1], content_type="application/json", headers={"If-Match": draft.etag}
     )
-    assert answer.status_code in (400, 413, 415, 422), answer.content
+    assert response.status_code in (400, 413, 415, 422), response.content
 
 
 @pytest.mark.parametrize(
@@ -87,13 +91,15 @@ def test_other_bodies_are_read_the_same_way(draft: Revision, ann: Person, speak:
     ],
 )
 @pytest.mark.parametrize("way", SEND)
-def test_other_types_are_refused_with_the_ones_that_are_read(
-    draft: Revision, ann: Person, speak: Speak, way: str, content_type: str
+def test_unsupported_content_type_lists_the_supported_types(
+    draft: Revision, ann: Person, speak: ClientFactory, way: str, content_type: str
 ) -> None:
     method, address = SEND[way]
-    answer = sender(speak(ann), method)(address, b"{}", content_type=content_type, headers={"If-Match": draft.etag})
-    assert answer.status_code == 415
-    assert "application/json" in answer.json()["fix"]
+    response = get_client_method(speak(ann), method)(
+        address, b"{}", content_type=content_type, headers={"If-Match": draft.etag}
+    )
+    assert response.status_code == 415
+    assert "application/json" in response.json()["fix"]
 
 
 @pytest.mark.parametrize(
@@ -115,26 +121,28 @@ def test_other_types_are_refused_with_the_ones_that_are_read(
         "/api/",
     ],
 )
-def test_an_address_that_is_none_is_not_found(draft: Revision, ann: Person, speak: Speak, address: str) -> None:
-    answer = speak(ann).get(address)
-    assert answer.status_code == 404
-    assert answer.json()["type"] == "/api/problems/not-found"
+def test_malformed_url_returns_404(draft: Revision, ann: Person, speak: ClientFactory, address: str) -> None:
+    response = speak(ann).get(address)
+    assert response.status_code == 404
+    assert response.json()["type"] == "/api/problems/not-found"
 
 
-@pytest.mark.parametrize("held", ["\x00", "é" * 100, '"' * 3_000, ",", "W/", "*, *", "'"])
-def test_odd_tags_match_nothing(draft: Revision, ann: Person, speak: Speak, held: str) -> None:
+@pytest.mark.parametrize("etag", ["\x00", "é" * 100, '"' * 3_000, ",", "W/", "*, *", "'"])
+def test_malformed_etags_match_nothing(draft: Revision, ann: Person, speak: ClientFactory, etag: str) -> None:
     client = speak(ann)
-    assert client.get(DRAFT, headers={"If-None-Match": held}).status_code == 200
-    answer = client.put(DRAFT, b"{}", content_type="application/json", headers={"If-Match": held})
-    assert answer.status_code == 412
+    assert client.get(DRAFT, headers={"If-None-Match": etag}).status_code == 200
+    response = client.put(DRAFT, b"{}", content_type="application/json", headers={"If-Match": etag})
+    assert response.status_code == 412
 
 
 @pytest.mark.parametrize("accept", ["text/html", "image/png", "application/json;q=x", "\x00", ","])
-def test_odd_wishes_for_a_format_break_nothing(draft: Revision, ann: Person, speak: Speak, accept: str) -> None:
+def test_malformed_accept_header_causes_no_error(
+    draft: Revision, ann: Person, speak: ClientFactory, accept: str
+) -> None:
     assert speak(ann).get(DRAFT, headers={"Accept": accept}).status_code in (200, 406)
 
 
-def test_findings_of_the_oddest_record_that_is_kept_are_told(draft: Revision, ann: Person, speak: Speak) -> None:
+def test_findings_and_diff_handle_an_unusual_record(draft: Revision, ann: Person, speak: ClientFactory) -> None:
     odd = (
         b'{"parties": [{}, {}], "contracts": [{"name": "a]b[c"}, {}], "overview": {"purpose": "\xe2\x80\xae<script>"}}'
     )
@@ -145,6 +153,6 @@ def test_findings_of_the_oddest_record_that_is_kept_are_told(draft: Revision, an
     assert client.get(f"{LIST}/orders-to-payments/diff").status_code == 200
 
 
-def sender(client: CheckedClient, method: str) -> Callable[..., Any]:
-    found: Callable[..., Any] = getattr(client, method)
-    return found
+def get_client_method(client: CheckedClient, method: str) -> Callable[..., Any]:
+    send: Callable[..., Any] = getattr(client, method)
+    return send

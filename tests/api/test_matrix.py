@@ -10,7 +10,7 @@ from api.urls import urlpatterns
 from registry.models import Person, Revision
 from registry.services.accounts import tokens
 from tests.api.checked import CheckedClient
-from tests.api.conftest import Issue, Speak, with_token
+from tests.api.conftest import ClientFactory, TokenFactory, make_token_client
 
 CALLERS = ("none", "revoked", "foreign service", "own service", "mallory", "ann")
 EXPECTED = {
@@ -166,7 +166,7 @@ BODIES: dict[tuple[str, str], dict[str, Any]] = {
 }
 
 
-def endpoints() -> Iterator[tuple[str, str]]:
+def iter_endpoints() -> Iterator[tuple[str, str]]:
     """Yield each URL name with each of its methods, except HEAD, which is GET without a body."""
     for pattern in urlpatterns:
         assert isinstance(pattern, URLPattern)
@@ -177,51 +177,57 @@ def endpoints() -> Iterator[tuple[str, str]]:
 
 
 def test_every_endpoint_has_its_row() -> None:
-    assert set(endpoints()) == set(EXPECTED)
+    assert set(iter_endpoints()) == set(EXPECTED)
 
 
 @pytest.fixture
 def callers(
-    next_draft: Revision, ann: Person, mallory: Person, ada: Person, speak: Speak, issue: Issue, foreign: str
+    next_draft: Revision,
+    ann: Person,
+    mallory: Person,
+    ada: Person,
+    speak: ClientFactory,
+    issue: TokenFactory,
+    foreign: str,
 ) -> dict[str, CheckedClient]:
     token, revoked = issue("order-service", "production")
     tokens.revoke(token, by=ada)
     return {
         "none": CheckedClient(),
-        "revoked": with_token(revoked),
-        "foreign service": with_token(foreign),
-        "own service": with_token(issue("order-service", "production")[1]),
+        "revoked": make_token_client(revoked),
+        "foreign service": make_token_client(foreign),
+        "own service": make_token_client(issue("order-service", "production")[1]),
         "mallory": speak(mallory),
         "ann": speak(ann),
     }
 
 
 @pytest.mark.parametrize("endpoint", EXPECTED, ids=" ".join)
-def test_each_caller_gets_what_the_table_says(
+def test_statuses_match_the_matrix_for_each_caller(
     callers: dict[str, CheckedClient], next_draft: Revision, endpoint: tuple[str, str]
 ) -> None:
     name, method = endpoint
-    got = {caller: ask(callers[caller], name, method, next_draft.etag).status_code for caller in CALLERS}
-    assert got == dict(zip(CALLERS, EXPECTED[endpoint], strict=True))
+    statuses = {caller: send_request(callers[caller], name, method, next_draft.etag).status_code for caller in CALLERS}
+    assert statuses == dict(zip(CALLERS, EXPECTED[endpoint], strict=True))
 
 
 @pytest.mark.parametrize("name", sorted({name for name, _ in EXPECTED} - {"api-nothing"}))
-def test_what_an_address_does_not_do_it_refuses(callers: dict[str, CheckedClient], name: str) -> None:
-    offered = {method for each, method in EXPECTED if each == name}
+def test_unsupported_methods_return_405(callers: dict[str, CheckedClient], name: str) -> None:
+    offered = {method for url_name, method in EXPECTED if url_name == name}
     for method in {"POST", "PUT", "PATCH", "DELETE", "OPTIONS"} - offered:
-        answer = ask(callers["ann"], name, method, "")
-        assert answer.status_code == 405, method
-        assert set(answer["Allow"].replace(" ", "").split(",")) - {"HEAD", "OPTIONS"} == offered
+        response = send_request(callers["ann"], name, method, "")
+        assert response.status_code == 405, method
+        assert set(response["Allow"].replace(" ", "").split(",")) - {"HEAD", "OPTIONS"} == offered
 
 
-def ask(client: CheckedClient, name: str, method: str, etag: str) -> Any:
+def send_request(client: CheckedClient, name: str, method: str, etag: str) -> Any:
     body = BODIES.get((name, method))
     options = {} if body is None else {"data": body, "content_type": "application/json"}
-    return getattr(client, method.lower())(address(name), **options, headers={"If-Match": etag} if etag else {})
+    return getattr(client, method.lower())(build_url(name), **options, headers={"If-Match": etag} if etag else {})
 
 
-def address(name: str) -> str:
-    [route] = [str(each.pattern) for each in urlpatterns if each.name == name]
+def build_url(name: str) -> str:
+    [route] = [str(url_pattern.pattern) for url_pattern in urlpatterns if url_pattern.name == name]
     for place, value in PLACES.items():
         route = route.replace(place, value)
     assert "<" not in route, f"give {route} an example in PLACES"

@@ -14,7 +14,7 @@ from openapi_spec_validator import validate
 
 from api.openapi import build_description
 from registry.record import SECTIONS, documents
-from tests.landscape import document
+from tests.landscape import build_document
 
 PUBLIC = ("/api/v1/keys",)
 PAGES = ("/api/docs/", "/api/redoc/")
@@ -25,18 +25,18 @@ def test_the_description_is_made_without_a_warning(tmp_path: Path) -> None:
 
 
 def test_the_description_is_valid_openapi(client: Client) -> None:
-    answer = client.get("/api/schema/")
-    assert answer["Content-Type"] == "application/vnd.oai.openapi+json"
-    made = json.loads(answer.content)
-    assert made["openapi"] == "3.1.0"
-    validate(made)
-    assert client.get("/api/schema/", headers={"If-None-Match": answer["ETag"]}).status_code == 304
+    response = client.get("/api/schema/")
+    assert response["Content-Type"] == "application/vnd.oai.openapi+json"
+    spec = json.loads(response.content)
+    assert spec["openapi"] == "3.1.0"
+    validate(spec)
+    assert client.get("/api/schema/", headers={"If-None-Match": response["ETag"]}).status_code == 304
 
 
-def test_every_reference_leads_somewhere() -> None:
+def test_every_schema_reference_resolves() -> None:
     text = json.dumps(build_description())
-    named = set(re.findall(r'"#/components/schemas/([^"]+)"', text))
-    assert named <= set(build_description()["components"]["schemas"])
+    referenced = set(re.findall(r'"#/components/schemas/([^"]+)"', text))
+    assert referenced <= set(build_description()["components"]["schemas"])
 
 
 def test_the_design_record_is_described_field_by_field() -> None:
@@ -53,18 +53,18 @@ def test_the_design_record_is_described_field_by_field() -> None:
     assert schemas["NewIntegration"]["properties"]["document"]["$ref"] == "#/components/schemas/DesignRecord"
 
 
-def test_every_field_of_every_component_has_its_sentence() -> None:
+def test_every_component_field_has_a_description() -> None:
     schemas: dict[str, Any] = build_description()["components"]["schemas"]
-    silent = [
+    undescribed = [
         f"{name}.{field}"
         for name, schema in schemas.items()
         for field, about in schema.get("properties", {}).items()
         if not about.get("description") and "$ref" not in about
     ]
-    assert silent == []
+    assert undescribed == []
 
 
-def test_every_operation_says_what_it_does_and_how_it_is_refused() -> None:
+def test_every_operation_has_a_description_and_auth_errors() -> None:
     for path, operations in build_description()["paths"].items():
         for method, operation in operations.items():
             assert operation["description"], (method, path)
@@ -72,25 +72,25 @@ def test_every_operation_says_what_it_does_and_how_it_is_refused() -> None:
                 assert {"401", "403"} <= set(operation["responses"]), (method, path)
 
 
-def test_the_records_json_schema_accepts_a_record_and_names_what_is_wrong(client: Client) -> None:
-    answer = client.get("/api/schemas/design-record.json")
-    schema = json.loads(answer.content)
+def test_record_json_schema_accepts_valid_and_rejects_invalid_records(client: Client) -> None:
+    response = client.get("/api/schemas/design-record.json")
+    schema = json.loads(response.content)
     Draft202012Validator.check_schema(schema)
     validator = Draft202012Validator(schema)
-    assert list(validator.iter_errors(documents.dump(documents.parse(document())))) == []
+    assert list(validator.iter_errors(documents.dump(documents.parse(build_document())))) == []
     assert not validator.is_valid({"sla": {"rpo": 5}})
     assert not validator.is_valid({"slo": {}})
-    assert client.get("/api/schemas/design-record.json", headers={"If-None-Match": answer["ETag"]}).status_code == 304
+    assert client.get("/api/schemas/design-record.json", headers={"If-None-Match": response["ETag"]}).status_code == 304
 
 
 @pytest.mark.parametrize("page", PAGES)
-def test_a_docs_page_loads_only_what_we_serve(client: Client, page: str) -> None:
-    answer = client.get(page)
-    text = answer.content.decode()
+def test_docs_pages_load_only_local_assets(client: Client, page: str) -> None:
+    response = client.get(page)
+    text = response.content.decode()
     addresses = re.findall(r'(?:src|href|data-schema|spec-url)="([^"]+)"', text)
-    assert all(each.startswith(("/static/", "/api/")) for each in addresses)
-    assert all(finders.find(each.removeprefix("/static/")) for each in addresses if each.startswith("/static/"))
-    assert "'unsafe-inline'" not in re.findall(r"script-src[^;]*", answer["Content-Security-Policy"])[0]
+    assert all(url.startswith(("/static/", "/api/")) for url in addresses)
+    assert all(finders.find(url.removeprefix("/static/")) for url in addresses if url.startswith("/static/"))
+    assert "'unsafe-inline'" not in re.findall(r"script-src[^;]*", response["Content-Security-Policy"])[0]
     assert not re.search(r"<script>|<style|\sstyle=|\son\w+=", text)
 
 
@@ -104,9 +104,9 @@ def test_a_docs_page_loads_only_what_we_serve(client: Client, page: str) -> None
 def test_each_way_to_send_a_token_is_described(path: str, schemes: list[str]) -> None:
     described = build_description()
     [operation] = described["paths"][path].values()
-    assert [name for each in operation["security"] for name in each] == schemes
+    assert [name for requirement in operation["security"] for name in requirement] == schemes
     assert set(schemes) <= described["components"]["securitySchemes"].keys()
 
 
-def test_files_are_described_as_the_format_has_them_since_3_1() -> None:
+def test_description_does_not_use_the_binary_format() -> None:
     assert '"binary"' not in json.dumps(build_description())

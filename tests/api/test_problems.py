@@ -11,40 +11,40 @@ from tests.api.checked import CheckedClient
 
 
 @pytest.mark.parametrize("name", KINDS)
-def test_the_type_of_a_problem_is_an_address_that_explains_it(client: Client, name: str) -> None:
-    shown = problems.problem_response(RequestFactory().get("/"), name)
+def test_problem_type_url_serves_an_explanation(client: Client, name: str) -> None:
+    response = problems.problem_response(RequestFactory().get("/"), name)
     page = client.get(f"/api/problems/{name}")
     assert page.status_code == 200
     assert KINDS[name].fix in page.content.decode()
-    assert shown.status_code == KINDS[name].status
+    assert response.status_code == KINDS[name].status
 
 
 def test_an_unknown_kind_has_no_page(client: Client) -> None:
     assert client.get("/api/problems/nonsense").status_code == 404
 
 
-def test_what_was_sent_is_shown_without_its_half_characters() -> None:
-    shown = problems.problem_response(RequestFactory().get("/"), "invalid", "\ud800 is odd")
-    assert shown.content.decode()
+def test_problem_detail_tolerates_lone_surrogates() -> None:
+    response = problems.problem_response(RequestFactory().get("/"), "invalid", "\ud800 is odd")
+    assert response.content.decode()
 
 
-def fails(request: HttpRequest) -> HttpResponse:
+def failing_view(request: HttpRequest) -> HttpResponse:
     raise RuntimeError("secret detail")
 
 
 # URLs with a view that fails.
-urlpatterns = [path("api/v1/broken", fails), *urls.urlpatterns]
+urlpatterns = [path("api/v1/broken", failing_view), *urls.urlpatterns]
 
 
 @pytest.mark.urls(__name__)
-def test_what_nobody_expected_is_a_problem_that_tells_no_secrets(db: None) -> None:
+def test_unexpected_error_returns_a_problem_without_details(db: None) -> None:
     client = CheckedClient(raise_request_exception=False)
-    answer = client.get("/api/v1/broken")
-    assert answer.status_code == 500
-    assert answer.json()["type"] == "/api/problems/unexpected"
-    assert b"secret" not in answer.content
+    response = client.get("/api/v1/broken")
+    assert response.status_code == 500
+    assert response.json()["type"] == "/api/problems/unexpected"
+    assert b"secret" not in response.content
 
 
-def test_a_host_that_is_not_ours_is_a_problem(client: Client) -> None:
-    answer = client.get("/api/v1/integrations", headers={"Host": "evil.example.com"})
-    assert (answer.status_code, answer["Content-Type"]) == (400, MEDIA_TYPE)
+def test_unknown_host_returns_a_problem(client: Client) -> None:
+    response = client.get("/api/v1/integrations", headers={"Host": "evil.example.com"})
+    assert (response.status_code, response["Content-Type"]) == (400, MEDIA_TYPE)

@@ -3,9 +3,9 @@
 import pytest
 
 from registry.models import Integration, Person, Revision
-from tests.api.conftest import Speak
+from tests.api.conftest import ClientFactory
 
-ONE = "/api/v1/integrations/orders-to-payments"
+DETAIL = "/api/v1/integrations/orders-to-payments"
 BROKEN = "{" * 1_000
 
 
@@ -14,27 +14,27 @@ BROKEN = "{" * 1_000
     [
         ("post", "/api/v1/integrations"),
         ("post", "/api/v1/apply"),
-        ("post", f"{ONE}/sources"),
-        ("put", f"{ONE}/revisions/draft"),
-        ("post", f"{ONE}/revisions/draft/submit"),
-        ("post", f"{ONE}/revisions/0.1/restore"),
-        ("post", f"{ONE}/releases/roll-back"),
-        ("post", f"{ONE}/releases/promote"),
-        ("post", f"{ONE}/overrides"),
-        ("post", f"{ONE}/rollouts"),
-        ("post", f"{ONE}/scenario-results"),
+        ("post", f"{DETAIL}/sources"),
+        ("put", f"{DETAIL}/revisions/draft"),
+        ("post", f"{DETAIL}/revisions/draft/submit"),
+        ("post", f"{DETAIL}/revisions/0.1/restore"),
+        ("post", f"{DETAIL}/releases/roll-back"),
+        ("post", f"{DETAIL}/releases/promote"),
+        ("post", f"{DETAIL}/overrides"),
+        ("post", f"{DETAIL}/rollouts"),
+        ("post", f"{DETAIL}/scenario-results"),
     ],
 )
-def test_a_body_of_somebody_without_rights_is_not_read(
-    draft: Revision, speak: Speak, mallory: Person, method: str, path: str
+def test_permission_is_checked_before_parsing_the_body(
+    draft: Revision, speak: ClientFactory, mallory: Person, method: str, path: str
 ) -> None:
     client = speak(mallory)
     headers = {"If-Match": draft.etag}
-    answer = getattr(client, method)(path, BROKEN, content_type="application/json", headers=headers)
-    assert answer.status_code == 403
+    response = getattr(client, method)(path, BROKEN, content_type="application/json", headers=headers)
+    assert response.status_code == 403
 
 
-def test_an_architect_hears_what_is_wrong_with_the_body(draft: Revision, speak: Speak, ann: Person) -> None:
-    answer = speak(ann).post("/api/v1/integrations", BROKEN, content_type="application/json")
-    assert answer.status_code == 400
+def test_architect_gets_400_for_a_broken_body(draft: Revision, speak: ClientFactory, ann: Person) -> None:
+    response = speak(ann).post("/api/v1/integrations", BROKEN, content_type="application/json")
+    assert response.status_code == 400
     assert Integration.objects.count() == 1

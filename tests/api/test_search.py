@@ -3,12 +3,12 @@
 import pytest
 
 from registry.models import Integration, Person, Revision
-from tests.api.conftest import Speak
+from tests.api.conftest import ClientFactory
 
 SEARCH = "/api/v1/search"
 
 
-def test_everything_is_searched(draft: Revision, ann: Person, speak: Speak) -> None:
+def test_everything_is_searched(draft: Revision, ann: Person, speak: ClientFactory) -> None:
     assert speak(ann).get(SEARCH, {"q": "create"}).json() == {
         "groups": [
             {
@@ -34,17 +34,17 @@ def test_everything_is_searched(draft: Revision, ann: Person, speak: Speak) -> N
     }
 
 
-def test_a_revision_is_found_with_its_address(approved: Integration, ann: Person, speak: Speak) -> None:
+def test_a_revision_is_found_with_its_address(approved: Integration, ann: Person, speak: ClientFactory) -> None:
     revision = approved.in_force
     assert revision is not None
     client = speak(ann)
     [revisions, releases] = client.get(SEARCH, {"q": revision.content_hash}).json()["groups"]
     assert client.get(revisions["items"][0]["url"]).status_code == 200
     assert len(releases["items"]) == 3
-    assert {each["url"] for each in releases["items"]} == {"/api/v1/integrations/orders-to-payments"}
+    assert {hit["url"] for hit in releases["items"]} == {"/api/v1/integrations/orders-to-payments"}
 
 
-def test_the_number_of_hits_is_asked_for(approved: Integration, ann: Person, speak: Speak) -> None:
+def test_size_parameter_limits_hits(approved: Integration, ann: Person, speak: ClientFactory) -> None:
     client = speak(ann)
     [group] = client.get(SEARCH, {"q": "error in:errors"}).json()["groups"]
     assert group["count"] == len(group["items"]) == 2
@@ -52,10 +52,12 @@ def test_the_number_of_hits_is_asked_for(approved: Integration, ann: Person, spe
     assert (group["kind"], group["count"], len(group["items"])) == ("error", 2, 1)
 
 
-def test_what_was_understood_otherwise_is_told(approved: Integration, ann: Person, speak: Speak) -> None:
-    answer = speak(ann).get(SEARCH, {"q": "pyaments type:magic"}).json()
-    assert answer["instead"] == {"pyaments": ["payments"]}
-    assert answer["problems"] == ["type: takes synchronous, asynchronous, bidirectional, file_based"]
+def test_search_reports_corrections_and_invalid_filters(
+    approved: Integration, ann: Person, speak: ClientFactory
+) -> None:
+    body = speak(ann).get(SEARCH, {"q": "pyaments type:magic"}).json()
+    assert body["instead"] == {"pyaments": ["payments"]}
+    assert body["problems"] == ["type: takes synchronous, asynchronous, bidirectional, file_based"]
 
 
 @pytest.mark.parametrize(
@@ -72,7 +74,7 @@ def test_what_was_understood_otherwise_is_told(approved: Integration, ann: Perso
         ({"q": "x", "page": "2"}, 422),
     ],
 )
-def test_any_question_is_answered_or_refused(
-    draft: Revision, ann: Person, speak: Speak, query: dict[str, str], status: int
+def test_unusual_queries_return_200_or_422(
+    draft: Revision, ann: Person, speak: ClientFactory, query: dict[str, str], status: int
 ) -> None:
     assert speak(ann).get(SEARCH, query).status_code == status

@@ -9,8 +9,8 @@ import pytest
 from registry.live.document import compile_settings
 from registry.models import Integration, Release
 from registry.record import documents
-from tests.api.conftest import Issue
-from tests.landscape import document
+from tests.api.conftest import TokenFactory
+from tests.landscape import build_document
 
 GUIDE = (Path(__file__).parents[2] / "docs" / "guides" / "service-developer.md").read_text(encoding="utf-8")
 
@@ -19,14 +19,14 @@ GUIDE = (Path(__file__).parents[2] / "docs" / "guides" / "service-developer.md")
 def program(monkeypatch: pytest.MonkeyPatch) -> dict[str, Any]:
     """The names that the guide's program defines."""
     monkeypatch.setenv("REGISTRY_TOKEN", "")
-    [text] = [each for each in re.findall(r"```python\n(.*?)```", GUIDE, re.DOTALL) if "def follow(" in each]
+    [text] = [block for block in re.findall(r"```python\n(.*?)```", GUIDE, re.DOTALL) if "def follow(" in block]
     defined: dict[str, Any] = {}
     exec(text, defined)
     return defined
 
 
-def test_its_program_reads_settings_and_then_hears_that_nothing_changed(
-    transactional_db: None, live_server: Any, approved: Integration, issue: Issue, program: dict[str, Any]
+def test_guide_program_reads_settings_then_detects_no_change(
+    transactional_db: None, live_server: Any, approved: Integration, issue: TokenFactory, program: dict[str, Any]
 ) -> None:
     program["TOKEN"] = issue("order-service", "production")[1]
     program["ADDRESS"] = f"{live_server.url}/api/v1/settings/orders-to-payments"
@@ -35,13 +35,13 @@ def test_its_program_reads_settings_and_then_hears_that_nothing_changed(
     assert program["read"](etag) is None
 
 
-def test_its_table_names_every_setting() -> None:
-    settings = compile_settings(documents.parse(document()), "production")
+def test_guide_table_names_every_setting() -> None:
+    settings = compile_settings(documents.parse(build_document()), "production")
     [contract] = settings["contracts"].values()
     parts = ("retry", "circuit_breaker", "rate_limit", "timeouts")
-    named = {field for part in parts for field in contract[part]}
-    worked_out = {"strategy", "base_delay_ms", "multiplier", "max_delay_ms"}
-    actions = {field for field in named if field.endswith("_action")}
-    missing = {field for field in named - worked_out - actions if field not in GUIDE}
+    setting_names = {field for part in parts for field in contract[part]}
+    derived = {"strategy", "base_delay_ms", "multiplier", "max_delay_ms"}
+    actions = {field for field in setting_names if field.endswith("_action")}
+    missing = {field for field in setting_names - derived - actions if field not in GUIDE}
     assert missing == set()
     assert set(contract) - set(parts) - {"consumer", "provider"} <= set(re.findall(r"[a-z_]+", GUIDE))

@@ -12,14 +12,14 @@ from bench.live.followers import FanOut
 from bench.live.reads import KINDS, Target, compute_ratio
 
 
-def test_a_ratio_is_of_the_same_round() -> None:
-    one = Target("front", 1, "", {"200": [10, 40, 90]})
+def test_ratio_compares_values_of_the_same_round() -> None:
+    front = Target("front", 1, "", {"200": [10, 40, 90]})
     other = Target("nginx", 2, "", {"200": [10, 20, 30]})
-    assert compute_ratio(one, other, "200") == 2
+    assert compute_ratio(front, other, "200") == 2
 
 
 @pytest.mark.parametrize(
-    ("found", "target", "sense", "said"),
+    ("measured", "target", "sense", "expected"),
     [
         (1.2, 1.0, "at least", "at least 1: met"),
         (0.9, 1.0, "at least", "at least 1: missed by 10%"),
@@ -27,16 +27,18 @@ def test_a_ratio_is_of_the_same_round() -> None:
         (2.6, 1.3, "at most", "at most 1.3: missed by 100%"),
     ],
 )
-def test_a_target_that_is_missed_is_said_to_be(found: float, target: float, sense: str, said: str) -> None:
-    assert bench.format_verdict(found, target, sense) == said
+def test_verdict_reports_met_and_missed_targets(measured: float, target: float, sense: str, expected: str) -> None:
+    assert bench.format_verdict(measured, target, sense) == expected
 
 
 def test_the_report_has_a_row_for_each_measurement() -> None:
     same = {kind: [300.0] for kind in KINDS}
     places = [Target(name, 1, "", same, same) for name in ("front", "nginx", "DRF")]
-    told = [FanOut(1_000, [2.0], [1.0], 5.0)]
+    measurements = [FanOut(1_000, [2.0], [1.0], 5.0)]
     rows = [
-        each for each in bench.report(places, told, Namespace(rounds=1, seconds=1), (0, 0)) if each.startswith("| ")
+        line
+        for line in bench.report(places, measurements, Namespace(rounds=1, seconds=1), (0, 0))
+        if line.startswith("| ")
     ]
     assert len(rows) == 2 + 4 + 1  # two header rows, and the results
     assert rows[-1] == "| 1,000 | 2.0 | 1.0 | 2.00 | at most 1.3: missed by 54% | 5.0 | at most 8: met |"
@@ -46,6 +48,6 @@ def test_the_report_has_a_row_for_each_measurement() -> None:
 def test_followers_are_counted_to_the_last(tmp_path: Path) -> None:
     assert shutil.which("gcc")
     followers.build(tmp_path)
-    told = followers.measure(tmp_path, 20, 5)
-    assert (told.count, len(told.front_ms), len(told.loop_ms)) == (20, 5, 5)
-    assert 0 < told.ratio < 1_000
+    measurement = followers.measure(tmp_path, 20, 5)
+    assert (measurement.count, len(measurement.front_ms), len(measurement.loop_ms)) == (20, 5, 5)
+    assert 0 < measurement.ratio < 1_000

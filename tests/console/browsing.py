@@ -17,7 +17,7 @@ def browse(person: Person) -> Client:
     return client
 
 
-class _Form(HTMLParser):
+class _FormParser(HTMLParser):
     def __init__(self, form: str) -> None:
         super().__init__()
         self.form, self.inside = form, False
@@ -25,26 +25,30 @@ class _Form(HTMLParser):
         self.area = self.select = ""
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        given = {name: value or "" for name, value in attrs}
+        attributes = {name: value or "" for name, value in attrs}
         if tag == "form":
-            self.inside = given.get("id", "") == self.form and given.get("method") == "post" and "action" not in given
-            self.inside = self.inside or (bool(self.form) and given.get("id") == self.form)
+            self.inside = (
+                attributes.get("id", "") == self.form
+                and attributes.get("method") == "post"
+                and "action" not in attributes
+            )
+            self.inside = self.inside or (bool(self.form) and attributes.get("id") == self.form)
         elif self.inside:
-            self._control(tag, given)
+            self._read_control(tag, attributes)
 
-    def _control(self, tag: str, given: dict[str, str]) -> None:
-        name = given.get("name", "")
-        sends = given.get("type") not in ("radio", "checkbox", "file") or "checked" in given
+    def _read_control(self, tag: str, attributes: dict[str, str]) -> None:
+        name = attributes.get("name", "")
+        sends = attributes.get("type") not in ("radio", "checkbox", "file") or "checked" in attributes
         if tag == "input" and name and sends:
-            self.sent[name] = given.get("value", "")
+            self.sent[name] = attributes.get("value", "")
         elif tag == "textarea":
             self.area = name
             self.sent[name] = ""
         elif tag == "select":
             self.select = name
             self.sent[name] = ""
-        elif tag == "option" and "selected" in given:
-            self.sent[self.select] = given.get("value", "")
+        elif tag == "option" and "selected" in attributes:
+            self.sent[self.select] = attributes.get("value", "")
 
     def handle_data(self, data: str) -> None:
         if self.area:
@@ -61,15 +65,15 @@ class _Form(HTMLParser):
 
 def form(page: Any, name: str = "") -> dict[str, str]:
     """Return the values of the form with the id `name`, or of the page's form without an id. Excludes buttons."""
-    parser = _Form(name)
+    parser = _FormParser(name)
     parser.feed(page.content.decode())
     return {key: value for key, value in parser.sent.items() if key != "csrfmiddlewaretoken"}
 
 
-def form_in(piece: str) -> dict[str, str]:
+def read_fragment_form(fragment: str) -> dict[str, str]:
     """Return the values of the controls in an HTML fragment."""
-    parser = _Form("piece")
-    parser.feed(f'<form id="piece">{piece}</form>')
+    parser = _FormParser("piece")
+    parser.feed(f'<form id="piece">{fragment}</form>')
     return parser.sent
 
 

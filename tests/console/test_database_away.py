@@ -8,29 +8,29 @@ from django.test import Client
 
 @pytest.fixture
 def database_is_away(db, monkeypatch):
-    def refused(*_):
+    def refuse_connection(*_):
         raise psycopg.OperationalError("connection refused")
 
     with monkeypatch.context() as patch:
-        patch.setattr(connection, "_cursor", lambda name=None: connection.wrap_database_errors(refused)())
+        patch.setattr(connection, "_cursor", lambda name=None: connection.wrap_database_errors(refuse_connection)())
         yield
 
 
 @pytest.mark.parametrize("address", ["/", "/integrations/", "/api/v1/integrations", "/api/v1/settings/x"])
-def test_pages_and_api_answer_503_and_when_to_come_again(database_is_away, address):
+def test_pages_and_api_return_503_with_retry_after(database_is_away, address):
     client = Client(raise_request_exception=False, headers={"Authorization": f"Bearer reg_aaaaaaaa_{'a' * 43}"})
     client.cookies["registry_session"] = "x" * 32
-    answer = client.get(address)
-    assert (answer.status_code, answer["Retry-After"]) == (503, "5")
+    response = client.get(address)
+    assert (response.status_code, response["Retry-After"]) == (503, "5")
     if address.startswith("/api/"):
-        assert answer.json()["type"] == "/api/problems/not-ready"
+        assert response.json()["type"] == "/api/problems/not-ready"
 
 
-def test_what_else_breaks_is_a_500(db, monkeypatch):
-    def breaks(*_):
+def test_other_database_errors_return_500(db, monkeypatch):
+    def run_invalid_query(*_):
         with connection.cursor() as cursor:
             cursor.execute("SELECT pg_sleep('x')")
 
-    monkeypatch.setattr("console.accounts.session.get_next_page", breaks)
-    answer = Client(raise_request_exception=False).get("/sign-in/")
-    assert (answer.status_code, "Retry-After" in answer) == (500, False)
+    monkeypatch.setattr("console.accounts.session.get_next_page", run_invalid_query)
+    response = Client(raise_request_exception=False).get("/sign-in/")
+    assert (response.status_code, "Retry-After" in response) == (500, False)

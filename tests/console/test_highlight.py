@@ -19,11 +19,11 @@ VALUES = st.recursive(
 @example({'$:%s"': ["<b>true</b>", "\\", -1e-20, 1e30, False, None], "": {"100%": '": 1'}})
 def test_json_is_marked_like_any_other_source(value):
     marked = highlight_code(json.dumps(value), "json")
-    shown = html.unescape(re.sub("<[^>]*>", "", marked))
-    assert json.loads(shown) == value
-    assert marked == highlight_code(shown, "proto")
+    plain_text = html.unescape(re.sub("<[^>]*>", "", marked))
+    assert json.loads(plain_text) == value
+    assert marked == highlight_code(plain_text, "proto")
 
 
 @pytest.mark.parametrize("text", ["[" * 5_000 + "]" * 5_000, r'"\ud800"', "{1: NaN}", "9" * 5_000], ids=range(4))
-def test_what_cannot_be_formatted_is_shown_as_written(text):
+def test_unformattable_json_is_shown_verbatim(text):
     assert re.sub("<[^>]*>", "", highlight_code(text, "json")) == text

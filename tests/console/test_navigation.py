@@ -13,15 +13,15 @@ from tests.console.browsing import markup
 DIALOG = {"HX-Request": "true", "HX-Target": "jump-found"}
 
 
-def of(person: Person) -> Client:
+def sign_in(person: Person) -> Client:
     client = Client()
     client.force_login(person)
     return client
 
 
-def pages(client: Client, words: str) -> list[str]:
-    shown: Any = client.get("/search/", {"q": words}, headers=DIALOG)
-    return [page.label for page in shown.context["pages"]]
+def search_pages(client: Client, query: str) -> list[str]:
+    response: Any = client.get("/search/", {"q": query}, headers=DIALOG)
+    return [page.label for page in response.context["pages"]]
 
 
 @pytest.mark.parametrize(
@@ -39,25 +39,25 @@ def pages(client: Client, words: str) -> list[str]:
         ("/account/", None),
     ],
 )
-def test_each_page_belongs_to_a_place(path: str, place: str | None) -> None:
-    found = navigation.find_entry(path)
-    assert (found and found.label) == place
+def test_each_page_belongs_to_a_section(path: str, place: str | None) -> None:
+    section = navigation.find_entry(path)
+    assert (section and section.label) == place
 
 
-def test_the_page_one_is_on_is_marked_among_its_neighbours(approved: Integration, ann: Person) -> None:
-    client = of(ann)
-    for page in (each for place in navigation.ENTRIES for each in place.pages):
-        answer = client.get(page.url, follow=True)
-        assert answer.status_code == 200
-        marked = markup(answer).split('aria-label="Related pages"')[1].split("</nav>")[0]
+def test_current_page_is_marked_in_related_pages(approved: Integration, ann: Person) -> None:
+    client = sign_in(ann)
+    for page in (section_page for place in navigation.ENTRIES for section_page in place.pages):
+        response = client.get(page.url, follow=True)
+        assert response.status_code == 200
+        marked = markup(response).split('aria-label="Related pages"')[1].split("</nav>")[0]
         assert marked.count('aria-current="page"') == 1
         assert f'href="{page.url}" aria-current="page"' in marked
     assert 'aria-label="Related pages"' not in client.get(reverse("integration", args=[approved.slug])).content.decode()
 
 
-def test_the_palette_finds_pages_and_what_one_may_make(approved: Integration, ann: Person, mallory: Person) -> None:
-    assert pages(of(ann), "new int") == ["New integration"]
-    assert pages(of(mallory), "new int") == []
-    assert pages(of(ann), "dlq") == ["Dead letters"]
-    assert "Webhooks" not in pages(of(ann), "webhooks")
-    assert pages(of(ann), "") == []
+def test_palette_finds_pages_and_permitted_actions(approved: Integration, ann: Person, mallory: Person) -> None:
+    assert search_pages(sign_in(ann), "new int") == ["New integration"]
+    assert search_pages(sign_in(mallory), "new int") == []
+    assert search_pages(sign_in(ann), "dlq") == ["Dead letters"]
+    assert "Webhooks" not in search_pages(sign_in(ann), "webhooks")
+    assert search_pages(sign_in(ann), "") == []

@@ -84,19 +84,19 @@ def by_ann(client: Client, ann: Person) -> Client:
     return client
 
 
-@pytest.mark.parametrize(("name", "where", "query", "queries"), FULL)
-def test_a_page_asks_the_database_exactly_this_often(
+@pytest.mark.parametrize(("name", "url_kwargs", "query", "queries"), FULL)
+def test_page_query_counts(
     approved: Integration,
     by_ann: Client,
     django_assert_num_queries: Count,
     name: str,
-    where: Any,
+    url_kwargs: Any,
     query: str,
     queries: int,
 ) -> None:
     with django_assert_num_queries(queries):
-        answer = by_ann.get(reverse(name, kwargs=where) + query)
-    assert answer.status_code == 200
+        response = by_ann.get(reverse(name, kwargs=url_kwargs) + query)
+    assert response.status_code == 200
 
 
 @pytest.mark.parametrize(
@@ -122,16 +122,16 @@ def test_a_page_asks_the_database_exactly_this_often(
         "notices",
     ],
 )
-def test_a_page_with_nothing_to_show_says_what_belongs_there(by_ann: Client, name: str) -> None:
-    answer = by_ann.get(reverse(name))
-    assert answer.status_code == 200
+def test_empty_pages_show_an_empty_state(by_ann: Client, name: str) -> None:
+    response = by_ann.get(reverse(name))
+    assert response.status_code == 200
     if name not in {"rules"}:
-        assert 'class="empty' in answer.content.decode()
+        assert 'class="empty' in response.content.decode()
 
 
 @pytest.mark.parametrize("page", urlpatterns, ids=lambda page: str(page.name))
 def test_nobody_sees_a_page_before_signing_in(client: Client, page: Any) -> None:
-    given = {
+    examples = {
         "slug": "x",
         "code": "x",
         "section": "overview",
@@ -146,7 +146,7 @@ def test_nobody_sees_a_page_before_signing_in(client: Client, page: Any) -> None
         "letter": 1,
         "group": 1,
     }
-    wanted = {name: given.get(name, "x") for name in page.pattern.converters}
+    url_kwargs = {name: examples.get(name, "x") for name in page.pattern.converters}
     if page.name in {
         "sign-in",
         "sign-in-passkey",
@@ -158,18 +158,20 @@ def test_nobody_sees_a_page_before_signing_in(client: Client, page: Any) -> None
         "theme",
     }:
         pytest.skip("This page is open to everyone.")
-    url = reverse(page.name, kwargs=wanted)
-    answer = client.post(url) if page.name == "sign-out" else client.get(url)
-    assert answer.status_code == 302
-    assert answer["Location"].startswith(reverse("sign-in"))
+    url = reverse(page.name, kwargs=url_kwargs)
+    response = client.post(url) if page.name == "sign-out" else client.get(url)
+    assert response.status_code == 302
+    assert response["Location"].startswith(reverse("sign-in"))
 
 
-def test_the_list_costs_the_same_with_ten_rows_and_with_sixty(
+def test_integration_list_query_count_is_constant(
     by_ann: Client, ann: Person, catalog: landscape.Catalog, django_assert_num_queries: Count
 ) -> None:
     for size in (10, 60):
         for number in range(Integration.objects.count(), size):
-            integrations.create(name=f"Number {number:03}", slug=f"n-{number}", document=landscape.document(), by=ann)
+            integrations.create(
+                name=f"Number {number:03}", slug=f"n-{number}", document=landscape.build_document(), by=ann
+            )
         with django_assert_num_queries(8):
             by_ann.get(reverse("integrations"))
 
@@ -185,11 +187,11 @@ def test_pages_of_the_list_go_forth_and_back(by_ann: Client, ann: Person) -> Non
     assert back.context["page"].rows == first.context["page"].rows
 
 
-def test_typing_in_the_search_answers_only_the_rows(approved: Integration, by_ann: Client) -> None:
-    answer = by_ann.get(
+def test_htmx_search_returns_only_the_rows(approved: Integration, by_ann: Client) -> None:
+    response = by_ann.get(
         reverse("integrations"), {"q": "payments"}, headers={"HX-Request": "true", "HX-Target": "found"}
     )
-    page = answer.content.decode()
+    page = response.content.decode()
     assert "Orders to payments" in page
     assert "<html" not in page
 
@@ -212,7 +214,7 @@ ODD = [
     ("name", "parameters"),
     [
         ("search", ("q",)),
-        *((each.page, (*each.filters, "order", "columns", "cursor")) for each in LISTINGS.values()),
+        *((listing.page, (*listing.filters, "order", "columns", "cursor")) for listing in LISTINGS.values()),
         ("tags", ("cursor",)),
         ("redrives", ("cursor",)),
         ("environments", ("cursor",)),
@@ -221,13 +223,13 @@ ODD = [
         ("audit-log", ("chain", "kind", "actor", "subject", "request", "from", "to", "cursor")),
     ],
 )
-def test_odd_input_in_a_search_is_never_an_error_of_ours(
+def test_unusual_search_input_causes_no_server_error(
     approved: Integration, by_ann: Client, name: str, parameters: tuple[str, ...], text: str
 ) -> None:
     for parameter in parameters:
-        answer = by_ann.get(reverse(name), {parameter: text})
-        assert answer.status_code == (400 if parameter == "cursor" and text.strip("\x00") else 200), parameter
-        assert "<script>alert" not in answer.content.decode()
+        response = by_ann.get(reverse(name), {parameter: text})
+        assert response.status_code == (400 if parameter == "cursor" and text.strip("\x00") else 200), parameter
+        assert "<script>alert" not in response.content.decode()
 
 
 @pytest.mark.parametrize(
@@ -248,7 +250,7 @@ def test_odd_input_in_a_search_is_never_an_error_of_ours(
         "/nowhere/",
     ],
 )
-def test_what_is_not_there_is_said_to_be_not_there(approved: Integration, by_ann: Client, path: str) -> None:
-    answer = by_ann.get(path)
-    assert answer.status_code == 404
-    assert "Page not found" in answer.content.decode()
+def test_unknown_objects_return_the_404_page(approved: Integration, by_ann: Client, path: str) -> None:
+    response = by_ann.get(path)
+    assert response.status_code == 404
+    assert "Page not found" in response.content.decode()

@@ -22,14 +22,14 @@ def by_ann(client: Client, ann: Person) -> Client:
     return client
 
 
-def links(page: Any) -> list[str]:
+def list_links(page: Any) -> list[str]:
     content = markup(page).split("<main", 1)[-1].split("<footer", 1)[0]
-    return [unescape(each) for each in re.findall(r'<a class="row-link[^"]*" href="([^"]+)"', content)]
+    return [unescape(href) for href in re.findall(r'<a class="row-link[^"]*" href="([^"]+)"', content)]
 
 
-def test_what_was_found_is_grouped_marked_and_linked(approved: Integration, by_ann: Client) -> None:
+def test_results_are_grouped_highlighted_and_linked(approved: Integration, by_ann: Client) -> None:
     page = by_ann.get(reverse("search"), {"q": "create"})
-    assert links(page) == ["/integrations/orders-to-payments/#contract-1-operation-1"]
+    assert list_links(page) == ["/integrations/orders-to-payments/#contract-1-operation-1"]
     assert "Operations 1 POST /payments Orders to payments › Contracts › payments-api Name: create -payment" in text(
         page
     )
@@ -37,7 +37,7 @@ def test_what_was_found_is_grouped_marked_and_linked(approved: Integration, by_a
 
 
 @pytest.mark.parametrize(
-    ("asked", "link"),
+    ("query", "link"),
     [
         ("orders in:integrations", "/integrations/orders-to-payments/"),
         ("order-service in:systems", "/systems/order-service/"),
@@ -48,39 +48,39 @@ def test_what_was_found_is_grouped_marked_and_linked(approved: Integration, by_a
         ("orders 1.0 in:revisions", "/integrations/orders-to-payments/?revision=1.0"),
     ],
 )
-def test_each_kind_leads_to_its_page(approved: Integration, by_ann: Client, ann: Person, asked: str, link: str) -> None:
+def test_each_kind_leads_to_its_page(approved: Integration, by_ann: Client, ann: Person, query: str, link: str) -> None:
     labels.tag([approved.pk], ["pci-dss"], by=ann)
-    assert links(by_ann.get(reverse("search"), {"q": asked})) == [link]
+    assert list_links(by_ann.get(reverse("search"), {"q": query})) == [link]
     assert by_ann.get(link).status_code == 200
 
 
-def test_an_etag_leads_to_where_it_is_served(approved: Integration, by_ann: Client) -> None:
+def test_etag_search_links_to_the_serving_environment(approved: Integration, by_ann: Client) -> None:
     release = Release.objects.get(environment__slug="staging")
     page = by_ann.get(reverse("search"), {"q": release.etag})
-    assert links(page) == ["/integrations/orders-to-payments/live/?environment=staging"]
+    assert list_links(page) == ["/integrations/orders-to-payments/live/?environment=staging"]
 
 
-def test_a_request_id_leads_to_its_acts(approved: Integration, by_ann: Client) -> None:
+def test_request_id_search_links_to_its_events(approved: Integration, by_ann: Client) -> None:
     by_ann.post(reverse("draft-new", args=[approved.slug]), headers={"X-Request-ID": "0f3a-4711-incident"})
     page = by_ann.get(reverse("search"), {"q": "0f3a-4711-incident"})
-    assert links(page) == ["/trail/?request=0f3a-4711-incident"]
-    assert "revision.started" in text(by_ann.get(links(page)[0]))
+    assert list_links(page) == ["/trail/?request=0f3a-4711-incident"]
+    assert "revision.started" in text(by_ann.get(list_links(page)[0]))
     assert "revision.started" not in text(by_ann.get(reverse("audit-log"), {"request": "another"}))
 
 
-@pytest.mark.parametrize("story", files.load_stories(), ids=lambda each: each.slug)
-def test_every_link_into_a_document_leads_somewhere(by_ann: Client, ann: Person, story: files.Story) -> None:
-    made = integrations.create(name=story.name, slug=story.slug, document=story.steps[-1].document, by=ann)
+@pytest.mark.parametrize("story", files.load_stories(), ids=lambda story: story.slug)
+def test_every_search_anchor_exists_in_the_document(by_ann: Client, ann: Person, story: files.Story) -> None:
+    integration = integrations.create(name=story.name, slug=story.slug, document=story.steps[-1].document, by=ann)
     page = by_ann.get(reverse("integration", args=[story.slug])).content.decode()
     places = re.findall(r'\bid="([^"]+)"', page)
     assert len(places) == len(set(places))
     anchors = set()
-    for each in SearchEntry.objects.filter(integration=made):
-        anchors |= {each.anchor, *(anchor for _, anchor, _ in each.lines)}
+    for entry in SearchEntry.objects.filter(integration=integration):
+        anchors |= {entry.anchor, *(anchor for _, anchor, _ in entry.lines)}
     assert anchors - {""} <= set(places)
 
 
-def test_what_was_found_cannot_break_the_page(by_ann: Client, ann: Person) -> None:
+def test_markup_in_results_is_escaped(by_ann: Client, ann: Person) -> None:
     evil = "<script>alert('x')</script><img src=x onerror=alert(1)>\"'"
     document = {"overview": {"purpose": evil}, "topics": [{"name": evil}], "events": [{"name": evil, "type": evil}]}
     integrations.create(name=evil, slug="evil", document=document, by=ann)
@@ -92,7 +92,7 @@ def test_what_was_found_cannot_break_the_page(by_ann: Client, ann: Person) -> No
         assert "<img src" not in content
 
 
-def test_the_dialog_is_answered_with_choices_alone(approved: Integration, by_ann: Client) -> None:
+def test_dialog_request_returns_only_options(approved: Integration, by_ann: Client) -> None:
     content = by_ann.get(reverse("search"), {"q": "payment"}, headers=DIALOG).content.decode()
     assert "<html" not in content
     assert content.count('role="option"') > 4
@@ -100,7 +100,7 @@ def test_the_dialog_is_answered_with_choices_alone(approved: Integration, by_ann
     assert 'href="/search/?q=payment"' in content
 
 
-def test_typing_in_the_page_answers_only_what_was_found(approved: Integration, by_ann: Client) -> None:
+def test_htmx_search_returns_only_the_results(approved: Integration, by_ann: Client) -> None:
     headers = {"HX-Request": "true", "HX-Target": "search-found"}
     content = by_ann.get(reverse("search"), {"q": "payment"}, headers=headers).content.decode()
     assert "<html" not in content
@@ -108,7 +108,7 @@ def test_typing_in_the_page_answers_only_what_was_found(approved: Integration, b
 
 
 @pytest.mark.parametrize(
-    ("asked", "told"),
+    ("query", "hint"),
     [
         ("", "also finds payments-api and createPayment"),
         ("💥", "Enter a word of letters or digits"),
@@ -119,25 +119,27 @@ def test_typing_in_the_page_answers_only_what_was_found(approved: Integration, b
         ("payments type:magic", "type: takes synchronous, asynchronous, bidirectional, file_based. It was ignored."),
     ],
 )
-def test_the_page_says_what_to_try(approved: Integration, by_ann: Client, asked: str, told: str) -> None:
-    assert told.replace(" ,", ",").replace(" .", ".") in text(by_ann.get(reverse("search"), {"q": asked})).replace(
+def test_search_page_shows_hints_for_unsuccessful_queries(
+    approved: Integration, by_ann: Client, query: str, hint: str
+) -> None:
+    assert hint.replace(" ,", ",").replace(" .", ".") in text(by_ann.get(reverse("search"), {"q": query})).replace(
         " ,", ","
     ).replace(" .", ".")
 
 
-def test_of_many_the_rest_is_one_link_away(by_ann: Client, ann: Person) -> None:
+def test_truncated_group_links_to_more_results(by_ann: Client, ann: Person) -> None:
     topics = [{"name": f"payments.{number:03}"} for number in range(120)]
     integrations.create(name="Many", slug="many", document={"topics": topics}, by=ann)
     page = by_ann.get(reverse("search"), {"q": "payments"})
     assert "Topics 100 or more" in text(page)
     assert 'href="/search/?q=payments+in%3Atopics"' in page.content.decode()
     page = by_ann.get("/search/?q=payments+in%3Atopics")
-    assert len(links(page)) == 50
+    assert len(list_links(page)) == 50
     assert "Showing the best 50. Add a word to narrow the results." in text(page)
     assert 'href="/search/?q=payments"' in page.content.decode()
 
 
-def test_the_box_in_the_bar_asks_for_everything(by_ann: Client) -> None:
+def test_header_search_box_submits_to_global_search(by_ann: Client) -> None:
     bar = by_ann.get(reverse("home")).content.decode().split("<main", 1)[0]
     assert re.search(r'<form class="bar-search"[^>]+action="/search/"', bar)
 
@@ -147,13 +149,13 @@ def test_a_list_without_a_match_leads_to_the_search(approved: Integration, by_an
     assert 'href="/search/?q=RATE%20LIMITED%20%26%20more"' in page.content.decode()
 
 
-def test_an_external_user_finds_in_their_own_integration_what_others_find(
+def test_external_user_gets_the_same_results_for_own_integrations(
     client: Client, approved: Integration, cora: Person
 ) -> None:
     client.force_login(cora)
     for query in ("payments", "in:contracts team:payments", "orders -zebra"):
-        found = []
+        hit_lists = []
         for is_external in (False, True):
             Person.objects.filter(pk=cora.pk).update(is_external=is_external)
-            found.append(list(client.get("/search/", {"q": query}).context["answer"].hits))
-        assert found[0] == found[1] != [], query
+            hit_lists.append(list(client.get("/search/", {"q": query}).context["answer"].hits))
+        assert hit_lists[0] == hit_lists[1] != [], query

@@ -17,7 +17,7 @@ from tests import states
 
 
 @pytest.mark.parametrize(
-    ("age", "words"),
+    ("age", "label"),
     [
         (timedelta(seconds=3), "just now"),
         (timedelta(seconds=50), "50 seconds ago"),
@@ -27,11 +27,11 @@ from tests import states
         (timedelta(days=-2), "in 2 days"),
     ],
 )
-def test_moments_are_told_from_now_with_the_exact_one_on_hover(age: timedelta, words: str) -> None:
-    told = shown.ago(timezone.now() - age)
-    assert f">{words}</time>" in told
-    assert 'datetime="' in told
-    assert 'title="' in told
+def test_times_are_relative_with_the_exact_time_on_hover(age: timedelta, label: str) -> None:
+    html = shown.ago(timezone.now() - age)
+    assert f">{label}</time>" in html
+    assert 'datetime="' in html
+    assert 'title="' in html
 
 
 def test_durations_are_words_with_the_original_on_hover() -> None:
@@ -53,7 +53,7 @@ def test_values_have_their_units(value: object, unit: str, text: str) -> None:
 
 
 @pytest.mark.parametrize("value", [None, "", ()])
-def test_holes_are_named(value: object) -> None:
+def test_empty_values_show_not_stated(value: object) -> None:
     assert "Not stated" in shown.or_not_stated(value)
 
 
@@ -74,7 +74,7 @@ def test_json_is_laid_out_and_coloured() -> None:
     )
 
 
-def marked(change: Change) -> str:
+def render_change(change: Change) -> str:
     return Marker().cells(change).whole
 
 
@@ -82,20 +82,20 @@ def marked(change: Change) -> str:
     ("before", "after"), [(None, HOSTILE), (HOSTILE, None), (HOSTILE, "a b c d e f"), ([HOSTILE], ["x"])]
 )
 def test_marked_changes_are_escaped(before: object, after: object) -> None:
-    assert "<img" not in marked(Change("overview.purpose", "Purpose", "changed", before, after))
+    assert "<img" not in render_change(Change("overview.purpose", "Purpose", "changed", before, after))
 
 
 def test_prose_is_marked_word_by_word() -> None:
     change = Change(
         "overview.purpose", "Purpose", "changed", "Take the money once, always.", "Take the money twice, always."
     )
-    assert marked(change) == '<div class="text">Take the money <del>once</del><ins>twice</ins>, always.</div>'
+    assert render_change(change) == '<div class="text">Take the money <del>once</del><ins>twice</ins>, always.</div>'
 
 
 def test_numbers_are_marked_with_units() -> None:
     change = Change("x", "Read", "changed", 2000, 3000, "ms")
     assert (
-        marked(change)
+        render_change(change)
         == '<del>2,000\xa0ms</del> <span class="arrow">→</span> <ins>3,000\xa0ms</ins> <span class="ratio">+50 %</span>'
     )
 
@@ -122,7 +122,7 @@ def test_the_rows_of_a_schema_are_escaped():
 @pytest.mark.parametrize(("total", "is_coloured"), [(20, True), (21, False)])
 def test_a_large_record_shows_its_folded_schemas_without_colours(client, ann, total, is_coloured):
     contracts = [{"name": f"api-{n}", "operations": [{"request_schema": '{"title":"<img>"}'}]} for n in range(total)]
-    integration = states.integration({"contracts": contracts}, by=ann)
+    integration = states.create_integration({"contracts": contracts}, by=ann)
     client.force_login(ann)
     page = client.get(f"/integrations/{integration.slug}/").text
     folded = page.partition("<summary>JSON Schema</summary>")[2].partition("</details>")[0]

@@ -5,14 +5,14 @@ from urllib.parse import parse_qs, urlsplit
 import pytest
 from django.test import Client
 
-WHERE = "/integrations/orders-to-payments/review/?on=sla.rto"
+PAGE_URL = "/integrations/orders-to-payments/review/?on=sla.rto"
 ACTION = "/integrations/orders-to-payments/threads/"
 
 
-def next_page(answer):
+def get_next_url(response):
     """Return the URL that the user is redirected to after signing in."""
-    assert answer.status_code == 302
-    to = urlsplit(answer["Location"])
+    assert response.status_code == 302
+    to = urlsplit(response["Location"])
     assert to.path == "/sign-in/"
     return parse_qs(to.query)["next"]
 
@@ -21,7 +21,7 @@ def next_page(answer):
 @pytest.mark.parametrize(
     ("sent_from", "page"),
     [
-        (f"http://testserver{WHERE}", [WHERE]),
+        (f"http://testserver{PAGE_URL}", [PAGE_URL]),
         ("https://other.example.com/integrations/", ["/"]),
         ("nonsense", ["/"]),
         ("", ["/"]),
@@ -29,10 +29,10 @@ def next_page(answer):
 )
 def test_a_form_leads_back_to_its_page(db, checks, sent_from, page):
     client = Client(enforce_csrf_checks=checks)
-    assert next_page(client.post(ACTION, {"text": "Why?"}, headers={"Referer": sent_from})) == page
+    assert get_next_url(client.post(ACTION, {"text": "Why?"}, headers={"Referer": sent_from})) == page
 
 
-def test_who_is_signed_in_is_told_that_the_form_is_out_of_date(db, ann):
+def test_signed_in_user_gets_403_without_csrf_token(db, ann):
     client = Client(enforce_csrf_checks=True)
     client.force_login(ann)
     assert client.post(ACTION, {"text": "Why?"}).status_code == 403

@@ -19,17 +19,17 @@ PAGES = sorted(
 LINK = re.compile(r"\]\((?!https?://|mailto:)([^)#\s]*)(?:#([^)\s]+))?\)")
 
 
-def anchors(page: Path) -> set[str]:
+def list_anchors(page: Path) -> set[str]:
     heads = re.findall(r"^#+ (.+)$", page.read_text(encoding="utf-8"), re.MULTILINE)
     return {re.sub(r"[^\w\- ]", "", head.lower()).replace(" ", "-") for head in heads}
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(PROJECT)))
-def test_links_lead_somewhere(page: Path) -> None:
+def test_relative_links_resolve(page: Path) -> None:
     for path, anchor in LINK.findall(page.read_text(encoding="utf-8")):
-        place = (page.parent / path).resolve() if path else page
-        assert place.exists(), path
-        assert not anchor or anchor in anchors(place), f"{path}#{anchor}"
+        target = (page.parent / path).resolve() if path else page
+        assert target.exists(), path
+        assert not anchor or anchor in list_anchors(target), f"{path}#{anchor}"
 
 
 def test_reference_of_record_fields_is_current() -> None:
@@ -43,23 +43,25 @@ def test_every_setting_is_in_the_reference_and_in_compose() -> None:
 
 
 def test_every_package_is_in_the_list_of_licences() -> None:
-    listed = (PROJECT / "docs/reference/licences.md").read_text(encoding="utf-8")
+    licenses = (PROJECT / "docs/reference/licences.md").read_text(encoding="utf-8")
     # Packages with a marker depend on the system or the version of Python.
     always = re.findall(r"^([a-z0-9-]+)\S*==\S+ \\$", (PROJECT / "requirements/embedded.txt").read_text(), re.MULTILINE)
-    assert always and [name for name in always if f"| {name} |" not in listed] == [], "run python -m server.references"
+    assert always and [name for name in always if f"| {name} |" not in licenses] == [], (
+        "run python -m server.references"
+    )
 
 
 def test_every_metric_is_in_the_reference() -> None:
     reference = (PROJECT / "docs/reference/metrics.md").read_text(encoding="utf-8")
-    named = {
+    metric_names = {
         name
         for source in ("api/monitoring/metrics.py", "server/front/numbers.py")
         for name in re.findall(r'"(registry_[a-z_]+)"', (PROJECT / source).read_text(encoding="utf-8"))
     }
-    assert {name for name in named if name not in reference} == set()
+    assert {name for name in metric_names if name not in reference} == set()
 
 
 def test_every_command_is_in_the_reference() -> None:
     reference = (PROJECT / "docs/reference/commands.md").read_text(encoding="utf-8")
-    commands = {each.stem for each in (PROJECT / "registry/management/commands").glob("[!_]*.py")}
+    commands = {path.stem for path in (PROJECT / "registry/management/commands").glob("[!_]*.py")}
     assert {name for name in commands if f"`{name}" not in reference} == set()

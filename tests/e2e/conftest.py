@@ -26,7 +26,7 @@ expect.set_options(timeout=20_000)
 PICTURES = Path(os.environ.get("ARTIFACTS", PROJECT / "var" / "pictures"))
 ARE_PICTURES_WANTED = bool(os.environ.get("ARTIFACTS") or os.environ.get("UPDATE_PICTURES"))
 WIDE, NARROW = {"width": 1440, "height": 900}, {"width": 390, "height": 844}
-STILL = {"reduced_motion": "reduce"}
+REDUCED_MOTION = {"reduced_motion": "reduce"}
 """Disables smooth scrolling, which would move elements away from the mouse."""
 ACCESSIBILITY = Path(__file__).with_name("accessibility.js").read_text(encoding="utf-8")
 FEWER_PROCESSES = (
@@ -53,28 +53,28 @@ def browser() -> Iterator[Browser]:
 @pytest.fixture
 def context(browser: Browser, live_server: object) -> Iterator[BrowserContext]:
     """A browser context for one user. The test fails if a page logs an error."""
-    with watched(browser) as context:
+    with WatchedContext(browser) as context:
         yield context
 
 
-class watched:
+class WatchedContext:
     """A browser context that collects console errors and failed requests. There must be none at the end."""
 
     def __init__(self, browser: Browser, **options: object) -> None:
-        self.context = browser.new_context(viewport=WIDE, **STILL | options)  # type: ignore[arg-type]
-        self.complaints: list[str] = []
-        self.context.on("console", lambda said: self.hear(said.text) if said.type == "error" else None)
-        self.context.on("weberror", lambda error: self.complaints.append(str(error.error)))
+        self.context = browser.new_context(viewport=WIDE, **REDUCED_MOTION | options)  # type: ignore[arg-type]
+        self.errors: list[str] = []
+        self.context.on("console", lambda message: self.record_error(message.text) if message.type == "error" else None)
+        self.context.on("weberror", lambda error: self.errors.append(str(error.error)))
 
-    def hear(self, complaint: str) -> None:
+    def record_error(self, message: str) -> None:
         """Collect an error. Ignores 4xx responses, which are expected for invalid input.
 
         When a page is left, its requests are cancelled, which htmx reports twice.
         """
-        if complaint.startswith("htmx:sendAbort"):
-            self.complaints = [each for each in self.complaints if not each.startswith("htmx:afterRequest")]
-        elif "the server responded with a status of 4" not in complaint:
-            self.complaints.append(complaint)
+        if message.startswith("htmx:sendAbort"):
+            self.errors = [error for error in self.errors if not error.startswith("htmx:afterRequest")]
+        elif "the server responded with a status of 4" not in message:
+            self.errors.append(message)
 
     def __enter__(self) -> BrowserContext:
         return self.context
@@ -82,7 +82,7 @@ class watched:
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
         self.context.close()
         if kind is None:
-            assert self.complaints == []
+            assert self.errors == []
 
 
 def give_session(context: BrowserContext, username: str, url: str) -> None:
@@ -102,15 +102,15 @@ def demo(transactional_db: None) -> None:
 @pytest.fixture
 def visit(browser: Browser, demo: None, live_server: LiveServer) -> Iterator[Callable[..., Page]]:
     """`visit("ann")` returns an empty page in a new browser context in which ann is signed in."""
-    windows: list[watched] = []
+    windows: list[WatchedContext] = []
 
-    def signed_in(name: str, **options: Any) -> Page:
-        window = watched(browser, base_url=live_server.url, **options)
+    def open_page(name: str, **options: Any) -> Page:
+        window = WatchedContext(browser, base_url=live_server.url, **options)
         windows.append(window)
         give_session(window.context, name, live_server.url)
         return window.context.new_page()
 
-    yield signed_in
+    yield open_page
     for window in windows:
         window.__exit__(None)
 
@@ -142,17 +142,17 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
     if report.when == "call" and report.failed and browser:
         pages = [page for context in browser.contexts for page in context.pages]
         for number, page in enumerate(pages, 1):
-            report.sections.append((f"Page {number}: {page.url}", described(page, f"failed-{item.name}-{number}")))
+            report.sections.append((f"Page {number}: {page.url}", describe_page(page, f"failed-{item.name}-{number}")))
     return report
 
 
-def described(page: Page, name: str) -> str:
+def describe_page(page: Page, name: str) -> str:
     try:
-        shown = page.locator("body").aria_snapshot(timeout=2_000)
+        snapshot = page.locator("body").aria_snapshot(timeout=2_000)
         take_picture(page, re.sub(r"[^\w.-]+", "-", name))
     except Error as error:
         return f"It could not be read: {error}"
-    return f"{shown[:6_000]}\n(pictures are in {PICTURES})"
+    return f"{snapshot[:6_000]}\n(pictures are in {PICTURES})"
 
 
 @pytest.fixture(scope="session")
@@ -160,29 +160,29 @@ def violations() -> Callable[..., list[str]]:
     """Return axe's violations on a page, one per line. Without `rules`, only checks colour contrast."""
     judged: set[str] = set()
 
-    def found(page: Page, rules: Sequence[str] = RULES) -> list[str]:
+    def find_violations(page: Page, rules: Sequence[str] = RULES) -> list[str]:
         if not page.evaluate("'axe' in window"):
             page.evaluate(AXE_SCRIPT)
-        wrong, good = page.evaluate(ACCESSIBILITY, {"rules": rules, "judged": list(judged)})
-        judged.update(good)
-        return list(wrong)
+        problems, passed = page.evaluate(ACCESSIBILITY, {"rules": rules, "judged": list(judged)})
+        judged.update(passed)
+        return list(problems)
 
-    return found
+    return find_violations
 
 
 @pytest.fixture
 def flaws(violations: Callable[[Page], list[str]]) -> Callable[[Page], list[str]]:
     """Return axe's violations on a page, and visible layout errors."""
 
-    def found(page: Page) -> list[str]:
-        wrong = violations(page)
+    def find_problems(page: Page) -> list[str]:
+        problems = violations(page)
         if page.evaluate("document.documentElement.scrollWidth > document.documentElement.clientWidth"):
-            wrong.append("the page scrolls sideways")
+            problems.append("the page scrolls sideways")
         if page.evaluate("[...document.querySelectorAll('dialog:not([open])')].some((each) => each.checkVisibility())"):
-            wrong.append("a dialog shows that nobody opened")
-        return wrong
+            problems.append("a dialog shows that nobody opened")
+        return problems
 
-    return found
+    return find_problems
 
 
 @pytest.fixture
@@ -194,28 +194,28 @@ def flaws_of(
     `prepare` is called on the page before it is checked.
     """
 
-    def found(
+    def check_page(
         page: Page, path: str, name: str, *, prepare: Callable[[Page], None] | None = None, status: int = 200
     ) -> dict[str, list[str]]:
-        wrong = {}
+        problems_by_layout = {}
         for width, size in (("wide", WIDE), ("narrow", NARROW)):
             page.set_viewport_size(size)  # type: ignore[arg-type]
             page.emulate_media(color_scheme="light")
             # Reload the page if `prepare` changed it, because the changes may not fit the other width.
             if width == "wide" or prepare:
-                answer = page.goto(path)
-                assert answer is not None
-                assert answer.status == status, f"{path} answered {answer.status}"
+                response = page.goto(path)
+                assert response is not None
+                assert response.status == status, f"{path} answered {response.status}"
             else:
                 # The page's scripts only hear of the new width with the next frame.
                 page.evaluate("new Promise(requestAnimationFrame)")
             if prepare:
                 prepare(page)
             picture(page, f"{name}-{width}-light")
-            wrong[f"{name}, {width}"] = flaws(page)
+            problems_by_layout[f"{name}, {width}"] = flaws(page)
             page.emulate_media(color_scheme="dark")
             picture(page, f"{name}-{width}-dark")
-            wrong[f"{name}, {width} and dark"] = violations(page, rules=[])
-        return {look: each for look, each in wrong.items() if each}
+            problems_by_layout[f"{name}, {width} and dark"] = violations(page, rules=[])
+        return {layout: problems for layout, problems in problems_by_layout.items() if problems}
 
-    return found
+    return check_page

@@ -70,7 +70,7 @@ class Hands:
             self.checked.add(url)
             self.started += time.monotonic() - before
 
-    def figures(self) -> list[object]:
+    def list_figures(self) -> list[object]:
         person = (self.keys + self.characters) * KEY_SECONDS + self.clicks * POINT_SECONDS + self.steps * THINK_SECONDS
         script = time.monotonic() - self.started
         return [self.keys, self.clicks, self.characters, len(self.checked), round(script, 1), round(person)]

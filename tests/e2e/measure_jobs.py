@@ -14,22 +14,22 @@ from tests.e2e.hands import Hands
 pytestmark = pytest.mark.browser
 
 
-def link(hands, name):
+def find_link(hands, name):
     return hands.page.get_by_role("link", name=re.compile(name)).first
 
 
-def button(hands, name):
+def find_button(hands, name):
     return hands.page.get_by_role("button", name=re.compile(name)).first
 
 
 def write(hands):
     """Create a draft from a template, and state its purpose."""
     page = hands.page
-    hands.use(link(hands, "New integration"))
+    hands.use(find_link(hands, "New integration"))
     hands.write(page.get_by_label("Name", exact=True), "Orders to gift cards")
-    hands.use(button(hands, "Create draft"), keys=("Enter",))
+    hands.use(find_button(hands, "Create draft"), keys=("Enter",))
     hands.write(page.locator("[name='overview.purpose']"), "Pay with a gift card.")
-    hands.use(button(hands, "Save and next"), palette="ne")
+    hands.use(find_button(hands, "Save and next"), palette="ne")
     page.wait_for_url(lambda url: "/overview/" not in url)
     hands.see(page.locator("#sheet"))
     assert "gift card" in Integration.objects.get(slug="orders-to-gift-cards").purpose
@@ -51,7 +51,7 @@ def sign(hands):
     page = hands.page
     hands.use(page.locator(".row-link").first, keys=("j", "Enter"))
     hands.write(page.get_by_label("Confirm with your password"), files.load_password(), keys=("s",))
-    hands.use(button(hands, "^Sign a"), keys=("Enter",))
+    hands.use(find_button(hands, "^Sign a"), keys=("Enter",))
     hands.see(page.locator(".seats .is-signed", has_text="Provider team lead"))
 
 
@@ -63,23 +63,23 @@ def roll_back(hands):
         hands.steps += 1
         hands.jump("orders to pay", "Orders to payments")
     else:
-        hands.use(link(hands, "^Integrations$"))
-        hands.use(link(hands, "^Orders to payments$"))
+        hands.use(find_link(hands, "^Integrations$"))
+        hands.use(find_link(hands, "^Orders to payments$"))
     hands.use(page.locator(".tabs").get_by_role("link", name="Live settings"), palette="li")
-    hands.use(link(hands, "Releases and rolling back"), palette="ro")
-    hands.use(link(hands, "Roll back.* in Production"), palette="ro")
+    hands.use(find_link(hands, "Releases and rolling back"), palette="ro")
+    hands.use(find_link(hands, "Roll back.* in Production"), palette="ro")
     hands.write(page.get_by_label("Reason"), "Payments is overloaded")
-    hands.use(button(hands, "Roll back to"))
+    hands.use(find_button(hands, "Roll back to"))
     hands.see(page.get_by_text("Production serves 1.0 again, as release"))
 
 
 def redrive(hands):
     page = hands.page
     hands.use(page.locator(".row-link").first, keys=("j", "Enter"))
-    hands.use(link(hands, "UnknownTenantException"))
+    hands.use(find_link(hands, "UnknownTenantException"))
     hands.use(page.locator(".yours").get_by_role("link", name="redrive"), palette="red")
     hands.write(page.get_by_label("Reason", exact=True), "The tenant exists now")
-    hands.use(button(hands, r"Redrive \d"))
+    hands.use(find_button(hands, r"Redrive \d"))
     page.wait_for_url(re.compile(r"/redrives/\d"))
     hands.see(page.get_by_role("heading", level=1))
 
@@ -88,17 +88,17 @@ def redrive(hands):
 @pytest.mark.parametrize(
     ("job", "user"), [(write, "ann"), (review, "paul"), (sign, "paul"), (roll_back, "zoe"), (redrive, "ops")]
 )
-def test_a_job(visit, flaws, picture, job, user, device):
+def test_job_is_completed_on_each_device(visit, flaws, picture, job, user, device):
     page = visit(user, has_touch=device == "phone")
     page.goto("/")
     if device == "phone":
         page.set_viewport_size(NARROW)
 
-    def check(shown):
-        picture(shown, f"job-{job.__name__}-{device}-{len(hands.checked)}")
-        return flaws(shown)
+    def check(current_page):
+        picture(current_page, f"job-{job.__name__}-{device}-{len(hands.checked)}")
+        return flaws(current_page)
 
     hands = Hands(page, device, check)
     hands.see(page.get_by_role("heading", name="Inbox"))
     job(hands)
-    print("\n|", " | ".join(map(str, [job.__name__.replace("_", " "), device, *hands.figures()])), "|")
+    print("\n|", " | ".join(map(str, [job.__name__.replace("_", " "), device, *hands.list_figures()])), "|")

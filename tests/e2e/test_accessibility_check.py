@@ -27,5 +27,5 @@ def test_a_fault_is_found_after_a_similar_page_passed(context, violations, good,
     page.set_content(PAGE.format(good))
     assert violations(page) == []
     page.set_content(PAGE.format(bad))
-    assert [each.partition(":")[0] for each in violations(page)] == [rule]
+    assert [violation.partition(":")[0] for violation in violations(page)] == [rule]
     assert len(violations(page, rules=[])) == (rule == "color-contrast")

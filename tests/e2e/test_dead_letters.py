@@ -24,28 +24,28 @@ pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
 
 @pytest.fixture
 def stream() -> Iterator[Stream]:
-    one = redriving.stream()
-    yield one
-    one.client.delete(one.name, f"{one.name}.dead")
-    one.client.close()
+    redis_stream = redriving.create_stream()
+    yield redis_stream
+    redis_stream.client.delete(redis_stream.name, f"{redis_stream.name}.dead")
+    redis_stream.client.close()
 
 
 @pytest.fixture
 def design_document(stream: Stream) -> dict[str, Any]:
-    return redriving.document(stream.name)
+    return redriving.build_document(stream.name)
 
 
 @pytest.fixture
 def source(approved: Integration, stream: Stream, ada: Person) -> DeadLetterSource:
-    at = letters.broker(Environment.objects.get(slug="production"), url=settings.REDIS_URL)
-    made = sources.define(approved, at, topic=stream.name, place=f"{stream.name}.dead", by=ada)
-    return sources.change_mode(made, "cursor", agreed=True, by=ada)
+    broker = letters.create_broker(Environment.objects.get(slug="production"), url=settings.REDIS_URL)
+    defined_source = sources.define(approved, broker, topic=stream.name, place=f"{stream.name}.dead", by=ada)
+    return sources.change_mode(defined_source, "cursor", agreed=True, by=ada)
 
 
-def test_a_letter_is_sent_back_from_the_browser_and_its_consumer_finds_it(
+def test_letter_redriven_in_the_browser_reaches_its_stream(
     live_server: Any, context: BrowserContext, source: DeadLetterSource, stream: Stream, ops: Person
 ) -> None:
-    ops.groups.add(landscape.group_of("on-call"))
+    ops.groups.add(landscape.get_group("on-call"))
     stream.client.xadd(source.place, {"body": '{"order": 7}', "message-id": "evt-7"})
     assert collecting.collect(source.pk) == 1
     page = context.new_page()
@@ -60,19 +60,19 @@ def test_a_letter_is_sent_back_from_the_browser_and_its_consumer_finds_it(
     page.evaluate("document.activeElement.blur()")
     expect(page.get_by_role("heading", level=1)).to_contain_text("Finished", timeout=15_000)
     expect(page.get_by_role("img", name="1 sent")).to_be_visible()
-    assert [(each["message-id"], each["body"]) for each in stream.messages()] == [("evt-7", '{"order": 7}')]
+    assert [(message["message-id"], message["body"]) for message in stream.messages()] == [("evt-7", '{"order": 7}')]
 
 
-def test_a_refusal_stays_where_the_page_would_have_refreshed_it_away(
+def test_error_message_survives_auto_refresh(
     live_server: Any, context: BrowserContext, source: DeadLetterSource, ops: Person
 ) -> None:
-    ops.groups.add(landscape.group_of("on-call"))
-    job = redriving.begun(source, letters.letter(source), by=ops)
+    ops.groups.add(landscape.get_group("on-call"))
+    job = redriving.start_redrive(source, letters.create_letter(source), by=ops)
     page = context.new_page()
     sign_in(page, live_server.url, ops)
     page.goto(live_server.url + reverse("redrive", args=[job.pk]))
-    shown = page.locator("#redrive")
-    expect(shown).to_have_attribute("data-refreshes", "")
+    panel = page.locator("#redrive")
+    expect(panel).to_have_attribute("data-refreshes", "")
     page.get_by_label("Reason").fill("x" * 500)
     page.get_by_label("Reason").evaluate("each => { each.maxLength = 600; each.value += '\\nyz'; }")
     page.get_by_role("button", name="Cancel").click()
@@ -83,7 +83,7 @@ def test_a_refusal_stays_where_the_page_would_have_refreshed_it_away(
     expect(refusal).to_be_visible()
     expect(page.get_by_label("Reason")).to_have_value("x" * 500 + "\nyz")
     page.get_by_role("link", name="Refresh").click()
-    expect(shown).to_have_attribute("data-refreshes", "")
+    expect(panel).to_have_attribute("data-refreshes", "")
     page.get_by_role("button", name="Pause").click()
     expect(page.get_by_text("By Otto Ops, without a reason.")).to_be_visible()
 
@@ -95,23 +95,26 @@ def test_every_page_of_dead_letters_and_redrives_is_accessible_and_fits(
     ada: Person,
     flaws_of: Callable[..., dict[str, list[str]]],
 ) -> None:
-    ada.groups.add(landscape.group_of("on-call"))
-    one, two = letters.letter(source, key=b"7"), letters.letter(source, message="HTTP 400 VALIDATION_ERROR")
+    ada.groups.add(landscape.get_group("on-call"))
+    keyed, unprocessable = (
+        letters.create_letter(source, key=b"7"),
+        letters.create_letter(source, message="HTTP 400 VALIDATION_ERROR"),
+    )
     DeadLetterSource.objects.update(masked=["email"])
-    fixed = letters.letter(source, body=b'{"email": "x", "order": 1}', headers=[("tenant", "a\u202eb")])
+    fixed = letters.create_letter(source, body=b'{"email": "x", "order": 1}', headers=[("tenant", "a\u202eb")])
     edits.edit(fixed, body='{"email": "y", "order": 2}', headers=[("tenant", "c\u200b")], reason="Wrong", by=ada)
-    died = {
-        name: letters.letter(source, headers=samples.headers(samples.sample(name)["headers"]))
+    letters_by_family = {
+        name: letters.create_letter(source, headers=samples.decode_headers(samples.load(name)["headers"]))
         for name in ("spring-kafka", "nservicebus", "rabbitmq-quorum")
     }
-    finished = redriving.begun(source, one, by=ada)
-    running = redriving.begun(source, letters.letter(source), letters.letter(source), by=ada)
-    waiting = redriving.begun(source, fixed, by=ada)
-    for each in (finished, running, waiting):
-        sending.advance(each.pk)
-    states = [RedriveJob.objects.get(pk=each.pk).state for each in (finished, running, waiting)]
+    finished = redriving.start_redrive(source, keyed, by=ada)
+    running = redriving.start_redrive(source, letters.create_letter(source), letters.create_letter(source), by=ada)
+    waiting = redriving.start_redrive(source, fixed, by=ada)
+    for job in (finished, running, waiting):
+        sending.advance(job.pk)
+    states = [RedriveJob.objects.get(pk=job.pk).state for job in (finished, running, waiting)]
     assert states == ["finished", "canary", "awaiting_approval"]
-    begun = redriving.begun(source, letters.letter(source), by=ada)
+    selecting = redriving.start_redrive(source, letters.create_letter(source), by=ada)
     # Create an urgent problem for the home page.
     DeadLetterSource.objects.update(open_since=timezone.now() - timedelta(days=2), trouble="Redis is not responding")
     slug = source.integration.slug
@@ -122,14 +125,14 @@ def test_every_page_of_dead_letters_and_redrives_is_accessible_and_fits(
         "letters": reverse("letters", args=[source.pk]),
         "all": reverse("letters-all", args=[source.pk]),
         "all-discard": reverse("letters-all", args=[source.pk], query={"act": "discard"}),
-        "letter": reverse("letter", args=[two.pk]),
-        **{f"letter-{name}": reverse("letter", args=[each.pk]) for name, each in died.items()},
-        "letter-edit": reverse("letter-edit", args=[two.pk]),
+        "letter": reverse("letter", args=[unprocessable.pk]),
+        **{f"letter-{name}": reverse("letter", args=[letter.pk]) for name, letter in letters_by_family.items()},
+        "letter-edit": reverse("letter-edit", args=[unprocessable.pk]),
         "letter-fixed": reverse("letter", args=[fixed.pk]),
         "letter-fixed-edit": reverse("letter-edit", args=[fixed.pk]),
         "plan-fixed": reverse("redrive-new", args=[source.pk], query={"letters": fixed.pk}),
-        "plan": reverse("redrive-new", args=[source.pk], query={"letters": two.pk}),
-        "redrive": reverse("redrive", args=[begun.pk]),
+        "plan": reverse("redrive-new", args=[source.pk], query={"letters": unprocessable.pk}),
+        "redrive": reverse("redrive", args=[selecting.pk]),
         "redrive-running": reverse("redrive", args=[running.pk]),
         "redrive-finished": reverse("redrive", args=[finished.pk]),
         "redrive-waiting": reverse("redrive", args=[waiting.pk]),
@@ -144,45 +147,45 @@ def test_every_page_of_dead_letters_and_redrives_is_accessible_and_fits(
     sign_in(page, live_server.url, ada)
     page.goto(live_server.url)
     expect(page.get_by_role("region", name="Waiting for you")).to_contain_text("oldest")
-    found: dict[str, list[str]] = {}
+    problems: dict[str, list[str]] = {}
     for name, address in pages.items():
         # Messages can't be edited during a redrive.
         status = 409 if name == "letter-fixed-edit" else 200
-        found |= flaws_of(page, live_server.url + address, name, status=status)
-    assert found == {}
+        problems |= flaws_of(page, live_server.url + address, name, status=status)
+    assert problems == {}
 
 
-def test_a_browser_gives_a_form_nobody_touched_back_to_the_byte(
+def test_untouched_edit_form_round_trips_byte_for_byte(
     live_server: Any, context: BrowserContext, source: DeadLetterSource, ada: Person
 ) -> None:
-    ada.groups.add(landscape.group_of("on-call"))
+    ada.groups.add(landscape.get_group("on-call"))
     headers = [("lines", " a\nb\r\rc "), ("\u0007bell ", b"\xff"), ("nul", "\x00"), ("n", 3), ("t", {"a": [1]})]
     page = context.new_page()
     sign_in(page, live_server.url, ada)
     for body in ("\n\none\rtwo\r\n\x0c\x1b \u202e\u2028\x85\ufeff", '{"a":1.10,\r\n"\u202e":"\\u0007"}', "\x00", "\r"):
-        letter = letters.letter(source, body=body.encode(), headers=headers)
+        letter = letters.create_letter(source, body=body.encode(), headers=headers)
         page.goto(live_server.url + reverse("letter-edit", args=[letter.pk]))
         page.get_by_label("Reason").fill("Untouched")
         page.get_by_role("button", name="Save").click()
         expect(page.get_by_role("alert")).to_contain_text("No changes.")
 
 
-def test_letters_are_marked_by_the_page_and_by_key(
+def test_letters_are_selected_by_checkbox_and_keyboard(
     live_server: Any, context: BrowserContext, source: DeadLetterSource, ops: Person
 ) -> None:
-    ops.groups.add(landscape.group_of("on-call"))
+    ops.groups.add(landscape.get_group("on-call"))
     for _ in range(3):
-        letters.letter(source)
+        letters.create_letter(source)
     page = context.new_page()
     sign_in(page, live_server.url, ops)
     page.goto(live_server.url + reverse("letters", args=[source.pk]))
-    chosen, whole = page.locator("[data-count]"), page.get_by_label("Select all on this page")
-    whole.check()
-    expect(chosen).to_have_text("3 chosen")
-    whole.uncheck()
-    expect(chosen).to_be_hidden()
+    counter, select_all = page.locator("[data-count]"), page.get_by_label("Select all on this page")
+    select_all.check()
+    expect(counter).to_have_text("3 chosen")
+    select_all.uncheck()
+    expect(counter).to_be_hidden()
     page.evaluate("document.activeElement.blur()")
     for key in ("j", "x", "j", "j", "Shift+X"):
         page.keyboard.press(key)
-    expect(chosen).to_have_text("3 chosen")
+    expect(counter).to_have_text("3 chosen")
     expect(page.locator("[name=letter]:checked")).to_have_count(3)

@@ -39,7 +39,7 @@ def leave(page: Page) -> None:
 
 
 @pytest.mark.django_db(transaction=True)
-def test_a_flaw_is_told_while_one_types_and_its_link_selects_it(
+def test_syntax_problem_appears_while_typing_and_link_selects_its_text(
     live_server: Any, context: BrowserContext, written: Integration, ann: Person
 ) -> None:
     page = context.new_page()
@@ -49,18 +49,18 @@ def test_a_flaw_is_told_while_one_types_and_its_link_selects_it(
     unfold(page)
     source = page.locator("[name='contracts.0.definition.proto']")
     source.fill(PROTO.replace("uint32 count", "Uint count"))
-    told = page.locator("#f-contracts-0-definition-proto-notes")
-    expect(told).to_contain_text("“Uint” is not declared.")
-    told.get_by_role("link", name="Line 9, column 70").click()
+    notes = page.locator("#f-contracts-0-definition-proto-notes")
+    expect(notes).to_contain_text("“Uint” is not declared.")
+    notes.get_by_role("link", name="Line 9, column 70").click()
     assert source.evaluate("each => each.value.slice(each.selectionStart, each.selectionEnd)") == "Uint"
     assert source.evaluate("each => each === document.activeElement")
     source.fill(PROTO)
-    expect(told).not_to_contain_text("is not declared")
+    expect(notes).not_to_contain_text("is not declared")
     leave(page)
 
 
 @pytest.mark.django_db(transaction=True)
-def test_only_what_the_protocol_needs_is_asked_for(
+def test_only_fields_of_the_selected_protocol_are_shown(
     live_server: Any, context: BrowserContext, written: Integration, ann: Person
 ) -> None:
     page = context.new_page()
@@ -68,7 +68,7 @@ def test_only_what_the_protocol_needs_is_asked_for(
     sign_in(page, live_server.url, ann)
     page.goto(f"{live_server.url}/integrations/orders-to-payments/edit/contracts/")
     unfold(page)
-    key, pattern = (page.locator(f"[name='contracts.0.definition.{each}']") for each in ("routing_key", "file_pattern"))
+    key, pattern = (page.locator(f"[name='contracts.0.definition.{name}']") for name in ("routing_key", "file_pattern"))
     expect(key).to_be_hidden()
     page.locator("[name='contracts.0.protocol']").select_option("amqp")
     expect(key).to_be_visible()
@@ -81,7 +81,7 @@ def test_only_what_the_protocol_needs_is_asked_for(
 
 
 @pytest.mark.django_db(transaction=True)
-def test_an_example_is_made_and_then_held_to_its_schema(
+def test_example_is_generated_and_validated_against_its_schema(
     live_server: Any,
     context: BrowserContext,
     written: Integration,
@@ -94,20 +94,20 @@ def test_an_example_is_made_and_then_held_to_its_schema(
     page.goto(f"{live_server.url}/integrations/orders-to-payments/edit/events/")
     unfold(page)
     page.get_by_role("button", name="Generate from the schema").click()
-    example, told = page.locator("[name='events.0.example']"), page.locator("#f-events-0-example-notes")
-    expect(told).to_contain_text("Valid against its schema.")
+    example, notes = page.locator("[name='events.0.example']"), page.locator("#f-events-0-example-notes")
+    expect(notes).to_contain_text("Valid against its schema.")
     assert '"id": 3' in example.input_value()
     assert violations(page) == []
     schema = page.locator("[name='events.0.data_schema']")
     schema.fill(SCHEMA.replace("3", "4"))
     schema.blur()
-    expect(told).to_contain_text("$.data.id: 3 is less than the minimum of 4")
+    expect(notes).to_contain_text("$.data.id: 3 is less than the minimum of 4")
     leave(page)
 
 
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize("scheme", ["light", "dark"])
-def test_the_tables_of_a_definition_are_for_everybody(
+def test_definition_tables_are_accessible(
     live_server: Any, context: BrowserContext, written: Integration, ann: Person, scheme: Any,
     violations: Callable[[Page], list[str]], picture: Callable[[Page, str], None],
 ) -> None:  # fmt: skip

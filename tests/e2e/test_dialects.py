@@ -7,7 +7,7 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from registry.models import Integration, Person
-from tests.e2e.conftest import watched
+from tests.e2e.conftest import WatchedContext
 from tests.e2e.test_pages import sign_in
 
 pytestmark = pytest.mark.browser
@@ -17,7 +17,7 @@ PAGE = "/integrations/orders-to-payments/libraries/"
 
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize(("scheme", "width"), [("light", 1440), ("dark", 390)])
-def test_one_finds_ones_library_and_takes_its_file_away(
+def test_user_finds_a_library_and_downloads_its_file(
     live_server: Any,
     browser: Browser,
     approved: Integration,
@@ -26,7 +26,7 @@ def test_one_finds_ones_library_and_takes_its_file_away(
     scheme: Literal["light", "dark"],
     width: int,
 ) -> None:
-    with watched(browser, color_scheme=scheme) as context:
+    with WatchedContext(browser, color_scheme=scheme) as context:
         page = context.new_page()
         page.set_viewport_size({"width": width, "height": 900})
         sign_in(page, live_server.url, ann)
@@ -40,16 +40,16 @@ def test_one_finds_ones_library_and_takes_its_file_away(
         expect(page.get_by_text("limit_req_zone")).to_be_visible()
         assert violations(page) == []
         assert page.evaluate("document.documentElement.scrollWidth <= innerWidth")
-        with page.expect_download() as taken:
+        with page.expect_download() as download:
             page.get_by_role("link", name="Download").click()
-        assert taken.value.suggested_filename == "orders-to-payments-production-nginx.conf"
+        assert download.value.suggested_filename == "orders-to-payments-production-nginx.conf"
 
 
 @pytest.mark.django_db(transaction=True)
 def test_without_scripts_another_environment_is_shown_by_its_button(
     live_server: Any, browser: Browser, approved: Integration, ann: Person
 ) -> None:
-    with watched(browser, java_script_enabled=False) as context:
+    with WatchedContext(browser, java_script_enabled=False) as context:
         page = context.new_page()
         sign_in(page, live_server.url, ann)
         page.goto(f"{live_server.url}{PAGE}envoy/")

@@ -47,10 +47,10 @@ def open_to_sign(page: Page, role: str) -> None:
 def sign(page: Page, role: str) -> None:
     open_to_sign(page, role)
     page.get_by_role("button", name=re.compile("^Sign")).click()
-    expect(seat(page, role)).to_have_class("is-signed")
+    expect(find_signature(page, role)).to_have_class("is-signed")
 
 
-def seat(page: Page, role: str) -> Locator:
+def find_signature(page: Page, role: str) -> Locator:
     return page.locator(".seats > li", has=page.locator(".role", has_text=re.compile(f"^{role}$", re.IGNORECASE)))
 
 
@@ -72,7 +72,7 @@ def ask_for_changes(page: Page, picture: Picture) -> None:
     expect(page.get_by_text("Returned.")).to_be_visible()
 
 
-def take_the_value(page: Page, picture: Picture) -> None:
+def accept_proposal(page: Page, picture: Picture) -> None:
     """Ann opens the thread from her inbox, and accepts the value with one click."""
     page.goto("/")
     picture(page, "five-people-2-inbox")
@@ -85,7 +85,7 @@ def take_the_value(page: Page, picture: Picture) -> None:
     edit(page, "consistency", "consistency.notes", "The order page shows “paid” once the bank has answered.")
 
 
-def test_five_people_review_one_change_until_it_is_served(
+def test_five_people_review_a_change_through_to_release(
     visit: Callable[..., Page],
     live_server: LiveServer,
     picture: Picture,
@@ -105,7 +105,7 @@ def test_five_people_review_one_change_until_it_is_served(
     late = paul.context.new_page()
     open_to_sign(late, "provider team lead")
     ask_for_changes(paul, picture)
-    take_the_value(ann, picture)
+    accept_proposal(ann, picture)
     submit(ann, "The latency that was measured.")
 
     late.get_by_role("button", name=re.compile("^Sign")).click()
@@ -115,16 +115,16 @@ def test_five_people_review_one_change_until_it_is_served(
     picture(late, "five-people-3-stale")
     assert violations(late) == []
     late.get_by_role("link", name="Open the review").click()
-    expect(seat(late, "provider team lead")).not_to_have_class("is-signed")
+    expect(find_signature(late, "provider team lead")).not_to_have_class("is-signed")
 
     cora.goto(f"{ADDRESS}/review/")
     picture(cora, "five-people-4-carry-over")
     assert violations(cora) == []
     cora.get_by_label("Confirm with your password").fill(files.load_password())
     cora.get_by_role("button", name="Carry my signature over").click()
-    expect(seat(cora, "consumer team lead")).to_contain_text("carried over")
+    expect(find_signature(cora, "consumer team lead")).to_contain_text("carried over")
     ivy.goto(f"{ADDRESS}/review/")
-    expect(seat(ivy, "platform/infra")).to_contain_text("Void: Changes requested by Paul")
+    expect(find_signature(ivy, "platform/infra")).to_contain_text("Void: Changes requested by Paul")
     expect(ivy.get_by_role("button", name="Carry my signature over")).to_have_count(0)
 
     for name, role in SIGNERS[1:]:

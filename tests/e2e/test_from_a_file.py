@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.e2e.conftest import NARROW
-from tests.registry.importers.corpus import OWN, PUBLIC, if_public
+from tests.registry.importers.corpus import PUBLIC, SAMPLES_DIR, if_public
 
 pytestmark = pytest.mark.browser
 Visit = Callable[..., Page]
@@ -16,7 +16,7 @@ Picture = Callable[[Page, str], None]
 Violations = Callable[[Page], list[str]]
 
 
-def bring(page: Page, path: Path, start: str = "/") -> None:
+def upload_file(page: Page, path: Path, start: str = "/") -> None:
     """Upload a file, starting at the home page or a draft, and wait for its preview."""
     page.goto(start)
     page.get_by_role("link", name="New integration" if start == "/" else "Import a file").click()
@@ -25,17 +25,17 @@ def bring(page: Page, path: Path, start: str = "/") -> None:
     expect(page.get_by_role("heading", name=re.compile(path.name))).to_be_visible()
 
 
-def settled(page: Page) -> None:
+def wait_for_preview(page: Page) -> None:
     """Wait until the preview is updated."""
     page.wait_for_load_state("networkidle")
 
 
-def test_from_an_asyncapi_file_to_submission_in_three_forms(
+def test_asyncapi_file_reaches_submission_in_three_forms(
     visit: Visit, picture: Picture, violations: Violations
 ) -> None:
     """Only the file, the answers to the questions and a change note are required."""
     page = visit("ann")
-    bring(page, OWN / "van-positions.asyncapi3.yaml")
+    upload_file(page, SAMPLES_DIR / "van-positions.asyncapi3.yaml")
     picture(page, "import-preview")
     assert violations(page) == []
     expect(page.get_by_label("The system this file describes")).to_have_value("van-tracker")
@@ -60,13 +60,13 @@ def test_from_an_asyncapi_file_to_submission_in_three_forms(
 
 @pytest.mark.parametrize(
     "path",
-    [OWN / "lockers.asyncapi.yaml", *if_public(Path(PUBLIC or "", "asyncapi3-streetlights-kafka.yml"))],
+    [SAMPLES_DIR / "lockers.asyncapi.yaml", *if_public(Path(PUBLIC or "", "asyncapi3-streetlights-kafka.yml"))],
     ids=lambda path: path.name,
 )
 def test_a_sparse_file_asks_only_for_what_it_does_not_say(visit: Visit, picture: Picture, path: Path) -> None:
     """The file contains no partitions. After four numbers are entered, it can be submitted."""
     page = visit("ann")
-    bring(page, path)
+    upload_file(page, path)
     expect(page.locator("#own-note")).to_contain_text("is not in the catalog.")
     page.get_by_label("The system this file describes").fill("van-tracker")
     page.get_by_label("The other system").fill("delivery-planner")
@@ -97,21 +97,21 @@ def test_a_sparse_file_asks_only_for_what_it_does_not_say(visit: Visit, picture:
     expect(page).to_have_url(re.compile("/review/"))
 
 
-def test_what_became_of_each_line_can_be_looked_up(visit: Visit, picture: Picture, violations: Violations) -> None:
+def test_source_view_explains_each_imported_line(visit: Visit, picture: Picture, violations: Violations) -> None:
     page = visit("ann")
-    bring(page, OWN / "orders.openapi.yaml")
+    upload_file(page, SAMPLES_DIR / "orders.openapi.yaml")
     page.locator("summary", has_text="Contracts").first.click()
     page.get_by_label("Consumer system").fill("customer-app")
     page.get_by_label("Consumer system").blur()
     expect(page.get_by_text("customer-app", exact=False).first).to_be_attached()
-    settled(page)
+    wait_for_preview(page)
     page.get_by_role("link", name="line 32").click()
     expect(page.locator("tr.is-meant")).to_contain_text("409: the usual action for this status.")
     picture(page, "import-source")
     assert violations(page) == []
 
 
-def test_without_javascript_a_text_is_pasted_looked_at_and_taken(visit: Visit) -> None:
+def test_pasted_text_is_imported_without_javascript(visit: Visit) -> None:
     page = visit("ann", java_script_enabled=False)
     page.goto("/integrations/new/")
     page.get_by_text("Or paste the text").click()
@@ -120,7 +120,7 @@ def test_without_javascript_a_text_is_pasted_looked_at_and_taken(visit: Visit) -
     expect(
         page.get_by_text("line 2, column 8: *x refers to an anchor (&) that is not defined before it")
     ).to_be_visible()
-    page.get_by_label("Text of the file").fill((OWN / "orders.openapi.yaml").read_text())
+    page.get_by_label("Text of the file").fill((SAMPLES_DIR / "orders.openapi.yaml").read_text())
     page.get_by_role("button", name="Preview import").click()
     page.get_by_label("Consumer system").fill("customer-app")
     page.get_by_role("button", name="Update preview").click()
@@ -130,14 +130,14 @@ def test_without_javascript_a_text_is_pasted_looked_at_and_taken(visit: Visit) -
     expect(page.get_by_text("Draft 0.1 of App to orders was created from pasted text.")).to_be_visible()
 
 
-def test_a_file_is_taken_into_a_draft_field_by_field(visit: Visit, picture: Picture, violations: Violations) -> None:
+def test_file_is_imported_into_a_draft_field_by_field(visit: Visit, picture: Picture, violations: Violations) -> None:
     page = visit("ann")
-    bring(page, OWN / "orders.openapi.yaml", "/integrations/delivery-slots/edit/overview/")
+    upload_file(page, SAMPLES_DIR / "orders.openapi.yaml", "/integrations/delivery-slots/edit/overview/")
     picture(page, "import-into-draft")
     assert violations(page) == []
     purpose = page.get_by_role("group", name="Overview › Purpose")
     purpose.get_by_label("Use the file's").check()
-    settled(page)
+    wait_for_preview(page)
     expect(purpose.get_by_label("Use the file's")).to_be_checked()
     page.get_by_role("button", name="Add to draft").click()
     expect(
@@ -147,7 +147,7 @@ def test_a_file_is_taken_into_a_draft_field_by_field(visit: Visit, picture: Pict
 
 
 @pytest.mark.parametrize("theme", ["light", "dark"])
-def test_a_narrow_window_holds_the_pages(visit: Visit, picture: Picture, violations: Violations, theme: str) -> None:
+def test_import_pages_fit_a_narrow_window(visit: Visit, picture: Picture, violations: Violations, theme: str) -> None:
     page = visit("ann", color_scheme=theme)
     page.set_viewport_size(NARROW)  # type: ignore[arg-type]
     page.goto("/integrations/new/")
@@ -156,6 +156,6 @@ def test_a_narrow_window_holds_the_pages(visit: Visit, picture: Picture, violati
         assert violations(page) == []
         assert not page.evaluate("document.documentElement.scrollWidth > document.documentElement.clientWidth"), name
         if name == "new":
-            page.get_by_label("File", exact=True).set_input_files(OWN / "van-positions.asyncapi3.yaml")
+            page.get_by_label("File", exact=True).set_input_files(SAMPLES_DIR / "van-positions.asyncapi3.yaml")
             page.get_by_role("button", name="Preview import").click()
             page.get_by_role("heading", name="Questions").wait_for()

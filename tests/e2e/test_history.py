@@ -11,7 +11,7 @@ from registry.models import Integration, Person, Revision
 from registry.services.authoring import revisions
 from registry.services.review import reviews, submitting
 from tests import landscape
-from tests.e2e.conftest import watched
+from tests.e2e.conftest import WatchedContext
 from tests.e2e.test_pages import sign_in
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
@@ -29,7 +29,7 @@ PAGES = {
 def written(approved: Integration, ann: Person) -> Integration:
     """An integration with 1.0 in force, a withdrawn review of 1.1, and a draft 1.2 with many changes."""
     draft = revisions.start_draft(approved, by=ann)
-    document = landscape.document()
+    document = landscape.build_document()
     contract = document["contracts"][0]
     contract["name"] = "payments"
     contract["policy"]["circuit_breaker"]["open_seconds"] = 60
@@ -39,26 +39,26 @@ def written(approved: Integration, ann: Person) -> Integration:
     review = submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Another name")
     reviews.withdraw(review, by=ann, reason="The schema is wrong")
     contract["operations"][0]["request_schema"] = '{"properties": {"id": {"type": "integer"}}, "type": "object"}'
-    document["saga"] = {"steps": [{"name": each, "action": "POST /"} for each in ("reserve", "pay")]}
+    document["saga"] = {"steps": [{"name": name, "action": "POST /"} for name in ("reserve", "pay")]}
     draft = Revision.objects.get(pk=draft.pk)
     revisions.save(draft, document, by=ann, if_match=draft.etag)
     return approved
 
 
-def test_one_goes_from_change_to_change_by_keys(
+def test_keyboard_moves_between_changes(
     live_server: Any, context: BrowserContext, written: Integration, ann: Person
 ) -> None:
     page = context.new_page()
     sign_in(page, live_server.url, ann)
     page.goto(f"{live_server.url}{BASE}/diff/")
-    at = page.locator(".change.is-at")
+    current_change = page.locator(".change.is-at")
     for name in ("Purpose", "payments", "Request schema", "Open"):
         page.keyboard.press("n")
-        expect(at).to_contain_text(name)
-        expect(at).to_be_focused()
-        expect(at).to_be_in_viewport()
+        expect(current_change).to_contain_text(name)
+        expect(current_change).to_be_focused()
+        expect(current_change).to_be_in_viewport()
     page.keyboard.press("p")
-    expect(at).to_contain_text("Request schema")
+    expect(current_change).to_contain_text("Request schema")
     page.get_by_role("link", name="Side by side").click()
     page.wait_for_url(re.compile("view=side"))
     page.goto(f"{live_server.url}{BASE}/diff/?section=overview")
@@ -66,10 +66,10 @@ def test_one_goes_from_change_to_change_by_keys(
     expect(page.locator(".change")).to_have_count(1)
 
 
-def test_without_scripts_two_texts_are_chosen_and_one_is_restored(
+def test_versions_are_compared_and_restored_without_javascript(
     live_server: Any, browser: Browser, written: Integration, ann: Person
 ) -> None:
-    with watched(browser, java_script_enabled=False) as context:
+    with WatchedContext(browser, java_script_enabled=False) as context:
         page = context.new_page()
         sign_in(page, live_server.url, ann)
         page.goto(f"{live_server.url}{BASE}/history/")
@@ -85,7 +85,7 @@ def test_without_scripts_two_texts_are_chosen_and_one_is_restored(
         page.get_by_role("checkbox", name="Saga").uncheck()
         page.get_by_role("button", name="Restore into draft 1.2").click()
         expect(page.get_by_text("Restored from 1.0: contracts. This is draft 1.2.")).to_be_visible()
-    assert written.revisions.latest("number").document["contracts"] == landscape.document()["contracts"]
+    assert written.revisions.latest("number").document["contracts"] == landscape.build_document()["contracts"]
 
 
 def test_every_page_is_accessible_and_fits(
@@ -96,8 +96,8 @@ def test_every_page_is_accessible_and_fits(
     flaws_of: Callable[..., dict[str, list[str]]],
 ) -> None:
     page = context.new_page()
-    found: dict[str, list[str]] = {}
+    problems: dict[str, list[str]] = {}
     sign_in(page, live_server.url, ann)
     for name, path in PAGES.items():
-        found |= flaws_of(page, live_server.url + path, f"history-{name.replace(' ', '-')}")
-    assert found == {}
+        problems |= flaws_of(page, live_server.url + path, f"history-{name.replace(' ', '-')}")
+    assert problems == {}

@@ -48,10 +48,10 @@ def fetch(url: str, token: str, **headers: str) -> tuple[int, dict[str, str], by
     parts = urlsplit(url)
     connection = http.client.HTTPConnection(parts.netloc, timeout=10)
     connection.request("GET", parts.path, headers={"Authorization": f"Bearer {token}", **headers})
-    answer = connection.getresponse()
-    body = answer.read()
+    response = connection.getresponse()
+    body = response.read()
     connection.close()
-    return answer.status, {name.lower(): value for name, value in answer.getheaders()}, body
+    return response.status, {name.lower(): value for name, value in response.getheaders()}, body
 
 
 def write(page: Page, picture: Callable[[Page, str], None]) -> None:
@@ -147,10 +147,10 @@ def test_a_record_is_written_signed_by_five_and_served(
 
     people["ann"].goto(f"{ADDRESS}/live/")
     picture(people["ann"], "live-settings")
-    keep_for_readme(people["ann"])
+    take_readme_screenshot(people["ann"])
 
 
-def keep_for_readme(page: Page) -> None:
+def take_readme_screenshot(page: Page) -> None:
     """Take the screenshot for the README. It is only replaced if UPDATE_PICTURES is set."""
     page.goto("/integrations/orders-to-stock/")
     page.locator("#topology").scroll_into_view_if_needed()
@@ -253,7 +253,7 @@ ADMINISTRATORS_PAGES = {
 @pytest.fixture
 def busy(demo: None) -> dict[str, object]:
     """The demo with threads, a rule, a delegation and a failed webhook. Returns the parameters of their URLs."""
-    people = {each.username: each for each in Person.objects.all()}
+    people = {person.username: person for person in Person.objects.all()}
     review = Review.objects.open().select_related("revision__integration").get(integration__slug="payment-status-live")
     reviews.note_visit(review, by=people["ann"])
     thread = threads.open_thread(
@@ -303,7 +303,7 @@ def test_every_page_is_accessible_and_fits(
     pages: dict[str, str],
 ) -> None:
     page = visit(username)
-    found: dict[str, list[str]] = {}
+    problems: dict[str, list[str]] = {}
     for name, address in pages.items():
-        found |= flaws_of(page, address.format(**busy), name)
-    assert found == {}
+        problems |= flaws_of(page, address.format(**busy), name)
+    assert problems == {}

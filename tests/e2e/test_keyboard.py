@@ -17,7 +17,7 @@ def press(page: Page, *keys: str) -> None:
         page.keyboard.press(key)
 
 
-def test_three_keys_and_a_password_lead_from_the_inbox_to_a_signature_and_on(visit):
+def test_review_is_signed_from_the_inbox_by_keyboard(visit):
     page = visit("paul")
     page.goto("/")
     first = page.locator("[data-rows] .row-link").first.inner_text()
@@ -43,7 +43,7 @@ def test_a_change_is_commented_on_and_its_section_marked_by_keys(visit):
     expect(page.locator("#overview ~ .viewed button")).to_have_attribute("aria-pressed", "true")
 
 
-def test_the_palette_opens_pages_and_presses_what_the_page_offers(visit):
+def test_palette_opens_pages_and_runs_page_actions(visit):
     page = visit("ann")
     page.goto("/integrations/delivery-slots/")
     press(page, "Control+k")
@@ -59,7 +59,7 @@ def test_the_palette_opens_pages_and_presses_what_the_page_offers(visit):
     expect(page).to_have_url(re.compile("/dead-letters/$"))
 
 
-def test_a_chart_is_read_by_keys_and_the_palette_does_not_wait_for_the_server(visit):
+def test_chart_is_keyboard_readable_and_palette_works_without_waiting(visit):
     page = visit("ops")
     page.goto("/")
     press(page, "j", "Enter")

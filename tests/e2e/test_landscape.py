@@ -9,7 +9,7 @@ from playwright.sync_api import Browser, BrowserContext, Page, expect
 from registry.models import Integration, Person
 from registry.services.authoring import integrations
 from tests.console.catalogue.test_landscape import EVENTS
-from tests.e2e.conftest import watched
+from tests.e2e.conftest import WatchedContext
 from tests.e2e.test_pages import sign_in
 
 pytestmark = pytest.mark.browser
@@ -22,7 +22,7 @@ def told(approved: Integration, ann: Person) -> Integration:
 
 
 @pytest.mark.django_db(transaction=True)
-def test_one_finds_what_depends_on_a_system(
+def test_user_finds_the_dependents_of_a_system(
     live_server: Any,
     context: BrowserContext,
     told: Integration,
@@ -58,32 +58,32 @@ def test_the_map_is_zoomed_and_dragged_and_a_drag_follows_no_link(
     page.goto(f"{live_server.url}/landscape/")
     frame, svg = page.locator(".map-frame"), page.locator("svg.map").first
 
-    def width() -> float:
+    def get_width() -> float:
         return float(svg.get_attribute("width") or 0)
 
-    before = width()
+    before = get_width()
     for _ in range(4):
         page.get_by_role("button", name="Zoom in").click()
-    assert width() > 2 * before
+    assert get_width() > 2 * before
     frame.focus()
     page.keyboard.press("-")
     page.keyboard.press("0")
-    assert width() < 1.2 * before
+    assert get_width() < 1.2 * before
     for _ in range(5):
         page.keyboard.press("+")
     box = page.locator(".map-place").first.bounding_box()
     assert box
-    left = frame.evaluate("frame => frame.scrollLeft")
+    scroll_left = frame.evaluate("frame => frame.scrollLeft")
     page.locator(".map-place").first.hover(force=True)
     page.mouse.down()
     page.mouse.move(box["x"] - 150, box["y"] + 5, steps=6)
     page.mouse.up()
-    assert frame.evaluate("frame => frame.scrollLeft") != left
+    assert frame.evaluate("frame => frame.scrollLeft") != scroll_left
     expect(page).to_have_url(f"{live_server.url}/landscape/")
 
 
 @pytest.mark.django_db(transaction=True)
-def test_the_lines_of_a_box_stand_out_while_one_is_at_it(
+def test_focused_system_highlights_its_lines(
     live_server: Any, context: BrowserContext, told: Integration, ann: Person
 ) -> None:
     page = context.new_page()
@@ -98,7 +98,7 @@ def test_the_lines_of_a_box_stand_out_while_one_is_at_it(
 
 
 @pytest.mark.django_db(transaction=True)
-def test_a_line_of_several_integrations_unfolds_the_list_that_names_them(
+def test_line_with_several_integrations_opens_their_list(
     live_server: Any, context: BrowserContext, told: Integration, ann: Person
 ) -> None:
     integrations.create(name="Mails again", slug="mails-again", document=EVENTS, by=ann)
@@ -112,7 +112,7 @@ def test_a_line_of_several_integrations_unfolds_the_list_that_names_them(
 
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize("scheme", ["light", "dark"])
-def test_without_scripts_and_on_a_narrow_screen_it_is_all_there(
+def test_map_works_without_javascript_on_a_narrow_screen(
     live_server: Any,
     browser: Browser,
     told: Integration,
@@ -120,7 +120,7 @@ def test_without_scripts_and_on_a_narrow_screen_it_is_all_there(
     scheme: str,
     picture: Callable[[Page, str], None],
 ) -> None:
-    with watched(browser, java_script_enabled=False, color_scheme=scheme) as context:
+    with WatchedContext(browser, java_script_enabled=False, color_scheme=scheme) as context:
         page = context.new_page()
         page.set_viewport_size({"width": 390, "height": 844})
         sign_in(page, live_server.url, ann)

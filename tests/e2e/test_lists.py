@@ -9,8 +9,8 @@ from playwright.sync_api import Browser, BrowserContext, Page, expect
 
 from registry.models import Integration, Person
 from registry.services.authoring import integrations
-from tests.console.catalogue.test_topics import PLACED, event, record, topic
-from tests.e2e.conftest import watched
+from tests.console.catalogue.test_topics import PLACED, build_event, build_record, build_topic
+from tests.e2e.conftest import WatchedContext
 from tests.e2e.test_pages import sign_in
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
@@ -51,7 +51,7 @@ def test_rows_are_chosen_by_mouse_and_keyboard_and_tagged_at_once(
     expect(page).to_have_url(re.compile(r"\?tag=peak-season$"))
 
 
-def test_a_list_is_kept_as_a_view_and_begins_with_it(
+def test_saved_view_can_become_the_default(
     live_server: Any, context: BrowserContext, feeds: list[Integration], ann: Person, violations: Violations
 ) -> None:
     page = context.new_page()
@@ -81,7 +81,7 @@ def test_a_list_is_kept_as_a_view_and_begins_with_it(
 def test_without_scripts_rows_are_ticked_and_sent(
     live_server: Any, browser: Browser, feeds: list[Integration], ann: Person, scheme: str, violations: Violations
 ) -> None:
-    with watched(browser, java_script_enabled=False, color_scheme=scheme) as context:
+    with WatchedContext(browser, java_script_enabled=False, color_scheme=scheme) as context:
         page = context.new_page()
         page.set_viewport_size({"width": 390, "height": 844})
         sign_in(page, live_server.url, ann)
@@ -105,15 +105,18 @@ def test_catalogs_are_accessible_and_fit(
     ann: Person,
     flaws_of: Callable[..., dict[str, list[str]]],
 ) -> None:
-    documents = [record("payment-service", topic(partitions=partitions), events=[event()]) for partitions in (6, 12)]
+    documents = [
+        build_record("payment-service", build_topic(partitions=partitions), events=[build_event()])
+        for partitions in (6, 12)
+    ]
     for number, document in enumerate(documents):
         integrations.create(name=f"Feed {number}", slug=f"feed-{number}", document=document, by=ann)
     page = context.new_page()
-    found: dict[str, list[str]] = {}
+    problems: dict[str, list[str]] = {}
     sign_in(page, live_server.url, ann)
     for path in CATALOGS:
-        found |= flaws_of(page, live_server.url + path, f"catalog-{path.strip('/').replace('/', '-')}")
-    assert found == {}
+        problems |= flaws_of(page, live_server.url + path, f"catalog-{path.strip('/').replace('/', '-')}")
+    assert problems == {}
 
 
 CATALOGS = (

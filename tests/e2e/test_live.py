@@ -13,7 +13,7 @@ from registry.demo import files
 from registry.management.demo_live import report_instances
 from registry.models import Environment, Integration, Override, Person
 from registry.services.live import releases
-from tests.e2e.conftest import watched
+from tests.e2e.conftest import WatchedContext
 from tests.fleet import Fleet
 
 pytestmark = pytest.mark.browser
@@ -43,13 +43,15 @@ def test_every_page_is_accessible_and_fits(
     zoe, ops = visit("zoe"), visit("ops")
     report_instances(files.load_live_config())
     keys = {"running": Override.objects.running().get().pk, "over": Override.objects.to_review().get().pk}
-    found: dict[str, list[str]] = {}
-    for page, name, address in [(zoe, *each) for each in PAGES.items()] + [(ops, *each) for each in ON_CALL.items()]:
-        found |= flaws_of(page, address.format(**keys), name)
-    assert found == {}
+    problems: dict[str, list[str]] = {}
+    for page, name, address in [(zoe, *entry) for entry in PAGES.items()] + [
+        (ops, *entry) for entry in ON_CALL.items()
+    ]:
+        problems |= flaws_of(page, address.format(**keys), name)
+    assert problems == {}
 
 
-def test_the_board_turns_by_itself_and_waits_while_somebody_uses_it(visit: Callable[..., Page]) -> None:
+def test_board_refreshes_automatically_except_while_focused(visit: Callable[..., Page]) -> None:
     page = visit("zoe")
     report_instances(files.load_live_config())
     page.goto(LIVE)
@@ -59,15 +61,17 @@ def test_the_board_turns_by_itself_and_waits_while_somebody_uses_it(visit: Calla
     first = payments.revisions.get(major=1, minor=0)
     # While an element of the board has the focus, the board isn't updated.
     page.get_by_role("link", name="Refresh").focus()
-    made = releases.publish(first, production, by=Person.objects.get(username="zoe"))
+    release = releases.publish(first, production, by=Person.objects.get(username="zoe"))
     page.wait_for_timeout(6_000)
     expect(page.locator("#board .is-at")).to_contain_text("release 3")
     page.evaluate("document.activeElement.blur()")
-    expect(page.locator("#board .is-at")).to_contain_text(f"release {made.number}", timeout=12_000)
+    expect(page.locator("#board .is-at")).to_contain_text(f"release {release.number}", timeout=12_000)
     expect(page.locator("#board .is-at")).to_contain_text("not 1.1")
 
 
-def test_an_emergency_from_the_board_and_back(visit: Callable[..., Page], picture: Callable[[Page, str], None]) -> None:
+def test_override_is_started_and_ended_from_the_board(
+    visit: Callable[..., Page], picture: Callable[[Page, str], None]
+) -> None:
     page = visit("ops")
     page.goto(LIVE)
     page.get_by_role("link", name="Override…").click()
@@ -92,7 +96,7 @@ def test_an_emergency_from_the_board_and_back(visit: Callable[..., Page], pictur
 
 
 def test_without_scripts_a_release_is_rolled_back(live_server: Any, browser: Browser, demo: None) -> None:
-    with watched(browser, java_script_enabled=False) as context:
+    with WatchedContext(browser, java_script_enabled=False) as context:
         page = context.new_page()
         page.goto(f"{live_server.url}/sign-in/")
         page.get_by_label("Username").fill("zoe")
@@ -113,8 +117,11 @@ def test_a_rollout_is_started_and_rolled_back(
 ) -> None:
     page, fleet = visit("zoe"), Fleet(Person.objects.get(username="zoe"))
     release = f"{LIVE}release/?environment=production"
-    found = flaws_of(
-        page, release, "rollout-new", prepare=lambda shown: shown.get_by_label("Gradually").dispatch_event("click")
+    problems = flaws_of(
+        page,
+        release,
+        "rollout-new",
+        prepare=lambda current_page: current_page.get_by_label("Gradually").dispatch_event("click"),
     )
     page.get_by_label("Share of instances").fill("50")
     page.get_by_role("button", name="Release 1.1").click()
@@ -122,7 +129,7 @@ def test_a_rollout_is_started_and_rolled_back(
     rollout = urlsplit(page.url).path
     fleet.call()
     fleet.call(failures=3)
-    found |= flaws_of(page, LIVE, "live-rollout") | flaws_of(page, rollout, "rollout")
+    problems |= flaws_of(page, LIVE, "live-rollout") | flaws_of(page, rollout, "rollout")
     page.get_by_role("button", name="Roll back").click()
     expect(page.get_by_role("heading", name="Rolled back")).to_be_visible()
-    assert found == {}
+    assert problems == {}

@@ -8,7 +8,7 @@ from playwright.sync_api import Browser, BrowserContext, Page, expect
 
 from registry.models import Integration, Person
 from registry.services.authoring import revisions
-from tests.e2e.conftest import give_session, watched
+from tests.e2e.conftest import WatchedContext, give_session
 
 pytestmark = pytest.mark.browser
 
@@ -29,7 +29,7 @@ def drafted(approved: Integration, ann: Person) -> Integration:
 
 
 @pytest.mark.django_db(transaction=True)
-def test_the_list_is_searched_as_one_types_and_walked_by_keys(
+def test_list_supports_live_search_and_keyboard_navigation(
     live_server: Any, context: BrowserContext, drafted: Integration, ann: Person
 ) -> None:
     page = context.new_page()
@@ -62,7 +62,7 @@ def test_the_list_is_searched_as_one_types_and_walked_by_keys(
 def test_without_scripts_the_list_is_searched_by_its_button(
     live_server: Any, browser: Browser, drafted: Integration, ann: Person
 ) -> None:
-    with watched(browser, java_script_enabled=False) as context:
+    with WatchedContext(browser, java_script_enabled=False) as context:
         page = context.new_page()
         sign_in(page, live_server.url, ann)
         page.goto(f"{live_server.url}/integrations/")
@@ -72,7 +72,7 @@ def test_without_scripts_the_list_is_searched_by_its_button(
 
 
 @pytest.mark.django_db(transaction=True)
-def test_a_chosen_theme_goes_before_the_theme_of_the_system(
+def test_chosen_theme_overrides_the_system_theme(
     live_server: Any, context: BrowserContext, drafted: Integration, ann: Person
 ) -> None:
     page = context.new_page()
@@ -87,20 +87,22 @@ def test_a_chosen_theme_goes_before_the_theme_of_the_system(
 
 
 @pytest.mark.django_db(transaction=True)
-def test_a_page_left_open_says_once_that_its_session_ended_and_asks_no_more(
+def test_open_page_shows_signed_out_once_and_stops_polling(
     live_server: Any, context: BrowserContext, ann: Person
 ) -> None:
     page = context.new_page()
     sign_in(page, live_server.url, ann)
     page.clock.install()
     page.reload()
-    asked: list[int] = []
-    page.on("response", lambda answer: asked.append(answer.status) if "/notices/count/" in answer.url else None)
+    statuses: list[int] = []
+    page.on(
+        "response", lambda response: statuses.append(response.status) if "/notices/count/" in response.url else None
+    )
     errors: list[str] = []
-    page.on("console", lambda said: errors.append(said.text) if said.type == "error" else None)
+    page.on("console", lambda message: errors.append(message.text) if message.type == "error" else None)
     context.clear_cookies()
     page.clock.run_for(61_000)
     expect(page.locator(".bar-notices")).to_have_text("Signed out")
     page.clock.run_for(180_000)
     page.wait_for_timeout(200)
-    assert (asked[-1], asked.count(286), errors) == (286, 1, [])
+    assert (statuses[-1], statuses.count(286), errors) == (286, 1, [])

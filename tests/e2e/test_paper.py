@@ -15,7 +15,7 @@ pytestmark = pytest.mark.browser
 PAGES = {"A4": (595, 842), "Letter": (612, 792)}
 
 
-def printed(page: Page, size: str, to: Path) -> list[str]:
+def print_pages(page: Page, size: str, to: Path) -> list[str]:
     """Return the text of each printed page."""
     page.pdf(path=to, format=size)
     reader = shutil.which("pdftotext")
@@ -27,26 +27,26 @@ def printed(page: Page, size: str, to: Path) -> list[str]:
 
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize("size", PAGES)
-def test_each_page_of_a_printed_record_says_whose_it_is_which_version_and_its_number(
+def test_each_printed_page_shows_name_version_hash_and_page_number(
     live_server: Any, context: BrowserContext, approved: Integration, ann: Person, tmp_path: Path, size: str
 ) -> None:
     assert approved.current is not None
     page = context.new_page()
     sign_in(page, live_server.url, ann)
     page.goto(f"{live_server.url}/integrations/orders-to-payments/")
-    first, *others = printed(page, size, tmp_path / "record.pdf")
+    first, *others = print_pages(page, size, tmp_path / "record.pdf")
     assert others
     for number, text in enumerate([first, *others], 1):
         assert f"sha256 {approved.current.content_hash}" in text
         assert f"{number} of {len(others) + 1}" in text
     for text in others:
         assert " ".join(text.split("\n")[0].split()) == "Orders to payments Version 1.0 · Approved"
-    whole = "\n".join([first, *others])
-    assert "Contents" not in whole and "Sign out" not in whole
+    full_text = "\n".join([first, *others])
+    assert "Contents" not in full_text and "Sign out" not in full_text
 
 
 @pytest.mark.django_db(transaction=True)
-def test_paper_is_light_unfolded_and_shows_diagrams_whole(
+def test_print_layout_is_light_unfolded_and_fits_diagrams(
     live_server: Any, context: BrowserContext, approved: Integration, ann: Person
 ) -> None:
     page = context.new_page()
@@ -63,7 +63,7 @@ def test_paper_is_light_unfolded_and_shows_diagrams_whole(
 
 
 @pytest.mark.django_db(transaction=True)
-def test_the_record_as_one_file_opens_without_its_registry(
+def test_html_export_opens_without_the_registry(
     live_server: Any, context: BrowserContext, approved: Integration, ann: Person, tmp_path: Path
 ) -> None:
     page = context.new_page()
@@ -73,10 +73,10 @@ def test_the_record_as_one_file_opens_without_its_registry(
         page.get_by_role("link", name="Download Web page").click()
     file = tmp_path / download.value.suggested_filename
     download.value.save_as(file)
-    asked: list[str] = []
-    page.on("request", lambda request: asked.append(request.url))
+    requested_urls: list[str] = []
+    page.on("request", lambda request: requested_urls.append(request.url))
     page.goto(file.as_uri())
-    assert asked == [file.as_uri()]
+    assert requested_urls == [file.as_uri()]
     assert page.get_by_role("heading", name="3.1 Integration: payments-api").is_visible()
     assert page.locator("svg[role=img]").first.is_visible()
-    assert "1 of" in printed(page, "A4", tmp_path / "file.pdf")[0]
+    assert "1 of" in print_pages(page, "A4", tmp_path / "file.pdf")[0]

@@ -8,14 +8,14 @@ import pytest
 from playwright.sync_api import Browser, BrowserContext, Page, expect
 
 from registry.models import Integration, Person
-from tests.e2e.conftest import watched
+from tests.e2e.conftest import WatchedContext
 from tests.e2e.test_pages import sign_in
 
 pytestmark = pytest.mark.browser
 
 
 @pytest.mark.django_db(transaction=True)
-def test_the_dialog_is_opened_asked_and_left_by_keys(
+def test_search_dialog_works_by_keyboard(
     live_server: Any,
     context: BrowserContext,
     approved: Integration,
@@ -29,14 +29,14 @@ def test_the_dialog_is_opened_asked_and_left_by_keys(
     dialog = page.get_by_role("dialog", name="Search everything")
     expect(dialog).to_be_visible()
     page.keyboard.type("rate_lim")
-    chosen = dialog.locator("[role=option][aria-selected=true]")
-    expect(chosen).to_contain_text("429 RATE_LIMITED")
+    selected_option = dialog.locator("[role=option][aria-selected=true]")
+    expect(selected_option).to_contain_text("429 RATE_LIMITED")
     assert violations(page) == []
     picture(page, "search-dialog")
     page.keyboard.press("ArrowDown")
-    expect(chosen).to_have_text("All results")
+    expect(selected_option).to_have_text("All results")
     page.keyboard.press("ArrowDown")
-    expect(chosen).to_contain_text("429 RATE_LIMITED")
+    expect(selected_option).to_contain_text("429 RATE_LIMITED")
     page.keyboard.press("Enter")
     page.wait_for_url("**/integrations/orders-to-payments/#contract-1-error-3")
     expect(page.locator("tr:target")).to_contain_text("RATE_LIMITED")
@@ -47,7 +47,7 @@ def test_the_dialog_is_opened_asked_and_left_by_keys(
 
 
 @pytest.mark.django_db(transaction=True)
-def test_the_page_answers_as_one_types(
+def test_search_page_updates_while_typing(
     live_server: Any,
     context: BrowserContext,
     approved: Integration,
@@ -80,10 +80,10 @@ def test_the_page_answers_as_one_types(
 
 
 @pytest.mark.django_db(transaction=True)
-def test_without_scripts_the_box_in_the_bar_leads_to_the_page(
+def test_header_search_works_without_javascript(
     live_server: Any, browser: Browser, approved: Integration, ann: Person, violations: Callable[[Page], list[str]]
 ) -> None:
-    with watched(browser, java_script_enabled=False) as context:
+    with WatchedContext(browser, java_script_enabled=False) as context:
         page = context.new_page()
         page.set_viewport_size({"width": 390, "height": 844})
         sign_in(page, live_server.url, ann)

@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from registry.models import SignIn, SignOff
-from tests.e2e.conftest import give_session, watched
+from tests.e2e.conftest import WatchedContext, give_session
 from tests.tools import identity_provider
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
@@ -16,12 +16,12 @@ def authenticate(page: Page) -> None:
     page.keyboard.press("Enter")
 
 
-def test_without_scripts_a_user_of_single_sign_on_signs_in_signs_and_signs_out(
+def test_sso_user_signs_in_approves_and_signs_out_without_javascript(
     browser, live_server, review, settings, tmp_path, picture
 ):
     with (
-        identity_provider.running(live_server.url, tmp_path) as provider,
-        watched(browser, base_url=live_server.url, java_script_enabled=False) as context,
+        identity_provider.run_provider(live_server.url, tmp_path) as provider,
+        WatchedContext(browser, base_url=live_server.url, java_script_enabled=False) as context,
     ):
         provider.configure(settings, {"board": ["role:approvers"]})
         provider.knows("s-1", preferred_username="sam", name="Sam Stone", groups=["board"])
@@ -41,7 +41,7 @@ def test_without_scripts_a_user_of_single_sign_on_signs_in_signs_and_signs_out(
         expect(page.locator("[name=login]")).to_be_visible()
 
 
-def test_a_passkey_signs_in_and_its_answer_works_once(context, live_server, ann, flaws):
+def test_passkey_signs_in_and_cannot_be_replayed(context, live_server, ann, flaws):
     page = context.new_page()
     device = context.new_cdp_session(page)
     device.send("WebAuthn.enable")
@@ -60,7 +60,7 @@ def test_a_passkey_signs_in_and_its_answer_works_once(context, live_server, ann,
 
     context.clear_cookies()
     page.goto(f"{live_server.url}/sign-in/passkey/")
-    with page.expect_request(lambda request: request.method == "POST") as sent:
+    with page.expect_request(lambda request: request.method == "POST") as request_info:
         page.get_by_role("button", name="Use passkey").click()
     expect(page.get_by_role("heading", name="Inbox")).to_be_visible()
     assert SignIn.objects.get().method == "passkey"
@@ -68,7 +68,7 @@ def test_a_passkey_signs_in_and_its_answer_works_once(context, live_server, ann,
     context.clear_cookies()
     page.goto(f"{live_server.url}/sign-in/passkey/")
     again = "(form, answer) => { form.elements.answer.value = answer; form.submit(); }"
-    page.locator("[data-passkey]").evaluate(again, sent.value.post_data_json["answer"])
+    page.locator("[data-passkey]").evaluate(again, request_info.value.post_data_json["answer"])
     expect(page.get_by_role("alert")).to_contain_text("This passkey was not accepted")
 
 

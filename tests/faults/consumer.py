@@ -11,13 +11,13 @@ import redis
 from integration_registry import process_once
 
 GROUP = "payers"
-REMEMBERED = "killed_processed_events"
+PROCESSED_TABLE = "killed_processed_events"
 IDLE_MS = 30
 """After this time without an acknowledgement, the event is given to another consumer."""
 
 
 @dataclass(frozen=True)
-class Errand:
+class ConsumerConfig:
     """The settings of a consumer."""
 
     database: str
@@ -27,46 +27,46 @@ class Errand:
     dies_after: str = ""
     """The step after which the consumer kills itself."""
 
-    def reaches(self, step: str) -> None:
+    def crash_if_at(self, step: str) -> None:
         if step == self.dies_after:
             os.kill(os.getpid(), signal.SIGKILL)
 
 
-def consume(number: int, errand: Errand) -> None:
+def consume(number: int, config: ConsumerConfig) -> None:
     """Process the events that other consumers left unacknowledged, then new ones. Acknowledge each when it is done."""
-    with closing(psycopg.connect(errand.database)) as database, redis.Redis.from_url(errand.broker) as broker:
+    with closing(psycopg.connect(config.database)) as database, redis.Redis.from_url(config.broker) as broker:
         name = f"consumer-{number}"
         while True:
-            _, left, _ = broker.xautoclaim(errand.stream, GROUP, name, IDLE_MS, count=5)
-            fresh = left or broker.xreadgroup(GROUP, name, {errand.stream: ">"}, count=5, block=IDLE_MS)
-            for position, fields in left or (fresh[0][1] if fresh else ()):
-                RECIPES[errand.recipe](database, fields[b"id"].decode(), errand)
-                errand.reaches("committed")
-                broker.xack(errand.stream, GROUP, position)
+            _, reclaimed, _ = broker.xautoclaim(config.stream, GROUP, name, IDLE_MS, count=5)
+            fresh = reclaimed or broker.xreadgroup(GROUP, name, {config.stream: ">"}, count=5, block=IDLE_MS)
+            for position, fields in reclaimed or (fresh[0][1] if fresh else ()):
+                RECIPES[config.recipe](database, fields[b"id"].decode(), config)
+                config.crash_if_at("committed")
+                broker.xack(config.stream, GROUP, position)
 
 
-def once(database: psycopg.Connection, event: str, errand: Errand) -> None:
+def process_with_sdk(database: psycopg.Connection, event: str, config: ConsumerConfig) -> None:
     """Use the SDK, which inserts the event's ID first, in the same transaction as the effect."""
 
     def act(cursor: psycopg.Cursor) -> None:
         pay(cursor, event)
-        errand.reaches("acted")
+        config.crash_if_at("acted")
 
-    process_once(database, event, GROUP, act, table=REMEMBERED)
+    process_once(database, event, GROUP, act, table=PROCESSED_TABLE)
 
 
-def template(database: psycopg.Connection, event: str, errand: Errand) -> None:
+def process_like_template(database: psycopg.Connection, event: str, config: ConsumerConfig) -> None:
     """Follow section 4.4 of the template step by step: look up the ID, act, then save the ID."""
     with database.cursor() as cursor:
-        cursor.execute(f"SELECT 1 FROM {REMEMBERED} WHERE event_id = %s AND consumer_group = %s", (event, GROUP))
-        found = cursor.fetchone()
+        cursor.execute(f"SELECT 1 FROM {PROCESSED_TABLE} WHERE event_id = %s AND consumer_group = %s", (event, GROUP))
+        row = cursor.fetchone()
         database.commit()
-        if found:
+        if row:
             return
         pay(cursor, event)
         database.commit()
-        errand.reaches("acted")
-        cursor.execute(f"INSERT INTO {REMEMBERED} VALUES (%s, %s, now()) ON CONFLICT DO NOTHING", (event, GROUP))
+        config.crash_if_at("acted")
+        cursor.execute(f"INSERT INTO {PROCESSED_TABLE} VALUES (%s, %s, now()) ON CONFLICT DO NOTHING", (event, GROUP))
         database.commit()
 
 
@@ -74,4 +74,7 @@ def pay(cursor: psycopg.Cursor, event: str) -> None:
     cursor.execute("INSERT INTO killed_payments VALUES (%s)", (event,))
 
 
-RECIPES: dict[str, Callable[[psycopg.Connection, str, Errand], None]] = {"once": once, "template": template}
+RECIPES: dict[str, Callable[[psycopg.Connection, str, ConsumerConfig], None]] = {
+    "once": process_with_sdk,
+    "template": process_like_template,
+}

@@ -21,9 +21,9 @@ def prepare(module: str, *, log: Path | None = None) -> None:
     context = multiprocessing.get_context("forkserver")
     context.set_forkserver_preload([module])
     before = os.environ.get("PYTHONPATH")
-    os.environ["PYTHONPATH"] = os.pathsep.join(each or os.getcwd() for each in sys.path)
+    os.environ["PYTHONPATH"] = os.pathsep.join(entry or os.getcwd() for entry in sys.path)
     try:
-        with _printing_to(log):
+        with _redirect_output(log):
             forkserver.ensure_running()
     finally:
         del os.environ["PYTHONPATH"]
@@ -31,19 +31,19 @@ def prepare(module: str, *, log: Path | None = None) -> None:
 
 
 @contextmanager
-def _printing_to(log: Path | None) -> Iterator[None]:
+def _redirect_output(log: Path | None) -> Iterator[None]:
     """Redirect the output of processes that are started in this block."""
     if log is None:
         yield
         return
-    kept = [(number, os.dup(number)) for number in (1, 2)]
+    saved_descriptors = [(number, os.dup(number)) for number in (1, 2)]
     with log.open("ab") as output:
-        for number, _ in kept:
+        for number, _ in saved_descriptors:
             os.dup2(output.fileno(), number)
     try:
         yield
     finally:
-        for number, before in kept:
+        for number, before in saved_descriptors:
             os.dup2(before, number)
             os.close(before)
 
@@ -54,7 +54,7 @@ class Crew:
 
     work: Callable[..., None]
     members: int
-    told: tuple[Any, ...] = ()
+    args: tuple[Any, ...] = ()
     """Further arguments for each process."""
     killed: int = 0
     numbers: int = 0
@@ -62,13 +62,13 @@ class Crew:
 
     def start(self) -> None:
         """Start the missing processes."""
-        for gone in [each for each in self.alive if not each.is_alive()]:
-            gone.join()
-            self.alive.remove(gone)
+        for exited in [process for process in self.alive if not process.is_alive()]:
+            exited.join()
+            self.alive.remove(exited)
         while len(self.alive) < self.members:
             self.numbers += 1
             context = multiprocessing.get_context("forkserver")
-            member = context.Process(target=self.work, args=(self.numbers, *self.told), daemon=True)
+            member = context.Process(target=self.work, args=(self.numbers, *self.args), daemon=True)
             member.start()
             self.alive.append(member)
 
@@ -87,8 +87,8 @@ class Crew:
         self.start()
 
     def end(self) -> None:
-        for each in self.alive:
+        for process in self.alive:
             with suppress(ProcessLookupError):
-                each.kill()
-            each.join()
+                process.kill()
+            process.join()
         self.alive.clear()

@@ -15,7 +15,7 @@ from integration_registry import schema
 
 from tests.database import owner_url
 from tests.faults import crew
-from tests.faults.consumer import GROUP, REMEMBERED, Errand, consume
+from tests.faults.consumer import GROUP, PROCESSED_TABLE, ConsumerConfig, consume
 from tests.faults.crew import Crew
 from tests.sdk.conftest import wait_until
 
@@ -29,31 +29,31 @@ STEPS = ("acted", "committed")
 
 
 @pytest.fixture
-def errand(transactional_db: None) -> Iterator[Errand]:
+def errand(transactional_db: None) -> Iterator[ConsumerConfig]:
     """A stream with a consumer group, and a table that records each effect."""
     crew.prepare("tests.faults.consumer")
-    made = Errand(owner_url(), os.environ["REDIS_URL"], "killed.events", "")
-    with psycopg.connect(made.database, autocommit=True) as database, redis.Redis.from_url(made.broker) as broker:
-        database.execute(schema(REMEMBERED))
+    config = ConsumerConfig(owner_url(), os.environ["REDIS_URL"], "killed.events", "")
+    with psycopg.connect(config.database, autocommit=True) as database, redis.Redis.from_url(config.broker) as broker:
+        database.execute(schema(PROCESSED_TABLE))
         database.execute("CREATE TABLE killed_payments (event_id text)")
-        broker.xgroup_create(made.stream, GROUP, mkstream=True)
-        yield made
-        database.execute(f"DROP TABLE killed_payments, {REMEMBERED}")
-        broker.delete(made.stream)
+        broker.xgroup_create(config.stream, GROUP, mkstream=True)
+        yield config
+        database.execute(f"DROP TABLE killed_payments, {PROCESSED_TABLE}")
+        broker.delete(config.stream)
 
 
-def test_with_the_id_first_every_event_takes_effect_once_whoever_is_killed(errand: Errand) -> None:
-    effects = handled_under_kills(replace(errand, recipe="once"))
+def test_sdk_applies_every_event_once_under_kills(errand: ConsumerConfig) -> None:
+    effects = count_effects_under_kills(replace(errand, recipe="once"))
     assert effects == {f"evt-{number}": 1 for number in range(EVENTS)}
 
 
-def test_the_templates_look_act_and_remember_doubles_under_the_same_kills(errand: Errand) -> None:
-    effects = handled_under_kills(replace(errand, recipe="template"))
+def test_template_recipe_duplicates_effects_under_kills(errand: ConsumerConfig) -> None:
+    effects = count_effects_under_kills(replace(errand, recipe="template"))
     assert set(effects) == {f"evt-{number}" for number in range(EVENTS)}
     assert max(effects.values()) >= 2
 
 
-def handled_under_kills(errand: Errand) -> Counter[str]:
+def count_effects_under_kills(errand: ConsumerConfig) -> Counter[str]:
     """Return how often each event took effect. First kills a consumer after each step, then others at random times."""
     with redis.Redis.from_url(errand.broker) as broker:
         send(broker, errand.stream, range(len(STEPS)))
@@ -65,8 +65,8 @@ def handled_under_kills(errand: Errand) -> Counter[str]:
         chance, consumers = random.Random(errand.stream), Crew(consume, 3, (errand,))
         try:
             consumers.start()
-            for each in range(KILLS):
-                send(broker, errand.stream, range(EVENTS * each // KILLS, EVENTS * (each + 1) // KILLS))
+            for kill_number in range(KILLS):
+                send(broker, errand.stream, range(EVENTS * kill_number // KILLS, EVENTS * (kill_number + 1) // KILLS))
                 time.sleep(chance.uniform(0, 0.04))
                 consumers.kill(chance)
             wait_until(lambda: is_done(broker, errand.stream), 60)

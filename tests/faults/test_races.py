@@ -51,7 +51,7 @@ PAGE_ROUNDS = ROUNDS // 2
 both orders occur.
 """
 THREADS = 3
-Act = Callable[[], object]
+Action = Callable[[], object]
 
 
 @dataclass
@@ -61,34 +61,38 @@ class Race:
     pool: ThreadPoolExecutor
     barrier: threading.Barrier = field(default_factory=lambda: threading.Barrier(2, timeout=30))
 
-    def __call__(self, one: Act, other: Act, *, late_seconds: float = 0) -> tuple[object, object]:
+    def __call__(
+        self, first_action: Action, second_action: Action, *, late_seconds: float = 0
+    ) -> tuple[object, object]:
         """Return the result of each action, or the DomainError that refused it. Other exceptions fail the test.
 
         `late_seconds` is the delay of the second action. If it is negative, the first one is delayed.
         """
-        first = self.pool.submit(self._run, one, max(0, -late_seconds))
-        second = self.pool.submit(self._run, other, max(0, late_seconds))
+        first = self.pool.submit(self._run, first_action, max(0, -late_seconds))
+        second = self.pool.submit(self._run, second_action, max(0, late_seconds))
         return first.result(timeout=60), second.result(timeout=60)
 
-    def all_at_once(self, *acts: Act) -> list[object]:
+    def run_all(self, *actions: Action) -> list[object]:
         """Run several actions at the same time, at most as many as the pool has threads."""
-        barrier = threading.Barrier(len(acts), timeout=30)
-        return [each.result(timeout=60) for each in [self.pool.submit(self._start, act, barrier) for act in acts]]
+        barrier = threading.Barrier(len(actions), timeout=30)
+        return [
+            future.result(timeout=60) for future in [self.pool.submit(self._start, act, barrier) for act in actions]
+        ]
 
-    def _start(self, act: Act, barrier: threading.Barrier) -> object:
+    def _start(self, act: Action, barrier: threading.Barrier) -> object:
         barrier.wait()
         try:
             return act()
-        except DomainError as refusal:
-            return refusal
+        except DomainError as error:
+            return error
 
-    def _run(self, act: Act, late_seconds: float) -> object:
+    def _run(self, act: Action, late_seconds: float) -> object:
         self.barrier.wait()
         time.sleep(late_seconds)
         try:
             return act()
-        except DomainError as refusal:
-            return refusal
+        except DomainError as error:
+            return error
 
 
 @pytest.fixture
@@ -111,60 +115,66 @@ def in_review(draft: Revision, ann: Person) -> Review:
     return submitting.submit(draft, by=ann, if_match=draft.etag, change_note="First version")
 
 
-def test_two_who_sign_last_at_once_approve_once(
+def test_concurrent_final_signatures_approve_once(
     race: Race, in_review: Review, sign: Callable[..., None], ivy: Person, zoe: Person
 ) -> None:
     sign(in_review, "author", "consumer_lead", "provider_lead")
-    rounds = copies(in_review, ROUNDS)
-    outcomes = Counter(told(race(signs(review, "platform", ivy), signs(review, "approver", zoe))) for review in rounds)
+    rounds = copy_review(in_review, ROUNDS)
+    outcomes = Counter(
+        name_outcomes(race(make_signing(review, "platform", ivy), make_signing(review, "approver", zoe)))
+        for review in rounds
+    )
     assert outcomes == {("SignOff", "SignOff"): ROUNDS}
-    assert violations(rounds) == []
+    assert list_violations(rounds) == []
     assert Integration.objects.filter(state="active", in_force__major=1, in_force__minor=0).count() == ROUNDS
     assert Event.objects.filter(kind="revision.approved").count() == ROUNDS
     assert_releases_are_numbered_without_gaps(ROUNDS)
 
 
-def test_two_leads_who_sign_one_role_at_once_leave_one_signature(
+def test_two_leads_signing_the_same_role_leave_a_single_signature(
     race: Race, in_review: Review, catalog: landscape.Catalog, cora: Person, mallory: Person
 ) -> None:
     Membership.objects.create(team=catalog.teams["checkout"], person=mallory, is_lead=True)
-    rounds = copies(in_review, ROUNDS)
+    rounds = copy_review(in_review, ROUNDS)
     outcomes = Counter(
-        told(race(signs(review, "consumer_lead", cora), signs(review, "consumer_lead", mallory))) for review in rounds
+        name_outcomes(race(make_signing(review, "consumer_lead", cora), make_signing(review, "consumer_lead", mallory)))
+        for review in rounds
     )
     assert sum(outcomes.values()) == ROUNDS
     assert set(outcomes) <= {("SignOff", "Conflict"), ("Conflict", "SignOff")}
     assert SignOff.objects.count() == ROUNDS
-    assert violations(rounds) == []
+    assert list_violations(rounds) == []
 
 
-def test_one_who_signs_twice_at_once_signs_once(race: Race, in_review: Review, cora: Person) -> None:
-    rounds = copies(in_review, ROUNDS)
+def test_duplicate_concurrent_signature_is_stored_once(race: Race, in_review: Review, cora: Person) -> None:
+    rounds = copy_review(in_review, ROUNDS)
     outcomes = Counter(
-        told(race(signs(review, "consumer_lead", cora), signs(review, "consumer_lead", cora))) for review in rounds
+        name_outcomes(race(make_signing(review, "consumer_lead", cora), make_signing(review, "consumer_lead", cora)))
+        for review in rounds
     )
     assert set(outcomes) <= {("SignOff", "Conflict"), ("Conflict", "SignOff")}
     assert SignOff.objects.count() == ROUNDS
 
 
-def test_two_integrations_approved_at_once_get_numbers_without_gaps(
+def test_concurrent_approvals_get_release_numbers_without_gaps(
     race: Race, in_review: Review, sign: Callable[..., None], zoe: Person, mallory: Person
 ) -> None:
     """Needs two approvers, because simultaneous actions of one user wait for each other."""
-    mallory.groups.add(landscape.group_of("approvers"))
+    mallory.groups.add(landscape.get_group("approvers"))
     sign(in_review, "author", "consumer_lead", "provider_lead", "platform")
-    rounds = copies(in_review, ROUNDS)
+    rounds = copy_review(in_review, ROUNDS)
     pairs = zip(rounds[::2], rounds[1::2], strict=True)
     outcomes = Counter(
-        told(race(signs(one, "approver", zoe), signs(other, "approver", mallory))) for one, other in pairs
+        name_outcomes(race(make_signing(first, "approver", zoe), make_signing(other, "approver", mallory)))
+        for first, other in pairs
     )
     assert outcomes == {("SignOff", "SignOff"): ROUNDS // 2}
-    assert violations(rounds) == []
+    assert list_violations(rounds) == []
     assert_releases_are_numbered_without_gaps(ROUNDS)
 
 
 @pytest.mark.parametrize("fifth", [False, True], ids=["a lead in between", "the fifth signer"])
-def test_an_author_who_changes_the_text_while_somebody_signs_is_never_overtaken(
+def test_concurrent_rewrite_never_gets_an_unseen_text_signed(
     race: Race, in_review: Review, sign: Callable[..., None], ann: Person, cora: Person, fifth: bool
 ) -> None:
     """The author withdraws, edits and submits again. Meanwhile, the lead signs the open review after reading the first
@@ -172,14 +182,14 @@ def test_an_author_who_changes_the_text_while_somebody_signs_is_never_overtaken(
     """
     if fifth:
         sign(in_review, "author", "provider_lead", "platform", "approver")
-    rounds = copies(in_review, ROUNDS)
-    lateness = (-0.2, -0.05, -0.02, -0.01, -0.005, 0, 0.02, 0.05, 0.1, 0.3)
+    rounds = copy_review(in_review, ROUNDS)
+    delays = (-0.2, -0.05, -0.02, -0.01, -0.005, 0, 0.02, 0.05, 0.1, 0.3)
     outcomes = Counter(
-        told(
+        name_outcomes(
             race(
-                rewrites(review, ann),
-                signs_what_is_open(review, "consumer_lead", cora),
-                late_seconds=lateness[turn % 10],
+                make_rewrite(review, ann),
+                make_open_review_signing(review, "consumer_lead", cora),
+                late_seconds=delays[turn % 10],
             )
         )
         for turn, review in enumerate(rounds)
@@ -188,27 +198,27 @@ def test_an_author_who_changes_the_text_while_somebody_signs_is_never_overtaken(
     assert sum(outcomes.values()) == ROUNDS
     assert set(outcomes) <= {signed_before, ("Review", "Conflict"), ("Review", "Stale")}
     assert len(outcomes) > 1, f"only one order was ever tried: {outcomes}"
-    assert violations(rounds) == []
+    assert list_violations(rounds) == []
     approved = outcomes[signed_before] if fifth else 0
     assert Integration.objects.filter(in_force__isnull=False).count() == approved
     assert_releases_are_numbered_without_gaps(approved)
 
 
-def test_one_who_leads_everything_signs_three_roles_at_once_for_one(
+def test_lead_of_all_teams_signs_only_a_single_role_concurrently(
     race: Race, in_review: Review, catalog: landscape.Catalog, mallory: Person
 ) -> None:
     for team in catalog.teams.values():
         Membership.objects.create(team=team, person=mallory, is_lead=True)
-    rounds = copies(in_review, ROUNDS)
+    rounds = copy_review(in_review, ROUNDS)
     roles = ("consumer_lead", "provider_lead", "platform")
     for review in rounds:
-        outcomes = race.all_at_once(*(signs(review, role, mallory) for role in roles))
-        assert sorted(type(each).__name__ for each in outcomes) == ["NotAllowed", "NotAllowed", "SignOff"]
+        outcomes = race.run_all(*(make_signing(review, role, mallory) for role in roles))
+        assert sorted(type(outcome).__name__ for outcome in outcomes) == ["NotAllowed", "NotAllowed", "SignOff"]
     assert SignOff.objects.filter(review__in=rounds).count() == ROUNDS
-    assert violations(rounds) == []
+    assert list_violations(rounds) == []
 
 
-def test_whoever_signs_while_the_role_is_taken_from_them_signed_before_or_not_at_all(
+def test_signature_racing_role_removal_comes_first_or_is_refused(
     race: Race, in_review: Review, sign: Callable[..., None], catalog: landscape.Catalog, cora: Person, ada: Person
 ) -> None:
     """This is the last signature, so an invalid one would approve the version. The audit log shows which action came
@@ -216,35 +226,37 @@ def test_whoever_signs_while_the_role_is_taken_from_them_signed_before_or_not_at
     """
     sign(in_review, "author", "provider_lead", "platform", "approver")
     team = catalog.teams["checkout"]
-    rounds, came_first = copies(in_review, ROUNDS), Counter[str]()
+    rounds, came_first = copy_review(in_review, ROUNDS), Counter[str]()
     for turn, review in enumerate(rounds):
         Membership.objects.update_or_create(team=team, person=cora, defaults={"is_lead": True})
         signed, revoked = race(
-            signs(review, "consumer_lead", cora), takes_lead(team, ada), late_seconds=lateness(turn, came_first)
+            make_signing(review, "consumer_lead", cora),
+            make_lead_removal(team, ada),
+            late_seconds=choose_delay(turn, came_first),
         )
         assert not isinstance(revoked, Exception), revoked
         assert isinstance(signed, SignOff | NotAllowed)
         came_first[type(signed).__name__] += 1
         if isinstance(signed, SignOff):
-            assert signed_before_it_was_taken(review, team)
+            assert is_signed_before_removal(review, team)
     assert len(came_first) == 2, f"only one order was ever tried: {came_first}"
-    assert violations(rounds) == []
+    assert list_violations(rounds) == []
     assert Integration.objects.filter(in_force__isnull=False).count() == came_first["SignOff"]
 
 
-def test_whoever_signs_while_they_write_in_the_record_does_not_approve_it(
+def test_approver_editing_concurrently_cannot_approve_own_edit(
     race: Race, in_review: Review, sign: Callable[..., None], ann: Person, zoe: Person
 ) -> None:
     """zoe approves the version under review, while ann withdraws it and zoe herself edits it."""
-    zoe.groups.add(landscape.group_of("lead-architects"))
+    zoe.groups.add(landscape.get_group("lead-architects"))
     sign(in_review, "author", "consumer_lead", "provider_lead", "platform")
-    rounds = copies(in_review, ROUNDS)
+    rounds = copy_review(in_review, ROUNDS)
     outcomes = Counter(
-        told(
+        name_outcomes(
             race(
-                writes_and_submits(review, ann, zoe),
-                signs_what_is_open(review, "approver", zoe),
-                late_seconds=LATENESS[turn % len(LATENESS)],
+                make_edit_by_other(review, ann, zoe),
+                make_open_review_signing(review, "approver", zoe),
+                late_seconds=DELAYS[turn % len(DELAYS)],
             )
         )
         for turn, review in enumerate(rounds)
@@ -256,31 +268,31 @@ def test_whoever_signs_while_they_write_in_the_record_does_not_approve_it(
         ("Review", "NotAllowed"),
     }
     assert len(outcomes) > 1, f"only one order was ever tried: {outcomes}"
-    assert violations(rounds) == []
+    assert list_violations(rounds) == []
 
 
-LATENESS = (-0.05, -0.02, -0.01, -0.005, 0, 0, 0.005, 0.01, 0.02, 0.05)
+DELAYS = (-0.05, -0.02, -0.01, -0.005, 0, 0, 0.005, 0.01, 0.02, 0.05)
 
 
-def lateness(turn: int, came: Mapping[Any, int], tried: Sequence[float] = LATENESS) -> float:
+def choose_delay(turn: int, outcomes: Mapping[Any, int], tried: Sequence[float] = DELAYS) -> float:
     """Return the delay for this round. If only one of the two actions ever came first, as on a busy machine, the delays
     grow.
     """
-    return tried[turn % len(tried)] * (1 if len(came) > 1 else 1 + turn // len(tried) * 10)
+    return tried[turn % len(tried)] * (1 if len(outcomes) > 1 else 1 + turn // len(tried) * 10)
 
 
-def takes_lead(team: Team, by: Person) -> Act:
+def make_lead_removal(team: Team, by: Person) -> Action:
     return lambda: catalogs.save_team(slug=team.slug, name=team.name, leads=[], by=by)
 
 
-def signed_before_it_was_taken(review: Review, team: Team) -> bool:
+def is_signed_before_removal(review: Review, team: Team) -> bool:
     """Compare the times of both events, which are set by the database's clock."""
     approved = Event.objects.filter(chain=review.integration.slug, kind="revision.approved").get()
-    taken = Event.objects.filter(kind="team.changed", subject=f"team/{team.slug}").latest("id")
-    return approved.at < taken.at
+    removal = Event.objects.filter(kind="team.changed", subject=f"team/{team.slug}").latest("id")
+    return approved.at < removal.at
 
 
-def writes_and_submits(review: Review, by: Person, other: Person) -> Act:
+def make_edit_by_other(review: Review, by: Person, other: Person) -> Action:
     def act() -> Review:
         reviews.withdraw(review, by=by, reason="A better text")
         draft = Revision.objects.select_related("integration").get(pk=review.revision_id)
@@ -291,11 +303,11 @@ def writes_and_submits(review: Review, by: Person, other: Person) -> Act:
     return act
 
 
-def signs(review: Review, role: str, by: Person) -> Act:
+def make_signing(review: Review, role: str, by: Person) -> Action:
     return lambda: reviews.sign(review, role=role, by=by, password=by.username, seen_hash=review.content_hash)
 
 
-def signs_what_is_open(seen: Review, role: str, by: Person) -> Act:
+def make_open_review_signing(seen: Review, role: str, by: Person) -> Action:
     """Sign as the page does: it knows the integration and the text that was read, and finds the open review itself."""
 
     def act() -> SignOff:
@@ -307,7 +319,7 @@ def signs_what_is_open(seen: Review, role: str, by: Person) -> Act:
     return act
 
 
-def rewrites(review: Review, by: Person) -> Act:
+def make_rewrite(review: Review, by: Person) -> Action:
     def act() -> Review:
         reviews.withdraw(review, by=by, reason="A better text")
         draft = Revision.objects.select_related("integration").get(pk=review.revision_id)
@@ -318,33 +330,33 @@ def rewrites(review: Review, by: Person) -> Act:
     return act
 
 
-def told(outcomes: tuple[object, object]) -> tuple[str, str]:
-    one, other = outcomes
-    return type(one).__name__, type(other).__name__
+def name_outcomes(outcomes: tuple[object, object]) -> tuple[str, str]:
+    first, second = outcomes
+    return type(first).__name__, type(second).__name__
 
 
-def violations(rounds: list[Review]) -> list[str]:
+def list_violations(rounds: list[Review]) -> list[str]:
     """Return all violated invariants of these integrations."""
-    ours = {each.integration_id for each in rounds}
-    found = []
-    for sign_off in SignOff.objects.select_related("review").filter(review__integration__in=ours):
+    integration_ids = {round_review.integration_id for round_review in rounds}
+    problems = []
+    for sign_off in SignOff.objects.select_related("review").filter(review__integration__in=integration_ids):
         if sign_off.content_hash != sign_off.review.content_hash:
-            found.append(f"{sign_off} is on a text that was not under review")
+            problems.append(f"{sign_off} is on a text that was not under review")
         if sign_off.voided_at is None and sign_off.review.state in {"withdrawn", "changes_requested"}:
-            found.append(f"{sign_off} stands although its review ended")
-    for review in Review.objects.select_related("revision").filter(integration__in=ours, state="approved"):
-        found += _wrongly_approved(review)
-    for revision in Revision.objects.filter(integration__in=ours, state="approved"):
+            problems.append(f"{sign_off} stands although its review ended")
+    for review in Review.objects.select_related("revision").filter(integration__in=integration_ids, state="approved"):
+        problems += _find_approval_problems(review)
+    for revision in Revision.objects.filter(integration__in=integration_ids, state="approved"):
         if revision.reviews.filter(state="approved").count() != 1:
-            found.append(f"{revision} was not approved by exactly one review")
-    return found + [f"{fault.chain}: {fault.message}" for fault in events.verify().faults]
+            problems.append(f"{revision} was not approved by exactly one review")
+    return problems + [f"{fault.chain}: {fault.message}" for fault in events.verify().faults]
 
 
-def _wrongly_approved(review: Review) -> Iterator[str]:
-    standing = review.sign_offs.filter(voided_at=None, content_hash=review.content_hash)
-    if set(standing.values_list("role", flat=True)) != set(Role.values):
+def _find_approval_problems(review: Review) -> Iterator[str]:
+    valid_sign_offs = review.sign_offs.filter(voided_at=None, content_hash=review.content_hash)
+    if set(valid_sign_offs.values_list("role", flat=True)) != set(Role.values):
         yield f"{review} was approved without its five signatures"
-    if len(set(standing.values_list("person", flat=True))) != len(Role):
+    if len(set(valid_sign_offs.values_list("person", flat=True))) != len(Role):
         yield f"{review} was approved by fewer than five people"
     if review.revision.content_hash != review.content_hash or review.revision.state != "approved":
         yield f"{review} approved another text than its own"
@@ -358,7 +370,7 @@ def assert_releases_are_numbered_without_gaps(approvals: int) -> None:
     assert list(numbers) == expected
 
 
-def copies(review: Review, count: int) -> list[Review]:
+def copy_review(review: Review, count: int) -> list[Review]:
     """Copy the integration under review `count` times, with all rows that belong to it. Uses bulk inserts for speed."""
     template = Integration.objects.get(pk=review.integration_id)
     revision = Revision.objects.get(pk=review.revision_id)
@@ -376,51 +388,53 @@ def copies(review: Review, count: int) -> list[Review]:
         _copy(review, integration=owner, revision=draft) for owner, draft in zip(owners, drafts, strict=True)
     )
     signed = list(review.sign_offs.all())
-    SignOff.objects.bulk_create(_copy(row, review=each) for each in rounds for row in signed)
+    SignOff.objects.bulk_create(_copy(row, review=round_review) for round_review in rounds for row in signed)
     SignOff.objects.filter(review=review).update(voided_at=review.submitted_at, void_reason="only a template")
     return rounds
 
 
 def _copy(row: Any, **fields: Any) -> Any:
-    stated = {
+    values = {
         field.attname: getattr(row, field.attname) for field in row._meta.concrete_fields if not field.primary_key
     }
     for name in fields:
-        stated.pop(f"{name}_id", None)
-    return type(row)(**(stated | fields))
+        values.pop(f"{name}_id", None)
+    return type(row)(**(values | fields))
 
 
 @pytest.mark.parametrize("together", [False, True], ids=["different fields", "one field"])
-def test_two_who_save_at_once_lose_nothing_they_were_not_asked_about(
+def test_concurrent_saves_are_merged_or_raise_a_conflict(
     race: Race, integration: Integration, ann: Person, zoe: Person, together: bool
 ) -> None:
     """Both users edit the same version. Each change is either saved, or its author is asked to resolve a conflict."""
-    zoe.groups.add(landscape.group_of("lead-architects"))
+    zoe.groups.add(landscape.get_group("lead-architects"))
     fields = ("purpose", "purpose" if together else "impact_if_down")
     for turn in range(ROUNDS):
         draft = Revision.objects.select_related("integration").get(integration=integration)
         base = saving.Base.from_draft(draft, "overview")
-        one, other = (types(draft, base, name, f"{by} {turn}", by) for name, by in zip(fields, (ann, zoe), strict=True))
-        outcomes = race(one, other, late_seconds=(turn % 5 - 2) / 500)
+        first_save, second_save = (
+            make_save(draft, base, name, f"{by} {turn}", by) for name, by in zip(fields, (ann, zoe), strict=True)
+        )
+        outcomes = race(first_save, second_save, late_seconds=(turn % 5 - 2) / 500)
         overview = Revision.objects.get(pk=draft.pk).document["overview"]
-        asked = [each for each in outcomes if isinstance(each, saving.EditConflict)]
-        assert len(asked) == together, outcomes
+        conflicts = [outcome for outcome in outcomes if isinstance(outcome, saving.EditConflict)]
+        assert len(conflicts) == together, outcomes
         for by, name in zip((ann, zoe), fields, strict=True):
-            words = f"{by} {turn}"
-            assert overview[name] == words or [each.merged.conflicts[0].mine for each in asked] == [words]
+            text = f"{by} {turn}"
+            assert overview[name] == text or [conflict.merged.conflicts[0].mine for conflict in conflicts] == [text]
     saves = Event.objects.filter(kind="revision.saved").count()
     assert saves == (ROUNDS if together else 2 * ROUNDS)
     assert events.verify().is_whole
 
 
-def types(draft: Revision, base: saving.Base, name: str, words: str, by: Person) -> Act:
-    document = {"overview": base.document["overview"] | {name: words}}
+def make_save(draft: Revision, base: saving.Base, name: str, text: str, by: Person) -> Action:
+    document = {"overview": base.document["overview"] | {name: text}}
 
     def act() -> object:
         try:
             return saving.save(saving.SaveRequest(draft, "overview", base, document, by))
-        except saving.EditConflict as clash:
-            return clash
+        except saving.EditConflict as error:
+            return error
 
     return act
 
@@ -428,116 +442,118 @@ def types(draft: Revision, base: saving.Base, name: str, words: str, by: Person)
 # --- through the pages: whoever is late reads why ---------------------------------------------------------------------
 
 
-def posts(client: Client, review: Review, role: str, by: Person) -> Act:
+def make_page_signing(client: Client, review: Review, role: str, by: Person) -> Action:
     """Return an action that signs on the page of this review round."""
     typed = {"review": review.pk, "seen": review.content_hash, "password": by.username}
     return lambda: client.post(f"/integrations/{review.integration.slug}/review/sign/{role}/", typed)
 
 
-def read(answer: Any) -> tuple[int, str]:
+def read_page(response: Any) -> tuple[int, str]:
     """Return the status and text of a page. The slower user gets an explanation, never an internal error."""
-    assert answer.status_code in {302, 403, 409}, answer
-    return answer.status_code, html.unescape(answer.content.decode())
+    assert response.status_code in {302, 403, 409}, response
+    return response.status_code, html.unescape(response.content.decode())
 
 
-def takes(client: Client, review: Review, by: Person) -> Act:
+def make_proposal_acceptance(client: Client, review: Review, by: Person) -> Action:
     path = "contracts[payments-api].policy.retry.max_retries"
     thread = threads.open_thread(review.revision, path=path, text="", proposal=1, by=by)
     address = f"/integrations/{review.integration.slug}/proposals/{thread.comments.get().pk}/"
     return lambda: client.post(address, {"take": "1"})
 
 
-def test_a_page_that_is_signed_while_its_text_changes_says_what_changed(
+def test_sign_page_shows_changes_after_a_concurrent_edit(
     race: Race, in_review: Review, ann: Person, cora: Person
 ) -> None:
     writer, signer = browse(ann), browse(cora)
-    rounds, came = copies(in_review, PAGE_ROUNDS), Counter[int]()
+    rounds, statuses = copy_review(in_review, PAGE_ROUNDS), Counter[int]()
     for turn, review in enumerate(rounds):
-        taken, signed = race(
-            takes(writer, review, cora),
-            posts(signer, review, "consumer_lead", cora),
-            late_seconds=lateness(turn, came),
+        accepted, signed = race(
+            make_proposal_acceptance(writer, review, cora),
+            make_page_signing(signer, review, "consumer_lead", cora),
+            late_seconds=choose_delay(turn, statuses),
         )
-        assert read(taken)[0] == 302
-        status, page = read(signed)
-        came[status] += 1
+        assert read_page(accepted)[0] == 302
+        status, page = read_page(signed)
+        statuses[status] += 1
         if status == 409:
             assert "Nothing was signed" in page
             assert "Max retries" in page
         assert SignOff.objects.filter(review=review).count() == (status == 302)
-    assert set(came) == {302, 409}, f"only one order was ever tried: {came}"
-    assert not SignOff.objects.filter(review__integration__in=[each.integration_id for each in rounds], voided_at=None)
-    assert violations(rounds) == []
+    assert set(statuses) == {302, 409}, f"only one order was ever tried: {statuses}"
+    assert not SignOff.objects.filter(
+        review__integration__in=[round_review.integration_id for round_review in rounds], voided_at=None
+    )
+    assert list_violations(rounds) == []
 
 
-def test_of_two_who_sign_one_role_on_their_pages_one_reads_who_was_first(
+def test_slower_signer_of_a_role_sees_the_first_signer(
     race: Race, in_review: Review, catalog: landscape.Catalog, cora: Person, mallory: Person
 ) -> None:
     Membership.objects.create(team=catalog.teams["checkout"], person=mallory, is_lead=True)
     pages = {person: browse(person) for person in (cora, mallory)}
-    rounds = copies(in_review, PAGE_ROUNDS)
+    rounds = copy_review(in_review, PAGE_ROUNDS)
     for review in rounds:
-        answers = race(*(posts(page, review, "consumer_lead", by) for by, page in pages.items()))
-        (_, _), (status, page) = sorted(map(read, answers))
+        responses = race(*(make_page_signing(page, review, "consumer_lead", by) for by, page in pages.items()))
+        (_, _), (status, page) = sorted(map(read_page, responses))
         assert status in {403, 409}
         assert re.search(r"signed as consumer team lead already|Signed by (Cora Cole|Mallory Moss)", page)
     assert SignOff.objects.filter(voided_at=None).count() == PAGE_ROUNDS
-    assert violations(rounds) == []
+    assert list_violations(rounds) == []
 
 
-def test_one_who_signs_three_roles_on_three_pages_signs_one_and_reads_why(
+def test_signing_three_roles_concurrently_refuses_two_with_a_reason(
     race: Race, in_review: Review, catalog: landscape.Catalog, mallory: Person
 ) -> None:
     for team in catalog.teams.values():
         Membership.objects.create(team=team, person=mallory, is_lead=True)
     pages = {role: browse(mallory) for role in ("consumer_lead", "provider_lead", "platform")}
-    rounds = copies(in_review, PAGE_ROUNDS)
+    rounds = copy_review(in_review, PAGE_ROUNDS)
     for review in rounds:
-        answers = race.all_at_once(*(posts(page, review, role, mallory) for role, page in pages.items()))
-        first, *late = sorted(map(read, answers))
+        responses = race.run_all(*(make_page_signing(page, review, role, mallory) for role, page in pages.items()))
+        first, *late = sorted(map(read_page, responses))
         assert (first[0], [status for status, _ in late]) == (302, [403, 403])
         assert all("No one can sign for two roles" in page for _, page in late)
     assert SignOff.objects.filter(review__in=rounds).count() == PAGE_ROUNDS
 
 
-def test_whoever_signs_on_a_page_while_the_role_is_taken_reads_who_may_sign(
+def test_sign_page_explains_a_concurrent_role_removal(
     race: Race, in_review: Review, catalog: landscape.Catalog, cora: Person, ada: Person
 ) -> None:
     team, page = catalog.teams["checkout"], browse(cora)
-    rounds, came = copies(in_review, PAGE_ROUNDS), Counter[int]()
+    rounds, statuses = copy_review(in_review, PAGE_ROUNDS), Counter[int]()
     for turn, review in enumerate(rounds):
         Membership.objects.update_or_create(team=team, person=cora, defaults={"is_lead": True})
         signed, _ = race(
-            posts(page, review, "consumer_lead", cora),
-            takes_lead(team, ada),
-            late_seconds=lateness(turn, came, WHILE_A_PAGE_IS_READ),
+            make_page_signing(page, review, "consumer_lead", cora),
+            make_lead_removal(team, ada),
+            late_seconds=choose_delay(turn, statuses, PAGE_DELAYS),
         )
-        status, said = read(signed)
-        came[status] += 1
-        assert status == 302 or "Only a lead of the consumer's team signs this" in said
+        status, page_text = read_page(signed)
+        statuses[status] += 1
+        assert status == 302 or "Only a lead of the consumer's team signs this" in page_text
         assert SignOff.objects.filter(review=review).count() == (status == 302)
-    assert set(came) == {302, 403}, f"only one order was ever tried: {came}"
+    assert set(statuses) == {302, 403}, f"only one order was ever tried: {statuses}"
 
 
-def test_whoever_approves_on_a_page_while_they_write_reads_why_not(
+def test_sign_page_explains_refusal_after_a_concurrent_own_edit(
     race: Race, in_review: Review, sign: Callable[..., None], ann: Person, zoe: Person
 ) -> None:
-    zoe.groups.add(landscape.group_of("lead-architects"))
+    zoe.groups.add(landscape.get_group("lead-architects"))
     sign(in_review, "author", "consumer_lead", "provider_lead", "platform")
     page = browse(zoe)
-    rounds, came = copies(in_review, PAGE_ROUNDS), Counter[int]()
+    rounds, statuses = copy_review(in_review, PAGE_ROUNDS), Counter[int]()
     for turn, review in enumerate(rounds):
         wrote, signed = race(
-            writes_and_submits(review, ann, zoe),
-            posts(page, review, "approver", zoe),
-            late_seconds=lateness(turn, came),
+            make_edit_by_other(review, ann, zoe),
+            make_page_signing(page, review, "approver", zoe),
+            late_seconds=choose_delay(turn, statuses),
         )
-        status, said = read(signed)
-        came[status] += 1
+        status, page_text = read_page(signed)
+        statuses[status] += 1
         assert isinstance(wrote, Conflict) == (status == 302), wrote
-        assert status == 302 or "Nothing was signed" in said or "You edited this record" in said
-    assert len(came) > 1, f"only one order was ever tried: {came}"
-    assert violations(rounds) == []
+        assert status == 302 or "Nothing was signed" in page_text or "You edited this record" in page_text
+    assert len(statuses) > 1, f"only one order was ever tried: {statuses}"
+    assert list_violations(rounds) == []
 
 
-WHILE_A_PAGE_IS_READ = (-0.05, -0.01, 0, 0.02, 0.05, 0.08, 0.12, 0.2)
+PAGE_DELAYS = (-0.05, -0.01, 0, 0.02, 0.05, 0.08, 0.12, 0.2)

@@ -20,27 +20,29 @@ FEW = ("--letters", "60", "--twins", "10", "--seeds", "1", "--lease", "3", "--qu
 KILLS = ("--worker-kills", "4", "--postgres-kills", "1", "--broker-kills", "1")
 
 
-def kept(*brokers: str, policies: tuple[str, ...]) -> None:
+def assert_guarantees_hold(*brokers: str, policies: tuple[str, ...]) -> None:
     """Run the trials with their own registry."""
-    asked = ("--broker", *brokers, "--policy", *policies)
-    done = subprocess.run(
-        [sys.executable, "-m", "tests.faults.redrive", *asked, *FEW, *KILLS],
+    arguments = ("--broker", *brokers, "--policy", *policies)
+    process = subprocess.run(
+        [sys.executable, "-m", "tests.faults.redrive", *arguments, *FEW, *KILLS],
         cwd=PROJECT,
         capture_output=True,
         text=True,
         timeout=600,
         check=False,
     )
-    lines = [json.loads(each) for each in done.stdout.splitlines() if each.startswith("{")]
-    assert [each["broken"] for each in lines] == [{}] * len(brokers) * len(policies), done.stdout + done.stderr[-3_000:]
-    assert done.returncode == 0, done.stdout[-3_000:]
+    lines = [json.loads(line) for line in process.stdout.splitlines() if line.startswith("{")]
+    assert [summary["broken"] for summary in lines] == [{}] * len(brokers) * len(policies), (
+        process.stdout + process.stderr[-3_000:]
+    )
+    assert process.returncode == 0, process.stdout[-3_000:]
 
 
-def test_letters_of_a_stream_take_effect_once_and_where_nobody_knows_a_person_is_asked() -> None:
-    kept("redis", policies=("resend", "hold"))
+def test_redis_letters_take_effect_once_under_both_policies() -> None:
+    assert_guarantees_hold("redis", policies=("resend", "hold"))
 
 
-def test_letters_of_rabbitmqs_queue_and_stream_take_effect_once_twins_without_an_id_included() -> None:
+def test_rabbitmq_letters_take_effect_once_including_twins_without_ids() -> None:
     if not RABBITMQ.exists():
         skip_without("rabbitmq-server")
-    kept("quorum", "stream", policies=("resend", "hold"))
+    assert_guarantees_hold("quorum", "stream", policies=("resend", "hold"))

@@ -32,25 +32,25 @@ threads: list[threading.Thread] = []
 
 def setup() -> dict[str, str]:
     """Create integrations that are in force, and a token that can read their settings."""
-    leads = {name: landscape.person(name, f"{name.title()} Lead") for name in ("cora", "paul", "ivy")}
-    ada = landscape.person("ada", "Ada Adams", group="administrators")
-    ann = landscape.person("ann", "Ann Archer", group="lead-architects")
-    zoe = landscape.person("zoe", "Zoe Zimmer", group="approvers")
-    landscape.catalog(by=ada, **leads)
+    leads = {name: landscape.create_person(name, f"{name.title()} Lead") for name in ("cora", "paul", "ivy")}
+    ada = landscape.create_person("ada", "Ada Adams", group="administrators")
+    ann = landscape.create_person("ann", "Ann Archer", group="lead-architects")
+    zoe = landscape.create_person("zoe", "Zoe Zimmer", group="approvers")
+    landscape.create_catalog(by=ada, **leads)
     roles = {"author": ann, "consumer_lead": leads["cora"], "provider_lead": leads["paul"], "platform": leads["ivy"]}
-    sign = landscape.signer({**roles, "approver": zoe})
+    sign = landscape.make_signer({**roles, "approver": zoe})
     for name in NAMES:
-        made = integrations.create(name=name.title(), slug=name, document=landscape.document(), by=ann)
-        assert made.current is not None
-        sign(submitting.submit(made.current, by=ann, if_match=made.current.etag, change_note="First"))
+        integration = integrations.create(name=name.title(), slug=name, document=landscape.build_document(), by=ann)
+        assert integration.current is not None
+        sign(submitting.submit(integration.current, by=ann, if_match=integration.current.etag, change_note="First"))
     return token()
 
 
 def token() -> dict[str, str]:
     system, place = System.objects.get(slug="order-service"), Environment.objects.get(slug="production")
     ada = Person.objects.get(username="ada")
-    made, plain = tokens.issue_service(name="ci", system=system, environment=place, by=ada)
-    return {"id": str(made.pk), "token": plain}
+    issued, secret = tokens.issue_service(name="ci", system=system, environment=place, by=ada)
+    return {"id": str(issued.pk), "token": secret}
 
 
 def revoke(pk: str) -> dict[str, float]:
@@ -62,8 +62,8 @@ def publish(name: str) -> dict[str, Any]:
     place = Environment.objects.get(slug="production")
     integration = Integration.objects.select_related("in_force").get(slug=name)
     assert integration.in_force is not None
-    made = releases.publish(integration.in_force, place, by=Person.objects.get(username="zoe"), reason="A test")
-    return {"number": made.number, "etag": made.etag, "at": time.time()}
+    release = releases.publish(integration.in_force, place, by=Person.objects.get(username="zoe"), reason="A test")
+    return {"number": release.number, "etag": release.etag, "at": time.time()}
 
 
 def write(count: str) -> dict[str, int]:
@@ -90,14 +90,16 @@ def _write(name: str) -> None:
 
 def end() -> dict[str, Any]:
     ended.set()
-    for each in threads:
-        each.join()
+    for thread in threads:
+        thread.join()
     threads.clear()
-    found = Release.objects.filter(environment__slug="production").order_by("number")
-    return {"releases": list(found.values_list("number", "integration__slug"))}
+    rows = Release.objects.filter(environment__slug="production").order_by("number")
+    return {"releases": list(rows.values_list("number", "integration__slug"))}
 
 
-COMMANDS: dict[str, Callable[..., Any]] = {each.__name__: each for each in (setup, token, revoke, publish, write, end)}
+COMMANDS: dict[str, Callable[..., Any]] = {
+    command.__name__: command for command in (setup, token, revoke, publish, write, end)
+}
 
 
 def main() -> None:

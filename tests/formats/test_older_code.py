@@ -12,14 +12,22 @@ COLUMNS = """
 
 
 @pytest.mark.parametrize("release", LAST_MIGRATIONS)
-def test_released_code_finds_its_columns_and_need_not_know_new_ones(db, release):
+def test_released_code_works_with_the_current_columns(db, release):
     state = MigrationLoader(None, replace_migrations=False).project_state(("registry", LAST_MIGRATIONS[release]))
     models = state.apps.get_models()
-    known = {(each._meta.db_table, field.column): field for each in models for field in each._meta.concrete_fields}
-    tables = {table for table, _ in known if table.startswith("registry_")}
+    released_fields = {
+        (model._meta.db_table, field.column): field for model in models for field in model._meta.concrete_fields
+    }
+    tables = {table for table, _ in released_fields if table.startswith("registry_")}
     with connection.cursor() as cursor:
         cursor.execute(COLUMNS)
         today = {(table, column): rest for table, column, *rest in cursor.fetchall() if table in tables}
-    assert [each for each in known if each[0] in tables and each not in today] == [], "remove them one release later"
-    assert [each for each in today.keys() - known.keys() if not any(today[each])] == [], "add db_default or null=True"
-    assert [each for each in today.keys() & known.keys() if known[each].null and not today[each][0]] == []
+    assert [key for key in released_fields if key[0] in tables and key not in today] == [], (
+        "remove them one release later"
+    )
+    assert [key for key in today.keys() - released_fields.keys() if not any(today[key])] == [], (
+        "add db_default or null=True"
+    )
+    assert [
+        key for key in today.keys() & released_fields.keys() if released_fields[key].null and not today[key][0]
+    ] == []

@@ -61,7 +61,7 @@ print(payloads.opened(DeadLetter.objects.get()).body.decode())
 @pytest.fixture(scope="module")
 def restored(request):
     """The URL of a database, restored from the dump and migrated to the current version."""
-    where = psycopg.conninfo.conninfo_to_dict(os.environ["DATABASE_URL"])
+    params = psycopg.conninfo.conninfo_to_dict(os.environ["DATABASE_URL"])
     name = f"format_{os.getpid()}"
     with psycopg.connect(os.environ["DATABASE_URL"], autocommit=True) as server:
         server.execute(sql.SQL("CREATE DATABASE {}").format(sql.Identifier(name)))
@@ -71,13 +71,13 @@ def restored(request):
                 "-q",
                 "-v",
                 "ON_ERROR_STOP=1",
-                template_database.database_url(where | {"dbname": name}),
+                template_database.database_url(params | {"dbname": name}),
             ]
             subprocess.run(
                 command, input=lzma.decompress(request.param.read_bytes()), stdout=subprocess.DEVNULL, check=True
             )
-            template_database.migrate(where, name)
-            yield template_database.database_url(where | {"dbname": name})
+            template_database.migrate(params, name)
+            yield template_database.database_url(params | {"dbname": name})
         finally:
             server.execute(sql.SQL("DROP DATABASE {} WITH (FORCE)").format(sql.Identifier(name)))
 
@@ -90,7 +90,7 @@ def manage(database_url, *arguments):
         "SECRET_KEY": FORMAT_2_SECRET_KEY,
         "RETIRED_PUBLIC_KEYS": SIGNED_BY,
     }
-    done = subprocess.run(
+    process = subprocess.run(
         [sys.executable, "manage.py", *arguments],
         cwd=PROJECT,
         env=environment,
@@ -98,8 +98,8 @@ def manage(database_url, *arguments):
         text=True,
         check=False,
     )
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
+    assert process.returncode == 0, process.stdout + process.stderr
+    return process.stdout
 
 
 @pytest.mark.parametrize(
@@ -112,7 +112,7 @@ def manage(database_url, *arguments):
     indirect=["restored"],
     scope="module",
 )
-def test_a_database_of_an_older_version_opens_with_all_its_proofs(restored, events, contents):
+def test_older_database_migrates_with_valid_signatures_and_events(restored, events, contents):
     output = manage(restored, "shell", "--no-imports", "-c", PROVE_AND_OPEN)
     assert "unchanged since they were signed" in output
     assert events in output
@@ -121,13 +121,13 @@ def test_a_database_of_an_older_version_opens_with_all_its_proofs(restored, even
 
 
 @pytest.mark.parametrize("restored", FORMATS[1:], ids=["format 2"], indirect=True)
-def test_open_review_of_an_older_version_can_be_finished_and_its_dead_letter_read(restored):
+def test_older_database_can_finish_its_review_and_read_its_letter(restored):
     output = manage(restored, "shell", "--no-imports", "-c", FINISH_REVIEW)
     assert "in force: 2.0" in output
     assert '{"order": 1, "price": 19.90}' in output
 
 
-def schema(database_url):
+def dump_schema(database_url):
     """Return the schema of a database by line, without type casts, which PostgreSQL writes in several ways."""
     command = [str(find_postgres_bin() / "pg_dump"), "--schema-only", "--no-owner", "--no-privileges", database_url]
     dump = subprocess.run(command, capture_output=True, text=True, check=True).stdout
@@ -136,10 +136,10 @@ def schema(database_url):
 
 
 @pytest.mark.parametrize("restored", FORMATS[:1], ids=["format 1"], indirect=True)
-def test_an_older_database_comes_to_have_the_tables_of_a_new_one(restored):
-    where = psycopg.conninfo.conninfo_to_dict(os.environ["DATABASE_URL"])
-    new = template_database.database_url(where | {"dbname": template_database.template_name()})
-    assert schema(restored) == schema(new)
+def test_migrated_older_database_has_the_current_schema(restored):
+    params = psycopg.conninfo.conninfo_to_dict(os.environ["DATABASE_URL"])
+    new = template_database.database_url(params | {"dbname": template_database.template_name()})
+    assert dump_schema(restored) == dump_schema(new)
 
 
 def test_every_storage_format_has_a_dump():

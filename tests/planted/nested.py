@@ -27,11 +27,11 @@ import pytest
 import redis
 import yaml
 
-READ_ALREADY = (
+PRELOADED_MODULES = (
     *(celery.app, django, graphql, httpcore, hypothesis, jsonschema),
     *(markdown_it, psycopg, pydantic, pytest, redis, yaml),
 )
-ALSO_READ = (
+EXTRA_MODULES = (
     *("amqp", "boto3", "confluent_kafka", "cryptography.hazmat.primitives.asymmetric.ed25519", "django.contrib.admin"),
     *("django.db.migrations", "httpx", "hypothesis.strategies", "nats", "pika", "pydantic.main", "requests"),
     *("registry.dialects", "registry.diff", "registry.exporters", "registry.importers", "registry.rules"),
@@ -39,14 +39,14 @@ ALSO_READ = (
 
 
 def main() -> int:
-    for name in ALSO_READ:
+    for name in EXTRA_MODULES:
         importlib.import_module(name)
     gc.freeze()
     for line in sys.stdin:
-        asked = json.loads(line)
+        job = json.loads(line)
         child = os.fork()
         if not child:
-            return run(**asked)
+            return run(**job)
         _, status = os.waitpid(child, 0)
         print(os.waitstatus_to_exitcode(status), flush=True)
     return 0

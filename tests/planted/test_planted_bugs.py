@@ -29,10 +29,10 @@ COPIED = (
     *("registry", "console", "api", "server", "sdk", "tests", "templates", "static", "requirements"),
     *("manage.py", "pyproject.toml"),
 )
-SDK, ITS_TESTS = "sdk/python/src/integration_registry", "sdk/python/tests"
-REDRIVES, CUSTODY = "tests/registry/dead_letters/redrives", "tests/registry/dead_letters/test_custody.py"
+SDK, SDK_TESTS = "sdk/python/src/integration_registry", "sdk/python/tests"
+REDRIVES, LEASE_TESTS = "tests/registry/dead_letters/redrives", "tests/registry/dead_letters/test_custody.py"
 TOO_LONG_S = 300
-UNSAID = ("-W", "ignore::pytest.PytestAssertRewriteWarning")
+IGNORED_WARNINGS = ("-W", "ignore::pytest.PytestAssertRewriteWarning")
 """Hides the warning that plugins were imported before pytest could rewrite their assertions, which doesn't
 matter here.
 """
@@ -56,15 +56,13 @@ BUGS = {
         "registry/services/locks.py",
         ".select_for_update(no_key=True)",
         "",
-        ("tests/faults/test_races.py::test_two_who_sign_last_at_once_approve_once",),
+        ("tests/faults/test_races.py::test_concurrent_final_signatures_approve_once",),
     ),
     "separation of duties by the submitter alone": Bug(
         "registry/permissions/signing.py",
         "if wrote.filter(person=self.person).exists():",
         "if False:",
-        (
-            "tests/registry/services/review/test_reviews.py::test_whoever_wrote_since_the_last_approval_does_not_approve",
-        ),
+        ("tests/registry/services/review/test_reviews.py::test_contributor_since_the_last_approval_cannot_approve",),
     ),
     "the audit outside the transaction": Bug(
         "registry/services/audit/events.py",
@@ -92,7 +90,7 @@ BUGS = {
         "registry/services/live/releases.py",
         "ReleaseCounter.objects.select_for_update().get_or_create(environment=environment)",
         "ReleaseCounter.objects.get_or_create(environment=environment)",
-        ("tests/faults/test_races.py::test_two_integrations_approved_at_once_get_numbers_without_gaps",),
+        ("tests/faults/test_races.py::test_concurrent_approvals_get_release_numbers_without_gaps",),
     ),
     "the template's consumer: look, act, and then remember": Bug(
         f"{SDK}/events.py",
@@ -109,26 +107,26 @@ BUGS = {
             effect(cursor)
             cursor.execute(*next(claim.list_statements(cursor)))
 """,
-        ("tests/sdk/test_events_at_once.py::test_of_many_workers_at_once_one_does_the_work",),
+        ("tests/sdk/test_events_at_once.py::test_exactly_one_concurrent_worker_processes_an_event",),
     ),
     "a mover that does not wait whether the broker has it": Bug(
         "registry/dead_letters/brokers/redis_streams.py",
         "return Outcome(Sent.UNKNOWN, str(lost))",
         "return Outcome(Sent.CONFIRMED, str(lost))",
-        (f"{REDRIVES}/test_crash_points.py::test_a_confirmation_that_never_came[hold]",),
+        (f"{REDRIVES}/test_crash_points.py::test_lost_confirmation_follows_the_unknown_policy[hold]",),
     ),
     "a mover that sends what nobody takes": Bug(
         "registry/dead_letters/brokers/redis_streams.py",
         '"NOMKSTREAM", ',
         "",
-        (f"{REDRIVES}/test_crash_points.py::test_what_no_topic_takes_is_open_again_and_stops_the_redrive",),
+        (f"{REDRIVES}/test_crash_points.py::test_missing_topic_reopens_the_letter_and_pauses_the_redrive",),
     ),
     "a message sent to RabbitMQ without mandatory": Bug(
         "registry/dead_letters/brokers/rabbitmq.py",
         "mandatory=True",
         "mandatory=False",
         (
-            "tests/registry/dead_letters/brokers/test_contract.py::test_what_no_place_takes_is_refused_not_confirmed[rabbitmq-quorum]",
+            "tests/registry/dead_letters/brokers/test_contract.py::test_sending_to_a_missing_destination_is_refused[rabbitmq-quorum]",
         ),
         needs=RABBITMQ,
     ),
@@ -136,7 +134,7 @@ BUGS = {
         "registry/dead_letters/deduplication.py",
         "if expected[each] == found.delivered and batch_of[each] not in back",
         "if expected[each] is None and batch_of[each] not in back",
-        (f"{CUSTODY}::test_equal_letters_are_as_many_when_the_reader_dies_between_commit_and_acknowledgement",),
+        (f"{LEASE_TESTS}::test_identical_letters_survive_a_kill_between_commit_and_acknowledgement",),
         needs=RABBITMQ,
     ),
     "letters acknowledged before they are committed": Bug(
@@ -149,7 +147,7 @@ BUGS = {
         is_heard = taken.settle()
         kept = keep_patiently(reader, taken)
 """,
-        (f"{CUSTODY}::test_equal_letters_are_as_many_when_the_reader_dies_before_its_commit",),
+        (f"{LEASE_TESTS}::test_identical_letters_survive_a_kill_before_commit",),
         needs=RABBITMQ,
     ),
     "an attempt that is committed after it was sent": Bug(
@@ -169,7 +167,7 @@ BUGS = {
                 if not claims:
                     break
 """,
-        (f"{REDRIVES}/test_crash_points.py::test_a_worker_that_dies_before_it_sends[hold]",),
+        (f"{REDRIVES}/test_crash_points.py::test_crash_before_sending_follows_the_unknown_policy[hold]",),
     ),
     "a redrive that goes on after another worker has it": Bug(
         "registry/dead_letters/redrives/leases.py",
@@ -181,7 +179,7 @@ BUGS = {
         "registry/dead_letters/leases.py",
         "now.fence != self.fence or ",
         "",
-        ("tests/registry/dead_letters/test_collecting.py::test_who_was_slower_than_their_lease_writes_nothing",),
+        ("tests/registry/dead_letters/test_collecting.py::test_reader_with_an_expired_lease_writes_nothing",),
     ),
     "settings kept before they are judged": Bug(
         f"{SDK}/follower.py",
@@ -194,25 +192,25 @@ BUGS = {
             held = self._judged(answer, "server", self._remote.origin)
         except KeyUnknown:
 """,
-        (f"{ITS_TESTS}/test_sdk_following.py",),
+        (f"{SDK_TESTS}/test_sdk_following.py",),
     ),
     "settings written in place": Bug(
         f"{SDK}/store.py",
         """temporary = self.folder / f".{path.stem}.{os.getpid()}.{threading.get_ident()}.tmp\"""",
         "temporary = path",
-        (f"{ITS_TESTS}/test_sdk_store.py::test_file_survives_a_kill_during_a_write",),
+        (f"{SDK_TESTS}/test_sdk_store.py::test_file_survives_a_kill_during_a_write",),
     ),
     "settings that nobody signed": Bug(
         f"{SDK}/acceptance.py",
         "        public.verify(base64.b64decode(answer.signature, validate=True), answer.body)\n",
         "        assert public\n",
-        (f"{ITS_TESTS}/test_sdk_acceptance.py",),
+        (f"{SDK_TESTS}/test_sdk_acceptance.py",),
     ),
     "a payment made twice by a retry": Bug(
         f"{SDK}/calls.py",
         "    return asked.method in REPEATABLE and contract.idempotent is not False\n",
         "    return True\n",
-        (f"{ITS_TESTS}/test_sdk_calls.py",),
+        (f"{SDK_TESTS}/test_sdk_calls.py",),
     ),
 }
 
@@ -232,18 +230,18 @@ class Copy:
         self.runner = self.launch()
 
     def launch(self) -> Process:
-        left_out = ("PYTEST_", "PYTHONDONTWRITEBYTECODE")
+        excluded_prefixes = ("PYTEST_", "PYTHONDONTWRITEBYTECODE")
         return subprocess.Popen(
             wrap_to_exit_with_parent([sys.executable, "-m", "tests.planted.nested"], signal.SIGTERM),
             cwd=self.folder,
-            env={name: value for name, value in os.environ.items() if not name.startswith(left_out)},
+            env={name: value for name, value in os.environ.items() if not name.startswith(excluded_prefixes)},
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             start_new_session=True,
         )
 
     @contextmanager
-    def planted(self, bug: Bug) -> Iterator[None]:
+    def plant(self, bug: Bug) -> Iterator[None]:
         """Apply this bug until the block ends."""
         file = self.folder / bug.file
         text, before = file.read_text(encoding="utf-8"), file.stat()
@@ -257,8 +255,8 @@ class Copy:
 
     def test(self, *names: str, **environment: str) -> tuple[int, str]:
         """Run these tests. Return pytest's exit code and output."""
-        asks, answers = self.runner.stdin, self.runner.stdout
-        assert asks and answers
+        stdin, stdout = self.runner.stdin, self.runner.stdout
+        assert stdin and stdout
         arguments = [
             "-q",
             "-x",
@@ -271,17 +269,17 @@ class Copy:
             "-p",
             "no:pytest_cov",
             "--tb=line",
-            *UNSAID,
+            *IGNORED_WARNINGS,
             *names,
         ]
-        asked = {"log": str(self.log), "arguments": arguments, "environment": environment}
-        asks.write(json.dumps(asked).encode() + b"\n")
-        asks.flush()
-        if not select.select([answers], [], [], TOO_LONG_S)[0]:
+        job = {"log": str(self.log), "arguments": arguments, "environment": environment}
+        stdin.write(json.dumps(job).encode() + b"\n")
+        stdin.flush()
+        if not select.select([stdout], [], [], TOO_LONG_S)[0]:
             self.close()
             self.runner = self.launch()
             pytest.fail(f"It still ran after {TOO_LONG_S} s:\n{self.log.read_text()[-3_000:]}")
-        return int(answers.readline()), self.log.read_text()
+        return int(stdout.readline()), self.log.read_text()
 
     def close(self) -> None:
         kill_group(self.runner.pid)
@@ -290,15 +288,15 @@ class Copy:
 
 @pytest.fixture(scope="module")
 def copy(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Copy]:
-    with closing(Copy(tmp_path_factory.mktemp("planted"))) as made:
-        yield made
+    with closing(Copy(tmp_path_factory.mktemp("planted"))) as source_copy:
+        yield source_copy
 
 
 @pytest.mark.parametrize("bug", BUGS.values(), ids=BUGS)
 def test_a_planted_bug_is_noticed(bug: Bug, copy: Copy) -> None:
     if bug.needs and not bug.needs.exists():
         skip_without(bug.needs.name)
-    with copy.planted(bug):
-        code, said = copy.test(*bug.noticed_by, RACES=str(bug.races))
-    assert code == 1, said[-3_000:]
-    assert re.search(r"\b1 failed\b", said), said[-3_000:]
+    with copy.plant(bug):
+        code, output = copy.test(*bug.noticed_by, RACES=str(bug.races))
+    assert code == 1, output[-3_000:]
+    assert re.search(r"\b1 failed\b", output), output[-3_000:]

@@ -41,90 +41,92 @@ from registry.services.live import board
 
 STORIES = files.load_stories()
 STEPS = [(story, step) for story in STORIES for step in story.steps]
-TOLD = files.load_catalog()
+DEMO_CATALOG = files.load_catalog()
 CATALOG = Catalog(
-    systems=frozenset(each["slug"] for each in TOLD["systems"]),
-    teams=frozenset(each["slug"] for each in TOLD["teams"]),
-    environments=frozenset(each["slug"] for each in TOLD["environments"]),
-    owners={system["slug"]: system["team"] for system in TOLD["systems"] if system.get("team")},
+    systems=frozenset(system["slug"] for system in DEMO_CATALOG["systems"]),
+    teams=frozenset(team["slug"] for team in DEMO_CATALOG["teams"]),
+    environments=frozenset(environment["slug"] for environment in DEMO_CATALOG["environments"]),
+    owners={system["slug"]: system["team"] for system in DEMO_CATALOG["systems"] if system.get("team")},
 )
 
 
-def of(story_or_step: Any) -> str:
+def make_test_id(story_or_step: Any) -> str:
     return story_or_step.slug if isinstance(story_or_step, Story) else story_or_step.reach
 
 
-def told(story: Story, step: Step) -> Facts:
+def extract_facts(story: Story, step: Step) -> Facts:
     return collect_facts(documents.parse(step.document), Owner(story.slug, "1.0", step.reach))
 
 
-def compared(story: Story) -> list[Facts]:
+def list_compared_facts(story: Story) -> list[Facts]:
     """Return the facts of an integration that others are compared with."""
-    in_force = [each for each in story.steps if each.reach == "approved"] or story.steps
-    return [] if story.state == "retired" else [told(story, in_force[-1])]
+    in_force = [step for step in story.steps if step.reach == "approved"] or story.steps
+    return [] if story.state == "retired" else [extract_facts(story, in_force[-1])]
 
 
-def warnings(story: Story, step: Step, others: Iterable[Story]) -> set[str]:
+def list_warnings(story: Story, step: Step, others: Iterable[Story]) -> set[str]:
     """Return the warnings of a version that need a justification, if these other integrations exist. There must be no
     errors.
     """
-    record, own = documents.parse(step.document), told(story, step)
-    landscape = Landscape.from_facts([own, *(each for other in others if other != story for each in compared(other))])
-    findings = [*check(record, CATALOG), *check_across(landscape, own, record)]
-    assert [each for each in findings if each.severity == Severity.ERROR] == []
-    return {each.key for each in findings if each.severity == Severity.WARNING}
+    record, step_facts = documents.parse(step.document), extract_facts(story, step)
+    landscape = Landscape.from_facts(
+        [step_facts, *(other_facts for other in others if other != story for other_facts in list_compared_facts(other))]
+    )
+    findings = [*check(record, CATALOG), *check_across(landscape, step_facts, record)]
+    assert [finding for finding in findings if finding.severity == Severity.ERROR] == []
+    return {finding.key for finding in findings if finding.severity == Severity.WARNING}
 
 
-@pytest.mark.parametrize(("story", "step"), STEPS, ids=of)
+@pytest.mark.parametrize(("story", "step"), STEPS, ids=make_test_id)
 def test_every_revision_is_without_errors_and_every_warning_is_justified(story: Story, step: Step) -> None:
     """This must hold whichever of the other integrations exist: they are loaded by slug, and one may be added later."""
-    found = [warnings(story, step, others) for others in ([], STORIES[: STORIES.index(story)], STORIES)]
+    warning_sets = [list_warnings(story, step, others) for others in ([], STORIES[: STORIES.index(story)], STORIES)]
     if step.reach != "draft":
-        assert set.union(*found) == set(step.justifications)
+        assert set.union(*warning_sets) == set(step.justifications)
 
 
-def test_the_demo_has_something_to_learn_across_integrations() -> None:
-    found = {
+def test_demo_has_cross_integration_warnings() -> None:
+    codes = {
         (story.slug, key.split()[0])
         for story in STORIES
         if story.state != "retired"
-        for key in warnings(story, story.steps[-1], STORIES)
+        for key in list_warnings(story, story.steps[-1], STORIES)
         if key.split()[0] in {rule.code for rule in CROSS_RULES}
     }
-    assert found == {("delivery-slots", "chain-budget"), ("orders-to-payments", "chain-impatient")}
+    assert codes == {("delivery-slots", "chain-budget"), ("orders-to-payments", "chain-impatient")}
 
 
-@pytest.mark.parametrize(("story", "step"), STEPS, ids=of)
-def test_a_record_written_as_yaml_and_read_again_is_the_same(story: Story, step: Step) -> None:
+@pytest.mark.parametrize(("story", "step"), STEPS, ids=make_test_id)
+def test_record_survives_a_yaml_round_trip(story: Story, step: Step) -> None:
     record = documents.parse(step.document)
-    written = yaml.safe_dump(documents.dump(record), allow_unicode=True, sort_keys=False)
-    assert documents.parse(yaml.safe_load(written)) == record
+    text = yaml.safe_dump(documents.dump(record), allow_unicode=True, sort_keys=False)
+    assert documents.parse(yaml.safe_load(text)) == record
 
 
-def stated(*path: str) -> set[Any]:
+def collect_values(*path: str) -> set[Any]:
     """Return all values at this path in the demo's documents."""
     values: list[Any] = [step.document for _, step in STEPS]
     for name in path:
-        values = [each[name] for each in values if name in each]
-        values = [item for each in values for item in (each if isinstance(each, list) else [each])]
+        values = [parent[name] for parent in values if name in parent]
+        values = [item for value in values for item in (value if isinstance(value, list) else [value])]
     return set(values)
 
 
 def test_the_demo_shows_every_type_criticality_protocol_and_state() -> None:
-    assert stated("overview", "type") == {"synchronous", "asynchronous", "bidirectional", "file_based"}
-    assert stated("overview", "criticality") == {"critical", "high", "medium", "low"}
-    assert stated("contracts", "protocol") == {"rest", "grpc", "graphql", "websocket", "amqp", "file"}
+    assert collect_values("overview", "type") == {"synchronous", "asynchronous", "bidirectional", "file_based"}
+    assert collect_values("overview", "criticality") == {"critical", "high", "medium", "low"}
+    assert collect_values("contracts", "protocol") == {"rest", "grpc", "graphql", "websocket", "amqp", "file"}
     assert {story.state for story in STORIES} == {"proposed", "active", "deprecated", "retired"}
     assert {story.steps[-1].reach for story in STORIES} == {"draft", "in_review", "approved"}
 
 
-def test_every_team_has_a_lead_and_every_person_is_somewhere() -> None:
-    people = {each.username for each in files.load_people()}
-    assert all(each["people"] for each in TOLD["teams"])
-    assert {username for each in TOLD["teams"] for username in each["people"]} <= people
+def test_demo_people_teams_and_systems_are_consistent() -> None:
+    people = {person.username for person in files.load_people()}
+    assert all(team["people"] for team in DEMO_CATALOG["teams"])
+    assert {username for team in DEMO_CATALOG["teams"] for username in team["people"]} <= people
     assert {story.author for story in STORIES} <= people
-    assert {each["team"] for each in TOLD["systems"]} <= CATALOG.teams
-    assert set(TOLD["tokens"]) <= CATALOG.systems
+    assert {system["team"] for system in DEMO_CATALOG["systems"]} <= CATALOG.teams
+    assert set(DEMO_CATALOG["tokens"]) <= CATALOG.systems
 
 
 def test_changes_replace_values_and_add_items() -> None:
@@ -143,7 +145,7 @@ def load(*arguments: str) -> str:
     return out.getvalue()
 
 
-def landscape() -> dict[str, Any]:
+def read_loaded_data() -> dict[str, Any]:
     """Return the loaded data, without times and secrets."""
     revisions = Revision.objects.order_by("integration__slug", "number")
     return {
@@ -155,30 +157,32 @@ def landscape() -> dict[str, Any]:
     }
 
 
-def letters_lie_there() -> None:
+def assert_letters_collected() -> None:
     """Check that dead letters were collected for each cause in the demo's file."""
     about = letters.load_config()
     groups = DeadLetterGroup.objects.order_by("-letters", "error_class").values_list("error_class", "letters")
     assert list(groups) == sorted(
-        ((each["error"], each["letters"]) for each in about["causes"]), key=lambda each: (-each[1], each[0])
+        ((cause["error"], cause["letters"]) for cause in about["causes"]), key=lambda pair: (-pair[1], pair[0])
     )
     source = DeadLetterSource.objects.get()
     assert (source.depth, source.harvested, source.trouble) == (110, 110, "")
     assert ledger.count_imbalance() == 0
     odd = DeadLetter.objects.exclude(schema_problem="")
-    assert {each.error_class.rpartition(".")[2] for each in odd} >= {"InvalidFormatException"}
+    assert {letter.error_class.rpartition(".")[2] for letter in odd} >= {"InvalidFormatException"}
 
 
-def test_loading_makes_the_landscape_and_loading_again_changes_nothing(db: None, settings: LazySettings) -> None:
+def test_loading_creates_the_demo_and_is_idempotent(db: None, settings: LazySettings) -> None:
     settings.PASSWORD_HASHERS = ["django.contrib.auth.hashers.PBKDF2PasswordHasher"]
     lines = load().splitlines()
-    once = landscape()
-    assert len(lines) == 1 + len(STORIES) + 3 + len(TOLD["tokens"]) + 1
+    once = read_loaded_data()
+    assert len(lines) == 1 + len(STORIES) + 3 + len(DEMO_CATALOG["tokens"]) + 1
     assert load() == "All there.\n"
-    letters_lie_there()
+    assert_letters_collected()
     assert load("--if-empty") == "There are integrations already; nothing was loaded.\n"
-    assert landscape() == once
-    assert {(slug, state) for slug, _, state in once["integrations"]} == {(each.slug, each.state) for each in STORIES}
+    assert read_loaded_data() == once
+    assert {(slug, state) for slug, _, state in once["integrations"]} == {
+        (story.slug, story.state) for story in STORIES
+    }
     versions = {(slug, f"{major}.{minor}", state) for slug, _, major, minor, state in once["revisions"]}
     assert versions >= {
         ("orders-to-payments", "1.0", "superseded"),
@@ -193,11 +197,11 @@ def test_loading_makes_the_landscape_and_loading_again_changes_nothing(db: None,
     assert events.verify().faults == []
     assert tokens.find(lines[-2].split()[-1]) is not None
     full_strength = f"pbkdf2_sha256${PBKDF2PasswordHasher.iterations}$"
-    assert {each.password.startswith(full_strength) for each in Person.objects.all()} == {True}
+    assert {person.password.startswith(full_strength) for person in Person.objects.all()} == {True}
     assert authenticate(username="ann", password=files.load_password()) is not None
 
 
-def test_a_production_registry_is_not_filled_with_people_everybody_knows(db: None, settings: LazySettings) -> None:
+def test_demo_is_refused_in_production(db: None, settings: LazySettings) -> None:
     settings.PRODUCTION = True
     with pytest.raises(CommandError, match="--yes-this-is-a-demo"):
         load()
@@ -212,11 +216,13 @@ def test_the_people_are_printed_in_columns() -> None:
     assert {row[head.index("password") :].startswith(f"{files.load_password()}  ") for row in rows} == {True}
 
 
-def test_a_story_is_not_changed_by_reading_it() -> None:
-    assert [dataclasses.asdict(each) for each in files.load_stories()] == [dataclasses.asdict(each) for each in STORIES]
+def test_stories_are_not_mutated() -> None:
+    assert [dataclasses.asdict(story) for story in files.load_stories()] == [
+        dataclasses.asdict(story) for story in STORIES
+    ]
 
 
-def test_the_board_has_an_instance_in_each_state_and_something_to_do(db: None) -> None:
+def test_demo_board_has_every_instance_state_and_pending_work(db: None) -> None:
     load()
     payments = Integration.objects.get(slug="orders-to-payments")
     production = Release.objects.filter(integration=payments).in_force().get(environment__slug="production")

@@ -30,7 +30,7 @@ OLD: dict[str, Any] = {
 }
 
 
-def changed(*path: str | int, to: Any) -> dict[str, Any]:
+def edit_old(*path: str | int, to: Any) -> dict[str, Any]:
     document = copy.deepcopy(OLD)
     place: Any = document
     for step in path[:-1]:
@@ -48,7 +48,7 @@ def test_a_record_does_not_differ_from_itself() -> None:
 
 
 def test_a_changed_field_shows_both_values_its_unit_and_a_readable_name() -> None:
-    assert compare(changed("contracts", 0, "policy", "circuit_breaker", "open_seconds", to=60)) == [
+    assert compare(edit_old("contracts", 0, "policy", "circuit_breaker", "open_seconds", to=60)) == [
         Change(
             "contracts[payments-api].policy.circuit_breaker.open_seconds",
             "Contracts › payments-api › Policy › Circuit breaker › Open",
@@ -61,56 +61,56 @@ def test_a_changed_field_shows_both_values_its_unit_and_a_readable_name() -> Non
 
 
 def test_a_field_can_be_added_and_removed() -> None:
-    changes = compare(changed("overview", to={"project": "Checkout"}))
-    assert [(each.kind, each.path) for each in changes] == [
+    changes = compare(edit_old("overview", to={"project": "Checkout"}))
+    assert [(change.kind, change.path) for change in changes] == [
         ("added", "overview.project"),
         ("removed", "overview.purpose"),
     ]
 
 
-def test_items_are_matched_by_key_not_by_place() -> None:
-    changes = compare(changed("contracts", to=[{"name": "new-api"}, OLD["contracts"][0]]))
-    assert [(each.kind, each.path, each.before, each.after) for each in changes] == [
+def test_items_are_matched_by_key_not_by_position() -> None:
+    changes = compare(edit_old("contracts", to=[{"name": "new-api"}, OLD["contracts"][0]]))
+    assert [(change.kind, change.path, change.before, change.after) for change in changes] == [
         ("added", "contracts[new-api]", None, {"name": "new-api"}),
         ("removed", "contracts[refunds-api]", {"name": "refunds-api"}, None),
     ]
 
 
-def test_of_items_in_another_order_as_few_as_possible_moved() -> None:
-    before = documents.parse({"saga": {"steps": [{"name": each} for each in "abcde"]}})
-    after = documents.parse({"saga": {"steps": [{"name": each} for each in "eabcd"]}})
+def test_reordering_reports_the_fewest_moves() -> None:
+    before = documents.parse({"saga": {"steps": [{"name": name} for name in "abcde"]}})
+    after = documents.parse({"saga": {"steps": [{"name": name} for name in "eabcd"]}})
     assert diff.compare(before, after) == [Change("saga.steps[e]", "Saga › Steps › e", "moved", 5, 1)]
 
 
-def test_an_item_that_says_the_same_under_another_name_was_renamed() -> None:
-    renamed = changed("contracts", 0, "name", to="payments")
+def test_similar_item_with_another_name_is_a_rename() -> None:
+    renamed = edit_old("contracts", 0, "name", to="payments")
     renamed["contracts"][0]["policy"]["circuit_breaker"]["open_seconds"] = 60
-    path, was = "contracts[payments]", "contracts[payments-api]"
-    assert [(each.kind, each.path, each.was, each.before, each.after) for each in compare(renamed)] == [
-        ("renamed", path, was, "payments-api", "payments"),
+    path, old_path = "contracts[payments]", "contracts[payments-api]"
+    assert [(change.kind, change.path, change.was, change.before, change.after) for change in compare(renamed)] == [
+        ("renamed", path, old_path, "payments-api", "payments"),
         (
             "changed",
             f"{path}.policy.circuit_breaker.open_seconds",
-            f"{was}.policy.circuit_breaker.open_seconds",
+            f"{old_path}.policy.circuit_breaker.open_seconds",
             30,
             60,
         ),
     ]
 
 
-def test_an_item_that_says_little_else_was_not_renamed() -> None:
-    changes = compare(changed("contracts", 1, "name", to="money-back-api"))
-    assert [(each.kind, each.path) for each in changes] == [
+def test_item_with_only_a_name_is_not_a_rename() -> None:
+    changes = compare(edit_old("contracts", 1, "name", to="money-back-api"))
+    assert [(change.kind, change.path) for change in changes] == [
         ("added", "contracts[money-back-api]"),
         ("removed", "contracts[refunds-api]"),
     ]
 
 
-def test_items_without_a_name_are_matched_by_what_they_say() -> None:
+def test_unnamed_items_are_matched_by_content() -> None:
     routes = [{"channel": "slack", "target": "#a"}, {"channel": "email", "target": "b@example.com"}]
     before = documents.parse({"monitoring": {"alert_routes": routes}})
     after = documents.parse({"monitoring": {"alert_routes": [{"channel": "pagerduty", "target": "c"}, *routes]}})
-    assert [(each.kind, each.path, each.place) for each in diff.compare(before, after)] == [
+    assert [(change.kind, change.path, change.place) for change in diff.compare(before, after)] == [
         ("added", "monitoring.alert_routes[#1]", 1)
     ]
 
@@ -126,9 +126,9 @@ def test_items_without_a_name_are_matched_by_what_they_say() -> None:
         ("[" * 5_000, "[" * 5_001, "changed"),
     ],
 )
-def test_json_in_another_order_of_names_says_the_same(before: str, after: str, kind: str) -> None:
-    records = (documents.parse({"events": [{"name": "e", "data_schema": each}]}) for each in (before, after))
-    assert [each.kind for each in diff.compare(*records)] == [kind]
+def test_json_with_reordered_keys_is_only_reformatted(before: str, after: str, kind: str) -> None:
+    records = (documents.parse({"events": [{"name": "e", "data_schema": schema}]}) for schema in (before, after))
+    assert [change.kind for change in diff.compare(*records)] == [kind]
 
 
 @pytest.mark.parametrize(
@@ -144,45 +144,45 @@ def test_json_in_another_order_of_names_says_the_same(before: str, after: str, k
         (("contracts", 0, "name"), "payments", True),
     ],
 )
-def test_breaking_is_what_somebody_relies_on(path: tuple[str | int, ...], to: Any, breaking: bool) -> None:
-    assert diff.is_breaking(compare(changed(*path, to=to))) is breaking
+def test_changes_that_consumers_rely_on_are_breaking(path: tuple[str | int, ...], to: Any, breaking: bool) -> None:
+    assert diff.is_breaking(compare(edit_old(*path, to=to))) is breaking
 
 
-def consequences(new: dict[str, Any]) -> list[str]:
+def list_consequences(new: dict[str, Any]) -> list[str]:
     return diff.describe_consequences(documents.parse(OLD), documents.parse(new))
 
 
-def test_more_retries_are_said_in_time_and_calls() -> None:
-    assert consequences(changed("contracts", 0, "policy", "retry", "max_retries", to=3)) == [
+def test_more_retries_are_described_in_time_and_calls() -> None:
+    assert list_consequences(edit_old("contracts", 0, "policy", "retry", "max_retries", to=3)) == [
         "payments-api: worst-case time per call 2.2 s → 4.6 s (× 2.1)",
         "payments-api: calls to the provider at worst 2 → 4 (× 2)",
         "payments-api: calls per minute at worst 1,200 → 2,400 (× 2)",
     ]
 
 
-def test_long_times_are_said_in_words() -> None:
-    new = changed("contracts", 0, "policy", "retry", "attempt_timeout_ms", to=3_600_000)
-    assert consequences(new)[0] == "payments-api: worst-case time per call 2.2 s → 2 hours (× 3,273)"
+def test_long_durations_are_described_in_words() -> None:
+    new = edit_old("contracts", 0, "policy", "retry", "attempt_timeout_ms", to=3_600_000)
+    assert list_consequences(new)[0] == "payments-api: worst-case time per call 2.2 s → 2 hours (× 3,273)"
 
 
-def test_a_lost_idempotency_key_is_said_in_words() -> None:
-    assert consequences(changed("contracts", 0, "idempotent", to=False)) == [
+def test_lost_idempotency_is_described() -> None:
+    assert list_consequences(edit_old("contracts", 0, "idempotent", to=False)) == [
         "payments-api: retries now include writes without an idempotency key"
     ]
 
 
-def test_limits_and_the_breaker_are_said_in_numbers() -> None:
-    new = changed("contracts", 0, "policy", "rate_limit", "requests_per_minute", to=300)
+def test_limit_and_breaker_changes_are_described_in_numbers() -> None:
+    new = edit_old("contracts", 0, "policy", "rate_limit", "requests_per_minute", to=300)
     new["contracts"][0]["policy"]["circuit_breaker"]["open_seconds"] = 10
-    assert consequences(new) == [
+    assert list_consequences(new) == [
         "payments-api: the breaker stays open for 30 s → 10 s (× 0.33)",
         "payments-api: calls allowed per minute 600 → 300 (−50 %)",
         "payments-api: calls per minute at worst 1,200 → 600 (−50 %)",
     ]
 
 
-def test_a_breaking_change_says_so() -> None:
-    assert consequences(changed("contracts", 0, "protocol", to="grpc")) == [
+def test_breaking_change_is_labeled() -> None:
+    assert list_consequences(edit_old("contracts", 0, "protocol", to="grpc")) == [
         "payments-api: protocol REST/HTTPS → gRPC",
         "Breaking: consumers of the approved version may fail.",
     ]
@@ -212,7 +212,7 @@ OPERATION = ("contracts", 0, "operations", 0)
 
 
 @pytest.mark.parametrize(
-    ("path", "to", "said", "breaking"),
+    ("path", "to", "expected", "breaking"),
     [
         (("contracts", 0, "definition", "proto"), PROTO.replace("id = 1", "id = 2"),
          "api: Id.id has the number 2, no longer 1: old bytes are misread", True),
@@ -233,27 +233,29 @@ OPERATION = ("contracts", 0, "operations", 0)
         (("events", 0, "data_schema"), SCHEMA.replace("{}", "{"), "", False),
     ],
 )  # fmt: skip
-def test_a_definition_breaks_by_what_it_says(path: tuple[str | int, ...], to: str, said: str, breaking: bool) -> None:
+def test_definition_change_is_judged_by_its_content(
+    path: tuple[str | int, ...], to: str, expected: str, breaking: bool
+) -> None:
     new: Any = copy.deepcopy(DEFINED)
     place = new
     for step in path[:-1]:
         place = place[step]
     place[path[-1]] = to
     records = (documents.parse(DEFINED), documents.parse(new))
-    told = diff.describe_consequences(*records)
+    sentences = diff.describe_consequences(*records)
     last = ["Breaking: consumers of the approved version may fail."] if breaking else []
-    assert told == [*([said] if said else []), *last]
+    assert sentences == [*([expected] if expected else []), *last]
 
 
 @pytest.mark.large_input
-def test_sources_too_long_together_are_not_weighed_but_count_as_breaking() -> None:
+def test_oversized_definitions_are_not_compared_and_count_as_breaking() -> None:
     messages = "".join(f"message A{n} {{ string a = 1; }}" for n in range(6_000))
     records = []
     for word in ("x", "y"):
         proto = f'syntax = "proto3"; message {word} {{}} {messages}'
         contracts = [{"name": f"api-{n}", "definition": {"proto": f"{proto} message N{n} {{}}"}} for n in range(8)]
         records.append(documents.parse({"contracts": contracts}))
-    told = diff.describe_consequences(*records)
-    assert told[-1].startswith("Breaking: ")
-    assert "api-0: the message x is gone" in told
-    assert not any(each.startswith("api-7: ") for each in told)
+    sentences = diff.describe_consequences(*records)
+    assert sentences[-1].startswith("Breaking: ")
+    assert "api-0: the message x is gone" in sentences
+    assert not any(sentence.startswith("api-7: ") for sentence in sentences)

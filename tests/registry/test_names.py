@@ -25,12 +25,12 @@ from registry.importers.fitting import to_kebab_case, to_slug
         ("…", ""),
     ],
 )
-def test_a_name_is_spelled_in_plain_letters_or_not_at_all(title: str, name: str) -> None:
+def test_slug_is_transliterated_or_empty(title: str, name: str) -> None:
     assert names.slugify(title) == suggest_slug(title) == name
     assert names.slugify(unicodedata.normalize("NFD", title)) == name
 
 
-def test_files_and_forms_spell_alike() -> None:
+def test_imports_and_forms_produce_the_same_slugs() -> None:
     for title in ("Füllstände Köln", "Große Straße", "Заказы и платежи"):
         for form in ("NFC", "NFD"):
             assert to_slug(unicodedata.normalize(form, title)) == suggest_slug(title)
@@ -42,8 +42,8 @@ def test_files_and_forms_spell_alike() -> None:
     assert to_slug("在庫") is None
 
 
-def test_an_imported_api_keeps_its_letters() -> None:
+def test_imported_names_are_transliterated() -> None:
     paths = "paths: {/a: {get: {operationId: préparerTournée, responses: {}}}}"
-    found = read(f"openapi: 3.0.3\ninfo: {{title: Füllstände Köln}}\n{paths}")
-    [contract] = found.document["contracts"]
+    imported = read(f"openapi: 3.0.3\ninfo: {{title: Füllstände Köln}}\n{paths}")
+    [contract] = imported.document["contracts"]
     assert (contract["name"], contract["operations"][0]["name"]) == ("fullstande-koln", "preparer-tournee")

@@ -46,62 +46,60 @@ def receiver() -> Iterator[str]:
     server.server_close()
 
 
-def sent(url: str, **options: Any) -> outgoing_http.Response:
+def post(url: str, **options: Any) -> outgoing_http.Response:
     return outgoing_http.post(url, b"{}", {"Content-Type": "application/json"}, **({"allowed": LOOPBACK} | options))
 
 
 @pytest.mark.parametrize("status", [200, 204, 302, 404, 500])
-def test_the_answer_is_what_the_first_address_said(receiver: str, status: int) -> None:
-    assert sent(f"{receiver}/{status}").status == status
+def test_status_is_returned_without_following_redirects(receiver: str, status: int) -> None:
+    assert post(f"{receiver}/{status}").status == status
 
 
-def test_only_the_beginning_of_an_answer_is_read(receiver: str) -> None:
-    assert len(sent(f"{receiver}/large").body) == outgoing_http.MAX_RESPONSE_SIZE
+def test_response_body_is_truncated(receiver: str) -> None:
+    assert len(post(f"{receiver}/large").body) == outgoing_http.MAX_RESPONSE_SIZE
 
 
-def test_who_does_not_answer_is_left(receiver: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_slow_server_times_out(receiver: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(outgoing_http, "TIMEOUT_S", 0.2)
     with pytest.raises(outgoing_http.RequestError, match="ReadTimeout"):
-        sent(f"{receiver}/slow")
+        post(f"{receiver}/slow")
 
 
-def test_nobody_there_is_a_failure() -> None:
+def test_closed_port_is_a_failure() -> None:
     with socket.socket() as free:
         free.bind(("127.0.0.1", 0))
         port = free.getsockname()[1]
     with pytest.raises(outgoing_http.RequestError, match="ConnectError"):
-        sent(f"http://127.0.0.1:{port}/")
+        post(f"http://127.0.0.1:{port}/")
 
 
 @pytest.mark.parametrize("host", ["127.0.0.1", "localhost", "[::1]", "0.0.0.0", "2130706433", "0x7f.1"])
 def test_this_machine_is_not_reached(receiver: str, host: str) -> None:
     port = receiver.rpartition(":")[2]
-    with pytest.raises((outgoing_http.BlockedAddressError, outgoing_http.RequestError)) as refused:
-        sent(f"http://{host}:{port}/200", allowed=())
-    assert "200" not in str(refused.value) or "not a public address" in str(refused.value)
+    with pytest.raises((outgoing_http.BlockedAddressError, outgoing_http.RequestError)) as raised:
+        post(f"http://{host}:{port}/200", allowed=())
+    assert "200" not in str(raised.value) or "not a public address" in str(raised.value)
 
 
-def test_a_name_that_points_inside_at_the_moment_of_connecting_is_refused(
-    receiver: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_dns_rebinding_to_an_internal_address_is_refused(receiver: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """The name is resolved only once, and the address that is used for the connection is the one that is checked."""
     port = int(receiver.rpartition(":")[2])
-    asked = []
+    lookups = []
 
-    def rebinding(host: str, port: int, **options: Any) -> Any:
-        asked.append(host)
+    def resolve_to_loopback(host: str, port: int, **options: Any) -> Any:
+        lookups.append(host)
         return [(socket.AF_INET, socket.SOCK_STREAM, 6, "", ("127.0.0.1", port))]
 
-    monkeypatch.setattr(socket, "getaddrinfo", rebinding)
+    monkeypatch.setattr(socket, "getaddrinfo", resolve_to_loopback)
     with pytest.raises(outgoing_http.BlockedAddressError, match=r"rebind\.example is at 127\.0\.0\.1"):
-        sent(f"http://rebind.example:{port}/200", allowed=())
-    assert asked == ["rebind.example"]
+        post(f"http://rebind.example:{port}/200", allowed=())
+    assert lookups == ["rebind.example"]
 
 
-def test_one_inside_address_among_public_ones_is_enough_to_refuse(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_host_with_any_internal_address_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(outgoing_http, "resolve_host", lambda host, port: ["93.184.216.34", "10.0.0.1"])
     with pytest.raises(outgoing_http.BlockedAddressError):
-        sent("https://mixed.example/", allowed=())
+        post("https://mixed.example/", allowed=())
 
 
 @pytest.mark.parametrize(
@@ -131,16 +129,16 @@ def test_one_inside_address_among_public_ones_is_enough_to_refuse(monkeypatch: p
         "nonsense",
     ],
 )
-def test_what_is_no_public_address(address: str) -> None:
+def test_non_public_addresses_are_unreachable(address: str) -> None:
     assert not outgoing_http.is_reachable(address)
 
 
 @pytest.mark.parametrize("address", ["93.184.216.34", "2606:2800:220:1:248:1893:25c8:1946", "64:ff9b::5db8:d822"])
-def test_what_is_a_public_address(address: str) -> None:
+def test_public_addresses_are_reachable(address: str) -> None:
     assert outgoing_http.is_reachable(address)
 
 
-def test_an_operator_opens_a_network_inside() -> None:
+def test_operator_can_allow_an_internal_network() -> None:
     inside = [ipaddress.ip_network("10.1.0.0/16")]
     assert outgoing_http.is_reachable("10.1.2.3", inside)
     assert not outgoing_http.is_reachable("10.2.2.3", inside)
@@ -164,5 +162,5 @@ def test_an_operator_opens_a_network_inside() -> None:
         ("nonsense", "is not a URL"),
     ],
 )
-def test_which_addresses_may_be_given(url: str, fault: str) -> None:
+def test_urls_are_validated(url: str, fault: str) -> None:
     assert outgoing_http.check_url(url, LOOPBACK) == fault

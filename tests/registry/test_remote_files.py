@@ -10,7 +10,7 @@ from registry import remote_files
 from registry.importers import MAX_FILE_SIZE, read_folder
 from registry.record.findings import InvalidRecord
 from registry.remote_files.git_hosts import locate
-from tests.registry.importers.samples import ADDRESS, ORDER, PAYMENTS, changed, zipped
+from tests.registry.importers.samples import ADDRESS, ORDER, PAYMENTS, build_zip, edit_payments
 
 
 def read(url, credential=""):
@@ -26,7 +26,7 @@ def read(url, credential=""):
         ("", "/{path}"),
     ],
 )
-def test_a_file_is_read_with_those_it_refers_to(file_host, page, raw):
+def test_file_is_read_with_its_references(file_host, page, raw):
     file_host.files = {raw.format(path=path, escaped=quote(path, safe="")): text for path, text in PAYMENTS.items()}
     assert read(f"{file_host.url}{page}/api/openapi.yaml", "t0ken").descriptions[0].files.keys() == PAYMENTS.keys()
     assert file_host.credentials == {"Bearer t0ken"}
@@ -45,19 +45,19 @@ def test_public_hosts_have_their_own_addresses_for_raw_files():
 
 @pytest.mark.parametrize("reference", ["{url}/other.yaml", "../../other.yaml", "/other.yaml"])
 def test_references_that_leave_the_repository_are_not_fetched(file_host, reference):
-    file_host.publish(changed("paths/payments.yaml", repr(reference.format(url=file_host.url))))
+    file_host.publish(edit_payments("paths/payments.yaml", repr(reference.format(url=file_host.url))))
     file_host.files |= dict.fromkeys(("/other.yaml", "/../other.yaml", "//other.yaml"), "get: {}")
     assert list(read(f"{file_host.url}/api/openapi.yaml").descriptions[0].files) == ["api/openapi.yaml"]
 
 
 def test_an_archive_is_read_and_an_oversized_file_is_not(file_host):
-    file_host.publish({"api.zip": zipped(PAYMENTS), "large.yaml": bytes(MAX_FILE_SIZE + 1)})
+    file_host.publish({"api.zip": build_zip(PAYMENTS), "large.yaml": bytes(MAX_FILE_SIZE + 1)})
     assert len(read(f"{file_host.url}/api.zip").descriptions[0].files) == 3
     with pytest.raises(InvalidRecord, match="larger than 25,000,000"):
         read(f"{file_host.url}/large.yaml")
 
 
-V2, V3 = (f"/apis/registry/v{each}/groups/default/artifacts" for each in "23")
+V2, V3 = (f"/apis/registry/v{version}/groups/default/artifacts" for version in "23")
 REFERENCES = [{"name": "com.shop.Address", "subject": "address", "artifactId": "address", "version": 1}]
 REGISTRIES = {
     "/subjects/order": {
@@ -85,8 +85,8 @@ REGISTRIES = {
 
 @pytest.mark.parametrize(("address", "responses"), REGISTRIES.items())
 def test_a_schema_is_read_with_its_references(file_host, address, responses):
-    file_host.files = {path: each if isinstance(each, str) else json.dumps(each) for path, each in responses.items()}
-    found = read(file_host.url + address, "key:secret")
-    assert found.descriptions[0].files == {"order.avsc": ORDER.encode(), "com.shop.Address.avsc": ADDRESS.encode()}
-    assert '"zip"' in found.document["events"][0]["data_schema"]
+    file_host.files = {path: body if isinstance(body, str) else json.dumps(body) for path, body in responses.items()}
+    imported = read(file_host.url + address, "key:secret")
+    assert imported.descriptions[0].files == {"order.avsc": ORDER.encode(), "com.shop.Address.avsc": ADDRESS.encode()}
+    assert '"zip"' in imported.document["events"][0]["data_schema"]
     assert file_host.credentials == {"Basic a2V5OnNlY3JldA=="}

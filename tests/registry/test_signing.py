@@ -22,7 +22,7 @@ def rotate(settings: Any) -> str:
     return old[0]
 
 
-def test_after_a_change_of_keys_old_signatures_verify_and_new_ones_carry_the_new_key(
+def test_after_rotation_old_signatures_verify_and_new_ones_use_the_new_key(
     review: Review, sign: Callable[..., None], settings: Any, client: Client
 ) -> None:
     sign(review, "author", "consumer_lead", "provider_lead")
@@ -35,10 +35,10 @@ def test_after_a_change_of_keys_old_signatures_verify_and_new_ones_carry_the_new
     assert verification.verify(review.content_hash).is_genuine
     call_command("verify", "--all", verbosity=0)
     published = client.get("/api/v1/keys").json()
-    assert {old, new} <= {each["id"] for each in published["keys"]}
+    assert {old, new} <= {key["id"] for key in published["keys"]}
 
 
-def test_a_key_in_neither_place_has_signed_nothing(review: Review, sign: Callable[..., None], settings: Any) -> None:
+def test_signatures_of_an_unlisted_key_do_not_verify(review: Review, sign: Callable[..., None], settings: Any) -> None:
     sign(review)
     rotate(settings)
     settings.RETIRED_PUBLIC_KEYS = []

@@ -10,12 +10,12 @@ from registry.record.findings import Severity
 from registry.rules import check
 from registry.rules.completeness import REQUIREMENTS
 from registry.skeletons import TEMPLATES, Template, apply_defaults, find_template
-from tests.registry.importers.corpus import own
+from tests.registry.importers.corpus import read_sample
 
-ABSENCES = {each.code for each in REQUIREMENTS}
-ALSO = {"alert-without-route"}
+MISSING_FIELD_CODES = {needed.code for needed in REQUIREMENTS}
+FOLLOW_UP_CODES = {"alert-without-route"}
 """Findings that are caused by fields that were left open."""
-NAMES = [each.name for each in TEMPLATES]
+NAMES = [entry.name for entry in TEMPLATES]
 COMMON = {
     "overview.criticality",
     "overview.purpose",
@@ -34,39 +34,39 @@ def test_there_is_a_template_for_each_kind_of_integration() -> None:
 
 @pytest.mark.parametrize("name", NAMES)
 @pytest.mark.parametrize("criticality", ["critical", "high", "medium", "low"])
-def test_the_rules_find_nothing_in_a_template_but_what_is_left_open(name: str, criticality: str) -> None:
-    document = chosen(name).document("orders-to-stock")
+def test_templates_only_have_findings_for_open_fields(name: str, criticality: str) -> None:
+    document = get_template(name).document("orders-to-stock")
     document["overview"]["criticality"] = criticality
-    said = [each for each in check(documents.parse(document)) if each.severity != Severity.HINT]
-    assert {each.code for each in said} - ALSO <= ABSENCES
+    findings = [finding for finding in check(documents.parse(document)) if finding.severity != Severity.HINT]
+    assert {finding.code for finding in findings} - FOLLOW_UP_CODES <= MISSING_FIELD_CODES
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_what_must_be_filled_in_is_known(name: str) -> None:
-    document = chosen(name).document("orders-to-stock")
-    errors = {each.path for each in check(documents.parse(document)) if each.severity == Severity.ERROR}
+def test_templates_leave_the_expected_fields_open(name: str) -> None:
+    document = get_template(name).document("orders-to-stock")
+    errors = {finding.path for finding in check(documents.parse(document)) if finding.severity == Severity.ERROR}
     contracts = {
-        f"contracts[{each['name']}].{field}"
-        for each in document.get("contracts", [])
+        f"contracts[{contract['name']}].{field}"
+        for contract in document.get("contracts", [])
         for field in ("consumer", "provider")
     }
-    topics = {f"topics[{each['name']}].producer" for each in document.get("topics", [])}
+    topics = {f"topics[{topic['name']}].producer" for topic in document.get("topics", [])}
     routes = document["monitoring"].get("alert_routes", [])
-    rows = {f"monitoring.alert_routes[{each['condition']} by {each['channel']}].target" for each in routes}
+    rows = {f"monitoring.alert_routes[{route['condition']} by {route['channel']}].target" for route in routes}
     if name == "complete":
         rows |= {f"contracts[orders-to-stock-api].operations[#1].{field}" for field in ("name", "path")}
     assert errors == COMMON | contracts | topics | rows
 
 
 def test_names_in_a_template_follow_the_integration() -> None:
-    document = chosen("bidirectional").document("orders.to-stock")
+    document = get_template("bidirectional").document("orders.to-stock")
     assert document["contracts"][0]["name"] == "orders.to-stock-api"
-    assert [each["name"] for each in document["topics"]] == ["orders.to-stock.events", "orders.to-stock.events.dlq"]
+    assert [topic["name"] for topic in document["topics"]] == ["orders.to-stock.events", "orders.to-stock.events.dlq"]
     assert document["monitoring"]["metrics"][0]["name"] == "integration_orders_to_stock_requests_total"
 
 
-def test_usual_settings_fill_what_is_open_and_leave_what_is_stated() -> None:
-    stated: dict[str, Any] = {
+def test_defaults_fill_open_fields_and_keep_set_values() -> None:
+    document: dict[str, Any] = {
         "overview": {"type": "asynchronous"},
         "parties": [
             {"role": "provider", "system": "a"},
@@ -79,10 +79,10 @@ def test_usual_settings_fill_what_is_open_and_leave_what_is_stated() -> None:
         "ordering": [{"topic": "t", "guarantee": "strict"}],
         "consistency": {"model": "causal"},
     }
-    made = apply_defaults(stated, "b-to-a")
-    assert made["topics"] == [
-        stated["topics"][0] | {"dead_letter": "t.dlq"},
-        stated["topics"][1] | {"retention": "P7D"},
+    filled = apply_defaults(document, "b-to-a")
+    assert filled["topics"] == [
+        document["topics"][0] | {"dead_letter": "t.dlq"},
+        document["topics"][1] | {"retention": "P7D"},
         {
             "name": "t.dlq",
             "kind": "topic",
@@ -93,36 +93,36 @@ def test_usual_settings_fill_what_is_open_and_leave_what_is_stated() -> None:
         },
         {"name": "u.dead", "partitions": 1, "retention": "P14D", "producer": "a"},
     ]
-    assert made["ordering"] == [*stated["ordering"], {"topic": "u", "guarantee": "best_effort"}]
-    assert made["consistency"] == {"model": "causal", "max_lag_seconds": 600}
-    assert made["monitoring"]["alert_routes"][0]["target"] == "team-b@example.com"
+    assert filled["ordering"] == [*document["ordering"], {"topic": "u", "guarantee": "best_effort"}]
+    assert filled["consistency"] == {"model": "causal", "max_lag_seconds": 600}
+    assert filled["monitoring"]["alert_routes"][0]["target"] == "team-b@example.com"
 
 
-def test_a_credential_that_cannot_be_fetched_anew_is_not_tried_again() -> None:
+def test_401_is_not_retried_for_static_credentials() -> None:
     call = {"name": "a", "protocol": "rest", "authentication": {"type": "api_key"}}
     [contract] = apply_defaults({"overview": {"type": "synchronous"}, "contracts": [call]}, "a")["contracts"]
-    assert {each["status"]: each["action"] for each in contract["errors"]}["401"] == "alert_and_stop"
+    assert {error["status"]: error["action"] for error in contract["errors"]}["401"] == "alert_and_stop"
 
 
-def test_an_error_table_that_was_begun_gets_only_the_row_that_the_limits_need() -> None:
+def test_existing_error_table_only_gets_the_429_row() -> None:
     call = {"name": "a", "protocol": "rest", "errors": [{"status": "404", "action": "check_resource"}]}
     [contract] = apply_defaults({"overview": {"type": "synchronous"}, "contracts": [call]}, "a")["contracts"]
-    assert [each["status"] for each in contract["errors"]] == ["404", "429"]
+    assert [error["status"] for error in contract["errors"]] == ["404", "429"]
 
 
-def test_a_record_full_of_topics_stays_within_what_a_record_holds() -> None:
+def test_completion_respects_the_topic_limit() -> None:
     topics = [{"name": f"t{n}"} for n in range(150)]
-    made = apply_defaults({"overview": {"type": "asynchronous"}, "topics": topics}, "a")
-    assert len(made["topics"]) == 200
+    filled = apply_defaults({"overview": {"type": "asynchronous"}, "topics": topics}, "a")
+    assert len(filled["topics"]) == 200
 
 
 @pytest.mark.parametrize("name", ["orders.openapi.yaml", "van-positions.asyncapi3.yaml", "stock.proto", "filled.md"])
-def test_completing_what_was_imported_changes_nothing_the_second_time(name: str) -> None:
-    once = apply_defaults(read(own(name), name).document, "a")
+def test_completion_is_idempotent(name: str) -> None:
+    once = apply_defaults(read(read_sample(name), name).document, "a")
     assert apply_defaults(once, "a") == once
 
 
-def chosen(name: str) -> Template:
-    found = find_template(name)
-    assert found is not None
-    return found
+def get_template(name: str) -> Template:
+    match = find_template(name)
+    assert match is not None
+    return match

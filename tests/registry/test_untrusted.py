@@ -15,7 +15,7 @@ from registry.untrusted import parse_long_yaml, parse_untrusted
 Format = Literal["json", "yaml"]
 
 
-def refusal(text: str | bytes, kind: Format = "json") -> Problem:
+def get_problem(text: str | bytes, kind: Format = "json") -> Problem:
     with pytest.raises(InvalidRecord) as caught:
         parse_untrusted(text, kind)
     [problem] = caught.value.problems
@@ -33,7 +33,7 @@ JSON_VALUES = st.recursive(
 
 
 @given(JSON_VALUES)
-def test_json_that_is_sound_is_read_as_it_is(value: Any) -> None:
+def test_valid_json_is_parsed_unchanged(value: Any) -> None:
     assert parse_untrusted(json.dumps(value)) == value
     assert parse_untrusted(json.dumps(value, ensure_ascii=False).encode()) == value
 
@@ -121,8 +121,8 @@ def test_a_float_keeps_its_seventeen_digits(kind: Format) -> None:
         ("[] []", "line 1, column 4: extra data", "Remove what follows the end."),
     ],
 )
-def test_json_is_refused_with_its_place(text: str | bytes, message: str, fix: str) -> None:
-    assert refusal(text) == Problem("", message, fix)
+def test_invalid_json_is_refused_with_its_position(text: str | bytes, message: str, fix: str) -> None:
+    assert get_problem(text) == Problem("", message, fix)
 
 
 def test_a_pair_of_surrogate_escapes_is_one_character() -> None:
@@ -149,14 +149,14 @@ def test_a_pair_of_surrogate_escapes_is_one_character() -> None:
         ("- " * 5_000, "line 1, column 121: is nested more than 60 levels deep"),
     ],
 )
-def test_yaml_is_refused_with_its_place(text: str, message: str) -> None:
-    assert refusal(text, "yaml").message == message
+def test_invalid_yaml_is_refused_with_its_position(text: str, message: str) -> None:
+    assert get_problem(text, "yaml").message == message
 
 
 @pytest.mark.parametrize("kind", ["json", "yaml"])
 def test_a_body_beyond_the_limit_is_refused_by_its_size_alone(kind: Format) -> None:
     limit = "2,000,000" if kind == "json" else "500,000"
-    assert refusal(b"[" * 20_000_000, kind).message == f"is 20,000,000 bytes long; the limit is {limit}"
+    assert get_problem(b"[" * 20_000_000, kind).message == f"is 20,000,000 bytes long; the limit is {limit}"
 
 
 HOSTILE_JSON = {
@@ -192,21 +192,21 @@ HOSTILE_YAML = {
 
 
 @pytest.mark.parametrize("name", HOSTILE_JSON)
-def test_hostile_json_is_done_with_in_a_second(name: str) -> None:
+def test_hostile_json_is_handled_within_limits(name: str) -> None:
     # It takes one second of processor time, and more on a busy machine.
-    assert seconds_for(HOSTILE_JSON[name], "json") < 3
+    assert time_parsing(HOSTILE_JSON[name], "json") < 3
 
 
 @pytest.mark.parametrize("name", HOSTILE_YAML)
-def test_hostile_yaml_is_done_with_in_a_second(name: str) -> None:
-    assert seconds_for(HOSTILE_YAML[name], "yaml") < 3
+def test_hostile_yaml_is_handled_within_limits(name: str) -> None:
+    assert time_parsing(HOSTILE_YAML[name], "yaml") < 3
 
 
-def seconds_for(text: str, kind: Format) -> float:
-    begun = time.process_time()
+def time_parsing(text: str, kind: Format) -> float:
+    started = time.process_time()
     with contextlib.suppress(InvalidRecord):
         parse_untrusted(text, kind)
-    return time.process_time() - begun
+    return time.process_time() - started
 
 
 def test_long_yaml_is_read_to_the_same_data() -> None:
@@ -224,15 +224,15 @@ def test_long_yaml_is_read_to_the_same_data() -> None:
         ("- a\n" * 150_001, "line 150000, column 3: contains more than 150,000 values"),
     ],
 )
-def test_long_yaml_is_refused_with_its_place(text: str, message: str) -> None:
+def test_invalid_long_yaml_is_refused_with_its_position(text: str, message: str) -> None:
     with pytest.raises(InvalidRecord) as caught:
         parse_long_yaml(text)
-    assert [each.message for each in caught.value.problems] == [message]
+    assert [problem.message for problem in caught.value.problems] == [message]
 
 
 @pytest.mark.parametrize("name", HOSTILE_YAML)
 @pytest.mark.large_input
-def test_hostile_long_yaml_is_done_with_in_a_second(name: str) -> None:
+def test_hostile_long_yaml_is_handled_within_limits(name: str) -> None:
     with contextlib.suppress(InvalidRecord):
         parse_long_yaml(HOSTILE_YAML[name] * 4)
 

@@ -12,7 +12,7 @@ from registry.record.findings import InvalidRecord
 from registry.untrusted import parse_long_yaml, parse_untrusted
 
 
-def refusal(text: str) -> str:
+def get_error_message(text: str) -> str:
     with pytest.raises(InvalidRecord) as caught:
         parse_untrusted(text, "yaml")
     [problem] = caught.value.problems
@@ -22,14 +22,14 @@ def refusal(text: str) -> str:
 
 def test_an_alias_is_the_value_of_its_anchor() -> None:
     text = "a: &all {x: &one 1, y: [*one, &text b]}\nc: *all\n*text : 2\n"
-    found = parse_untrusted(text, "yaml")
-    assert found == {"a": {"x": 1, "y": [1, "b"]}, "c": {"x": 1, "y": [1, "b"]}, "b": 2}
-    found["c"]["y"].clear()
-    assert found["a"]["y"] == [1, "b"]
+    parsed = parse_untrusted(text, "yaml")
+    assert parsed == {"a": {"x": 1, "y": [1, "b"]}, "c": {"x": 1, "y": [1, "b"]}, "b": 2}
+    parsed["c"]["y"].clear()
+    assert parsed["a"]["y"] == [1, "b"]
 
 
 @pytest.mark.parametrize("read", [parse_long_yaml, lambda text: parse_untrusted(text, "yaml")])
-def test_a_merge_key_adds_what_is_not_stated(read: Callable[[str], Any]) -> None:
+def test_merge_key_adds_only_missing_keys(read: Callable[[str], Any]) -> None:
     text = """
 usual: &usual {'401': Who, '503': Later}
 more: &more {'503': Never, '429': Slowly}
@@ -37,10 +37,10 @@ one: {<<: *usual, '503': Soon}
 two: {'200': Fine, <<: [*usual, *more]}
 quoted: {'<<': 1}
 """
-    found = read(text)
-    assert found["one"] == {"401": "Who", "503": "Soon"}
-    assert found["two"] == {"200": "Fine", "401": "Who", "503": "Later", "429": "Slowly"}
-    assert found["quoted"] == {"<<": 1}
+    parsed = read(text)
+    assert parsed["one"] == {"401": "Who", "503": "Soon"}
+    assert parsed["two"] == {"200": "Fine", "401": "Who", "503": "Later", "429": "Slowly"}
+    assert parsed["quoted"] == {"<<": 1}
 
 
 LAUGHS = "a0: &a0 [x, x, x, x, x, x, x, x, x]\n" + "".join(
@@ -51,7 +51,7 @@ DEEP = "a0: &a0 [1]\n" + "".join(f"a{n}: &a{n} [*a{n - 1}]\n" for n in range(1, 
 
 
 @pytest.mark.parametrize(
-    ("text", "named"),
+    ("text", "expected"),
     [
         (LAUGHS, "15,000 values"),
         (LONG, "characters"),
@@ -63,14 +63,14 @@ DEEP = "a0: &a0 [1]\n" + "".join(f"a{n}: &a{n} [*a{n - 1}]\n" for n in range(1, 
         ("a: &a b\n*a : 1\nb: 2", "twice"),
     ],
 )
-def test_what_grows_or_leads_nowhere_is_refused(text: str, named: str) -> None:
-    assert named in refusal(text)
+def test_expanding_or_invalid_aliases_are_refused(text: str, expected: str) -> None:
+    assert expected in get_error_message(text)
     with pytest.raises(InvalidRecord):
         parse_long_yaml(text)
 
 
 @pytest.mark.parametrize(
-    ("text", "place", "named"),
+    ("text", "place", "cause"),
     [
         ("a:\n\tb: 1", (2, 2), "tab"),
         ("a:\n  b: 1\n  \tc: 1", (3, 4), "tab"),
@@ -87,15 +87,15 @@ def test_what_grows_or_leads_nowhere_is_refused(text: str, named: str) -> None:
         ("%YAML 1." + "9" * 5_000 + "\n---\na", (1, 18), "version"),
     ],
 )
-def test_a_fault_is_named_by_its_cause_and_place(text: str, place: tuple[int, int], named: str) -> None:
-    said = refusal(text)
-    found = re.match(r"line (\d+), column (\d+): ", said)
-    assert found
-    assert (int(found[1]), int(found[2])) == place
-    assert named in said
+def test_error_names_its_cause_and_position(text: str, place: tuple[int, int], cause: str) -> None:
+    message = get_error_message(text)
+    match = re.match(r"line (\d+), column (\d+): ", message)
+    assert match
+    assert (int(match[1]), int(match[2])) == place
+    assert cause in message
 
 
-REFUSED = {
+INVALID_TEXTS = {
     "many items": "[" + "1," * 240_000 + "]",
     "many names": "".join(f"k{n}: 1\n" for n in range(40_000)),
     "deep": "[" * 490_000,
@@ -107,18 +107,18 @@ REFUSED = {
 }
 
 
-@pytest.mark.parametrize("name", REFUSED)
-def test_a_refused_text_costs_next_to_nothing(name: str) -> None:
-    def seconds() -> float:
-        begun = time.process_time()
-        refusal(REFUSED[name])
-        return time.process_time() - begun
+@pytest.mark.parametrize("name", INVALID_TEXTS)
+def test_refusing_a_text_is_cheap(name: str) -> None:
+    def time_refusal() -> float:
+        started = time.process_time()
+        get_error_message(INVALID_TEXTS[name])
+        return time.process_time() - started
 
     # It takes 0.05 s on an idle machine.
-    assert min(seconds() for _ in range(5)) < 0.1
+    assert min(time_refusal() for _ in range(5)) < 0.1
 
 
-def test_what_is_read_can_be_written() -> None:
+def test_parsed_aliases_can_be_serialized_as_json() -> None:
     text = "a: &a {b: [1, 2]}\nc: {<<: *a, d: *a}\n"
     assert json.loads(json.dumps(parse_untrusted(text, "yaml"))) == {
         "a": {"b": [1, 2]},

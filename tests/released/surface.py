@@ -19,65 +19,68 @@ PROJECT = Path(__file__).parents[2]
 ENVIRONMENT = re.compile(r"""\b(?:env|env_[a-z]+|environ\.get|getenv)\(\s*["']([A-Z][A-Z0-9_]+)["']""")
 METRIC = re.compile(r"""["'](registry_[a-z0-9_]+)["']""")
 DOCUMENTED_METRIC = re.compile(r"`(registry_[a-z0-9_]*[a-z])[`{]")
-OURS = "REGISTRY_TEST_"
+TEST_PREFIX = "REGISTRY_TEST_"
 """The prefix of variables that only tests use."""
 MAX_DEPTH = 6
 Surface = dict[str, list[str]]
 
 
-def surface() -> Surface:
+def collect_surface() -> Surface:
     """Return the sorted names of each kind."""
-    found = {
-        "routes": routes(),
-        "API": api(),
-        "commands": commands(),
-        "environment": written_in(ENVIRONMENT, ("server", "api", "registry", "console", "tests/support")),
-        "metrics": metrics(),
+    names_by_kind = {
+        "routes": list_routes(),
+        "API": list_api_names(),
+        "commands": list_commands(),
+        "environment": find_in_sources(ENVIRONMENT, ("server", "api", "registry", "console", "tests/support")),
+        "metrics": list_metrics(),
         "SDK": sdk_surface.list_python_names(),
         "SDK commands": sdk_surface.list_python_commands(),
         "Java SDK": sdk_surface.list_java_names(),
         "Node.js SDK": sdk_surface.list_node_names(),
-        **named(),
+        **collect_value_names(),
     }
-    return {kind: sorted({each for each in names if not each.startswith(OURS)}) for kind, names in found.items()}
+    return {
+        kind: sorted({name for name in names if not name.startswith(TEST_PREFIX)})
+        for kind, names in names_by_kind.items()
+    }
 
 
-def routes() -> Iterator[str]:
+def list_routes() -> Iterator[str]:
     """Yield all URL patterns."""
     from django.urls import get_resolver
     from django.urls.resolvers import URLPattern
 
-    def walk(patterns: Iterable[Any], begun: str) -> Iterator[str]:
-        for each in patterns:
-            address = f"{begun}{each.pattern}"
-            if isinstance(each, URLPattern):
+    def walk(patterns: Iterable[Any], prefix: str) -> Iterator[str]:
+        for entry in patterns:
+            address = f"{prefix}{entry.pattern}"
+            if isinstance(entry, URLPattern):
                 yield address
             elif "admin" not in address:
-                yield from walk(each.url_patterns, address)
+                yield from walk(entry.url_patterns, address)
 
     return walk(get_resolver().url_patterns, "/")
 
 
-def api() -> Iterator[str]:
+def list_api_names() -> Iterator[str]:
     """Yield each operation with its parameters, and the fields of its requests and responses."""
     from drf_spectacular.generators import SchemaGenerator
 
-    described = SchemaGenerator().get_schema(request=None, public=True)
-    fields = Fields(described["components"]["schemas"])
-    for path, operations in described["paths"].items():
+    openapi = SchemaGenerator().get_schema(request=None, public=True)
+    fields = Fields(openapi["components"]["schemas"])
+    for path, operations in openapi["paths"].items():
         for method, operation in operations.items():
             if isinstance(operation, dict) and "responses" in operation:
-                yield from _operation(f"{method.upper()} {path}", operation, fields)
+                yield from _list_operation_names(f"{method.upper()} {path}", operation, fields)
 
 
-def _operation(act: str, operation: dict[str, Any], fields: "Fields") -> Iterator[str]:
-    yield act
-    yield from (f"{act} {each['in']} {each['name']}" for each in operation.get("parameters", []))
+def _list_operation_names(label: str, operation: dict[str, Any], fields: "Fields") -> Iterator[str]:
+    yield label
+    yield from (f"{label} {parameter['in']} {parameter['name']}" for parameter in operation.get("parameters", []))
     bodies = {"sent": operation.get("requestBody", {})}
-    bodies |= {status: each for status, each in operation["responses"].items() if status.startswith("2")}
-    for told, body in bodies.items():
+    bodies |= {status: response for status, response in operation["responses"].items() if status.startswith("2")}
+    for role, body in bodies.items():
         for content in body.get("content", {}).values():
-            yield from fields.of(content.get("schema"), f"{act} {told} ")
+            yield from fields.list_paths(content.get("schema"), f"{label} {role} ")
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,22 +89,22 @@ class Fields:
 
     schemas: dict[str, Any]
 
-    def of(self, schema: Any, begun: str, depth: int = 0, seen: tuple[str, ...] = ()) -> Iterator[str]:
+    def list_paths(self, schema: Any, prefix: str, depth: int = 0, seen: tuple[str, ...] = ()) -> Iterator[str]:
         if not isinstance(schema, dict) or depth > MAX_DEPTH:
             return
         name = schema.get("$ref", "").rpartition("/")[2]
         if name and name not in seen:
-            yield from self.of(self.schemas[name], begun, depth, (*seen, name))
+            yield from self.list_paths(self.schemas[name], prefix, depth, (*seen, name))
         for field, inner in schema.get("properties", {}).items():
-            yield f"{begun}.{field}"
-            yield from self.of(inner, f"{begun}.{field}", depth + 1, seen)
-        for inner in (each for several in ("anyOf", "oneOf", "allOf") for each in schema.get(several, [])):
-            yield from self.of(inner, begun, depth, seen)
+            yield f"{prefix}.{field}"
+            yield from self.list_paths(inner, f"{prefix}.{field}", depth + 1, seen)
+        for inner in (variant for keyword in ("anyOf", "oneOf", "allOf") for variant in schema.get(keyword, [])):
+            yield from self.list_paths(inner, prefix, depth, seen)
         for inner in (schema.get("items"), schema.get("additionalProperties")):
-            yield from self.of(inner, f"{begun}[]", depth + 1, seen)
+            yield from self.list_paths(inner, f"{prefix}[]", depth + 1, seen)
 
 
-def commands() -> Iterator[str]:
+def list_commands() -> Iterator[str]:
     """Yield the registry's management commands with their options, and the commands of manage.py itself."""
     from django.core.management import get_commands, load_command_class
 
@@ -110,25 +113,25 @@ def commands() -> Iterator[str]:
             parser = load_command_class(app, name).create_parser("manage.py", name)
             for action in parser._actions:
                 yield from (f"{name} {flag}" for flag in action.option_strings or (action.dest,))
-    told = (PROJECT / "manage.py").read_text()
-    yield from json.loads(f"[{re.search(r'OWN = {(.*?)}', told)[1]}]")  # type: ignore[index]
+    source = (PROJECT / "manage.py").read_text()
+    yield from json.loads(f"[{re.search(r'OWN = {(.*?)}', source)[1]}]")  # type: ignore[index]
 
 
-def metrics() -> Iterator[str]:
+def list_metrics() -> Iterator[str]:
     """Yield the names in the source and in the reference, which also has those that the code puts together."""
-    yield from written_in(METRIC, ("api/monitoring", "server/front", "registry/live"))
-    yield from written_in(DOCUMENTED_METRIC, ("docs/reference/metrics.md",))
+    yield from find_in_sources(METRIC, ("api/monitoring", "server/front", "registry/live"))
+    yield from find_in_sources(DOCUMENTED_METRIC, ("docs/reference/metrics.md",))
 
 
-def written_in(pattern: re.Pattern[str], places: Iterable[str]) -> Iterator[str]:
+def find_in_sources(pattern: re.Pattern[str], places: Iterable[str]) -> Iterator[str]:
     """Yield all matches of a pattern in these source files and folders."""
     for place in places:
         start = PROJECT / place
-        for each in [start] if start.is_file() else start.rglob("*.py"):
-            yield from pattern.findall(each.read_text())
+        for path in [start] if start.is_file() else start.rglob("*.py"):
+            yield from pattern.findall(path.read_text())
 
 
-def named() -> dict[str, Iterable[str]]:
+def collect_value_names() -> dict[str, Iterable[str]]:
     """Return the names that programs use as values: problem types, events, formats, dialects, tasks and columns."""
     from celery import current_app
     from django.apps import apps
@@ -149,8 +152,8 @@ def named() -> dict[str, Iterable[str]]:
     return {
         "problem types": problems,
         "webhook events": events,
-        "export formats": [each.name for each in EXPORTERS],
-        "dialects": [each.name for each in DIALECTS],
+        "export formats": [exporter.name for exporter in EXPORTERS],
+        "dialects": [dialect.name for dialect in DIALECTS],
         "tasks": [name for name in current_app.tasks if name.startswith("registry.")],
         "columns": columns,
     }
@@ -162,4 +165,4 @@ if __name__ == "__main__":
     import django
 
     django.setup()
-    json.dump(surface(), sys.stdout, indent=1, ensure_ascii=False)
+    json.dump(collect_surface(), sys.stdout, indent=1, ensure_ascii=False)

@@ -5,19 +5,19 @@ from pathlib import Path
 
 import pytest
 
-from tests.released.surface import Surface, surface
+from tests.released.surface import Surface, collect_surface
 
 RELEASES = sorted(Path(__file__).parent.glob("*.json"))
 
 
 @pytest.fixture(scope="module")
 def now() -> Surface:
-    return surface()
+    return collect_surface()
 
 
-@pytest.mark.parametrize("release", RELEASES, ids=[each.stem for each in RELEASES])
-def test_nothing_that_was_released_is_gone(release: Path, now: Surface) -> None:
+@pytest.mark.parametrize("release", RELEASES, ids=[path.stem for path in RELEASES])
+def test_no_released_name_was_removed(release: Path, now: Surface) -> None:
     released: Surface = json.loads(release.read_text())
     assert all(released.values())
-    gone = {kind: sorted(set(names) - set(now[kind])) for kind, names in released.items()}
-    assert {kind: names for kind, names in gone.items() if names} == {}
+    removed = {kind: sorted(set(names) - set(now[kind])) for kind, names in released.items()}
+    assert {kind: names for kind, names in removed.items() if names} == {}

@@ -29,9 +29,9 @@ from tests import landscape
 from tests.database import database_url, empty
 
 SLUG = "orders-to-payments"
-HERE = "local"
+ENVIRONMENT = "local"
 """The environment in which the design record's URL is that of the failing provider."""
-OBEYED_WITHIN_S = 1.0
+APPLIED_WITHIN_S = 1.0
 
 
 @dataclass
@@ -58,7 +58,7 @@ class Change:
         self.is_changed = True
         return self.approve(document)
 
-    def take_back(self) -> None:
+    def revert(self) -> None:
         """Approve the original document again, so that the next test starts with it."""
         if self.is_changed:
             self.approve(self.document)
@@ -71,7 +71,7 @@ class Change:
         return self.submit(draft)
 
     def submit(self, draft: Revision) -> float:
-        reasons = {each.key: "As agreed." for each in revisions.list_findings(draft)}
+        reasons = {finding.key: "As agreed." for finding in revisions.list_findings(draft)}
         self.sign(
             submitting.submit(draft, by=self.ann, if_match=draft.etag, change_note="As tried", justifications=reasons)
         )
@@ -79,9 +79,13 @@ class Change:
 
     def newest(self) -> Release:
         """Return the current release in this environment."""
-        found = Release.objects.filter(integration=self.integration, environment__slug=HERE).order_by("-number").first()
-        assert found
-        return found
+        release = (
+            Release.objects.filter(integration=self.integration, environment__slug=ENVIRONMENT)
+            .order_by("-number")
+            .first()
+        )
+        assert release
+        return release
 
 
 @pytest.fixture(scope="module")
@@ -102,30 +106,30 @@ def failing() -> Iterator[Provider]:
 @pytest.fixture(scope="module")
 def agreed(database: None, failing: Provider) -> Change:
     """An integration with 1.0 in force, which uses the URL of the failing provider."""
-    ada = landscape.person("ada", "Ada Adams", group="administrators")
-    ann = landscape.person("ann", "Ann Archer", group="lead-architects")
-    zoe = landscape.person("zoe", "Zoe Zimmer", group="approvers")
-    cora, paul, ivy = (landscape.person(each, each.title()) for each in ("cora", "paul", "ivy"))
-    landscape.catalog(by=ada, cora=cora, paul=paul, ivy=ivy)
-    document = landscape.document()
+    ada = landscape.create_person("ada", "Ada Adams", group="administrators")
+    ann = landscape.create_person("ann", "Ann Archer", group="lead-architects")
+    zoe = landscape.create_person("zoe", "Zoe Zimmer", group="approvers")
+    cora, paul, ivy = (landscape.create_person(username, username.title()) for username in ("cora", "paul", "ivy"))
+    landscape.create_catalog(by=ada, cora=cora, paul=paul, ivy=ivy)
+    document = landscape.build_document()
     [contract] = document["contracts"]
     contract["base_urls"][0]["url"] = f"{failing.url}/v1"
     contract["policy"]["retry"] |= {"base_delay_ms": 20, "jitter": "none", "retry_on_statuses": [500, 502, 503, 429]}
     contract["policy"]["circuit_breaker"] |= {"minimum_calls": 10}
     integration = integrations.create(name="Orders to payments", slug=SLUG, document=document, by=ann)
     signers = {"author": ann, "consumer_lead": cora, "provider_lead": paul, "platform": ivy, "approver": zoe}
-    made = Change(integration, document, ann, landscape.signer(signers))
+    changer = Change(integration, document, ann, landscape.make_signer(signers))
     assert integration.current
-    made.submit(integration.current)
-    return made
+    changer.submit(integration.current)
+    return changer
 
 
 @pytest.fixture(scope="module")
 def registry_url(agreed: Change, tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """The URL of a registry with two processes, as in a deployment. None of its code runs in the test process."""
     folder = tmp_path_factory.mktemp("registry")
-    with socket.create_server(("127.0.0.1", 0)) as taken:
-        port = taken.getsockname()[1]
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        port = probe.getsockname()[1]
     environment = os.environ | {
         "DATABASE_URL": database_url(),
         "REDIS_URL": settings.REDIS_URL,
@@ -150,7 +154,7 @@ def registry_url(agreed: Change, tmp_path_factory: pytest.TempPathFactory) -> It
             wait_until(lambda: is_ready(url), 30)
             yield url
         finally:
-            stop_all([(each, signal.SIGTERM) for each in processes])
+            stop_all([(process, signal.SIGTERM) for process in processes])
 
 
 @pytest.fixture
@@ -163,7 +167,7 @@ def provider(failing: Provider) -> Provider:
 def change(agreed: Change) -> Iterator[Change]:
     """`change(retry={...})` approves these settings. After the test, the original ones are approved again."""
     yield agreed
-    agreed.take_back()
+    agreed.revert()
 
 
 def is_ready(url: str) -> bool:
@@ -188,13 +192,13 @@ def is_served(url: str, token: str, number: int) -> bool:
 @pytest.fixture
 def obeyed(registry_url: str, change: Change, tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Obeyed]:
     """The integration in the SDK, with the approved settings and a connected event stream."""
-    system, place = System.objects.get(slug="order-service"), Environment.objects.get(slug=HERE)
+    system, place = System.objects.get(slug="order-service"), Environment.objects.get(slug=ENVIRONMENT)
     ada = Person.objects.get(username="ada")
     _, token = tokens.issue_service(name="orders", system=system, environment=place, by=ada)
     wait_until(lambda: is_served(registry_url, token, change.newest().number))
     with Registry(registry_url, token, cache_dir=tmp_path / "kept", instance=request.node.name) as registry:
         integration = registry.integration(SLUG, wait_s=5)
-        assert integration.settings.environment == HERE
+        assert integration.settings.environment == ENVIRONMENT
         wait_until(lambda: is_listening(registry))
         yield integration
 
@@ -203,18 +207,18 @@ def obeyed(registry_url: str, change: Change, tmp_path: Path, request: pytest.Fi
 def holds(change: Change, obeyed: Obeyed) -> Callable[[float], float]:
     """`holds(change(...))` checks that the SDK uses the latest release within a second of the last signature."""
 
-    def checked(signed_at: float) -> float:
+    def assert_applied(signed_at: float) -> float:
         number = change.newest().number
         wait_until(lambda: obeyed.settings.release == number, 5)
         took = time.monotonic() - signed_at
-        assert took < OBEYED_WITHIN_S, f"obeyed after {took:.2f} s"
+        assert took < APPLIED_WITHIN_S, f"obeyed after {took:.2f} s"
         return took
 
-    return checked
+    return assert_applied
 
 
-def wait_until(true: Callable[[], object], seconds: float = 5.0) -> None:
+def wait_until(condition: Callable[[], object], seconds: float = 5.0) -> None:
     deadline = time.monotonic() + seconds
-    while not true():
+    while not condition():
         assert time.monotonic() < deadline, "it did not become true in time"
         time.sleep(0.005)

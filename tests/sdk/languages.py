@@ -22,10 +22,14 @@ def require_node() -> None:
     find_program("npm")
 
 
-def problems(harness: list[str], cases: list[Case]) -> list[tuple[str, str]]:
+def list_problems(harness: list[str], cases: list[Case]) -> list[tuple[str, str]]:
     """Return the cases that fail or are skipped."""
     results = run(harness, cases, {}, jobs=6)
-    return [(each.case.name, each.problem or each.skipped) for each in results if each.problem or each.skipped]
+    return [
+        (outcome.case.name, outcome.problem or outcome.skipped)
+        for outcome in results
+        if outcome.problem or outcome.skipped
+    ]
 
 
 def select_cases(patterns: dict[str, str]) -> list[Case]:
@@ -42,14 +46,16 @@ def _bind_face(face: str, case: Case) -> Case:
     )
 
 
-def examples(sdk: str, language: str) -> list[str]:
+def read_examples(sdk: str, language: str) -> list[str]:
     page = (PROJECT / "sdk" / sdk / "README.md").read_text(encoding="utf-8")
-    found = re.findall(rf"```{language}\n(.*?)```", page, re.DOTALL)
-    assert len(found[0].splitlines()) <= 10
-    return found
+    blocks = re.findall(rf"```{language}\n(.*?)```", page, re.DOTALL)
+    assert len(blocks[0].splitlines()) <= 10
+    return blocks
 
 
-def output(command: list[str], folder: Path, **variables: str) -> str:
-    done = subprocess.run(command, cwd=folder, env=os.environ | variables, capture_output=True, text=True, timeout=180)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
+def run_command(command: list[str], folder: Path, **variables: str) -> str:
+    process = subprocess.run(
+        command, cwd=folder, env=os.environ | variables, capture_output=True, text=True, timeout=180
+    )
+    assert process.returncode == 0, process.stdout + process.stderr
+    return process.stdout

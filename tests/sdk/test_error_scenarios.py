@@ -28,12 +28,12 @@ from registry.models import Environment, Instance
 from registry.services.live import overrides
 from tests import landscape
 from tests.database import owner_url
-from tests.sdk.conftest import HERE, SLUG, Change, wait_until
+from tests.sdk.conftest import ENVIRONMENT, SLUG, Change, wait_until
 
 Holds = Callable[[float], float]
 
 
-def told(integration: Integration) -> str:
+def get_breaker_state(integration: Integration) -> str:
     """Return the state of the circuit breaker."""
     contract = integration.settings.contracts["payments-api"]
     return integration.outlet("payments-api").line.breaker(contract)[0]
@@ -46,22 +46,24 @@ def test_provider_returns_500_and_the_breaker_opens_after_the_threshold(
     with obeyed.http("payments-api") as client:
         for _ in range(3):
             assert client.post("payments").status_code == 500
-        assert len(provider.seen) == 9 and told(obeyed) == "closed"
+        assert len(provider.seen) == 9 and get_breaker_state(obeyed) == "closed"
         assert client.post("payments").status_code == 500
-        assert len(provider.seen) == 10 and told(obeyed) == "open", "ten calls, half of which failed, and no sooner"
+        assert len(provider.seen) == 10 and get_breaker_state(obeyed) == "open", (
+            "ten calls, half of which failed, and no sooner"
+        )
         with pytest.raises(CircuitOpen):
             client.post("payments")
-        wait_until(lambda: reported_breaker(obeyed) == "open")
+        wait_until(lambda: get_reported_breaker(obeyed) == "open")
 
         holds(change(circuit_breaker={"open_seconds": 1, "minimum_calls": 2}))
-        wait_until(lambda: told(obeyed) == "half_open", 1.5)
+        wait_until(lambda: get_breaker_state(obeyed) == "half_open", 1.5)
         provider.default_reply = Reply(201)
         assert client.post("payments").status_code == 201
-        assert told(obeyed) == "closed"
+        assert get_breaker_state(obeyed) == "closed"
         provider.default_reply = Reply(500)
         client.post("payments")
-        assert told(obeyed) == "open" and len(provider.seen) == 13, "now two are enough"
-        wait_until(lambda: reported_breaker(obeyed) == "open")
+        assert get_breaker_state(obeyed) == "open" and len(provider.seen) == 13, "now two are enough"
+        wait_until(lambda: get_reported_breaker(obeyed) == "open")
 
 
 def test_provider_times_out_and_the_retry_policy_kicks_in(
@@ -73,7 +75,7 @@ def test_provider_times_out_and_the_retry_policy_kicks_in(
         assert client.post("payments").status_code == 201
         gaps = [later.at - earlier.at for earlier, later in zip(provider.seen, provider.seen[1:], strict=False)]
         assert 0.3 <= gaps[0] < 0.5 and 0.3 <= gaps[1] < 0.5, "the first byte is waited for, then the delay"
-        assert len({each.headers["idempotency-key"] for each in provider.seen}) == 1
+        assert len({request.headers["idempotency-key"] for request in provider.seen}) == 1
 
         holds(change(retry={"max_retries": 0}))
         provider.forget()
@@ -83,16 +85,14 @@ def test_provider_times_out_and_the_retry_policy_kicks_in(
         assert len(provider.seen) == 1
 
 
-def test_the_auth_token_expired_and_the_refresh_flow_works(
-    obeyed: Integration, provider: Provider, change: Change, holds: Holds
-) -> None:
+def test_expired_auth_token_is_refreshed(obeyed: Integration, provider: Provider, change: Change, holds: Holds) -> None:
     issued = iter(["first", "second", "third"])
     provider.tokens = {"first"}
     with obeyed.http("payments-api", credentials=BearerToken(lambda: next(issued))) as client:
         assert client.post("payments").status_code == 200
         provider.tokens = {"second"}
         assert client.post("payments").status_code == 200
-        assert [each.headers["authorization"] for each in provider.seen[1:]] == ["Bearer first", "Bearer second"]
+        assert [request.headers["authorization"] for request in provider.seen[1:]] == ["Bearer first", "Bearer second"]
 
         holds(change(errors=[{"status": "401", "code": "UNAUTHORIZED", "action": "alert_and_stop"}]))
         provider.tokens = {"third"}
@@ -100,14 +100,14 @@ def test_the_auth_token_expired_and_the_refresh_flow_works(
         assert len(provider.seen) == 4, "now nobody asks for another"
 
 
-def test_the_rate_limit_is_exceeded_and_429_is_backed_off_from(
+def test_client_backs_off_after_429_and_follows_the_rate_limit(
     obeyed: Integration, provider: Provider, change: Change, holds: Holds
 ) -> None:
     provider.will(Reply(429, {"Retry-After": "1"}), 201)
     with obeyed.http("payments-api") as client:
         assert client.post("payments").status_code == 201
         assert 1.0 <= provider.seen[1].at - provider.seen[0].at < 1.6
-        assert told(obeyed) == "closed"
+        assert get_breaker_state(obeyed) == "closed"
 
         holds(change(rate_limit={"burst_per_second": 1, "burst_action": "wait"}))
         provider.forget()
@@ -154,18 +154,18 @@ def broker(database: None) -> Iterator[Any]:
         sql.execute("DROP TABLE demo_processed_events; DROP TABLE demo_payments")
 
 
-def consumed(name: str, dies: str = "") -> list[str]:
+def run_consumer(name: str, dies: str = "") -> list[str]:
     """Return the output of a consumer process until it ended or was killed."""
     source = str(Path(integration_registry.__file__).parents[1])
     command = [sys.executable, "-c", textwrap.dedent(CONSUMER), settings.REDIS_URL, owner_url(), name, dies]
-    done = subprocess.run(
+    process = subprocess.run(
         command, env=os.environ | {"PYTHONPATH": source}, stdout=subprocess.PIPE, text=True, timeout=30, check=False
     )
-    assert done.returncode == (-signal.SIGKILL if dies else 0)
-    return done.stdout.splitlines()
+    assert process.returncode == (-signal.SIGKILL if dies else 0)
+    return process.stdout.splitlines()
 
 
-def paid() -> list[tuple[str]]:
+def list_paid_orders() -> list[tuple[str]]:
     with psycopg.connect(owner_url()) as database:
         return database.execute("SELECT order_id FROM demo_payments ORDER BY order_id").fetchall()
 
@@ -176,21 +176,21 @@ def test_a_duplicate_event_is_consumed_and_processed_once(broker: Any) -> None:
     """
     for event, order in (("e-1", "o-1"), ("e-2", "o-2"), ("e-1", "o-1")):
         broker.xadd("orders.events", {"id": event, "order": order})
-    assert consumed("first", dies="before the commit") == []
-    assert paid() == []
-    assert consumed("second", dies="before the acknowledgement") == ["done e-1"]
-    assert consumed("third", dies="before the acknowledgement") == ["duplicate e-1"]
-    assert consumed("fourth") == ["duplicate e-1", "done e-2", "duplicate e-1"]
-    assert paid() == [("o-1",), ("o-2",)]
+    assert run_consumer("first", dies="before the commit") == []
+    assert list_paid_orders() == []
+    assert run_consumer("second", dies="before the acknowledgement") == ["done e-1"]
+    assert run_consumer("third", dies="before the acknowledgement") == ["duplicate e-1"]
+    assert run_consumer("fourth") == ["duplicate e-1", "done e-2", "duplicate e-1"]
+    assert list_paid_orders() == [("o-1",), ("o-2",)]
     assert broker.xpending("orders.events", "payers")["pending"] == 0
 
 
-def test_the_deduplication_window_that_was_signed_is_the_one_that_is_kept(
+def test_approved_deduplication_window_is_applied(
     obeyed: Integration, change: Change, holds: Holds, broker: Any
 ) -> None:
-    holds(change(**topics("P7D")))
+    holds(change(**build_topic_sections("P7D")))
     assert obeyed.topic("orders.events").deduplication_window == timedelta(days=7)
-    holds(change(**topics("P1D")))
+    holds(change(**build_topic_sections("P1D")))
     window = obeyed.topic("orders.events").deduplication_window
     assert window == timedelta(days=1)
     with psycopg.connect(owner_url()) as database:
@@ -204,34 +204,34 @@ def test_the_deduplication_window_that_was_signed_is_the_one_that_is_kept(
         assert database.execute("SELECT event_id FROM demo_processed_events").fetchall() == [("new",)]
 
 
-def test_somebody_on_call_holds_the_breaker_open_and_lets_it_go(
+def test_override_forces_the_breaker_open_until_it_ends(
     obeyed: Integration, provider: Provider, change: Change, holds: Holds
 ) -> None:
-    on_call = landscape.person("otto", "Otto Oncall", group="on-call")
-    here = Environment.objects.get(slug=HERE)
+    on_call = landscape.create_person("otto", "Otto Oncall", group="on-call")
+    environment = Environment.objects.get(slug=ENVIRONMENT)
     patch = {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}}
     override = overrides.begin(
-        change.integration, here, patch=patch, reason="The provider asks us to stop", minutes=5, by=on_call
+        change.integration, environment, patch=patch, reason="The provider asks us to stop", minutes=5, by=on_call
     )
     holds(time.monotonic())
     assert obeyed.settings.override and obeyed.settings.override.reason == "The provider asks us to stop"
     with obeyed.http("payments-api") as client:
         with pytest.raises(CircuitOpen, match="held open by an override"):
             client.post("payments")
-        wait_until(lambda: reported_breaker(obeyed) == "forced_open")
+        wait_until(lambda: get_reported_breaker(obeyed) == "forced_open")
         overrides.end(override, by=on_call)
         holds(time.monotonic())
         assert client.post("payments").status_code == 200
 
 
-def reported_breaker(integration: Integration) -> str | None:
+def get_reported_breaker(integration: Integration) -> str | None:
     """Return the reported state of the circuit breaker, or None before the first report."""
     instance = Instance.objects.filter(name=integration.registry.instance).first()
     report = instance and instance.reports.filter(integration__slug=SLUG).first()
     return report.breakers.get("payments-api", {}).get("state") if report else None
 
 
-def topics(window: str) -> dict[str, Any]:
+def build_topic_sections(window: str) -> dict[str, Any]:
     topic = {
         "name": "orders.events",
         "kind": "topic",

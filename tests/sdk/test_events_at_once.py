@@ -27,7 +27,7 @@ def tables(transactional_db: None) -> Iterator[psycopg.Connection]:
         database.execute("DROP TABLE race_processed_events, race_payments")
 
 
-def test_of_many_workers_at_once_one_does_the_work(tables: psycopg.Connection) -> None:
+def test_exactly_one_concurrent_worker_processes_an_event(tables: psycopg.Connection) -> None:
     together = threading.Barrier(WORKERS, timeout=20)
 
     def pay(cursor: psycopg.Cursor) -> None:
@@ -35,20 +35,20 @@ def test_of_many_workers_at_once_one_does_the_work(tables: psycopg.Connection) -
         time.sleep(0.01)
 
     def work(number: int) -> list[str]:
-        said: list[str] = []
+        outcomes: list[str] = []
         with psycopg.connect(owner_url()) as connection:
             for event in range(EVENTS):
                 together.wait()
-                said.append(process_once(connection, f"e-{event}", "payers", pay, table="race_processed_events"))
-        return said
+                outcomes.append(process_once(connection, f"e-{event}", "payers", pay, table="race_processed_events"))
+        return outcomes
 
     with ThreadPoolExecutor(WORKERS) as pool:
-        said = Counter(each for done in pool.map(work, range(WORKERS)) for each in done)
-    assert said == {"done": EVENTS, "duplicate": EVENTS * (WORKERS - 1)}
+        counts = Counter(outcome for outcomes in pool.map(work, range(WORKERS)) for outcome in outcomes)
+    assert counts == {"done": EVENTS, "duplicate": EVENTS * (WORKERS - 1)}
     assert tables.execute("SELECT count(*) FROM race_payments").fetchone() == (EVENTS,)
 
 
-def test_workers_with_the_same_id_process_it_once_for_each_source(tables: psycopg.Connection) -> None:
+def test_same_id_is_processed_once_per_source(tables: psycopg.Connection) -> None:
     together = threading.Barrier(WORKERS, timeout=20)
 
     def work(number: int) -> list[tuple[int, str]]:
@@ -69,7 +69,7 @@ def test_workers_with_the_same_id_process_it_once_for_each_source(tables: psycop
     assert processed == list(product(range(EVENTS), ("/shop/0", "/shop/1")))
 
 
-def test_when_the_one_who_began_fails_another_does_the_work(tables: psycopg.Connection) -> None:
+def test_waiting_worker_takes_over_when_the_first_fails(tables: psycopg.Connection) -> None:
     began, go_on = threading.Event(), threading.Event()
 
     def fail(cursor: psycopg.Cursor) -> None:
@@ -77,18 +77,18 @@ def test_when_the_one_who_began_fails_another_does_the_work(tables: psycopg.Conn
         assert go_on.wait(10)
         raise RuntimeError("the bank is closed")
 
-    def first() -> None:
+    def run_first() -> None:
         with psycopg.connect(owner_url()) as connection, pytest.raises(RuntimeError, match="bank"):
             process_once(connection, "e-1", "payers", fail, table="race_processed_events")
 
-    def second() -> str:
+    def run_second() -> str:
         with psycopg.connect(owner_url()) as connection:
             return process_once(connection, "e-1", "payers", lambda _: None, table="race_processed_events")
 
     with ThreadPoolExecutor(2) as pool:
-        failing = pool.submit(first)
+        failing = pool.submit(run_first)
         assert began.wait(10)
-        waiting = pool.submit(second)
+        waiting = pool.submit(run_second)
         time.sleep(0.1)
         assert not waiting.done(), "it waits for whoever began"
         go_on.set()
@@ -96,7 +96,7 @@ def test_when_the_one_who_began_fails_another_does_the_work(tables: psycopg.Conn
         assert waiting.result(10) == "done"
 
 
-def test_the_asynchronous_face_does_the_same(tables: psycopg.Connection) -> None:
+def test_async_api_processes_an_event_once(tables: psycopg.Connection) -> None:
     async def pay(cursor: psycopg.AsyncCursor) -> None:
         await cursor.execute("INSERT INTO race_payments VALUES ('o-1')")
         await asyncio.sleep(0.01)
@@ -105,15 +105,15 @@ def test_the_asynchronous_face_does_the_same(tables: psycopg.Connection) -> None
         async with await psycopg.AsyncConnection.connect(owner_url()) as connection:
             return await process_once_async(connection, "e-1", "payers", pay, table="race_processed_events")
 
-    async def all_at_once() -> list[str]:
+    async def run_all() -> list[str]:
         return await asyncio.gather(*(work() for _ in range(4)))
 
-    assert sorted(asyncio.run(all_at_once())) == ["done", "duplicate", "duplicate", "duplicate"]
+    assert sorted(asyncio.run(run_all())) == ["done", "duplicate", "duplicate", "duplicate"]
     assert tables.execute("SELECT count(*) FROM race_payments").fetchone() == (1,)
 
 
 @pytest.mark.parametrize("autocommit", [True, False])
-def test_an_effect_that_fails_leaves_no_trace_whoever_commits(tables: psycopg.Connection, autocommit: bool) -> None:
+def test_failed_effect_is_rolled_back_in_any_commit_mode(tables: psycopg.Connection, autocommit: bool) -> None:
     def pay(cursor: psycopg.Cursor) -> None:
         cursor.execute("INSERT INTO race_payments VALUES ('o-1')")
 
@@ -125,13 +125,13 @@ def test_an_effect_that_fails_leaves_no_trace_whoever_commits(tables: psycopg.Co
         with pytest.raises(psycopg.errors.DivisionByZero):
             process_once(connection, "e-1", "payers", fail, table="race_processed_events")
         assert tables.execute("SELECT count(*) FROM race_payments").fetchone() == (0,)
-        said = [process_once(connection, "e-1", "payers", pay, table="race_processed_events") for _ in range(2)]
-    assert said == ["done", "duplicate"]
+        outcomes = [process_once(connection, "e-1", "payers", pay, table="race_processed_events") for _ in range(2)]
+    assert outcomes == ["done", "duplicate"]
     assert tables.execute("SELECT count(*) FROM race_payments").fetchone() == (1,)
 
 
 @pytest.mark.parametrize("autocommit", [True, False])
-def test_the_asynchronous_face_leaves_no_trace_either(tables: psycopg.Connection, autocommit: bool) -> None:
+def test_async_api_rolls_back_a_failed_effect(tables: psycopg.Connection, autocommit: bool) -> None:
     async def fail(cursor: psycopg.AsyncCursor) -> None:
         await cursor.execute("INSERT INTO race_payments VALUES ('o-1')")
         raise RuntimeError("the bank is closed")
@@ -151,7 +151,7 @@ def test_the_asynchronous_face_leaves_no_trace_either(tables: psycopg.Connection
 
 
 @pytest.mark.parametrize("autocommit", [True, False])
-def test_what_its_caller_began_is_theirs_to_end(tables: psycopg.Connection, autocommit: bool) -> None:
+def test_open_transaction_of_the_caller_is_refused(tables: psycopg.Connection, autocommit: bool) -> None:
     with (
         psycopg.connect(owner_url(), autocommit=autocommit) as connection,
         connection.transaction(),
@@ -161,7 +161,7 @@ def test_what_its_caller_began_is_theirs_to_end(tables: psycopg.Connection, auto
     assert tables.execute("SELECT count(*) FROM race_processed_events").fetchone() == (0,)
 
 
-def test_in_a_pipeline_no_event_is_called_a_duplicate(tables: psycopg.Connection) -> None:
+def test_pipeline_mode_is_refused(tables: psycopg.Connection) -> None:
     with (
         psycopg.connect(owner_url()) as connection,
         connection.pipeline(),
@@ -171,60 +171,64 @@ def test_in_a_pipeline_no_event_is_called_a_duplicate(tables: psycopg.Connection
     assert tables.execute("SELECT count(*) FROM race_processed_events").fetchone() == (0,)
 
 
-def catches(cursor: psycopg.Cursor) -> None:
+def swallow_error(cursor: psycopg.Cursor) -> None:
     with contextlib.suppress(psycopg.errors.DivisionByZero):
         cursor.execute("SELECT 1 / 0")
 
 
-def begins_anew(cursor: psycopg.Cursor) -> None:
+def restart_transaction(cursor: psycopg.Cursor) -> None:
     cursor.connection.rollback()
     cursor.execute("BEGIN" if cursor.connection.autocommit else "SELECT 1")
     cursor.execute("INSERT INTO race_payments VALUES ('o-1')")
 
 
-def undoes_a_part(cursor: psycopg.Cursor) -> None:
+def roll_back_savepoint(cursor: psycopg.Cursor) -> None:
     cursor.execute("INSERT INTO race_payments VALUES ('o-1')")
     with contextlib.suppress(psycopg.errors.DivisionByZero), cursor.connection.transaction():
         cursor.execute("SELECT 1 / 0")
 
 
 BREAKING = {
-    "catches an error": (catches, "Put a savepoint around what may fail"),
+    "catches an error": (swallow_error, "Put a savepoint around what may fail"),
     "rolls back": (lambda cursor: cursor.connection.rollback(), "leave that to process_once"),
     "commits": (lambda cursor: cursor.connection.commit(), "leave that to process_once"),
-    "begins anew": (begins_anew, "leave that to process_once"),
+    "begins anew": (restart_transaction, "leave that to process_once"),
 }
 
 
 @pytest.mark.parametrize("autocommit", [True, False])
-@pytest.mark.parametrize(("effect", "why"), BREAKING.values(), ids=BREAKING)
-def test_what_an_effect_broke_is_told_and_never_done(
-    tables: psycopg.Connection, effect: Callable[[psycopg.Cursor], None], why: str, autocommit: bool
+@pytest.mark.parametrize(("effect", "message"), BREAKING.values(), ids=BREAKING)
+def test_effect_that_breaks_the_transaction_raises(
+    tables: psycopg.Connection, effect: Callable[[psycopg.Cursor], None], message: str, autocommit: bool
 ) -> None:
     with psycopg.connect(owner_url(), autocommit=autocommit) as connection:
-        with pytest.raises(RuntimeError, match=why):
+        with pytest.raises(RuntimeError, match=message):
             process_once(connection, "e-1", "payers", effect, table="race_processed_events")
-        assert process_once(connection, "e-2", "payers", undoes_a_part, table="race_processed_events") == "done"
+        assert process_once(connection, "e-2", "payers", roll_back_savepoint, table="race_processed_events") == "done"
     assert tables.execute("SELECT count(*) FROM race_payments").fetchone() == (1,)
 
 
 @pytest.mark.parametrize("autocommit", [True, False])
-def test_the_asynchronous_face_tells_what_an_effect_broke(tables: psycopg.Connection, autocommit: bool) -> None:
-    async def catches(cursor: psycopg.AsyncCursor) -> None:
+def test_async_effect_that_breaks_the_transaction_raises(tables: psycopg.Connection, autocommit: bool) -> None:
+    async def swallow_error(cursor: psycopg.AsyncCursor) -> None:
         with contextlib.suppress(psycopg.errors.DivisionByZero):
             await cursor.execute("SELECT 1 / 0")
 
-    async def rolls_back(cursor: psycopg.AsyncCursor) -> None:
+    async def roll_back(cursor: psycopg.AsyncCursor) -> None:
         await cursor.connection.rollback()
 
-    async def begins_anew(cursor: psycopg.AsyncCursor) -> None:
+    async def restart_transaction(cursor: psycopg.AsyncCursor) -> None:
         await cursor.connection.rollback()
         await cursor.execute("BEGIN" if autocommit else "SELECT 1")
 
     async def work() -> None:
         async with await psycopg.AsyncConnection.connect(owner_url(), autocommit=autocommit) as connection:
-            for effect, why in ((catches, "savepoint"), (rolls_back, "leave that"), (begins_anew, "leave that")):
-                with pytest.raises(RuntimeError, match=why):
+            for effect, message in (
+                (swallow_error, "savepoint"),
+                (roll_back, "leave that"),
+                (restart_transaction, "leave that"),
+            ):
+                with pytest.raises(RuntimeError, match=message):
                     await process_once_async(connection, "e-1", "payers", effect, table="race_processed_events")
 
     asyncio.run(work())

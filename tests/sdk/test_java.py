@@ -10,7 +10,7 @@ from sdk_contract.provider import Provider, Reply
 from sdk_contract.registry import TOKEN, Registry
 
 from server.demo_clients.runtimes import SMALL_JVM, build_java_classpath
-from tests.sdk.languages import examples, output, problems, require_java, select_cases
+from tests.sdk.languages import list_problems, read_examples, require_java, run_command, select_cases
 
 pytestmark = pytest.mark.long
 OTHER_FACES = {
@@ -50,7 +50,7 @@ def java() -> list[str]:
     return ["java", *SMALL_JVM, "-cp", build_java_classpath("spring-boot-starter")]
 
 
-def jdbc_url() -> str:
+def build_jdbc_url() -> str:
     connection.ensure_connection()
     database = connection.connection.info
     host, options = database.host, {"user": database.user, "password": database.password}
@@ -80,21 +80,21 @@ def check_redirects_of_rest_client(bench: Bench) -> None:
     ], outcomes
 
 
-def test_it_passes_every_case(java: list[str], db: None, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_java_sdk_passes_every_contract_case(java: list[str], db: None, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("TZ", "Asia/Tokyo")  # dates in headers must not be read as local time
-    monkeypatch.setenv("CONTRACT_JDBC_URL", jdbc_url())
+    monkeypatch.setenv("CONTRACT_JDBC_URL", build_jdbc_url())
     # Cases that don't depend on the speed of a new JVM come first.
-    cases = sorted(CASES, key=lambda each: each.about not in ("events", "rollouts"))
+    cases = sorted(CASES, key=lambda case: case.about not in ("events", "rollouts"))
     cases += select_cases(OTHER_FACES)
     cases.append(Case("redirects of RestClient", "calls", check_redirects_of_rest_client, frozenset()))
-    assert problems([*java, "integrationregistry.Harness"], cases) == []
+    assert list_problems([*java, "integrationregistry.Harness"], cases) == []
 
 
 def test_the_examples_run_with_and_without_spring_boot(java: list[str], tmp_path: Path) -> None:
-    (tmp_path / "Example.java").write_text(APPLICATION % tuple(examples("java", "java")[:2]))
+    (tmp_path / "Example.java").write_text(APPLICATION % tuple(read_examples("java", "java")[:2]))
     with Registry() as registry, Provider() as provider:
         registry.publish(1, endpoint=provider.url)
         provider.will(500, 201, 500, 201)
         variables = {"REGISTRY_URL": registry.url, "REGISTRY_TOKEN": TOKEN, "REGISTRY_START_TIMEOUT": "60s"}
-        assert output([*java, "Example.java"], tmp_path, **variables) == '{ok=true}\n{"ok": true}\n'
-    assert [(each.path, each.body) for each in provider.seen] == [("/payments", b'{"orderId":"ord_1"}')] * 4
+        assert run_command([*java, "Example.java"], tmp_path, **variables) == '{ok=true}\n{"ok": true}\n'
+    assert [(request.path, request.body) for request in provider.seen] == [("/payments", b'{"orderId":"ord_1"}')] * 4

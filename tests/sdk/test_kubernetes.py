@@ -33,11 +33,11 @@ def test_a_service_starts_from_the_newer_files(
     assert main(["pull", "--config-map", "orders-settings"]) == 0
     config_map = json.loads(capsys.readouterr().out)
     pod = yaml.safe_load(GUIDE.split("```yaml")[1].split("```")[0])
-    for each in (config_map, pod):
-        kubernetes_validate.validate(each, "1.35", strict=True)
+    for resource in (config_map, pod):
+        kubernetes_validate.validate(resource, "1.35", strict=True)
     for name, content in config_map["data"].items():
         (tmp_path / name).write_text(content, encoding="utf-8")
-    arguments = [each.replace("/settings", str(tmp_path)) for each in pod["spec"]["initContainers"][0]["args"]]
+    arguments = [argument.replace("/settings", str(tmp_path)) for argument in pod["spec"]["initContainers"][0]["args"]]
     registry.publish(8)
     for status, release in ((503, 7), (None, 8)):
         registry.status = status

@@ -9,7 +9,7 @@ from sdk_contract.registry import TOKEN, Registry
 
 from server.places import PROJECT
 from tests.database import owner_url
-from tests.sdk.languages import examples, output, problems, require_node, select_cases
+from tests.sdk.languages import list_problems, read_examples, require_node, run_command, select_cases
 
 pytestmark = pytest.mark.long
 SDK = PROJECT / "sdk" / "node"
@@ -25,28 +25,28 @@ def _tools() -> None:
     require_node()
     modules = SDK / "node_modules"
     if not modules.exists() or modules.stat().st_mtime < (SDK / "package-lock.json").stat().st_mtime:
-        output(["npm", "ci", *QUIETLY], SDK)
+        run_command(["npm", "ci", *QUIETLY], SDK)
 
 
-def test_it_passes_every_case(db: None, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_node_sdk_passes_every_contract_case(db: None, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("CONTRACT_DATABASE_URL", owner_url())
     monkeypatch.setenv("TZ", "Asia/Tokyo")  # dates in headers must not be read as local time
     cases = [*CASES, *select_cases(OTHER_FACES)]
-    assert problems(["node", str(SDK / "test" / "harness.js")], cases) == []
+    assert list_problems(["node", str(SDK / "test" / "harness.js")], cases) == []
 
 
-def test_its_types_and_its_own_tests_pass() -> None:
-    assert "fail 0" in output(["npm", "test"], SDK)
+def test_node_sdk_type_check_and_unit_tests_pass() -> None:
+    assert "fail 0" in run_command(["npm", "test"], SDK)
 
 
 @pytest.mark.parametrize("source", [str(SDK), str(PROJECT)], ids=["its folder", "the root, as from git"])
 def test_the_first_example_runs_with_the_installed_package(source: str, tmp_path: Path) -> None:
     (tmp_path / "package.json").write_text("{}")
-    output(["npm", "install", "--install-links", "--offline", *QUIETLY, source], tmp_path)
-    (tmp_path / "example.mjs").write_text(examples("node", "js")[0])
+    run_command(["npm", "install", "--install-links", "--offline", *QUIETLY, source], tmp_path)
+    (tmp_path / "example.mjs").write_text(read_examples("node", "js")[0])
     with Registry() as registry, Provider() as provider:
         registry.publish(1, endpoint=provider.url)
         provider.will(500, 201)
-        said = output(["node", "example.mjs"], tmp_path, REGISTRY_URL=registry.url, REGISTRY_TOKEN=TOKEN)
-    assert said == '201 {"ok": true}\n'
-    assert [(each.path, each.body) for each in provider.seen] == [("/payments", b'{"orderId": "ord_1"}')] * 2
+        stdout = run_command(["node", "example.mjs"], tmp_path, REGISTRY_URL=registry.url, REGISTRY_TOKEN=TOKEN)
+    assert stdout == '201 {"ok": true}\n'
+    assert [(request.path, request.body) for request in provider.seen] == [("/payments", b'{"orderId": "ord_1"}')] * 2

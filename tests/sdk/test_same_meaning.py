@@ -9,7 +9,7 @@ from integration_registry.settings import ErrorRow, parse_defaults
 from registry.live.document import compile_settings
 from registry.models import releases
 from registry.record import contracts, documents, policy
-from tests.landscape import document
+from tests.landscape import build_document
 
 PARTS: dict[str, type[Any]] = {
     "retry": policy.Retry,
@@ -19,16 +19,16 @@ PARTS: dict[str, type[Any]] = {
 }
 
 
-def test_the_bounds_are_those_of_the_record() -> None:
+def test_sdk_bounds_match_the_record() -> None:
     for name, bound in bounds.WHOLE.items():
         part, _, field = name.partition(".")
         info = PARTS[part].model_fields[field]
-        stated = {type(each).__name__: each for each in info.metadata}
-        assert (stated["Ge"].ge, stated["Le"].le) == bound, name
+        constraints = {type(constraint).__name__: constraint for constraint in info.metadata}
+        assert (constraints["Ge"].ge, constraints["Le"].le) == bound, name
     assert releases.MAX_BODY_SIZE <= bounds.LARGEST_BODY
 
 
-def test_the_choices_are_those_of_the_record() -> None:
+def test_sdk_choices_match_the_record() -> None:
     assert get_args(policy.Jitter) == bounds.JITTERS
     assert get_args(policy.LimitAction) == bounds.LIMIT_ACTIONS
     assert get_args(contracts.ErrorAction) == bounds.ERROR_ACTIONS
@@ -37,19 +37,19 @@ def test_the_choices_are_those_of_the_record() -> None:
 @pytest.mark.parametrize("status", ["429", "502/503", "500-504", "5xx", "UNAVAILABLE", "4xx"])
 def test_a_row_of_the_error_table_covers_the_same_statuses(status: str) -> None:
     ours, theirs = contracts.ErrorRow(status=status), ErrorRow(status, None, None)
-    assert [each for each in range(100, 600) if theirs.covers(each)] == [
-        each for each in range(100, 600) if ours.covers(each)
+    assert [code for code in range(100, 600) if theirs.covers(code)] == [
+        code for code in range(100, 600) if ours.covers(code)
     ]
 
 
-def test_the_sdk_reads_what_the_registry_compiles() -> None:
-    compiled = compile_settings(documents.parse(document()), "production")
+def test_sdk_parses_compiled_settings() -> None:
+    compiled = compile_settings(documents.parse(build_document()), "production")
     contract = parse_defaults("orders-to-payments", compiled).contracts["payments-api"]
-    stated = compiled["contracts"]["payments-api"]
-    assert contract.endpoint == stated["endpoint"]
-    assert contract.retry.delays_ms == tuple(stated["retry"]["delays_ms"])
-    assert contract.retry.max_retries == stated["retry"]["max_retries"]
-    assert {each.name: each.calls for each in contract.limits} == {
-        name: stated["rate_limit"][name] for name in ("requests_per_minute", "burst_per_second", "daily_quota")
+    expected = compiled["contracts"]["payments-api"]
+    assert contract.endpoint == expected["endpoint"]
+    assert contract.retry.delays_ms == tuple(expected["retry"]["delays_ms"])
+    assert contract.retry.max_retries == expected["retry"]["max_retries"]
+    assert {limit.name: limit.calls for limit in contract.limits} == {
+        name: expected["rate_limit"][name] for name in ("requests_per_minute", "burst_per_second", "daily_quota")
     }
-    assert [each.action for each in contract.errors] == [each["action"] for each in stated["errors"]]
+    assert [row.action for row in contract.errors] == [row["action"] for row in expected["errors"]]

@@ -14,7 +14,7 @@ from registry.models import Environment, Person, Revision, Rollout, System
 from registry.services.accounts import tokens
 from registry.services.live import board, releases, rollouts
 from server.places import PROJECT
-from tests.sdk.conftest import HERE, Change
+from tests.sdk.conftest import ENVIRONMENT, Change
 from tests.sdk.languages import require_java, require_node
 
 pytestmark = pytest.mark.long
@@ -24,7 +24,7 @@ pytestmark = pytest.mark.long
 def demo(registry_url: str, provider: Provider) -> Iterator[None]:
     require_java()
     require_node()
-    system, place = System.objects.get(slug="order-service"), Environment.objects.get(slug=HERE)
+    system, place = System.objects.get(slug="order-service"), Environment.objects.get(slug=ENVIRONMENT)
     _, token = tokens.issue_service(
         name="demo", system=system, environment=place, by=Person.objects.get(username="ada")
     )
@@ -34,33 +34,33 @@ def demo(registry_url: str, provider: Provider) -> Iterator[None]:
         process.terminate()
 
 
-def on_the_board(change: Change, expected: dict[Revision, int]) -> list[board.InstanceStatus]:
+def wait_for_instances(change: Change, expected: dict[Revision, int]) -> list[board.InstanceStatus]:
     """Wait until so many instances are up to date with each version."""
     deadline = time.monotonic() + 300
     while True:
         release = change.newest()
         lines = board.list_instance_statuses(change.integration, release.environment, release)
-        found = Counter(each.report.content_hash for each in lines if each.state == "on")
-        if found == {revision.content_hash: count for revision, count in expected.items()}:
+        counts = Counter(line.report.content_hash for line in lines if line.state == "on")
+        if counts == {revision.content_hash: count for revision, count in expected.items()}:
             return lines
         assert time.monotonic() < deadline, lines
         time.sleep(0.2)
 
 
-def test_they_follow_a_change_and_a_rollout_without_a_restart(demo: None, agreed: Change) -> None:
+def test_services_follow_a_change_and_a_rollout_without_a_restart(demo: None, agreed: Change) -> None:
     old, place, zoe = agreed.newest().revision, agreed.newest().environment, Person.objects.get(username="zoe")
-    instances = [each.report.instance for each in on_the_board(agreed, {old: 3})]
-    assert [each.sdk.split("/")[0].split("-")[-1] for each in instances] == ["python", "java", "node"]
-    assert all(each.follows_rollouts for each in instances)
+    instances = [line.report.instance for line in wait_for_instances(agreed, {old: 3})]
+    assert [instance.sdk.split("/")[0].split("-")[-1] for instance in instances] == ["python", "java", "node"]
+    assert all(instance.follows_rollouts for instance in instances)
     agreed(timeouts={"total_ms": 9_000})
     new = agreed.newest().revision
-    on_the_board(agreed, {new: 3})
+    wait_for_instances(agreed, {new: 3})
     releases.publish(old, place, by=zoe)
-    on_the_board(agreed, {old: 3})
+    wait_for_instances(agreed, {old: 3})
 
     rollouts.start(new, place, rollouts.Plan(percent=10), by=zoe)
-    on_the_board(agreed, {new: 1, old: 2})
+    wait_for_instances(agreed, {new: 1, old: 2})
     Rollout.objects.update(new_calls=100, new_errors=90, old_calls=100)
-    lines = on_the_board(agreed, {old: 3})
+    lines = wait_for_instances(agreed, {old: 3})
     assert Rollout.objects.get().state == "rolled_back", "by the clock of the web process"
-    assert [each.report.instance.started_at for each in lines] == [each.started_at for each in instances]
+    assert [line.report.instance.started_at for line in lines] == [instance.started_at for instance in instances]

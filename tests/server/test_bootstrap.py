@@ -8,7 +8,7 @@ import pytest
 
 from server import bootstrap, packages
 
-THE_SYSTEMS = f"python3.{sys.version_info.minor}"
+SYSTEM_PYTHON = f"python3.{sys.version_info.minor}"
 
 
 @pytest.fixture
@@ -23,13 +23,11 @@ def system(monkeypatch, tmp_path):
     [("--enable-shared", True, True), ("--enable-shared", False, False), ("'--enable-optimizations'", True, False)],
     ids=["without optimisation", "the only one", "optimised"],
 )
-def test_the_systems_python_goes_before_one_compiled_without_optimisation(
-    system, monkeypatch, compiled_with, is_there, is_taken
-):
+def test_system_python_is_preferred_over_an_unoptimized_build(system, monkeypatch, compiled_with, is_there, is_taken):
     monkeypatch.setattr(sysconfig, "get_config_var", lambda name: compiled_with)
     if is_there:
-        (system / THE_SYSTEMS).touch()
-    assert bootstrap.find_fastest_python() == (str(system / THE_SYSTEMS) if is_taken else sys.executable)
+        (system / SYSTEM_PYTHON).touch()
+    assert bootstrap.find_fastest_python() == (str(system / SYSTEM_PYTHON) if is_taken else sys.executable)
 
 
 def test_an_environment_whose_python_was_removed_is_created_again(tmp_path):
@@ -42,11 +40,11 @@ def test_an_environment_whose_python_was_removed_is_created_again(tmp_path):
 
 
 def test_uv_uses_the_index_and_certificates_of_pips_configuration():
-    listed = (
+    pip_config = (
         "global.cert='/etc/ssl/company.pem'\nglobal.index-url='https://old.example/simple'\nglobal.timeout='60'\n"
         "install.find-links='/opt/wheels\\n/opt/more'\n:env:.index-url='https://user:pass@pypi.example/simple'\n"
     )
-    assert packages.read_pip_settings(listed) == {
+    assert packages.read_pip_settings(pip_config) == {
         "UV_DEFAULT_INDEX": "https://user:pass@pypi.example/simple",
         "UV_FIND_LINKS": "/opt/wheels,/opt/more",
         "SSL_CERT_FILE": "/etc/ssl/company.pem",
@@ -66,9 +64,9 @@ def test_pip_installs_the_packages_if_uv_fails(monkeypatch, tmp_path):
 
     monkeypatch.setattr(packages, "run", run)
     monkeypatch.setattr(packages, "follow", follow)
-    said: list[str] = []
-    packages.install_packages(tmp_path / "base.txt", said.append)
-    assert said == ["1 fetched", "2 fetched"]
+    progress: list[str] = []
+    packages.install_packages(tmp_path / "base.txt", progress.append)
+    assert progress == ["1 fetched", "2 fetched"]
     (command,) = commands
     assert "pip" in command
     assert command[-2:] == ["-r", str(tmp_path / "base.txt")]

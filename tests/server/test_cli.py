@@ -48,8 +48,8 @@ def run(site, tmp_path):
     for name in ("api", "server"):
         (tmp_path / f"{name}.py").write_text("raise SystemExit('another package of this name')")
 
-    def command(*arguments, more=""):
-        (tmp_path / "registry.env").write_text(SETTINGS + more)
+    def run_command(*arguments, extra_settings=""):
+        (tmp_path / "registry.env").write_text(SETTINGS + extra_settings)
         script = f"import {entry.module} as m; raise SystemExit(m.{entry.attr}())"
         return subprocess.run(
             [sys.executable, "-c", script, "--env-file=registry.env", "--state=state", *arguments],
@@ -59,42 +59,42 @@ def run(site, tmp_path):
             text=True,
         )
 
-    return command
+    return run_command
 
 
 def test_the_wheel_has_every_file_below_one_name(site):
-    def files(root):
-        folders = (root / each for each in ("api", "console", "registry", "server", "static", "templates"))
-        return {each.relative_to(root) for folder in folders for each in folder.rglob("*.*") if each.suffix != ".pyc"}
+    def list_files(root):
+        folders = (root / name for name in ("api", "console", "registry", "server", "static", "templates"))
+        return {path.relative_to(root) for folder in folders for path in folder.rglob("*.*") if path.suffix != ".pyc"}
 
-    assert [each.name for each in site.iterdir() if each.suffix != ".dist-info"] == ["integration_registry_server"]
-    assert files(site / "integration_registry_server" / "project") == files(PROJECT)
+    assert [path.name for path in site.iterdir() if path.suffix != ".dist-info"] == ["integration_registry_server"]
+    assert list_files(site / "integration_registry_server" / "project") == list_files(PROJECT)
 
 
 def test_production_settings_pass_the_deployment_check(run):
-    done = run("check", "--deploy", "--fail-level=WARNING")
-    assert done.returncode == 0, done.stderr
+    process = run("check", "--deploy", "--fail-level=WARNING")
+    assert process.returncode == 0, process.stderr
 
 
 def test_the_deployment_check_names_settings_that_cannot_work(run):
-    done = run("check", "--deploy", more="PROMETHEUS_URL=prometheus:9090\nOIDC_CLIENT_SECRET_FILE=/dev/null")
-    assert "Monitoring pages can't read Prometheus." in done.stderr
-    assert "The file with the secret for single sign-on is empty." in done.stderr
+    process = run("check", "--deploy", more="PROMETHEUS_URL=prometheus:9090\nOIDC_CLIENT_SECRET_FILE=/dev/null")
+    assert "Monitoring pages can't read Prometheus." in process.stderr
+    assert "The file with the secret for single sign-on is empty." in process.stderr
 
 
 def test_the_bill_of_materials_names_versions_and_licences(run):
-    found = {each["name"]: each for each in json.loads(run("sbom").stdout)["components"]}
-    assert found["django"]["purl"].startswith("pkg:pypi/django@5.")
-    assert found["django"]["licenses"] == [{"expression": "BSD-3-Clause"}]
+    components = {component["name"]: component for component in json.loads(run("sbom").stdout)["components"]}
+    assert components["django"]["purl"].startswith("pkg:pypi/django@5.")
+    assert components["django"]["licenses"] == [{"expression": "BSD-3-Clause"}]
 
 
 @pytest.mark.parametrize(
     ("line", "cause"), [("SIGNING_KEY=abc", "SIGNING_KEY"), ("WORKER_PROCESSES=0", "WORKER_"), ("no value", "Line 15")]
 )
 def test_a_wrong_setting_is_named_in_one_line(run, line, cause):
-    done = run("check", more=line)
-    [message] = done.stderr.splitlines()
-    assert done.returncode == 1 and cause in message
+    process = run("check", more=line)
+    [message] = process.stderr.splitlines()
+    assert process.returncode == 1 and cause in message
 
 
 def test_an_open_log_is_rotated(tmp_path):

@@ -30,39 +30,49 @@ from server.places import PROJECT
 from tests import landscape, letters
 from tests.registry.dead_letters.redrives import redriving
 
-ABOUT = demo.load_config()
+DEMO_CONFIG = demo.load_config()
 MAX_SECONDS = 90
 """Allows for delays on a busy machine."""
 
 
 @pytest.fixture
 def integration(transactional_db: None, catalog: landscape.Catalog, ann: Person) -> Integration:
-    document = redriving.document(ABOUT["topic"])
+    document = redriving.build_document(DEMO_CONFIG["topic"])
     return integrations.create(name="Orders to loyalty", slug=INTEGRATION, document=document, by=ann)
 
 
 @pytest.fixture
 def streams() -> Iterator[redis.Redis]:
     with redis.Redis.from_url(build_url()) as client:
-        client.delete(ABOUT["topic"], ABOUT["place"])
-        client.xgroup_create(ABOUT["topic"], ABOUT["group"], id="$", mkstream=True)
+        client.delete(DEMO_CONFIG["topic"], DEMO_CONFIG["place"])
+        client.xgroup_create(DEMO_CONFIG["topic"], DEMO_CONFIG["group"], id="$", mkstream=True)
         yield client
-        client.delete(ABOUT["topic"], ABOUT["place"])
+        client.delete(DEMO_CONFIG["topic"], DEMO_CONFIG["place"])
 
 
 @pytest.fixture
 def source(approved: Integration, oncall: Person) -> DeadLetterSource:
-    at = letters.broker(Environment.objects.get(slug="production"), slug=ABOUT["broker"], url=build_url())
-    more = {"topic": ABOUT["topic"], "place": ABOUT["place"], "returns_within_seconds": 1}
-    return letters.source(approved, at, by=oncall, **more)
+    broker = letters.create_broker(
+        Environment.objects.get(slug="production"), slug=DEMO_CONFIG["broker"], url=build_url()
+    )
+    options = {"topic": DEMO_CONFIG["topic"], "place": DEMO_CONFIG["place"], "returns_within_seconds": 1}
+    return letters.create_source(approved, broker, by=oncall, **options)
 
 
 @contextmanager
-def running(registry_url: str, token: str, kept: Path) -> Iterator[str]:
+def run_service(registry_url: str, token: str, cache_dir: Path) -> Iterator[str]:
     """Run the service and yield the URL of its page. At the end it is killed, as if its machine had failed."""
-    with socket.create_server(("127.0.0.1", 0)) as taken:
-        port = taken.getsockname()[1]
-    command = [sys.executable, "-m", "server.demo_clients.loyalty", str(port), build_url(), str(kept), registry_url]
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        port = probe.getsockname()[1]
+    command = [
+        sys.executable,
+        "-m",
+        "server.demo_clients.loyalty",
+        str(port),
+        build_url(),
+        str(cache_dir),
+        registry_url,
+    ]
     path = f"{PROJECT / 'sdk' / 'python' / 'src'}{os.pathsep}{PROJECT}"
     environment = os.environ | {"PYTHONPATH": path, "REGISTRY_TOKEN": token}
     with subprocess.Popen(command, cwd=PROJECT, env=environment, stdout=subprocess.DEVNULL) as process:
@@ -72,14 +82,14 @@ def running(registry_url: str, token: str, kept: Path) -> Iterator[str]:
             process.send_signal(signal.SIGKILL)
 
 
-def once(true: Callable[[], Any], what: str) -> None:
+def wait_until(condition: Callable[[], Any], message: str) -> None:
     until = time.monotonic() + MAX_SECONDS
-    while not true():
-        assert time.monotonic() < until, what
+    while not condition():
+        assert time.monotonic() < until, message
         time.sleep(0.1)
 
 
-def test_what_dies_is_mended_sent_again_and_reported_done(
+def test_failed_event_is_redriven_after_a_fix_and_reported_resolved(
     source: DeadLetterSource,
     streams: redis.Redis,
     live_server: Any,
@@ -88,28 +98,28 @@ def test_what_dies_is_mended_sent_again_and_reported_done(
     ada: Person,
     tmp_path: Path,
 ) -> None:
-    topic, place, group = (ABOUT[each] for each in ("topic", "place", "group"))
+    topic, place, group = (DEMO_CONFIG[key] for key in ("topic", "place", "group"))
     production = Environment.objects.get(slug="production")
     system = catalog.systems["payment-service"]
     _, token = tokens.issue_service(name="demo", system=system, environment=production, by=ada)
-    belgian: Any = demo.build_order({"tenant": "belgium"}, ABOUT, Random(1), datetime.now(UTC))
+    belgian: Any = demo.build_order({"tenant": "belgium"}, DEMO_CONFIG, Random(1), datetime.now(UTC))
     streams.xadd(topic, belgian)
     # Simulate a consumer that was killed while it held the event.
     assert streams.xreadgroup(group, "loyalty-1", {topic: ">"})
-    with running(live_server.url, token, tmp_path) as page:
-        once(lambda: streams.xlen(place), "what it held when it died was never looked at again")
+    with run_service(live_server.url, token, tmp_path) as page:
+        wait_until(lambda: streams.xlen(place), "what it held when it died was never looked at again")
         assert collecting.collect(source.pk) >= 1
-        held = DeadLetter.objects.get(wire_id=belgian["message-id"])
-        assert held.error_class == "nl.groenmarkt.loyalty.UnknownTenantException"
+        letter = DeadLetter.objects.get(wire_id=belgian["message-id"])
+        assert letter.error_class == "nl.groenmarkt.loyalty.UnknownTenantException"
         httpx.post(f"{page}/behave", data={"as": "well"})
-        job = redriving.begun(source, held, by=oncall)
-        once(lambda: sending.advance(job.pk), "nothing was sent")
+        job = redriving.start_redrive(source, letter, by=oncall)
+        wait_until(lambda: sending.advance(job.pk), "nothing was sent")
 
         def is_done() -> bool:
             sending.advance(job.pk)
-            held.refresh_from_db()
-            return held.state == DeadLetter.State.RESOLVED
+            letter.refresh_from_db()
+            return letter.state == DeadLetter.State.RESOLVED
 
-        once(is_done, f"never reported done: {held.state}")
-    assert held.moves.order_by("-version").values_list("became", flat=True)[0] == "resolved"
+        wait_until(is_done, f"never reported done: {letter.state}")
+    assert letter.moves.order_by("-version").values_list("became", flat=True)[0] == "resolved"
     assert streams.xpending(topic, group)["pending"] == 0

@@ -33,33 +33,39 @@ def test_the_chart_fits_the_schemas_of_kubernetes(tmp_path):
     )
     linted = run("helm", "lint", "--strict", CHART, NEEDED, f"--values={values}")
     assert linted.returncode == 0, linted.stdout
-    found = list(yaml.safe_load_all(run("helm", "template", "one", CHART, NEEDED, f"--values={values}").stdout))
-    assert {each["kind"] for each in found} == {"Deployment", "Service", "Ingress", "Job", "PodDisruptionBudget"}
-    for each in found:
-        kubernetes_validate.validate(each, "1.35", strict=True)
-        assert ("registry-owner" in json.dumps(each)) == (each["kind"] == "Job")
-        if pod := each["spec"].get("template"):
-            settings = {one["name"]: one.get("value") for one in pod["spec"]["containers"][0]["env"]}
+    resources = list(yaml.safe_load_all(run("helm", "template", "one", CHART, NEEDED, f"--values={values}").stdout))
+    assert {resource["kind"] for resource in resources} == {
+        "Deployment",
+        "Service",
+        "Ingress",
+        "Job",
+        "PodDisruptionBudget",
+    }
+    for resource in resources:
+        kubernetes_validate.validate(resource, "1.35", strict=True)
+        assert ("registry-owner" in json.dumps(resource)) == (resource["kind"] == "Job")
+        if pod := resource["spec"].get("template"):
+            settings = {variable["name"]: variable.get("value") for variable in pod["spec"]["containers"][0]["env"]}
             assert (settings["HSTS_SECONDS"], settings["BEHIND_PROXY"]) == ("63072000", "0")
             assert json.loads(settings["OIDC_GROUPS"]) == {"all": []}
 
 
 @pytest.mark.parametrize("wrong", ["host=", "web.replica=3"])
 def test_the_chart_names_a_wrong_value(wrong):
-    done = run("helm", "template", CHART, NEEDED, f"--set={wrong}")
-    assert done.returncode and wrong.partition("=")[0].rpartition(".")[2] in done.stderr
+    process = run("helm", "template", CHART, NEEDED, f"--set={wrong}")
+    assert process.returncode and wrong.partition("=")[0].rpartition(".")[2] in process.stderr
 
 
 def test_compose_hands_on_settings_and_limits_every_service(tmp_path):
     shutil.copy(PROJECT / "docker-compose.yml", tmp_path)
     (tmp_path / ".env").write_text("ALLOWED_HOSTS=a\nPUBLIC_URL=https://a\nPORT=81\nBROKER_ORDERS=a:b\nLOG_LEVEL=ERROR")
-    done = run("docker-compose", f"--project-directory={tmp_path}", "config", CHECK_NETWORKS="10.1.0.0/16")
-    assert done.returncode == 0, done.stderr
-    services = yaml.safe_load(done.stdout)["services"]
-    wanted = {"CHECK_NETWORKS": "10.1.0.0/16", "BROKER_ORDERS": "a:b", "LOG_LEVEL": "ERROR", "PORT": "8000"}
+    process = run("docker-compose", f"--project-directory={tmp_path}", "config", CHECK_NETWORKS="10.1.0.0/16")
+    assert process.returncode == 0, process.stderr
+    services = yaml.safe_load(process.stdout)["services"]
+    expected = {"CHECK_NETWORKS": "10.1.0.0/16", "BROKER_ORDERS": "a:b", "LOG_LEVEL": "ERROR", "PORT": "8000"}
     for name in ("front", "web", "worker", "beat", "migrate"):
-        assert services[name]["environment"].items() >= wanted.items()
-    assert all(each["mem_limit"] and each["logging"]["options"]["max-size"] for each in services.values())
+        assert services[name]["environment"].items() >= expected.items()
+    assert all(service["mem_limit"] and service["logging"]["options"]["max-size"] for service in services.values())
     assert services["web"]["environment"]["PROMETHEUS_URL"] == "http://prometheus:9090"
     assert "oidc" in [secret["source"] for secret in services["web"]["secrets"]]
 

@@ -29,7 +29,7 @@ def test_a_variable_wins_over_its_file(monkeypatch: pytest.MonkeyPatch, tmp_path
     assert env("THING") == "from the variable"
 
 
-def test_a_missing_variable_is_named_with_its_mend() -> None:
+def test_missing_variable_is_named_with_a_fix() -> None:
     with pytest.raises(BadEnvironment, match="Set NOT_THERE, or NOT_THERE_FILE"):
         env("NOT_THERE")
 
@@ -46,13 +46,13 @@ def test_flags_are_read_in_plain_words(monkeypatch: pytest.MonkeyPatch, text: st
     assert env_flag("THING", default=not meaning) is meaning
 
 
-def test_a_flag_that_is_neither_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_invalid_flag_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("THING", "maybe")
     with pytest.raises(BadEnvironment, match="THING is 'maybe'; write 1 or 0"):
         env_flag("THING", default=True)
 
 
-def test_a_number_that_is_none_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_invalid_number_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PORT", "eighty")
     with pytest.raises(BadEnvironment, match="PORT is 'eighty'; write a whole number"):
         env_int("PORT", default=8000)
@@ -84,10 +84,10 @@ def test_a_database_is_named_by_one_url(url: str, expected: tuple[object, ...]) 
     "url",
     ["mysql://ann:hunter2@db/registry", "postgresql://ann:hunter2@db", "postgresql://ann:hunter2@db:port/registry"],
 )
-def test_a_database_url_that_names_none_is_refused_without_showing_it(url: str) -> None:
-    with pytest.raises(BadEnvironment, match="DATABASE_URL") as refused:
+def test_invalid_database_url_is_refused_without_revealing_it(url: str) -> None:
+    with pytest.raises(BadEnvironment, match="DATABASE_URL") as raised:
         parse_database_url(url)
-    assert "hunter2" not in str(refused.value)
+    assert "hunter2" not in str(raised.value)
 
 
 @pytest.mark.parametrize(
@@ -102,7 +102,7 @@ def test_a_database_url_that_names_none_is_refused_without_showing_it(url: str) 
         ("redis+socket:///v.sock?virtual_host=1", "unix:///v.sock?db=1", "redis+socket:///v.sock?virtual_host=1"),
     ],
 )
-def test_a_cache_is_spelled_for_each_client(url: str, client: str, celery: str) -> None:
+def test_redis_url_is_converted_for_each_client(url: str, client: str, celery: str) -> None:
     assert parse_redis_url(url) == RedisAddress(client=client, celery=celery)
 
 
@@ -113,20 +113,20 @@ def test_celery_checks_the_certificate_of_an_encrypted_cache() -> None:
 
 
 @pytest.mark.parametrize("url", ["", "valkey", "unix://", "redis://", "redis://host:no/0"])
-def test_a_cache_url_that_names_none_is_refused(url: str) -> None:
+def test_invalid_redis_url_is_refused(url: str) -> None:
     with pytest.raises(BadEnvironment, match="REDIS_URL"):
         parse_redis_url(url)
 
 
-def test_letters_go_where_one_url_says() -> None:
+def test_email_settings_come_from_a_url() -> None:
     assert parse_mail_url("smtp://ann:hunter2@mail.example")["EMAIL_PORT"] == 587
     assert parse_mail_url("smtps://mail.example")["EMAIL_USE_SSL"] is True
     with pytest.raises(BadEnvironment, match="EMAIL_URL must look like"):
         parse_mail_url("mail.example")
 
 
-def test_a_kept_secret_is_made_once_and_read_by_its_owner_only(tmp_path: Path) -> None:
-    made = load_or_create_secret(tmp_path / "key")
+def test_stored_secret_is_created_once_with_private_permissions(tmp_path: Path) -> None:
+    secret = load_or_create_secret(tmp_path / "key")
 
-    assert (len(bytes.fromhex(made)), load_or_create_secret(tmp_path / "key")) == (32, made)
+    assert (len(bytes.fromhex(secret)), load_or_create_secret(tmp_path / "key")) == (32, secret)
     assert [(path.name, path.stat().st_mode & 0o777) for path in tmp_path.iterdir()] == [("key", 0o600)]

@@ -12,9 +12,9 @@ from registry import origin
 from server.middleware import STRICT_POLICY, RequestLogMiddleware, SecurityHeadersMiddleware
 
 
-def answer(request: HttpRequest) -> HttpResponse:
-    here = origin.current.get()
-    return HttpResponse(f"{here.ip} {here.request_id}")
+def echo_origin(request: HttpRequest) -> HttpResponse:
+    current = origin.current.get()
+    return HttpResponse(f"{current.ip} {current.request_id}")
 
 
 @pytest.fixture
@@ -24,30 +24,30 @@ def requests() -> Iterator[RequestFactory]:
 
 
 def test_a_sane_request_id_is_taken_and_echoed(requests: RequestFactory) -> None:
-    response = RequestLogMiddleware(answer)(requests.get("/", headers={"X-Request-ID": "order-42/a"}))
+    response = RequestLogMiddleware(echo_origin)(requests.get("/", headers={"X-Request-ID": "order-42/a"}))
     assert (response["X-Request-ID"], response.content) == ("order-42/a", b"127.0.0.1 order-42/a")  # type: ignore[attr-defined]
 
 
-@pytest.mark.parametrize("given", ["", "a b", "x" * 129, "-dash", "é", "a\tb", '{"a":1}'])
-def test_an_id_that_could_spoil_a_log_is_replaced(requests: RequestFactory, given: str) -> None:
-    response = RequestLogMiddleware(answer)(requests.get("/", headers={"X-Request-ID": given}))
-    assert (len(response["X-Request-ID"]), response["X-Request-ID"] == given) == (36, False)
+@pytest.mark.parametrize("request_id", ["", "a b", "x" * 129, "-dash", "é", "a\tb", '{"a":1}'])
+def test_unsafe_request_id_is_replaced(requests: RequestFactory, request_id: str) -> None:
+    response = RequestLogMiddleware(echo_origin)(requests.get("/", headers={"X-Request-ID": request_id}))
+    assert (len(response["X-Request-ID"]), response["X-Request-ID"] == request_id) == (36, False)
 
 
-def test_each_request_is_one_line_with_its_facts(requests: RequestFactory, caplog: pytest.LogCaptureFixture) -> None:
+def test_each_request_is_logged_as_one_structured_line(
+    requests: RequestFactory, caplog: pytest.LogCaptureFixture
+) -> None:
     with caplog.at_level(logging.INFO, "server.request"):
-        RequestLogMiddleware(answer)(requests.get("/integrations/?q=secret", headers={"X-Request-ID": "abc"}))
+        RequestLogMiddleware(echo_origin)(requests.get("/integrations/?q=secret", headers={"X-Request-ID": "abc"}))
     [line] = caplog.records
     facts = {name: vars(line)[name] for name in ("method", "path", "status", "request_id", "ip")}
     expected = {"method": "GET", "path": "/integrations/", "status": 200, "request_id": "abc", "ip": "127.0.0.1"}
     assert (facts, "secret" in line.getMessage()) == (expected, False)
 
 
-def test_probes_and_static_files_leave_no_line_when_all_is_well(
-    requests: RequestFactory, caplog: pytest.LogCaptureFixture
-) -> None:
+def test_successful_probes_are_not_logged(requests: RequestFactory, caplog: pytest.LogCaptureFixture) -> None:
     with caplog.at_level(logging.INFO, "server.request"):
-        RequestLogMiddleware(answer)(requests.get("/healthz/live"))
+        RequestLogMiddleware(echo_origin)(requests.get("/healthz/live"))
         RequestLogMiddleware(lambda _: HttpResponse(status=503))(requests.get("/healthz/ready"))
     assert [vars(line)["path"] for line in caplog.records] == ["/healthz/ready"]
 
@@ -66,15 +66,17 @@ def test_the_address_is_the_one_the_proxy_added(
 ) -> None:
     settings.BEHIND_PROXY = behind_proxy
     request = requests.get("/", headers={"X-Forwarded-For": forwarded, "X-Request-ID": "abc"})
-    response = RequestLogMiddleware(answer)(request)
+    response = RequestLogMiddleware(echo_origin)(request)
     assert response.content == f"{ip} abc".encode()  # type: ignore[attr-defined]
 
 
-def test_no_page_runs_inline_script_and_one_that_needs_more_brings_its_own_policy(requests: RequestFactory) -> None:
-    def own(request: HttpRequest) -> HttpResponse:
+def test_default_csp_is_strict_and_views_can_set_their_own(requests: RequestFactory) -> None:
+    def respond_with_policy(request: HttpRequest) -> HttpResponse:
         return HttpResponse(headers={"Content-Security-Policy": "default-src 'none'"})
 
-    strict, brought = (SecurityHeadersMiddleware(respond)(requests.get("/")) for respond in (answer, own))
+    strict, brought = (
+        SecurityHeadersMiddleware(respond)(requests.get("/")) for respond in (echo_origin, respond_with_policy)
+    )
     assert "unsafe" not in STRICT_POLICY
     assert (strict["Content-Security-Policy"], brought["Content-Security-Policy"]) == (
         STRICT_POLICY,

@@ -11,8 +11,8 @@ import pytest
 from registry.services.accounts import tokens
 from server.unprivileged import drops_to_nobody, wrap_unprivileged
 from tests.database import owner_url
-from tests.registry.dead_letters.brokers.servers import find_free_port, listens, running
-from tests.server.test_web_processes import Site, answers, wait_until
+from tests.registry.dead_letters.brokers.servers import find_free_port, make_port_check, run_server
+from tests.server.test_web_processes import Site, is_up, wait_until
 
 pytestmark = [pytest.mark.faults, pytest.mark.django_db(transaction=True)]
 
@@ -24,17 +24,17 @@ def pooled(tmp_path):
     if not program or drops_to_nobody():
         pytest.skip("pgbouncer: apt install pgbouncer")
     parts, port = urlsplit(owner_url()), find_free_port()
-    told = {"host": parts.hostname or "", "port": parts.port or 5432, "user": parts.username or ""}
-    told |= dict(parse_qsl(parts.query))
+    target = {"host": parts.hostname or "", "port": parts.port or 5432, "user": parts.username or ""}
+    target |= dict(parse_qsl(parts.query))
     settings = tmp_path / "pgbouncer.ini"
     settings.write_text(
-        f"[databases]\n* = host={told['host']} port={told['port']} user={told['user']}\n"
+        f"[databases]\n* = host={target['host']} port={target['port']} user={target['user']}\n"
         f"[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\nauth_type = any\n"
         "pool_mode = transaction\ndefault_pool_size = 5\nserver_lifetime = 2\n"
     )
     # Like PostgreSQL, it refuses to run as root.
     command, _ = wrap_unprivileged([program, str(settings)])
-    with running(command, tmp_path / "pgbouncer.log", answers=listens(port)):
+    with run_server(command, tmp_path / "pgbouncer.log", is_ready=make_port_check(port)):
         yield f"postgresql://registry@127.0.0.1:{port}{parts.path}"
 
 
@@ -46,13 +46,15 @@ def test_pages_live_settings_and_the_trail_work_behind_pgbouncer(tmp_path, poole
     try:
         site.start("server.front")
         site.start_web()
-        wait_until(lambda: answers(site))
+        wait_until(lambda: is_up(site))
         ready = httpx.get(f"{site.url}/healthz/ready", timeout=30)
         assert ready.json()["checks"] == {"postgresql": "ok", "migrations": "ok", "valkey": "ok"}
-        answer = httpx.get(f"{site.url}/api/v1/settings/{approved.slug}", headers={"Authorization": f"Bearer {token}"})
-        assert answer.status_code == 200, answer.text
+        response = httpx.get(
+            f"{site.url}/api/v1/settings/{approved.slug}", headers={"Authorization": f"Bearer {token}"}
+        )
+        assert response.status_code == 200, response.text
         command = [sys.executable, "manage.py", "verify_trail"]
-        told = subprocess.run(command, env=site.environment, capture_output=True, text=True, timeout=60, check=False)
-        assert told.returncode == 0, told.stdout + told.stderr
+        process = subprocess.run(command, env=site.environment, capture_output=True, text=True, timeout=60, check=False)
+        assert process.returncode == 0, process.stdout + process.stderr
     finally:
         site.stop()

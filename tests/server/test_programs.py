@@ -13,12 +13,12 @@ def test_an_unreachable_channel_is_named_and_leaves_nothing(monkeypatch, tmp_pat
     (tmp_path / "of an interrupted installation").touch()
     with pytest.raises(StartError) as refusal:
         programs.install(tmp_path)
-    assert all(each in str(refusal.value) for each in (channel, "DATABASE_URL", "REDIS_URL", "PG_BIN"))
+    assert all(phrase in str(refusal.value) for phrase in (channel, "DATABASE_URL", "REDIS_URL", "PG_BIN"))
     assert not programs.is_installed(tmp_path)
     assert not list(tmp_path.iterdir())
 
 
-def test_other_packages_are_installed_anew(monkeypatch):
+def test_changed_package_list_needs_a_new_installation(monkeypatch):
     folder = programs.ensure_programs().parent
     assert programs.is_installed(folder)
     monkeypatch.setattr(programs, "PACKAGES", ("postgresql >=19,<20",))

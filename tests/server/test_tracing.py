@@ -11,7 +11,7 @@ from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTrace
 from opentelemetry.proto.trace.v1.trace_pb2 import Span
 
 from tests.registry.dead_letters.brokers.servers import find_free_port
-from tests.server.test_web_processes import Site, answers, wait_until
+from tests.server.test_web_processes import Site, is_up, wait_until
 
 pytestmark = [pytest.mark.faults, pytest.mark.django_db(transaction=True)]
 
@@ -26,7 +26,9 @@ def collector() -> Iterator[tuple[str, list[Span]]]:
     class Handler(BaseHTTPRequestHandler):
         def do_POST(self) -> None:
             body = ExportTraceServiceRequest.FromString(self.rfile.read(int(self.headers["Content-Length"])))
-            received.extend(span for each in body.resource_spans for scope in each.scope_spans for span in scope.spans)
+            received.extend(
+                span for resource in body.resource_spans for scope in resource.scope_spans for span in scope.spans
+            )
             self.send_response(200)
             self.end_headers()
 
@@ -50,18 +52,18 @@ def test_a_request_and_its_queries_belong_to_the_callers_trace(
         "OTEL_BSP_SCHEDULE_DELAY": "100",
     }
 
-    def of_trace() -> list[Span]:
-        return [each for each in received if each.trace_id.hex() == TRACE]
+    def list_trace_spans() -> list[Span]:
+        return [span for span in received if span.trace_id.hex() == TRACE]
 
     try:
         site.start("server.front")
         site.start_web()
-        wait_until(lambda: answers(site))
+        wait_until(lambda: is_up(site))
         headers = {"traceparent": f"00-{TRACE}-{PARENT}-01"}
         assert httpx.get(f"{site.url}/healthz/ready", headers=headers, timeout=30).status_code in (200, 503)
-        wait_until(lambda: any(each.parent_span_id.hex() == PARENT for each in of_trace()))
-        [request] = [each for each in of_trace() if each.parent_span_id.hex() == PARENT]
+        wait_until(lambda: any(span.parent_span_id.hex() == PARENT for span in list_trace_spans()))
+        [request] = [span for span in list_trace_spans() if span.parent_span_id.hex() == PARENT]
         assert request.kind == Span.SPAN_KIND_SERVER
-        assert any(each.parent_span_id == request.span_id for each in of_trace()), "the queries"
+        assert any(span.parent_span_id == request.span_id for span in list_trace_spans()), "the queries"
     finally:
         site.stop()

@@ -45,7 +45,7 @@ class Site:
 
     def sockets(self):
         folder = self.environment["STATE_DIR"]
-        return [each for each in os.listdir(folder) if each.endswith(".sock")]
+        return [name for name in os.listdir(folder) if name.endswith(".sock")]
 
     def start_web(self):
         before = set(self.sockets())
@@ -55,30 +55,30 @@ class Site:
         return process
 
     def stop(self):
-        stop_all([(each, signal.SIGTERM) for each in self.started])
+        stop_all([(process, signal.SIGTERM) for process in self.started])
         self.log.close()
 
 
 @pytest.fixture
 def site(tmp_path):
-    with socket.create_server(("127.0.0.1", 0)) as taken:
-        port = taken.getsockname()[1]
-    made = Site(tmp_path, port)
-    made.start("server.front")
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        port = probe.getsockname()[1]
+    new_site = Site(tmp_path, port)
+    new_site.start("server.front")
     try:
-        yield made
+        yield new_site
     finally:
-        made.stop()
+        new_site.stop()
 
 
-def wait_until(holds, seconds=60):
+def wait_until(condition, seconds=60):
     deadline = time.monotonic() + seconds
-    while not holds():
+    while not condition():
         assert time.monotonic() < deadline
         time.sleep(0.05)
 
 
-def answers(site):
+def is_up(site):
     try:
         return httpx.get(f"{site.url}/sign-in/", timeout=30).status_code == 200
     except httpx.TransportError:
@@ -95,39 +95,39 @@ class Visitors(threading.Thread):
     def run(self):
         with httpx.Client(base_url=self.site.url, timeout=60) as client:
             while not self.is_over:
-                answer = client.get("/sign-in/") if self.asked % 2 else client.post("/api/v1/import", content=b"{}")
+                response = client.get("/sign-in/") if self.asked % 2 else client.post("/api/v1/import", content=b"{}")
                 self.asked += 1
                 # Leave the processor to a process that is still importing its modules.
                 time.sleep(0.1 if self.site.is_starting else 0)
-                if answer.status_code not in (200, 401):
-                    self.failed.append((answer.status_code, answer.text[:200]))
+                if response.status_code not in (200, 401):
+                    self.failed.append((response.status_code, response.text[:200]))
 
 
 def test_a_rolling_restart_fails_no_request(site):
     webs = [site.start_web() for _ in range(3)]
-    wait_until(lambda: answers(site))
+    wait_until(lambda: is_up(site))
     visitors = [Visitors(site) for _ in range(4)]
-    for each in visitors:
-        each.start()
+    for visitor in visitors:
+        visitor.start()
     for old in webs:
         site.start_web()
         old.send_signal(signal.SIGTERM)
         assert old.wait(30) is not None
-    before = sum(each.asked for each in visitors)
-    wait_until(lambda: sum(each.asked for each in visitors) > before + 20)
-    for each in visitors:
-        each.is_over = True
-    for each in visitors:
-        each.join(60)
-    assert [each.failed for each in visitors] == [[], [], [], []]
+    before = sum(visitor.asked for visitor in visitors)
+    wait_until(lambda: sum(visitor.asked for visitor in visitors) > before + 20)
+    for visitor in visitors:
+        visitor.is_over = True
+    for visitor in visitors:
+        visitor.join(60)
+    assert [visitor.failed for visitor in visitors] == [[], [], [], []]
     assert len(site.sockets()) == 3
 
 
-def test_a_request_under_way_is_answered_by_a_process_that_stops(site):
+def test_stopping_process_finishes_its_current_request(site):
     web = site.start_web()
-    wait_until(lambda: answers(site))
+    wait_until(lambda: is_up(site))
 
-    def slowly():
+    def send_slowly():
         yield b"{"
         # Wait until the beginning of the request has reached the web process.
         time.sleep(1)
@@ -136,27 +136,27 @@ def test_a_request_under_way_is_answered_by_a_process_that_stops(site):
         time.sleep(0.5)
         yield b"}"
 
-    assert httpx.post(f"{site.url}/api/v1/import", content=slowly(), timeout=30).status_code == 401
+    assert httpx.post(f"{site.url}/api/v1/import", content=send_slowly(), timeout=30).status_code == 401
     assert web.wait(30) is not None
 
 
-def test_what_a_killed_process_leaves_hinders_nobody(site):
+def test_socket_of_a_killed_process_fails_no_request(site):
     killed, other = site.start_web(), site.start_web()
-    wait_until(lambda: answers(site))
+    wait_until(lambda: is_up(site))
     killed.kill()
     killed.wait()
-    assert all(answers(site) for _ in range(6))
+    assert all(is_up(site) for _ in range(6))
     assert other.poll() is None
 
 
 def test_an_override_ends_on_time_while_no_worker_runs(site, approved, oncall, without_triggers):
     patch = {"contracts": {"payments-api": {"retry": {"max_retries": 1}}}}
     place = Environment.objects.get(slug="production")
-    made = overrides.begin(approved, place, patch=patch, reason="Too many retries", minutes=1, by=oncall)
+    override = overrides.begin(approved, place, patch=patch, reason="Too many retries", minutes=1, by=oncall)
     earlier = "begun_at = begun_at - interval '1 minute', expires_at = expires_at - interval '1 minute'"
     without_triggers(f"UPDATE registry_override SET {earlier}")
     site.start_web()
-    wait_until(lambda: Override.objects.get(pk=made.pk).ended_at is not None)
+    wait_until(lambda: Override.objects.get(pk=override.pk).ended_at is not None)
     served = releases.get_in_force(approved, place)
     assert served
     assert served.kind == "override_ended"

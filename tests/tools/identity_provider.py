@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from tests.tools import HERE, _node
+from tests.tools import HERE, _find_node
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,10 +25,10 @@ class IdentityProvider:
 
 
 @contextmanager
-def running(site: str, folder: Path) -> Iterator[IdentityProvider]:
+def run_provider(site: str, folder: Path) -> Iterator[IdentityProvider]:
     accounts, log = folder / "accounts.json", folder / "provider.log"
     accounts.write_text("{}")
-    command = [_node("oidc-provider"), "oidc-provider.mjs", site, str(accounts)]
+    command = [_find_node("oidc-provider"), "oidc-provider.mjs", site, str(accounts)]
     with (
         log.open("w") as errors,
         subprocess.Popen(command, cwd=HERE, stdout=subprocess.PIPE, stderr=errors, text=True) as process,

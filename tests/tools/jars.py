@@ -13,44 +13,44 @@ from tests.programs import find_program
 
 CENTRAL = "https://repo.maven.apache.org/maven2"
 HERE = Path(__file__).parent
-KEPT = PROJECT / "var" / "jars"
+CACHE_DIR = PROJECT / "var" / "jars"
 
 
-def java() -> str:
-    """Return the path of `java`. Skip the test if no JDK is installed, because the tests run source files."""
+def find_java() -> str:
+    """Return the path of `find_java`. Skip the test if no JDK is installed, because the tests run source files."""
     find_program("javac")
     return find_program("java")
 
 
-def classpath(library: str) -> str:
+def build_classpath(library: str) -> str:
     """Return the class path for a library. Its list contains the SHA-256 and the Maven Central folder of each jar.
 
     Skip the test if a jar can't be downloaded. A wrong hash is an error.
     """
-    wanted = [line.split() for line in (HERE / f"jars-{library}.txt").read_text().splitlines()]
+    entries = [line.split() for line in (HERE / f"jars-{library}.txt").read_text().splitlines()]
     try:
         with ThreadPoolExecutor(4) as callers:
-            found = list(callers.map(lambda each: _jar(*each), wanted))
-    except OSError as away:
-        pytest.skip(f"jars: Maven Central can't be reached ({away})")
-    return os.pathsep.join(map(str, found))
+            paths = list(callers.map(lambda entry: _download_jar(*entry), entries))
+    except OSError as error:
+        pytest.skip(f"jars: Maven Central can't be reached ({error})")
+    return os.pathsep.join(map(str, paths))
 
 
-def _jar(sha256: str, folder: str) -> Path:
+def _download_jar(sha256: str, folder: str) -> Path:
     name = "-".join(folder.split("/")[-2:]) + ".jar"
     return download(f"{CENTRAL}/{folder}/{name}", sha256, name)
 
 
 def download(url: str, sha256: str, name: str) -> Path:
-    kept = KEPT / name
-    KEPT.mkdir(parents=True, exist_ok=True)
-    if not kept.exists():
-        with urllib.request.urlopen(url, timeout=20) as answer:
-            content = answer.read()
+    path = CACHE_DIR / name
+    CACHE_DIR.mkdir(parents=True, exist_ok=True)
+    if not path.exists():
+        with urllib.request.urlopen(url, timeout=20) as response:
+            content = response.read()
         assert hashlib.sha256(content).hexdigest() == sha256, f"{name} is not what it was"
         # Use a separate temporary file, because another process may download the same jar.
-        fresh = kept.with_suffix(f".{os.getpid()}")
-        fresh.write_bytes(content)
-        fresh.replace(kept)
-    assert hashlib.sha256(kept.read_bytes()).hexdigest() == sha256, f"{kept} is not what it was: delete it"
-    return kept
+        temporary = path.with_suffix(f".{os.getpid()}")
+        temporary.write_bytes(content)
+        temporary.replace(path)
+    assert hashlib.sha256(path.read_bytes()).hexdigest() == sha256, f"{path} is not what it was: delete it"
+    return path

@@ -69,7 +69,7 @@ def run_one(case: Case, harness: Harness, options: dict[str, Any]) -> Result:
         finally:
             # The SDK may still write into the folder while it is removed.
             with suppress(HarnessError):
-                harness.ask("stop")
+                harness.query("stop")
     return Result(case)
 
 

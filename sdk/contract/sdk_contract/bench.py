@@ -42,7 +42,7 @@ class Bench:
             **self.options,
             **options,
         }
-        return self.harness.ask("start", **details)
+        return self.harness.query("start", **details)
 
     def obey(self, **changes: Any) -> None:
         """Publish release 1 with these changes, and start an SDK that uses it."""
@@ -51,10 +51,10 @@ class Bench:
         assert self.state()["release"] == 1
 
     def call(self, method: str = "GET", path: str = "/", **details: Any) -> dict[str, Any]:
-        return self.harness.ask("call", contract="payments-api", method=method, path=path, **details)
+        return self.harness.query("call", contract="payments-api", method=method, path=path, **details)
 
     def state(self) -> dict[str, Any]:
-        return self.harness.ask("state")
+        return self.harness.query("state")
 
     def get_last_report(self) -> dict[str, Any]:
         """Return the integration's part of the last report."""
@@ -63,7 +63,7 @@ class Bench:
 
     def stop_and_read_counters(self) -> dict[str, Any]:
         """Stop the SDK, and return the contract's counters in its last report."""
-        self.harness.ask("stop")
+        self.harness.query("stop")
         return dict(self.get_last_report()["counters"]["payments-api"])
 
     def change(self, number: int, **changes: Any) -> None:

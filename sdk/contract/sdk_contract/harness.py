@@ -29,7 +29,7 @@ class Process:
             self._responses.append(queue.Queue())
             return len(self._responses) - 1
 
-    def ask(self, slot: int, command: dict[str, Any]) -> dict[str, Any]:
+    def query(self, slot: int, command: dict[str, Any]) -> dict[str, Any]:
         try:
             with self._lock:
                 print(json.dumps({**command, "slot": slot}), file=self._process.stdin, flush=True)
@@ -72,9 +72,9 @@ class Harness:
         self.sdk = str(self._process.hello.get("sdk", "an SDK without a name"))
         self.can: frozenset[str] = frozenset(self._process.hello.get("can", ()))
 
-    def ask(self, do: str, **details: Any) -> dict[str, Any]:
+    def query(self, do: str, **details: Any) -> dict[str, Any]:
         """Send a command. Return the value of "ok" in the response."""
-        response: dict[str, Any] = self._process.ask(self._slot, {"do": do, **details})["ok"]
+        response: dict[str, Any] = self._process.query(self._slot, {"do": do, **details})["ok"]
         return response
 
     def close(self) -> None:

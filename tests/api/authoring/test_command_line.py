@@ -13,7 +13,7 @@ from integration_registry.__main__ import main
 from registry.models import Event, Integration, Review, Revision
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions
-from tests.registry.importers.samples import PAYMENTS, changed
+from tests.registry.importers.samples import PAYMENTS, edit_payments
 
 EXAMPLES = Path(__file__).parents[3] / "docs/examples"
 FILE = Path("integrations/orders-to-payments.yaml")
@@ -63,14 +63,16 @@ def test_the_ci_examples_submit_a_change_once(run):
     assert "is in review" in run("push integrations", 1)
 
 
-def test_findings_have_their_lines_in_every_format_and_house_rules_block_a_review(run):
+def test_lint_reports_lines_in_every_format_and_house_rules_block_review(run):
     shutil.copy(EXAMPLES / "house-rules.yaml", ".")
     run("lint integrations")
     line = edit("max_retries: 2", "max_retries: 4")
     assert f"{FILE}:{line}: error:" in run("lint integrations", 1)
     assert f"::error file={FILE},line={line},title=house/few-retries::" in run("lint integrations --format github", 1)
     results = json.loads(run("lint integrations --format sarif --fail-on never"))["runs"][0]["results"]
-    [place] = next(each["locations"] for each in results if each["ruleId"] == "house/few-retries")
+    [place] = next(
+        sarif_result["locations"] for sarif_result in results if sarif_result["ruleId"] == "house/few-retries"
+    )
     assert place["physicalLocation"] == {"artifactLocation": {"uri": str(FILE)}, "region": {"startLine": line}}
     assert "Blocked: Fix the error house/few-retries" in run("push integrations --submit -m More", 1)
     edit("max_retries: 4", "max_retrys: 4")
@@ -98,7 +100,7 @@ def test_sync_sends_a_folder_and_exit_codes_tell_failures_apart(run, file_host, 
     for files, code, output in (
         (PAYMENTS, 0, "draft 1.1"),
         (PAYMENTS, 0, "No changes"),
-        (changed("../s", "../x"), 1, "line 7"),
+        (edit_payments("../s", "../x"), 1, "line 7"),
     ):
         for path, text in files.items():
             Path(path).parent.mkdir(exist_ok=True)

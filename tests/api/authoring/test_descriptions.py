@@ -6,13 +6,13 @@ from django.test import Client
 
 from registry.models import Description, Event, Integration, System
 from tests import landscape
-from tests.registry.importers.samples import CATALOG, PAYMENTS, zipped
+from tests.registry.importers.samples import CATALOG, PAYMENTS, build_zip
 
 HOME = "/api/v1/integrations/orders-to-payments"
 BINARY, JSON = "application/octet-stream", "application/json"
 
 
-def test_a_description_comes_out_byte_for_byte(integration, ann, mallory, speak, django_assert_num_queries):
+def test_description_downloads_byte_for_byte(integration, ann, mallory, speak, django_assert_num_queries):
     client, content = (
         speak(ann),
         "# é\r\nopenapi: 3.1.0\r\npaths: {/payments: {post: {}}, /b: {get: {}}}".encode("utf-16"),
@@ -29,9 +29,9 @@ def test_a_description_comes_out_byte_for_byte(integration, ann, mallory, speak,
 
 def test_a_source_is_followed_read_and_removed(integration, ann, speak, file_host, django_assert_num_queries):
     file_host.publish(PAYMENTS)
-    client, given = speak(ann), {"url": f"{file_host.url}/api/openapi.yaml", "credential": "s3cret"}
-    key = client.post(f"{HOME}/sources", given, JSON).json()["id"]
-    assert client.post(f"{HOME}/sources", given | {"schedule": "manual"}, JSON).json()["id"] == key
+    client, payload = speak(ann), {"url": f"{file_host.url}/api/openapi.yaml", "credential": "s3cret"}
+    key = client.post(f"{HOME}/sources", payload, JSON).json()["id"]
+    assert client.post(f"{HOME}/sources", payload | {"schedule": "manual"}, JSON).json()["id"] == key
     with django_assert_num_queries(3):
         assert "s3cret" not in client.get(f"{HOME}/sources").text
     with django_assert_num_queries(22):
@@ -42,9 +42,9 @@ def test_a_source_is_followed_read_and_removed(integration, ann, speak, file_hos
 
 
 def test_a_landscape_is_saved_on_request_and_only_as_a_whole(ann, speak, django_assert_num_queries):
-    client, url, content = speak(ann), "/api/v1/import/landscape", zipped(PAYMENTS | {"catalog-info.yaml": CATALOG})
-    refused = client.post(f"{url}?apply=true&filename=a.csv", "Name,From,To\nGood,a,b\nNew,a,c", "text/csv")
-    assert refused.json()["detail"] == "a.csv: line 3: slug: is reserved"
+    client, url, content = speak(ann), "/api/v1/import/landscape", build_zip(PAYMENTS | {"catalog-info.yaml": CATALOG})
+    response = client.post(f"{url}?apply=true&filename=a.csv", "Name,From,To\nGood,a,b\nNew,a,c", "text/csv")
+    assert response.json()["detail"] == "a.csv: line 3: slug: is reserved"
     with django_assert_num_queries(9):
         assert client.post(url, content, BINARY).json()["teams"][0]["action"] == "not_allowed"
     assert not System.objects.exists()
@@ -54,7 +54,7 @@ def test_a_landscape_is_saved_on_request_and_only_as_a_whole(ann, speak, django_
 
 
 def test_an_outdated_plan_is_refused_and_nothing_is_half_applied(catalog, ann, speak, django_assert_num_queries):
-    client, files = speak(ann), {"files": {"a.json": json.dumps(landscape.document())}}
+    client, files = speak(ann), {"files": {"a.json": json.dumps(landscape.build_document())}}
     with django_assert_num_queries(8):
         assert client.post("/api/v1/plan", files, JSON).json()["items"][0]["state"] == "new"
     with django_assert_num_queries(14):

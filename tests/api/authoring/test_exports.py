@@ -29,6 +29,6 @@ def test_the_draft_is_exported_until_a_version_is_approved(integration, api):
 
 
 @pytest.mark.parametrize("path", ["word", "proto", "openapi?version=9.9", "openapi?contract=other"])
-def test_what_does_not_exist_is_a_problem(approved, api, path):
-    answer = api.get(f"{URL}/{path}")
-    assert (answer.status_code, answer["Content-Type"]) == (404, "application/problem+json")
+def test_unknown_export_returns_404_problem(approved, api, path):
+    response = api.get(f"{URL}/{path}")
+    assert (response.status_code, response["Content-Type"]) == (404, "application/problem+json")

@@ -7,13 +7,13 @@ import pytest
 from registry.models import Integration, Person
 from registry.services.authoring import integrations, surveys
 from tests.api.checked import CheckedClient
-from tests.api.conftest import Speak
+from tests.api.conftest import ClientFactory
 
 ALL = "/api/v1/findings"
 
 
 @pytest.fixture
-def client_of_ann(speak: Speak, ann: Person) -> CheckedClient:
+def client_of_ann(speak: ClientFactory, ann: Person) -> CheckedClient:
     return speak(ann)
 
 
@@ -31,12 +31,12 @@ def feeds(catalog: Any, ann: Person) -> list[Integration]:
     ]
 
 
-def test_the_landscape_is_told_with_both_sides(feeds: list[Integration], client_of_ann: CheckedClient) -> None:
+def test_landscape_findings_name_both_integrations(feeds: list[Integration], client_of_ann: CheckedClient) -> None:
     assert client_of_ann.get(ALL).json() == {"taken_at": None, "items": [], "next": None, "previous": None}
     surveys.run()
-    told = client_of_ann.get(ALL).json()
-    assert told["taken_at"]
-    assert told["items"] == [
+    body = client_of_ann.get(ALL).json()
+    assert body["taken_at"]
+    assert body["items"] == [
         {
             "integration": "feed-12",
             "version": "0.1",
@@ -52,15 +52,15 @@ def test_the_landscape_is_told_with_both_sides(feeds: list[Integration], client_
     ]
     assert client_of_ann.get(f"{ALL}?rule=chain-retries").json()["items"] == []
     assert client_of_ann.get(f"{ALL}?rule=retry-many").status_code == 422
-    assert client_of_ann.get(f"{ALL}?severity=warning&size=1").json()["items"] == told["items"]
+    assert client_of_ann.get(f"{ALL}?severity=warning&size=1").json()["items"] == body["items"]
 
 
-def test_a_revisions_findings_name_what_they_were_compared_with(
+def test_revision_findings_name_the_compared_integrations(
     feeds: list[Integration], client_of_ann: CheckedClient
 ) -> None:
     items = client_of_ann.get("/api/v1/integrations/feed-6/revisions/draft/findings").json()["items"]
-    [found] = [each for each in items if each["code"] == "topic-differs"]
-    assert found["others"] == [
+    [topic_finding] = [finding for finding in items if finding["code"] == "topic-differs"]
+    assert topic_finding["others"] == [
         {"integration": "feed-12", "version": "0.1", "state": "draft", "path": "topics[orders.events]"}
     ]
-    assert {len(each["others"]) for each in items if each is not found} == {0}
+    assert {len(finding["others"]) for finding in items if finding is not topic_finding} == {0}

@@ -10,34 +10,36 @@ from django.test.utils import CaptureQueriesContext
 from registry.models import Person
 from registry.services.authoring import integrations
 from tests.api.checked import CheckedClient
-from tests.api.conftest import Speak
-from tests.console.catalogue.test_topics import event, record, topic
+from tests.api.conftest import ClientFactory
+from tests.console.catalogue.test_topics import build_event, build_record, build_topic
 
 TOPICS, EVENTS = "/api/v1/topics", "/api/v1/events"
 
 
 @pytest.fixture
-def by_ann(speak: Speak, ann: Person, catalog: Any) -> CheckedClient:
+def by_ann(speak: ClientFactory, ann: Person, catalog: Any) -> CheckedClient:
     client = speak(ann)
     client.get("/api/v1/teams")  # records the first use of the token, which must not count below
     for slug, partitions in (("payments", 12), ("points", 6)):
-        document = record(slug, topic(partitions=partitions), topic(name="a/b c"), events=[event()])
+        document = build_record(
+            slug, build_topic(partitions=partitions), build_topic(name="a/b c"), events=[build_event()]
+        )
         integrations.create(name=slug, slug=slug, document=document, by=ann)
     return client
 
 
-def statements(client: CheckedClient, address: str) -> tuple[int, Any]:
-    with CaptureQueriesContext(connection) as found:
-        answer = client.get(address)
-    assert answer.status_code == 200
-    return len(found), answer.json()
+def get_with_query_count(client: CheckedClient, address: str) -> tuple[int, Any]:
+    with CaptureQueriesContext(connection) as queries:
+        response = client.get(address)
+    assert response.status_code == 200
+    return len(queries), response.json()
 
 
-def test_topics_are_listed_filtered_and_turned(by_ann: CheckedClient) -> None:
-    count, whole = statements(by_ann, TOPICS)
+def test_topics_are_listed_filtered_and_paged(by_ann: CheckedClient) -> None:
+    count, page = get_with_query_count(by_ann, TOPICS)
     assert count == 4
-    assert [each["name"] for each in whole["items"]] == ["a/b c", "orders.events"]
-    assert whole["items"][1] == {
+    assert [row["name"] for row in page["items"]] == ["a/b c", "orders.events"]
+    assert page["items"][1] == {
         "name": "orders.events",
         "kinds": ["topic"],
         "brokers": ["kafka-main"],
@@ -48,40 +50,48 @@ def test_topics_are_listed_filtered_and_turned(by_ann: CheckedClient) -> None:
     }
     first = by_ann.get(f"{TOPICS}?size=1").json()
     second = by_ann.get(first["next"]).json()
-    assert [each["name"] for each in second["items"]] == ["orders.events"]
+    assert [row["name"] for row in second["items"]] == ["orders.events"]
     assert by_ann.get(second["previous"]).json()["items"] == first["items"]
     assert by_ann.get(f"{TOPICS}?q=EVENTS&kind=topic&broker=kafka-main&producer=order-service").json()["items"]
     assert by_ann.get(f"{TOPICS}?kind=queue").json()["items"] == []
     assert by_ann.get(f"{TOPICS}?kind=stream").status_code == by_ann.get(f"{TOPICS}?cursor=x").status_code == 422
 
 
-def test_a_topic_says_what_each_record_says(by_ann: CheckedClient) -> None:
-    count, found = statements(by_ann, f"{TOPICS}/orders.events")
+def test_topic_detail_lists_each_records_declaration(by_ann: CheckedClient) -> None:
+    count, body = get_with_query_count(by_ann, f"{TOPICS}/orders.events")
     assert count == 5
-    assert [(each["integration"], each["partitions"], each["differs"]) for each in found["declarations"]] == [
+    assert [
+        (declaration["integration"], declaration["partitions"], declaration["differs"])
+        for declaration in body["declarations"]
+    ] == [
         ("payments", 12, ["partitions"]),
         ("points", 6, ["partitions"]),
     ]
-    one = found["declarations"][0]
-    assert (one["version"], one["state"], one["consumers"], one["ordering"]) == ("0.1", "draft", ["payments"], "strict")
-    assert by_ann.get(one["url"]).status_code == 200
+    first_declaration = body["declarations"][0]
+    assert (
+        first_declaration["version"],
+        first_declaration["state"],
+        first_declaration["consumers"],
+        first_declaration["ordering"],
+    ) == ("0.1", "draft", ["payments"], "strict")
+    assert by_ann.get(first_declaration["url"]).status_code == 200
     assert by_ann.get(f"{TOPICS}/{quote('a/b c', safe='')}").json()["name"] == "a/b c"
     assert by_ann.get(f"{TOPICS}/nothing").status_code == by_ann.get(f"{TOPICS}/%00").status_code == 404
 
 
 def test_events_are_listed_and_read(by_ann: CheckedClient) -> None:
-    count, whole = statements(by_ann, EVENTS)
+    count, page = get_with_query_count(by_ann, EVENTS)
     assert count == 4
-    [one] = whole["items"]
-    assert (one["publishers"], one["consumers"], one["integrations"], one["schemas"]) == (
+    [row] = page["items"]
+    assert (row["publishers"], row["consumers"], row["integrations"], row["schemas"]) == (
         ["order-service"],
         ["payment-service"],
         2,
         1,
     )
-    assert by_ann.get(f"{EVENTS}?q=PLACED&publisher=order-service&consumer=payment-service").json()["items"] == [one]
+    assert by_ann.get(f"{EVENTS}?q=PLACED&publisher=order-service&consumer=payment-service").json()["items"] == [row]
     assert by_ann.get(f"{EVENTS}?consumer=nobody").json()["items"] == []
-    count, found = statements(by_ann, f"{EVENTS}/{one['type']}")
+    count, body = get_with_query_count(by_ann, f"{EVENTS}/{row['type']}")
     assert count == 3
-    assert found["declarations"][0]["topics"] == ["orders.events", "a/b c"]
+    assert body["declarations"][0]["topics"] == ["orders.events", "a/b c"]
     assert by_ann.get(f"{EVENTS}/nothing").status_code == 404

@@ -24,7 +24,7 @@ from registry.models import (
     RedriveJob,
 )
 from tests import letters
-from tests.api.conftest import Issue, Speak, with_token
+from tests.api.conftest import ClientFactory, TokenFactory, make_token_client
 from tests.states import shared_fixture
 
 pytestmark = pytest.mark.usefixtures("ann_in_team")
@@ -36,15 +36,15 @@ State = DeadLetter.State
 @shared_fixture
 def source(approved: Integration, ops: Person) -> DeadLetterSource:
     production = Environment.objects.get(slug="production")
-    at = letters.broker(production, slug="streams")
-    return letters.source(approved, at, by=ops, place="orders.events.dead", masked=["email"])
+    broker = letters.create_broker(production, slug="streams")
+    return letters.create_source(approved, broker, by=ops, place="orders.events.dead", masked=["email"])
 
 
 def post(client: Any, address: str, **body: Any) -> Any:
     return client.post(address, body, content_type="application/json")
 
 
-def sent(letter: DeadLetter, by: Person) -> RedriveAttempt:
+def create_sent_attempt(letter: DeadLetter, by: Person) -> RedriveAttempt:
     """Return a redrive attempt for this message that the broker confirmed."""
     now = timezone.now()
     job = RedriveJob.objects.create(
@@ -72,10 +72,10 @@ def sent(letter: DeadLetter, by: Person) -> RedriveAttempt:
     )
 
 
-def test_sources_are_listed_with_what_was_last_seen(source: DeadLetterSource, speak: Speak, mia: Person) -> None:
+def test_sources_are_listed_with_last_known_depth(source: DeadLetterSource, speak: ClientFactory, mia: Person) -> None:
     DeadLetterSource.objects.update(depth=3)
-    [told] = speak(mia).get(SOURCES).json()["items"]
-    assert told == {
+    [row] = speak(mia).get(SOURCES).json()["items"]
+    assert row == {
         "id": source.pk,
         "integration": "orders-to-payments",
         "environment": "production",
@@ -90,46 +90,48 @@ def test_sources_are_listed_with_what_was_last_seen(source: DeadLetterSource, sp
     }
 
 
-def test_letters_are_found_a_page_at_a_time(source: DeadLetterSource, speak: Speak, ann: Person) -> None:
-    made = [letters.letter(source, error_class=name) for name in ("A", "B", "B")]
-    ledger.move(made[2], State.PARKED)
+def test_letters_are_paged_and_filtered(source: DeadLetterSource, speak: ClientFactory, ann: Person) -> None:
+    dead_letters = [letters.create_letter(source, error_class=name) for name in ("A", "B", "B")]
+    ledger.move(dead_letters[2], State.PARKED)
     client, address = speak(ann), f"{SOURCES}/{source.pk}/letters"
     first = client.get(f"{address}?size=2").json()
     rest = client.get(first["next"]).json()
-    assert [each["id"] for each in first["items"] + rest["items"]] == [each.pk for each in reversed(made)]
-    found = client.get(f"{address}?error_class=B&state=open").json()["items"]
-    assert [(each["id"], each["state"], each["parent"]) for each in found] == [(made[1].pk, "open", None)]
-    refused = client.get(f"{address}?state=lost")
-    assert (refused.status_code, refused.json()["errors"][0]["pointer"]) == (422, "state")
+    assert [row["id"] for row in first["items"] + rest["items"]] == [letter.pk for letter in reversed(dead_letters)]
+    rows = client.get(f"{address}?error_class=B&state=open").json()["items"]
+    assert [(row["id"], row["state"], row["parent"]) for row in rows] == [(dead_letters[1].pk, "open", None)]
+    response = client.get(f"{address}?state=lost")
+    assert (response.status_code, response.json()["errors"][0]["pointer"]) == (422, "state")
 
 
-def test_letters_are_found_by_what_is_known_of_them(
-    approved: Integration, source: DeadLetterSource, speak: Speak, ann: Person
+def test_letters_are_filtered_by_each_attribute(
+    approved: Integration, source: DeadLetterSource, speak: ClientFactory, ann: Person
 ) -> None:
     DeadLetterSource.objects.update(searchable=["tenant", "a=b"])
-    letters.letter(source, died_at=timezone.now().replace(year=2020))
-    told = {"tenant": "nl", "a=b": "c=d"}
-    wanted = letters.letter(
-        source, error_class="E", event_type="order.placed", message="Bank closed", key=b"k", assignee=ann, facts=told
+    letters.create_letter(source, died_at=timezone.now().replace(year=2020))
+    facts = {"tenant": "nl", "a=b": "c=d"}
+    target = letters.create_letter(
+        source, error_class="E", event_type="order.placed", message="Bank closed", key=b"k", assignee=ann, facts=facts
     )
     client, address = speak(ann), f"{SOURCES}/{source.pk}/letters"
     queries = [
-        *(f"group={wanted.group_id}", "error_class=E", "event_type=order.placed", "ordering_key=k", "q=bank%20clo"),
-        *("assignee=ann", "assignee=~me", "age=under-1h", "since=2021-01-01T00:00Z", f"wire_id={wanted.wire_id}"),
+        *(f"group={target.group_id}", "error_class=E", "event_type=order.placed", "ordering_key=k", "q=bank%20clo"),
+        *("assignee=ann", "assignee=~me", "age=under-1h", "since=2021-01-01T00:00Z", f"wire_id={target.wire_id}"),
         *("fact=tenant=nl", "fact=tenant=nl&fact=a=b=c%3Dd"),
     ]
     for query in queries:
-        [found] = client.get(f"{address}?{query}").json()["items"]
-        assert (found["id"], found["assignee"]) == (wanted.pk, "ann"), query
+        [row] = client.get(f"{address}?{query}").json()["items"]
+        assert (row["id"], row["assignee"]) == (target.pk, "ann"), query
     assert client.get(f"{address}?fact=tenant=nl&fact=a=b=e").json()["items"] == []
-    letters.letter(source, facts=told)
-    turned = client.get(f"{address}?fact=tenant=nl&fact=a=b=c%3Dd&size=1").json()["next"]
-    assert [each["id"] for each in client.get(turned).json()["items"]] == [wanted.pk]
+    letters.create_letter(source, facts=facts)
+    next_url = client.get(f"{address}?fact=tenant=nl&fact=a=b=c%3Dd&size=1").json()["next"]
+    assert [row["id"] for row in client.get(next_url).json()["items"]] == [target.pk]
 
 
-def test_what_letters_cannot_be_asked_for_is_named(source: DeadLetterSource, speak: Speak, ann: Person) -> None:
+def test_invalid_letter_filters_are_refused_by_name(
+    source: DeadLetterSource, speak: ClientFactory, ann: Person
+) -> None:
     client = speak(ann)
-    refused = {
+    pointers_by_query = {
         "age=old": "age",
         "since=yesterday": "since",
         "group=x": "group",
@@ -138,35 +140,39 @@ def test_what_letters_cannot_be_asked_for_is_named(source: DeadLetterSource, spe
         "fact=email=cora@example.com": "facts.email",
         "cursor=x": "cursor",
     }
-    for query, pointer in refused.items():
-        answer = client.get(f"{SOURCES}/{source.pk}/letters?{query}")
-        assert (answer.status_code, [each["pointer"] for each in answer.json()["errors"]]) == (422, [pointer]), query
+    for query, pointer in pointers_by_query.items():
+        response = client.get(f"{SOURCES}/{source.pk}/letters?{query}")
+        assert (response.status_code, [error["pointer"] for error in response.json()["errors"]]) == (422, [pointer]), (
+            query
+        )
 
 
-def test_a_letter_is_shown_without_what_is_hidden(source: DeadLetterSource, speak: Speak, ann: Person) -> None:
-    letter = letters.letter(
+def test_letter_detail_hides_masked_fields(source: DeadLetterSource, speak: ClientFactory, ann: Person) -> None:
+    letter = letters.create_letter(
         source, body=b'{"order": 1, "email": "cora@example.com"}', headers=[("traceparent", "00-1")]
     )
-    told = speak(ann).get(f"{SOURCES}/letters/{letter.pk}").json()
-    assert (told["id"], told["wire_id"], told["payload"]["form"]) == (letter.pk, letter.wire_id, "json")
-    assert told["payload"]["headers"] == [{"name": "traceparent", "value": "00-1", "hidden": False}]
-    assert '"order": 1' in told["payload"]["body"]
-    assert "cora@example.com" not in str(told)
+    body = speak(ann).get(f"{SOURCES}/letters/{letter.pk}").json()
+    assert (body["id"], body["wire_id"], body["payload"]["form"]) == (letter.pk, letter.wire_id, "json")
+    assert body["payload"]["headers"] == [{"name": "traceparent", "value": "00-1", "hidden": False}]
+    assert '"order": 1' in body["payload"]["body"]
+    assert "cora@example.com" not in str(body)
 
 
-def test_only_somebody_on_call_drafts_a_redrive(source: DeadLetterSource, speak: Speak, ann: Person) -> None:
-    letter = letters.letter(source)
-    asked = {"letters": [letter.pk], "reason": "Mended", "idempotency_key": "1"}
-    assert post(speak(ann), f"{SOURCES}/{source.pk}/redrives", **asked).status_code == 403
+def test_only_on_call_users_draft_a_redrive(source: DeadLetterSource, speak: ClientFactory, ann: Person) -> None:
+    letter = letters.create_letter(source)
+    payload = {"letters": [letter.pk], "reason": "Mended", "idempotency_key": "1"}
+    assert post(speak(ann), f"{SOURCES}/{source.pk}/redrives", **payload).status_code == 403
     assert not RedriveJob.objects.exists()
 
 
-def test_a_redrive_is_of_what_a_source_is_searched_by(source: DeadLetterSource, speak: Speak, oncall: Person) -> None:
-    asked: dict[str, Any] = {"facts": {"email": "cora@example.com"}, "reason": "Mended", "idempotency_key": "1"}
-    refused = post(speak(oncall), f"{SOURCES}/{source.pk}/redrives", **asked)
-    assert [each["pointer"] for each in refused.json()["errors"]] == ["facts.email"]
-    asked |= {"facts": {}, "q": "bank", "event_type": "order.placed", "ordering_key": "k", "assignee": "~me"}
-    allowed = post(speak(oncall), f"{SOURCES}/{source.pk}/redrives", **asked)
+def test_redrive_selects_only_by_searchable_facts(
+    source: DeadLetterSource, speak: ClientFactory, oncall: Person
+) -> None:
+    payload: dict[str, Any] = {"facts": {"email": "cora@example.com"}, "reason": "Mended", "idempotency_key": "1"}
+    response = post(speak(oncall), f"{SOURCES}/{source.pk}/redrives", **payload)
+    assert [error["pointer"] for error in response.json()["errors"]] == ["facts.email"]
+    payload |= {"facts": {}, "q": "bank", "event_type": "order.placed", "ordering_key": "k", "assignee": "~me"}
+    allowed = post(speak(oncall), f"{SOURCES}/{source.pk}/redrives", **payload)
     # The selection is accepted. The redrive only fails because the design doesn't contain the topic.
     assert (allowed.status_code, "orders.events" in allowed.json()["detail"]) == (409, True)
 
@@ -178,17 +184,19 @@ def served(source: DeadLetterSource, monkeypatch: pytest.MonkeyPatch) -> DeadLet
     return source
 
 
-def test_a_redrive_is_drafted_by_whatever_letters_are_listed_by(
-    served: DeadLetterSource, speak: Speak, oncall: Person
+def test_redrive_accepts_every_letter_list_filter(
+    served: DeadLetterSource, speak: ClientFactory, oncall: Person
 ) -> None:
     DeadLetterSource.objects.update(searchable=["tenant"])
     now = timezone.now()
-    letters.letter(served, died_at=now - timedelta(days=8), wire_id="old")
-    told: dict[str, Any] = {"error_class": "E", "event_type": "order.placed", "facts": {"tenant": "nl"}}
-    wanted = letters.letter(served, message="Bank closed", wire_id="evt-x", key=b"k", assignee=oncall, **told)
-    asked = {
-        **told,
-        "group": wanted.group_id,
+    letters.create_letter(served, died_at=now - timedelta(days=8), wire_id="old")
+    attributes: dict[str, Any] = {"error_class": "E", "event_type": "order.placed", "facts": {"tenant": "nl"}}
+    target = letters.create_letter(
+        served, message="Bank closed", wire_id="evt-x", key=b"k", assignee=oncall, **attributes
+    )
+    filters = {
+        **attributes,
+        "group": target.group_id,
         "ordering_key": "k",
         "wire_id": "evt-x",
         "assignee": "~me",
@@ -197,10 +205,10 @@ def test_a_redrive_is_drafted_by_whatever_letters_are_listed_by(
         "since": "2021-01-01T00:00:00Z",
         "until": (now + timedelta(hours=1)).isoformat(),
     }
-    assert {"fact" if each == "facts" else each for each in asked} == {*FILTERS} - {"state", "cursor", "size"}
+    assert {"fact" if key == "facts" else key for key in filters} == {*FILTERS} - {"state", "cursor", "size"}
     assert {*get_args(Age)} == {"", *AGES}
     client, address = speak(oncall), f"{SOURCES}/{served.pk}/redrives"
-    for number, (name, value) in enumerate(asked.items()):
+    for number, (name, value) in enumerate(filters.items()):
         drafted = post(client, address, **{name: value}, reason="Mended", idempotency_key=str(number))
         assert (drafted.status_code, drafted.json()["plan"]["total"]) == (201, 2 if name in ("since", "until") else 1)
     again = post(client, address, age="under-1d", reason="Mended", idempotency_key="8")
@@ -209,85 +217,87 @@ def test_a_redrive_is_drafted_by_whatever_letters_are_listed_by(
     assert (other.status_code, "another redrive" in other.json()["detail"]) == (409, True)
 
 
-def test_an_age_is_what_it_came_to_when_the_redrive_was_drafted(served: DeadLetterSource, oncall: Person) -> None:
-    asked = Selector.read({"age": "under-1h"}, by=oncall)
-    assert asked.since is not None
-    assert Selector.read(asked.kept()) == asked
+def test_age_filter_is_fixed_to_a_time_when_drafting(served: DeadLetterSource, oncall: Person) -> None:
+    selector = Selector.read({"age": "under-1h"}, by=oncall)
+    assert selector.since is not None
+    assert Selector.read(selector.kept()) == selector
 
 
-def test_a_page_of_redrives_costs_the_same_for_many(
-    source: DeadLetterSource, speak: Speak, oncall: Person, django_assert_num_queries: Any
+def test_redrive_list_query_count_is_constant(
+    source: DeadLetterSource, speak: ClientFactory, oncall: Person, django_assert_num_queries: Any
 ) -> None:
     client, address = speak(oncall), f"{SOURCES}/{source.pk}/redrives"
     assert client.get(address).json() == {"items": [], "next": None, "previous": None}
     for size in (1, 5):
         while RedriveJob.objects.count() < size:
-            sent(letters.letter(source), oncall)
+            create_sent_attempt(letters.create_letter(source), oncall)
         with django_assert_num_queries(4):
-            told = client.get(address).json()["items"]
-        assert [each["progress"]["sent"] for each in told] == [1] * size
+            rows = client.get(address).json()["items"]
+        assert [row["progress"]["sent"] for row in rows] == [1] * size
     first = client.get(f"{address}?size=3").json()
     rest = client.get(first["next"]).json()
-    assert (first["items"] + rest["items"], rest["next"]) == (told, None)
+    assert (first["items"] + rest["items"], rest["next"]) == (rows, None)
 
 
-def test_a_design_that_does_not_name_the_topic_sends_nothing(
-    source: DeadLetterSource, speak: Speak, oncall: Person
+def test_redrive_is_refused_if_design_lacks_the_topic(
+    source: DeadLetterSource, speak: ClientFactory, oncall: Person
 ) -> None:
-    letter = letters.letter(source)
-    asked = {"letters": [letter.pk], "reason": "Mended", "idempotency_key": "1"}
-    refused = post(speak(oncall), f"{SOURCES}/{source.pk}/redrives", **asked)
-    assert (refused.status_code, "orders.events" in refused.json()["detail"]) == (409, True)
+    letter = letters.create_letter(source)
+    payload = {"letters": [letter.pk], "reason": "Mended", "idempotency_key": "1"}
+    response = post(speak(oncall), f"{SOURCES}/{source.pk}/redrives", **payload)
+    assert (response.status_code, "orders.events" in response.json()["detail"]) == (409, True)
 
 
-def test_a_redrive_is_paused_resumed_and_cancelled(source: DeadLetterSource, speak: Speak, oncall: Person) -> None:
-    attempt = sent(letters.letter(source), oncall)
+def test_a_redrive_is_paused_resumed_and_cancelled(
+    source: DeadLetterSource, speak: ClientFactory, oncall: Person
+) -> None:
+    attempt = create_sent_attempt(letters.create_letter(source), oncall)
     job, client = attempt.item.job, speak(oncall)
     RedriveJob.objects.update(state=RedriveJob.State.RUNNING, total=1)
     address = f"/api/v1/redrives/{job.pk}"
-    told = post(client, address, act="pause", reason="Too many integrations").json()
-    assert (told["state"], told["paused_because"], told["progress"]["sent"]) == ("paused", "Too many integrations", 1)
-    assert (told["progress"]["resolved"], told["progress"]["presumed_resolved"]) == (0, 0)
+    body = post(client, address, act="pause", reason="Too many integrations").json()
+    assert (body["state"], body["paused_because"], body["progress"]["sent"]) == ("paused", "Too many integrations", 1)
+    assert (body["progress"]["resolved"], body["progress"]["presumed_resolved"]) == (0, 0)
     assert post(client, address, act="pause", reason="Again").status_code == 409
     assert post(client, address, act="cancel", reason="Enough").json()["state"] == "cancelled"
-    [listed] = client.get(f"{SOURCES}/{source.pk}/redrives").json()["items"]
-    assert listed == client.get(address).json()
-    refused = post(client, address, act="explode")
-    assert (refused.status_code, refused.json()["errors"][0]["pointer"]) == (422, "act")
+    [row] = client.get(f"{SOURCES}/{source.pk}/redrives").json()["items"]
+    assert row == client.get(address).json()
+    response = post(client, address, act="explode")
+    assert (response.status_code, response.json()["errors"][0]["pointer"]) == (422, "act")
 
 
-def test_a_consumer_reports_what_it_has_done(source: DeadLetterSource, token: str, oncall: Person) -> None:
-    attempt, other = (sent(letters.letter(source), oncall) for _ in range(2))
-    client = with_token(token)
-    asked = {"integration": "orders-to-payments", "attempts": [attempt.pk]}
-    assert post(client, f"{SOURCES}/resolved", **asked).json() == {"resolved": 1}
-    assert post(client, f"{SOURCES}/resolved", **asked).json() == {"resolved": 0}
-    states = {each.pk: each.state for each in DeadLetter.objects.all()}
+def test_consumer_reports_resolved_attempts(source: DeadLetterSource, token: str, oncall: Person) -> None:
+    attempt, other = (create_sent_attempt(letters.create_letter(source), oncall) for _ in range(2))
+    client = make_token_client(token)
+    payload = {"integration": "orders-to-payments", "attempts": [attempt.pk]}
+    assert post(client, f"{SOURCES}/resolved", **payload).json() == {"resolved": 1}
+    assert post(client, f"{SOURCES}/resolved", **payload).json() == {"resolved": 0}
+    states = {letter.pk: letter.state for letter in DeadLetter.objects.all()}
     assert states == {attempt.letter_id: "resolved", other.letter_id: "published"}
     recovery.presume_resolved(at=timezone.now() + timedelta(days=1))
-    told = [jobs.get_progress(each.item.job) for each in (attempt, other)]
-    assert [(each.resolved, each.presumed_resolved) for each in told] == [(1, 0), (0, 1)]
+    progresses = [jobs.get_progress(redrive_attempt.item.job) for redrive_attempt in (attempt, other)]
+    assert [(progress.resolved, progress.presumed_resolved) for progress in progresses] == [(1, 0), (0, 1)]
 
 
-def test_a_consumer_of_another_environment_or_design_reports_nothing(
-    source: DeadLetterSource, issue: Issue, oncall: Person
+def test_consumer_of_another_environment_or_design_resolves_nothing(
+    source: DeadLetterSource, issue: TokenFactory, oncall: Person
 ) -> None:
-    attempt = sent(letters.letter(source), oncall)
-    asked = {"integration": "orders-to-payments", "attempts": [attempt.pk]}
-    staging = with_token(issue("order-service", "staging")[1])
-    assert post(staging, f"{SOURCES}/resolved", **asked).json() == {"resolved": 0}
+    attempt = create_sent_attempt(letters.create_letter(source), oncall)
+    payload = {"integration": "orders-to-payments", "attempts": [attempt.pk]}
+    staging = make_token_client(issue("order-service", "staging")[1])
+    assert post(staging, f"{SOURCES}/resolved", **payload).json() == {"resolved": 0}
     IndexedParty.objects.all().delete()
-    stranger = with_token(issue("order-service", "production")[1])
-    assert post(stranger, f"{SOURCES}/resolved", **asked).status_code == 404
+    stranger = make_token_client(issue("order-service", "production")[1])
+    assert post(stranger, f"{SOURCES}/resolved", **payload).status_code == 404
     assert DeadLetter.objects.get().state == "published"
 
 
-def test_what_is_uncertain_is_resolved_by_its_consumer(source: DeadLetterSource, oncall: Person) -> None:
-    letter = letters.letter(source)
-    attempt = sent(letter, oncall)
+def test_consumer_report_resolves_an_uncertain_letter(source: DeadLetterSource, oncall: Person) -> None:
+    letter = letters.create_letter(source)
+    attempt = create_sent_attempt(letter, oncall)
     RedriveItem.objects.update(state=RedriveItem.State.UNCERTAIN)
     RedriveAttempt.objects.update(state=RedriveAttempt.State.UNKNOWN)
-    other = letters.letter(source)
+    other = letters.create_letter(source)
     for state in (State.QUEUED, State.PUBLISHING, State.UNCERTAIN):
         ledger.move(other, state)
     RedriveAttempt.objects.filter(pk=attempt.pk).update(letter=other)

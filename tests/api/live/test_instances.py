@@ -7,18 +7,18 @@ import pytest
 from registry.models import InstanceReport, Integration
 from registry.models.instances import LATENCY_BUCKETS_MS
 from tests.api.checked import CheckedClient
-from tests.api.conftest import Issue, with_token
+from tests.api.conftest import TokenFactory, make_token_client
 
 ADDRESS = "/api/v1/instances"
 SLUG = "orders-to-payments"
 
 
 @pytest.fixture
-def service(issue: Issue) -> CheckedClient:
-    return with_token(issue("order-service", "production")[1])
+def service(issue: TokenFactory) -> CheckedClient:
+    return make_token_client(issue("order-service", "production")[1])
 
 
-def body(**told: Any) -> dict[str, Any]:
+def build_report(**told: Any) -> dict[str, Any]:
     return {
         "instance": "order-service-1",
         "sdk": "python 0.1.0",
@@ -27,8 +27,8 @@ def body(**told: Any) -> dict[str, Any]:
     } | told
 
 
-def test_a_report_is_taken_and_says_when_the_next_is_expected(approved: Integration, service: CheckedClient) -> None:
-    told = {
+def test_report_is_stored_and_returns_the_reporting_interval(approved: Integration, service: CheckedClient) -> None:
+    integration_report = {
         "release": 1,
         "content_hash": "0" * 64,
         "applied_at": "2026-11-24T10:00:00Z",
@@ -45,18 +45,20 @@ def test_a_report_is_taken_and_says_when_the_next_is_expected(approved: Integrat
             }
         },
     }
-    answer = service.post(ADDRESS, body(integrations={SLUG: told}), content_type="application/json")
-    assert (answer.status_code, answer.json()) == (
+    response = service.post(
+        ADDRESS, build_report(integrations={SLUG: integration_report}), content_type="application/json"
+    )
+    assert (response.status_code, response.json()) == (
         200,
         {"report_every_seconds": 30, "latency_buckets_ms": [*LATENCY_BUCKETS_MS], "accepts_attempts": True},
     )
-    kept = InstanceReport.objects.select_related("instance__system", "environment").get()
-    assert (kept.instance.system.slug, kept.environment.slug) == ("order-service", "production")
-    assert kept.counters["payments-api"]["retries"] == 2
+    report = InstanceReport.objects.select_related("instance__system", "environment").get()
+    assert (report.instance.system.slug, report.environment.slug) == ("order-service", "production")
+    assert report.counters["payments-api"]["retries"] == 2
 
 
 @pytest.mark.parametrize(
-    ("told", "pointer"),
+    ("overrides", "pointer"),
     [
         ({"instance": "x" * 201}, "instance"),
         ({"instance": "\ud800"}, ""),
@@ -77,10 +79,10 @@ def test_a_report_is_taken_and_says_when_the_next_is_expected(approved: Integrat
         ({"integrations": {f"n{number}": {} for number in range(201)}}, "integrations"),
     ],
 )
-def test_what_is_wrong_is_named(
-    approved: Integration, service: CheckedClient, told: dict[str, Any], pointer: str
+def test_invalid_report_names_the_field(
+    approved: Integration, service: CheckedClient, overrides: dict[str, Any], pointer: str
 ) -> None:
-    answer = service.post(ADDRESS, body(**told), content_type="application/json")
-    assert answer.status_code in (400, 422), answer.content
-    assert answer.json()["errors"][0]["pointer"] == pointer
+    response = service.post(ADDRESS, build_report(**overrides), content_type="application/json")
+    assert response.status_code in (400, 422), response.content
+    assert response.json()["errors"][0]["pointer"] == pointer
     assert not InstanceReport.objects.exists()

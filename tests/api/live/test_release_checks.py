@@ -11,60 +11,60 @@ from integration_registry.__main__ import main
 from registry.models import Integration, Person
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions
-from tests.api.conftest import Speak
+from tests.api.conftest import ClientFactory
 
-ONE = "/api/v1/integrations/orders-to-payments"
-Ask = Callable[..., tuple[int, str, str]]
+DETAIL = "/api/v1/integrations/orders-to-payments"
+RunCommand = Callable[..., tuple[int, str, str]]
 
 
 @pytest.fixture
-def ask(ann: Person, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> Ask:
+def ask(ann: Person, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> RunCommand:
     """`ask("can-retire", "orders-to-payments")` runs the command and returns its exit code, stdout and stderr."""
     _, token = tokens.issue_personal(name="ci", person=ann, by=ann)
     monkeypatch.setenv("REGISTRY_TOKEN", token)
 
-    def answer(request: httpx.Request) -> httpx.Response:
+    def handle_request(request: httpx.Request) -> httpx.Response:
         headers = {"authorization": request.headers["authorization"]}
         response = Client(headers=headers).get(request.url.raw_path.decode())
         return httpx.Response(response.status_code, headers=dict(response.headers), content=response.content)
 
-    transport = httpx.MockTransport(answer)
+    transport = httpx.MockTransport(handle_request)
     monkeypatch.setattr("integration_registry.__main__.connecting", lambda *_, **__: lambda: transport)
 
-    def asked(*arguments: str) -> tuple[int, str, str]:
+    def run_command(*arguments: str) -> tuple[int, str, str]:
         code = main([*arguments, "--url", "http://testserver"])
-        said = capsys.readouterr()
-        return code, said.out, said.err
+        captured = capsys.readouterr()
+        return code, captured.out, captured.err
 
-    return asked
+    return run_command
 
 
 def test_the_newest_version_is_checked_unless_another_is_named(
-    approved: Integration, speak: Speak, ann: Person
+    approved: Integration, speak: ClientFactory, ann: Person
 ) -> None:
     revisions.start_draft(approved, by=ann)
     client = speak(ann)
-    answer = client.get(f"{ONE}/can-release?environment=production").json()
-    assert (answer["version"], answer["environment"], answer["can_release"]) == ("1.1", "production", False)
-    assert [each["name"] for each in answer["checks"] if each["state"] == "failed"] == ["approval"]
-    assert client.get(f"{ONE}/can-release?environment=production&version=1.0").json()["can_release"] is True
-    assert client.get(f"{ONE}/can-release?environment=production&version=7.0").status_code == 404
-    assert client.get(f"{ONE}/can-release?environment=production&version=x").status_code == 422
-    assert client.get(f"{ONE}/can-release?environment=none").status_code == 422
+    body = client.get(f"{DETAIL}/can-release?environment=production").json()
+    assert (body["version"], body["environment"], body["can_release"]) == ("1.1", "production", False)
+    assert [check["name"] for check in body["checks"] if check["state"] == "failed"] == ["approval"]
+    assert client.get(f"{DETAIL}/can-release?environment=production&version=1.0").json()["can_release"] is True
+    assert client.get(f"{DETAIL}/can-release?environment=production&version=7.0").status_code == 404
+    assert client.get(f"{DETAIL}/can-release?environment=production&version=x").status_code == 422
+    assert client.get(f"{DETAIL}/can-release?environment=none").status_code == 422
 
 
 def test_the_number_of_queries_is_fixed(
-    approved: Integration, speak: Speak, ann: Person, django_assert_num_queries: Any
+    approved: Integration, speak: ClientFactory, ann: Person, django_assert_num_queries: Any
 ) -> None:
     client = speak(ann)
-    client.get(f"{ONE}/can-retire")
+    client.get(f"{DETAIL}/can-retire")
     with django_assert_num_queries(10):
-        assert client.get(f"{ONE}/can-release?environment=production").status_code == 200
+        assert client.get(f"{DETAIL}/can-release?environment=production").status_code == 200
     with django_assert_num_queries(5):
-        assert client.get(f"{ONE}/can-retire").json()["can_retire"] is True
+        assert client.get(f"{DETAIL}/can-retire").json()["can_retire"] is True
 
 
-def test_ci_asks_and_gets_an_exit_code(approved: Integration, ann: Person, ask: Ask) -> None:
+def test_command_exit_code_reflects_the_check_result(approved: Integration, ann: Person, ask: RunCommand) -> None:
     code, out, err = ask("can-release", "orders-to-payments", "--to", "production")
     assert (code, out.splitlines()[-1], err) == (0, "yes", "")
     assert out.startswith("passed       Version 1.0 is approved.\nnot checked  ")
@@ -75,7 +75,9 @@ def test_ci_asks_and_gets_an_exit_code(approved: Integration, ann: Person, ask: 
     assert ask("can-release", "orders-to-payments", "--to", "production", "--version", "1.0")[0] == 0
 
 
-def test_without_an_answer_ci_does_not_go_on(approved: Integration, ask: Ask, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_command_fails_when_the_registry_returns_an_error(
+    approved: Integration, ask: RunCommand, monkeypatch: pytest.MonkeyPatch
+) -> None:
     code, out, err = ask("can-retire", "no-such-one")
     assert (code, out) == (1, "") and "404" in err
     code, _, err = ask("can-release", "orders-to-payments", "--to", "prod")

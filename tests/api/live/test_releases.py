@@ -6,10 +6,10 @@ import pytest
 
 from registry.models import Environment, Integration, Person, Release
 from registry.services.catalogue import entries as catalogs
-from tests.api.conftest import Issue, Speak, with_token
+from tests.api.conftest import ClientFactory, TokenFactory, make_token_client
 from tests.registry.services.live.test_overrides import PATCH, approve_next
 
-ONE = "/api/v1/integrations/orders-to-payments"
+DETAIL = "/api/v1/integrations/orders-to-payments"
 
 
 @pytest.fixture
@@ -18,51 +18,53 @@ def second(approved: Integration, ann: Person, sign: Any) -> None:
 
 
 def send(client: Any, address: str, body: Any) -> Any:
-    return client.post(f"{ONE}/{address}", body, content_type="application/json")
+    return client.post(f"{DETAIL}/{address}", body, content_type="application/json")
 
 
-def test_releases_are_listed_and_an_older_one_is_served_again(second: None, speak: Speak, zoe: Person) -> None:
+def test_releases_are_listed_and_rolled_back(second: None, speak: ClientFactory, zoe: Person) -> None:
     client = speak(zoe)
-    listed = client.get(f"{ONE}/releases?environment=staging&size=1").json()
-    assert [(each["number"], each["revision"], each["kind"]) for each in listed["items"]] == [(2, "1.1", "approval")]
-    assert [each["number"] for each in client.get(listed["next"]).json()["items"]] == [1]
-    asked = {"environment": "staging", "to": 1, "reason": "Too fast", "seen": 2}
-    made = send(client, "releases/roll-back", asked)
-    assert made.status_code == 201
-    told = {name: made.json()[name] for name in ("number", "revision", "kind", "reason", "released_by")}
-    assert told == {
+    page = client.get(f"{DETAIL}/releases?environment=staging&size=1").json()
+    assert [(row["number"], row["revision"], row["kind"]) for row in page["items"]] == [(2, "1.1", "approval")]
+    assert [row["number"] for row in client.get(page["next"]).json()["items"]] == [1]
+    payload = {"environment": "staging", "to": 1, "reason": "Too fast", "seen": 2}
+    created = send(client, "releases/roll-back", payload)
+    assert created.status_code == 201
+    fields = {name: created.json()[name] for name in ("number", "revision", "kind", "reason", "released_by")}
+    assert fields == {
         "number": 3,
         "revision": "1.0",
         "kind": "rolled_back",
         "reason": "Too fast",
         "released_by": "zoe",
     }
-    assert send(client, "releases/roll-back", asked).status_code == 409
-    refused = send(client, "releases/roll-back", asked | {"to": 99})
-    assert (refused.status_code, refused.json()["errors"][0]["pointer"]) == (422, "to")
-    refused = send(client, "releases/roll-back", asked | {"environment": "none"})
-    assert (refused.status_code, refused.json()["errors"][0]["pointer"]) == (422, "environment")
+    assert send(client, "releases/roll-back", payload).status_code == 409
+    response = send(client, "releases/roll-back", payload | {"to": 99})
+    assert (response.status_code, response.json()["errors"][0]["pointer"]) == (422, "to")
+    response = send(client, "releases/roll-back", payload | {"environment": "none"})
+    assert (response.status_code, response.json()["errors"][0]["pointer"]) == (422, "environment")
 
 
-def test_what_another_environment_serves_is_promoted(second: None, speak: Speak, zoe: Person, ada: Person) -> None:
+def test_release_is_promoted_from_another_environment(
+    second: None, speak: ClientFactory, zoe: Person, ada: Person
+) -> None:
     source = Environment.objects.get(slug="production")
     catalogs.save_environment(slug="later", name="Later", position=9, promoted_from=source, by=ada)
-    made = send(speak(zoe), "releases/promote", {"environment": "later", "seen": 0})
-    assert (made.status_code, made.json()["kind"], made.json()["number"]) == (201, "promoted", 1)
+    created = send(speak(zoe), "releases/promote", {"environment": "later", "seen": 0})
+    assert (created.status_code, created.json()["kind"], created.json()["number"]) == (201, "promoted", 1)
     again = send(speak(zoe), "releases/promote", {"environment": "later"})
     assert (again.status_code, again.json()["detail"]) == (409, "Later serves 1.1 already.")
 
 
-def test_an_override_is_begun_seen_and_ended(
-    approved: Integration, speak: Speak, oncall: Person, ann: Person, issue: Issue
+def test_override_is_started_served_and_ended(
+    approved: Integration, speak: ClientFactory, oncall: Person, ann: Person, issue: TokenFactory
 ) -> None:
     client = speak(oncall)
-    asked = {"environment": "production", "patch": PATCH, "reason": "The bank is down", "minutes": 30}
-    beyond = send(
-        client, "overrides", asked | {"patch": {"contracts": {"payments-api": {"retry": {"max_retries": 99}}}}}
+    payload = {"environment": "production", "patch": PATCH, "reason": "The bank is down", "minutes": 30}
+    out_of_range = send(
+        client, "overrides", payload | {"patch": {"contracts": {"payments-api": {"retry": {"max_retries": 99}}}}}
     )
-    assert beyond.status_code == 422
-    assert beyond.json()["errors"] == [
+    assert out_of_range.status_code == 422
+    assert out_of_range.json()["errors"] == [
         {
             "pointer": "contracts[payments-api].policy.retry.max_retries",
             "detail": "is more than 10",
@@ -70,19 +72,19 @@ def test_an_override_is_begun_seen_and_ended(
             "mend": "Write 10 or less.",
         }
     ]
-    assert send(client, "overrides", asked | {"minutes": 481}).json()["errors"][0]["pointer"] == "minutes"
-    made = send(client, "overrides", asked)
-    assert made.status_code == 201
-    key = made.json()["id"]
-    body = with_token(issue("order-service", "production")[1]).get("/api/v1/settings/orders-to-payments").json()
+    assert send(client, "overrides", payload | {"minutes": 481}).json()["errors"][0]["pointer"] == "minutes"
+    created = send(client, "overrides", payload)
+    assert created.status_code == 201
+    key = created.json()["id"]
+    body = make_token_client(issue("order-service", "production")[1]).get("/api/v1/settings/orders-to-payments").json()
     assert body["override"]["id"] == key
     assert body["contracts"]["payments-api"]["circuit_breaker"]["forced"] == "open"
-    [line] = [each for each in speak(ann).get(f"{ONE}/board").json()["environments"] if each["override"]]
+    [line] = [row for row in speak(ann).get(f"{DETAIL}/board").json()["environments"] if row["override"]]
     assert (line["environment"], line["override"]["id"], line["instances"]) == ("production", key, {})
     ended = send(client, f"overrides/{key}/end", {"note": "It is back"})
     assert (ended.status_code, ended.json()["ended_by"], ended.json()["end_note"]) == (200, "otto", "It is back")
     assert send(client, f"overrides/{key}/end", {}).status_code == 409
-    assert [each["id"] for each in client.get(f"{ONE}/overrides").json()["items"]] == [key]
+    assert [row["id"] for row in client.get(f"{DETAIL}/overrides").json()["items"]] == [key]
     assert Release.objects.filter(environment__slug="production").count() == 3
 
 
@@ -96,28 +98,28 @@ def test_an_override_is_begun_seen_and_ended(
         {"x": {"y": []}},
     ],
 )
-def test_whatever_a_patch_holds_the_answer_names_a_field(
-    approved: Integration, speak: Speak, oncall: Person, patch: Any
+def test_invalid_override_patch_names_a_field(
+    approved: Integration, speak: ClientFactory, oncall: Person, patch: Any
 ) -> None:
-    answer = send(speak(oncall), "overrides", {"environment": "production", "patch": patch, "reason": "x"})
-    assert answer.status_code == 422, answer.content
-    assert answer.json()["errors"][0]["pointer"]
+    response = send(speak(oncall), "overrides", {"environment": "production", "patch": patch, "reason": "x"})
+    assert response.status_code == 422, response.content
+    assert response.json()["errors"][0]["pointer"]
 
 
-def test_the_board_says_where_instances_stand(
-    approved: Integration, speak: Speak, mallory: Person, issue: Issue
+def test_board_counts_instances_per_environment(
+    approved: Integration, speak: ClientFactory, mallory: Person, issue: TokenFactory
 ) -> None:
-    told = {
+    report = {
         "instance": "a",
         "sdk": "python 0.1",
         "started_at": "2026-11-24T10:00:00Z",
         "integrations": {"orders-to-payments": {"release": 1}},
     }
-    service = with_token(issue("order-service", "production")[1])
-    assert service.post("/api/v1/instances", told, content_type="application/json").status_code == 200
-    board = speak(mallory).get(f"{ONE}/board").json()
+    service = make_token_client(issue("order-service", "production")[1])
+    assert service.post("/api/v1/instances", report, content_type="application/json").status_code == 200
+    board = speak(mallory).get(f"{DETAIL}/board").json()
     assert board["approved"] == "1.0"
-    assert {each["environment"]: each["instances"] for each in board["environments"]} == {
+    assert {row["environment"]: row["instances"] for row in board["environments"]} == {
         "local": {},
         "staging": {},
         "production": {"on": 1},

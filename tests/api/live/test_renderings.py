@@ -10,35 +10,35 @@ from django.test.utils import CaptureQueriesContext
 from registry.dialects import DIALECTS, Dialect, find
 from registry.models import Integration, Release
 from tests.api.checked import CheckedClient
-from tests.api.conftest import Issue, with_token
+from tests.api.conftest import TokenFactory, make_token_client
 
 ADDRESS = "/api/v1/settings/orders-to-payments/as"
 
 
 @pytest.fixture
-def service(approved: Integration, issue: Issue) -> CheckedClient:
+def service(approved: Integration, issue: TokenFactory) -> CheckedClient:
     """A client of the order service in production."""
-    return with_token(issue("order-service", "production")[1])
+    return make_token_client(issue("order-service", "production")[1])
 
 
-@pytest.mark.parametrize("dialect", DIALECTS, ids=lambda each: each.name)
+@pytest.mark.parametrize("dialect", DIALECTS, ids=lambda dialect: dialect.name)
 def test_the_file_is_the_release_in_that_dialect(service: CheckedClient, dialect: Dialect) -> None:
     release = Release.objects.get(environment__slug="production")
-    written = dialect.write(json.loads(bytes(release.body)))
-    answer = service.get(f"{ADDRESS}/{dialect.name}")
-    assert answer.status_code == 200
-    assert answer.content.decode() == written.text
-    assert answer["Content-Type"] == f"{dialect.media_type}; charset=utf-8"
-    assert answer["ETag"].startswith(f'"{release.number}-')
-    assert answer["Link"] == f'<{ADDRESS}/{dialect.name}/losses>; rel="describedby"; type="application/json"'
+    rendering = dialect.write(json.loads(bytes(release.body)))
+    response = service.get(f"{ADDRESS}/{dialect.name}")
+    assert response.status_code == 200
+    assert response.content.decode() == rendering.text
+    assert response["Content-Type"] == f"{dialect.media_type}; charset=utf-8"
+    assert response["ETag"].startswith(f'"{release.number}-')
+    assert response["Link"] == f'<{ADDRESS}/{dialect.name}/losses>; rel="describedby"; type="application/json"'
     losses = service.get(f"{ADDRESS}/{dialect.name}/losses").json()
-    assert [each["path"] for each in losses["losses"]] == [each.path for each in written.losses]
-    assert answer["X-Settings-Losses"] == str(len(written.losses))
+    assert [row["path"] for row in losses["losses"]] == [loss.path for loss in rendering.losses]
+    assert response["X-Settings-Losses"] == str(len(rendering.losses))
     assert losses["applies"] == dialect.applies
 
 
 @pytest.mark.parametrize("address", [f"{ADDRESS}/dotnet", f"{ADDRESS}/dotnet/losses"])
-def test_what_the_service_holds_is_not_sent_again(service: CheckedClient, address: str) -> None:
+def test_matching_etag_returns_304(service: CheckedClient, address: str) -> None:
     etag = service.get(address)["ETag"]
     assert service.get(address, headers={"If-None-Match": etag}).status_code == 304
     assert service.get(address, headers={"If-None-Match": '"1-other"'}).status_code == 200
@@ -46,47 +46,50 @@ def test_what_the_service_holds_is_not_sent_again(service: CheckedClient, addres
 
 
 def test_each_dialect_has_an_etag_of_its_own(service: CheckedClient) -> None:
-    tags = {service.get(f"{ADDRESS}/{each.name}")["ETag"] for each in DIALECTS}
+    tags = {service.get(f"{ADDRESS}/{dialect.name}")["ETag"] for dialect in DIALECTS}
     assert len(tags) == len(DIALECTS)
 
 
-def test_one_contract_can_be_asked_for(service: CheckedClient) -> None:
+def test_contract_parameter_selects_a_single_contract(service: CheckedClient) -> None:
     assert "payments-api" in service.get(f"{ADDRESS}/kong?contract=payments-api").content.decode()
     assert service.get(f"{ADDRESS}/kong?contract=other").status_code == 404
 
 
-def test_an_unknown_dialect_is_told_the_known_ones(service: CheckedClient) -> None:
-    answer = service.get(f"{ADDRESS}/cobol")
-    assert answer.status_code == 404
-    assert all(each.name in answer.json()["fix"] for each in DIALECTS)
+def test_unknown_dialect_lists_the_known_dialects(service: CheckedClient) -> None:
+    response = service.get(f"{ADDRESS}/cobol")
+    assert response.status_code == 404
+    assert all(dialect.name in response.json()["fix"] for dialect in DIALECTS)
 
 
-def test_a_foreign_integration_is_answered_like_none(approved: Integration, foreign: str) -> None:
-    stranger = with_token(foreign)
-    there, nowhere = stranger.get(f"{ADDRESS}/envoy"), stranger.get("/api/v1/settings/none/as/envoy")
-    assert (there.status_code, nowhere.status_code) == (404, 404)
-    assert there.json()["detail"] == nowhere.json()["detail"]
+def test_foreign_integration_looks_like_a_missing_integration(approved: Integration, foreign: str) -> None:
+    stranger = make_token_client(foreign)
+    foreign_response, missing_response = (
+        stranger.get(f"{ADDRESS}/envoy"),
+        stranger.get("/api/v1/settings/none/as/envoy"),
+    )
+    assert (foreign_response.status_code, missing_response.status_code) == (404, 404)
+    assert foreign_response.json()["detail"] == missing_response.json()["detail"]
 
 
-def test_a_read_is_one_statement(service: CheckedClient) -> None:
+def test_read_takes_a_single_query(service: CheckedClient) -> None:
     service.get(f"{ADDRESS}/envoy")
     with CaptureQueriesContext(connection) as statements:
         service.get(f"{ADDRESS}/envoy")
     assert len(statements) == 1
 
 
-def test_the_environment_is_the_tokens(approved: Integration, issue: Issue) -> None:
-    staging = with_token(issue("order-service", "staging")[1]).get(f"{ADDRESS}/envoy").content.decode()
+def test_token_determines_the_environment(approved: Integration, issue: TokenFactory) -> None:
+    staging = make_token_client(issue("order-service", "staging")[1]).get(f"{ADDRESS}/envoy").content.decode()
     assert "payments.staging.example.com" in staging
 
 
 def test_the_description_names_every_dialect(service: CheckedClient) -> None:
     text = json.dumps(service.get("/api/schema/").json()["paths"]["/api/v1/settings/{slug}/as/{dialect}"])
-    assert all(f'"{each.name}"' in text for each in DIALECTS)
+    assert all(f'"{dialect.name}"' in text for dialect in DIALECTS)
     assert find("cobol") is None
 
 
 @pytest.mark.parametrize("method", ["post", "put", "delete"])
-def test_files_are_only_read(service: CheckedClient, method: str) -> None:
-    answer: Any = getattr(service, method)(f"{ADDRESS}/envoy")
-    assert (answer.status_code, answer["Allow"]) == (405, "GET, HEAD")
+def test_write_methods_return_405(service: CheckedClient, method: str) -> None:
+    response: Any = getattr(service, method)(f"{ADDRESS}/envoy")
+    assert (response.status_code, response["Allow"]) == (405, "GET, HEAD")

@@ -19,16 +19,16 @@ from registry.services.catalogue import entries as catalogs
 from registry.services.live import releases
 from registry.services.review import submitting
 from tests.api.checked import CheckedClient
-from tests.api.conftest import Issue, Speak, with_token
+from tests.api.conftest import ClientFactory, TokenFactory, make_token_client
 
 ADDRESS = "/api/v1/settings/orders-to-payments"
 ALL = "/api/v1/settings"
 
 
 @pytest.fixture
-def service(issue: Issue) -> CheckedClient:
+def service(issue: TokenFactory) -> CheckedClient:
     """A client of the order service in production."""
-    return with_token(issue("order-service", "production")[1])
+    return make_token_client(issue("order-service", "production")[1])
 
 
 @pytest.fixture
@@ -36,11 +36,11 @@ def release(approved: Integration) -> Release:
     return Release.objects.get(integration=approved, environment__slug="production")
 
 
-def test_a_service_reads_the_very_bytes_that_were_released(release: Release, service: CheckedClient) -> None:
-    answer = service.get(ADDRESS)
-    assert answer.status_code == 200
-    assert answer.content == bytes(release.body)
-    assert dict(answer.headers) == {
+def test_service_reads_the_exact_released_bytes(release: Release, service: CheckedClient) -> None:
+    response = service.get(ADDRESS)
+    assert response.status_code == 200
+    assert response.content == bytes(release.body)
+    assert dict(response.headers) == {
         "Content-Type": "application/json",
         "Content-Length": str(len(bytes(release.body))),
         "ETag": f'"{release.number}-{hashlib.sha256(bytes(release.body)).hexdigest()}"',
@@ -48,13 +48,14 @@ def test_a_service_reads_the_very_bytes_that_were_released(release: Release, ser
         "Vary": "Authorization",
         "X-Settings-Key-Id": release.key_id,
         "X-Settings-Signature": release.signature,
-        **of_every_answer(answer),
+        **get_common_headers(response),
     }
 
 
-def test_the_environment_is_the_tokens(approved: Integration, issue: Issue) -> None:
+def test_token_determines_the_environment(approved: Integration, issue: TokenFactory) -> None:
     bodies = {
-        name: with_token(issue("order-service", name)[1]).get(ADDRESS).json() for name in ("staging", "production")
+        name: make_token_client(issue("order-service", name)[1]).get(ADDRESS).json()
+        for name in ("staging", "production")
     }
     assert {name: body["environment"] for name, body in bodies.items()} == {
         "staging": "staging",
@@ -64,26 +65,26 @@ def test_the_environment_is_the_tokens(approved: Integration, issue: Issue) -> N
 
 
 @pytest.mark.parametrize(
-    "held",
+    "if_none_match",
     ["{etag}", "W/{etag}", '"other", {etag}', 'W/"other" , W/{etag}', "*"],
     ids=["same", "weak", "list", "weak list", "any"],
 )
-def test_what_the_service_holds_already_is_not_sent_again(release: Release, service: CheckedClient, held: str) -> None:
-    answer = service.get(ADDRESS, headers={"If-None-Match": held.format(etag=release.etag)})
-    assert (answer.status_code, answer.content) == (304, b"")
-    assert answer["ETag"] == release.etag
-    assert answer["Cache-Control"] == "private, max-age=0, no-transform, stale-if-error=86400"
-    assert answer["Vary"] == "Authorization"
+def test_matching_etag_returns_304(release: Release, service: CheckedClient, if_none_match: str) -> None:
+    response = service.get(ADDRESS, headers={"If-None-Match": if_none_match.format(etag=release.etag)})
+    assert (response.status_code, response.content) == (304, b"")
+    assert response["ETag"] == release.etag
+    assert response["Cache-Control"] == "private, max-age=0, no-transform, stale-if-error=86400"
+    assert response["Vary"] == "Authorization"
 
 
-@pytest.mark.parametrize("held", ['"other"', "{bare}", "", '"{bare}x"', ",,,"])
-def test_anything_else_is_answered_whole(release: Release, service: CheckedClient, held: str) -> None:
+@pytest.mark.parametrize("if_none_match", ['"other"', "{bare}", "", '"{bare}x"', ",,,"])
+def test_other_etag_returns_the_full_body(release: Release, service: CheckedClient, if_none_match: str) -> None:
     bare = release.etag.strip('"')
-    answer = service.get(ADDRESS, headers={"If-None-Match": held.format(bare=bare)})
-    assert answer.status_code == 200
+    response = service.get(ADDRESS, headers={"If-None-Match": if_none_match.format(bare=bare)})
+    assert response.status_code == 200
 
 
-def test_head_says_what_get_would(release: Release, service: CheckedClient) -> None:
+def test_head_returns_the_same_headers_as_get(release: Release, service: CheckedClient) -> None:
     get, head = service.get(ADDRESS), service.head(ADDRESS)
     assert head.content == b""
     different = {"X-Request-ID"}
@@ -93,10 +94,10 @@ def test_head_says_what_get_would(release: Release, service: CheckedClient) -> N
     assert service.head(ADDRESS, headers={"If-None-Match": release.etag}).status_code == 304
 
 
-def test_a_foreign_integration_is_answered_like_one_that_does_not_exist(
+def test_foreign_integration_looks_like_a_missing_integration(
     draft: Revision, ann: Person, sign: Any, foreign: str
 ) -> None:
-    stranger = with_token(foreign)
+    stranger = make_token_client(foreign)
     unreleased = stranger.get(ADDRESS)
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="First"))
     released = stranger.get(ADDRESS)
@@ -104,7 +105,7 @@ def test_a_foreign_integration_is_answered_like_one_that_does_not_exist(
     missing = stranger.get(ADDRESS)
     assert unreleased.status_code == released.status_code == missing.status_code == 404
     assert unreleased.content == released.content == missing.content
-    assert without_id(unreleased) == without_id(released) == without_id(missing)
+    assert get_headers_without_id(unreleased) == get_headers_without_id(released) == get_headers_without_id(missing)
 
 
 def test_a_party_reads_nothing_before_the_first_release(integration: Integration, service: CheckedClient) -> None:
@@ -123,28 +124,28 @@ def test_a_system_that_left_is_not_served_an_older_release(
     draft = revisions.start_draft(approved, by=ann)
     document = json.loads(json.dumps(draft.document).replace("order-service", "basket"))
     saved = revisions.save(draft, document, by=ann, if_match=draft.etag)
-    problems = [each for each in revisions.list_findings(saved) if each.severity != "hint"]
-    notes = {each.key: "It is a test." for each in problems}
+    problems = [finding for finding in revisions.list_findings(saved) if finding.severity != "hint"]
+    notes = {finding.key: "It is a test." for finding in problems}
     sign(submitting.submit(saved, by=ann, if_match=saved.etag, change_note="Orders leave", justifications=notes))
     assert service.get(ADDRESS).status_code == 404
     assert service.get(ALL).json()["integrations"] == {}
 
 
 def test_all_settings_of_a_system_are_one_document_with_one_etag(release: Release, service: CheckedClient) -> None:
-    answer = service.get(ALL)
-    body = answer.content
+    response = service.get(ALL)
+    body = response.content
     assert bytes(release.body) in body
-    assert answer.json() == {
+    assert response.json() == {
         "environment": "production",
         "system": "order-service",
         "integrations": {"orders-to-payments": json.loads(bytes(release.body))},
     }
-    assert answer["ETag"] == f'"{release.number}-{hashlib.sha256(body).hexdigest()}"'
-    assert service.get(ALL, headers={"If-None-Match": answer["ETag"]}).status_code == 304
+    assert response["ETag"] == f'"{release.number}-{hashlib.sha256(body).hexdigest()}"'
+    assert service.get(ALL, headers={"If-None-Match": response["ETag"]}).status_code == 304
 
 
 def test_a_system_without_settings_reads_an_empty_document(foreign: str, approved: Integration) -> None:
-    assert with_token(foreign).get(ALL).json()["integrations"] == {}
+    assert make_token_client(foreign).get(ALL).json()["integrations"] == {}
 
 
 @pytest.mark.parametrize(
@@ -162,82 +163,84 @@ def test_a_system_without_settings_reads_an_empty_document(foreign: str, approve
     ],
 )
 @pytest.mark.parametrize("address", [ADDRESS, ALL, "/api/v1/integrations"])
-def test_a_wrong_token_is_refused_with_the_header_to_send_and_never_repeated(
+def test_invalid_token_gets_401_with_a_fix_and_is_not_echoed(
     db: None, nobody: CheckedClient, address: str, header: str
 ) -> None:
-    answer = nobody.get(address, headers={"Authorization": header})
-    assert answer.status_code == 401
-    assert answer["WWW-Authenticate"] == 'Bearer realm="registry"'
-    assert "Authorization: Bearer reg_" in answer.json()["fix"]
-    assert len(header) < 8 or header.split()[-1].encode() not in answer.content
+    response = nobody.get(address, headers={"Authorization": header})
+    assert response.status_code == 401
+    assert response["WWW-Authenticate"] == 'Bearer realm="registry"'
+    assert "Authorization: Bearer reg_" in response.json()["fix"]
+    assert len(header) < 8 or header.split()[-1].encode() not in response.content
 
 
 @pytest.mark.parametrize("end", ["revoked", "expired"])
-def test_a_token_that_ended_is_refused(release: Release, issue: Issue, ada: Person, end: str) -> None:
-    token, plain = issue("order-service", "production")
+def test_revoked_or_expired_token_is_refused(release: Release, issue: TokenFactory, ada: Person, end: str) -> None:
+    token, secret = issue("order-service", "production")
     if end == "revoked":
         tokens.revoke(token, by=ada)
     else:
         Token.objects.filter(pk=token.pk).update(expires_at=timezone.now() - timedelta(hours=1))
     for address in (ADDRESS, ALL):
-        assert with_token(plain).get(address).status_code == 401
+        assert make_token_client(secret).get(address).status_code == 401
 
 
-def test_a_personal_token_is_told_that_it_names_no_environment(release: Release, ann: Person, speak: Speak) -> None:
-    answer = speak(ann).get(ADDRESS)
-    assert answer.status_code == 403
-    assert "service token" in answer.json()["fix"]
+def test_personal_token_is_refused_with_a_service_token_hint(
+    release: Release, ann: Person, speak: ClientFactory
+) -> None:
+    response = speak(ann).get(ADDRESS)
+    assert response.status_code == 403
+    assert "service token" in response.json()["fix"]
 
 
 @pytest.mark.parametrize("method", ["post", "put", "patch", "delete", "options"])
-def test_settings_are_only_read(release: Release, service: CheckedClient, method: str) -> None:
-    answer = getattr(service, method)(ADDRESS)
-    assert answer.status_code == 405
-    assert answer["Allow"] == "GET, HEAD"
+def test_write_methods_return_405(release: Release, service: CheckedClient, method: str) -> None:
+    response = getattr(service, method)(ADDRESS)
+    assert response.status_code == 405
+    assert response["Allow"] == "GET, HEAD"
 
 
 @pytest.mark.parametrize("address", [ADDRESS, ALL])
-def test_a_read_is_one_statement(release: Release, service: CheckedClient, address: str) -> None:
+def test_read_takes_a_single_query(release: Release, service: CheckedClient, address: str) -> None:
     service.get(address)
     with CaptureQueriesContext(connection) as statements:
-        whole = service.get(address)
-        service.get(address, headers={"If-None-Match": whole["ETag"]})
+        response = service.get(address)
+        service.get(address, headers={"If-None-Match": response["ETag"]})
     assert len(statements) == 2
 
 
-def test_what_is_signed_are_the_bytes_that_are_sent(release: Release, service: CheckedClient) -> None:
-    answer = service.get(ADDRESS)
-    key_id, signature = answer["X-Settings-Key-Id"], answer["X-Settings-Signature"]
-    assert signing.verify(answer.content, key_id=key_id, signature=signature)
-    assert not signing.verify(answer.content + b" ", key_id=key_id, signature=signature)
+def test_signature_covers_the_response_bytes(release: Release, service: CheckedClient) -> None:
+    response = service.get(ADDRESS)
+    key_id, signature = response["X-Settings-Key-Id"], response["X-Settings-Signature"]
+    assert signing.verify(response.content, key_id=key_id, signature=signature)
+    assert not signing.verify(response.content + b" ", key_id=key_id, signature=signature)
 
 
 @pytest.mark.parametrize(("ahead", "status"), [(-1, 200), (0, 304), (1, 200)])
-def test_only_a_release_that_is_newer_than_the_one_held_is_sent_or_one_after_a_restore(
+def test_after_parameter_returns_304_only_for_the_current_release(
     release: Release, service: CheckedClient, ahead: int, status: int
 ) -> None:
-    answer = service.get(f"{ADDRESS}?after={release.number + ahead}")
-    assert (answer.status_code, answer["ETag"]) == (status, release.etag)
+    response = service.get(f"{ADDRESS}?after={release.number + ahead}")
+    assert (response.status_code, response["ETag"]) == (status, release.etag)
 
 
 @pytest.mark.parametrize(
     ("query", "field"), [("after=x", "after"), ("after=1&wait=56", "wait"), ("wait=5", "after"), ("after=", "after")]
 )
-def test_a_wait_that_cannot_be_read_is_refused_with_its_field(
+def test_invalid_long_poll_parameter_names_the_field(
     release: Release, service: CheckedClient, query: str, field: str
 ) -> None:
-    answer = service.get(f"{ADDRESS}?{query}")
-    assert answer.status_code == 422
-    assert [each["pointer"] for each in answer.json()["errors"]] == [field]
+    response = service.get(f"{ADDRESS}?{query}")
+    assert response.status_code == 422
+    assert [error["pointer"] for error in response.json()["errors"]] == [field]
 
 
-def test_use_is_noted_at_most_once_a_minute_and_after_the_answer(release: Release, issue: Issue) -> None:
-    token, plain = issue("order-service", "production")
-    client = with_token(plain)
+def test_token_use_is_recorded_after_the_response_and_throttled(release: Release, issue: TokenFactory) -> None:
+    token, secret = issue("order-service", "production")
+    client = make_token_client(secret)
     with CaptureQueriesContext(connection) as statements:
         client.get(ADDRESS)
         client.get(ADDRESS)
-    assert ["UPDATE" in each["sql"] for each in statements] == [False, True, False]
+    assert ["UPDATE" in query["sql"] for query in statements] == [False, True, False]
     token.refresh_from_db()
     assert token.last_used_at is not None
     Token.objects.filter(pk=token.pk).update(last_used_at=timezone.now() - timedelta(hours=1))
@@ -247,22 +250,22 @@ def test_use_is_noted_at_most_once_a_minute_and_after_the_answer(release: Releas
 
 
 def test_a_new_environment_serves_nothing_until_something_is_released_there(
-    release: Release, ada: Person, zoe: Person, issue: Issue
+    release: Release, ada: Person, zoe: Person, issue: TokenFactory
 ) -> None:
-    place = baker.make(Environment, slug="canary")
+    environment = baker.make(Environment, slug="canary")
     system = issue("order-service", "production")[0].system
     assert system is not None
-    _, plain = tokens.issue_service(name="ci", system=system, environment=place, by=ada)
-    assert with_token(plain).get(ADDRESS).status_code == 404
-    releases.publish(release.revision, place, by=zoe)
-    assert with_token(plain).get(ADDRESS).json()["environment"] == "canary"
+    _, secret = tokens.issue_service(name="ci", system=system, environment=environment, by=ada)
+    assert make_token_client(secret).get(ADDRESS).status_code == 404
+    releases.publish(release.revision, environment, by=zoe)
+    assert make_token_client(secret).get(ADDRESS).json()["environment"] == "canary"
 
 
-def without_id(answer: Any) -> dict[str, str]:
-    return {name: value for name, value in answer.headers.items() if name != "X-Request-ID"}
+def get_headers_without_id(response: Any) -> dict[str, str]:
+    return {name: value for name, value in response.headers.items() if name != "X-Request-ID"}
 
 
-def of_every_answer(answer: Any) -> dict[str, str]:
+def get_common_headers(response: Any) -> dict[str, str]:
     names = (
         "X-Request-ID",
         "Content-Security-Policy",
@@ -272,4 +275,4 @@ def of_every_answer(answer: Any) -> dict[str, str]:
         "Referrer-Policy",
         "Cross-Origin-Opener-Policy",
     )
-    return {name: answer[name] for name in names}
+    return {name: response[name] for name in names}

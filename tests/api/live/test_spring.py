@@ -16,7 +16,7 @@ from registry.models import Integration, Person, Release
 from registry.services.authoring import integrations
 from registry.services.review import submitting
 from tests import landscape, tools
-from tests.api.conftest import Issue
+from tests.api.conftest import TokenFactory
 
 NAME = "/spring/orders-to-payments"
 MAX_ATTEMPTS = "resilience4j.retry.instances.payments-api.maxAttempts"
@@ -24,9 +24,9 @@ RETRIES = "registry.orders-to-payments.contracts.payments-api.retry.max_retries"
 
 
 def test_an_environment_has_its_sources_version_and_state(service: Client, release: Release) -> None:
-    answer = service.get(f"{NAME}/production/main").json()
-    [source] = answer.pop("propertySources")
-    assert answer == {
+    body = service.get(f"{NAME}/production/main").json()
+    [source] = body.pop("propertySources")
+    assert body == {
         "name": "orders-to-payments",
         "profiles": ["production"],
         "label": "main",
@@ -38,22 +38,24 @@ def test_an_environment_has_its_sources_version_and_state(service: Client, relea
     assert source["source"][RETRIES] == 2
     assert source["source"]["spring.cloud.openfeign.client.config.payments-api.connect-timeout"] == 500
     assert source["source"]["registry.orders-to-payments.contracts.payments-api.retry.retry_on_statuses[1]"] == 429
-    assert all(not isinstance(each, dict | list) for each in source["source"].values())
+    assert all(not isinstance(value, dict | list) for value in source["source"].values())
 
 
-def test_a_system_asks_by_its_own_name_for_all_it_is_party_to(service: Client, ann: Person, sign: Any) -> None:
-    one = service.get("/spring/order-service/default").json()
-    assert [each["name"] for each in one["propertySources"]] == ["registry:orders-to-payments-production"]
-    second = integrations.create(name="Also", slug="also", document=landscape.document(), by=ann)
+def test_system_name_returns_all_its_integrations(service: Client, ann: Person, sign: Any) -> None:
+    single = service.get("/spring/order-service/default").json()
+    assert [property_source["name"] for property_source in single["propertySources"]] == [
+        "registry:orders-to-payments-production"
+    ]
+    second = integrations.create(name="Also", slug="also", document=landscape.build_document(), by=ann)
     draft = second.current
     assert draft is not None
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="First"))
     both = service.get("/spring/order-service/default").json()
-    assert [each["name"] for each in both["propertySources"]] == [
+    assert [property_source["name"] for property_source in both["propertySources"]] == [
         "registry:also-production",
         "registry:orders-to-payments-production",
     ]
-    assert both["state"] != one["state"]
+    assert both["state"] != single["state"]
     # Both integrations have a contract with the same name, but their properties don't collide.
     keys = set(both["propertySources"][0]["source"]) & set(both["propertySources"][1]["source"])
     assert keys == set()
@@ -78,12 +80,12 @@ def test_every_form_of_the_address_is_answered(service: Client, address: str) ->
 
 @pytest.mark.parametrize("label", ["", "main/", "release(_)1/"])
 @pytest.mark.parametrize("form", ["yml", "yaml", "properties", "json"])
-def test_the_same_comes_as_a_file(service: Client, label: str, form: str) -> None:
-    answer = service.get(f"/spring/{label}orders-to-payments-production.{form}")
-    text = answer.content.decode()
+def test_settings_are_served_in_each_file_format(service: Client, label: str, form: str) -> None:
+    response = service.get(f"/spring/{label}orders-to-payments-production.{form}")
+    text = response.content.decode()
     if form == "properties":
         assert f"{MAX_ATTEMPTS}: 3\n" in text
-        assert answer["Content-Type"] == "text/plain; charset=utf-8"
+        assert response["Content-Type"] == "text/plain; charset=utf-8"
         return
     tree = json.loads(text) if form == "json" else yaml.safe_load(text)
     assert tree["resilience4j"]["retry"]["instances"]["payments-api"]["maxAttempts"] == 3
@@ -93,15 +95,15 @@ def test_the_same_comes_as_a_file(service: Client, label: str, form: str) -> Non
     ]
 
 
-def test_origins_come_where_they_are_asked_for(service: Client, release: Release) -> None:
-    answer = service.get(f"{NAME}/production", headers={"Accept": spring.WITH_ORIGINS})
-    assert answer["Content-Type"] == spring.WITH_ORIGINS
-    value = answer.json()["propertySources"][0]["source"][MAX_ATTEMPTS]
+def test_accept_header_adds_origins(service: Client, release: Release) -> None:
+    response = service.get(f"{NAME}/production", headers={"Accept": spring.WITH_ORIGINS})
+    assert response["Content-Type"] == spring.WITH_ORIGINS
+    value = response.json()["propertySources"][0]["source"][MAX_ATTEMPTS]
     assert value == {"value": 3, "origin": f"orders-to-payments 1.0, release {release.number}"}
 
 
 @pytest.mark.parametrize("way", ["bearer", "basic", "config token"])
-def test_a_token_is_taken_in_each_way_clients_send_one(token: str, way: str) -> None:
+def test_token_is_accepted_in_each_supported_header(token: str, way: str) -> None:
     packed = base64.b64encode(f"anybody:{token}".encode()).decode()
     headers = {
         "bearer": {"Authorization": f"Bearer {token}"},
@@ -112,28 +114,30 @@ def test_a_token_is_taken_in_each_way_clients_send_one(token: str, way: str) -> 
 
 
 @pytest.mark.parametrize("header", ["", "Basic ", "Basic !!", "Basic YTpi", "Bearer x", "Digest x"])
-def test_anybody_else_is_asked_for_one(approved: Integration, header: str) -> None:
-    answer = Client().get(f"{NAME}/production", headers={"Authorization": header})
-    assert answer.status_code == 401
-    assert answer["WWW-Authenticate"] == 'Basic realm="registry"'
-    assert answer.json()["path"] == f"{NAME}/production"
+def test_missing_or_invalid_token_gets_a_basic_challenge(approved: Integration, header: str) -> None:
+    response = Client().get(f"{NAME}/production", headers={"Authorization": header})
+    assert response.status_code == 401
+    assert response["WWW-Authenticate"] == 'Basic realm="registry"'
+    assert response.json()["path"] == f"{NAME}/production"
 
 
 @pytest.mark.parametrize("address", [f"{NAME}/production", "/spring/orders-to-payments-production.yml"])
-def test_a_foreign_integration_is_answered_like_none(approved: Integration, foreign: str, address: str) -> None:
+def test_foreign_integration_looks_like_a_missing_integration(
+    approved: Integration, foreign: str, address: str
+) -> None:
     stranger = Client(headers={"authorization": f"Bearer {foreign}"})
-    there, nowhere = stranger.get(address), stranger.get(address.replace("orders-to", "letters-to"))
-    assert (there.status_code, nowhere.status_code) == (404, 404)
-    assert there.json()["error"] == nowhere.json()["error"]
+    foreign_response, missing_response = stranger.get(address), stranger.get(address.replace("orders-to", "letters-to"))
+    assert (foreign_response.status_code, missing_response.status_code) == (404, 404)
+    assert foreign_response.json()["error"] == missing_response.json()["error"]
 
 
-def test_nothing_is_sent_again_that_is_held(service: Client) -> None:
+def test_matching_etag_returns_304(service: Client) -> None:
     for address in (f"{NAME}/production", "/spring/orders-to-payments-production.yml"):
         etag = service.get(address)["ETag"]
         assert service.get(address, headers={"If-None-Match": etag}).status_code == 304
 
 
-def test_what_looks_like_a_placeholder_is_escaped() -> None:
+def test_placeholder_syntax_is_escaped() -> None:
     flat = dict(spring._flatten({"a": {"b.c": ["${HOME}", "plain"], "d": True}}, ""))
     assert flat == {"a[b.c][0]": "\\${HOME}", "a[b.c][1]": "plain", "a.d": True}
     assert spring._nest(flat) == {"a": {"[b.c]": ["\\${HOME}", "plain"], "d": True}}
@@ -159,26 +163,28 @@ public class Read {
 
 
 @pytest.mark.skipif(not shutil.which("java"), reason="java: apt install default-jdk-headless")
-def test_java_reads_every_name_and_value_as_it_was(tmp_path: Path) -> None:
-    given = {
+def test_java_reads_every_property_unchanged(tmp_path: Path) -> None:
+    properties = {
         "topics[arn:aws:sns:eu]": "a = b",
         "#a b=c!": "  two spaces",
         "é\\n": "x: y\n z",
         "!tab\t": "\tt#",
         "e": "",
     }
-    text = "".join(f"{spring._escape_name(name)}: {spring._format_property(value)}\n" for name, value in given.items())
+    text = "".join(
+        f"{spring._escape_name(name)}: {spring._format_property(value)}\n" for name, value in properties.items()
+    )
     (program := tmp_path / "Read.java").write_text(READ_BY_JAVA)
     read = subprocess.run(["java", str(program)], input=text.encode(), capture_output=True, check=True, timeout=60)
-    told = [bytes.fromhex(line).decode() for line in read.stdout.decode().split("\n")[:-1]]
-    assert dict(zip(told[::2], told[1::2], strict=True)) == given
+    decoded = [bytes.fromhex(line).decode() for line in read.stdout.decode().split("\n")[:-1]]
+    assert dict(zip(decoded[::2], decoded[1::2], strict=True)) == properties
 
 
-def test_the_stock_node_client_reads_them(
-    transactional_db: None, live_server: Any, approved: Integration, issue: Issue
+def test_stock_node_client_reads_the_settings(
+    transactional_db: None, live_server: Any, approved: Integration, issue: TokenFactory
 ) -> None:
     token = issue("order-service", "production")[1]
-    read = tools.cloud_config(
+    read = tools.read_cloud_config(
         {"endpoint": f"{live_server.url}/spring", "name": "order-service", "profiles": ["production"], "label": "main",
          "auth": {"user": "order-service", "pass": token}}
     )  # fmt: skip

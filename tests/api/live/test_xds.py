@@ -21,7 +21,7 @@ from registry.dialects.base import CA_BUNDLE
 from registry.models import InstanceReport, Integration, Person, Release
 from registry.services.live import releases
 from server.places import PROJECT
-from tests.api.conftest import Issue
+from tests.api.conftest import TokenFactory
 from tests.registry.dialects import proxies
 
 CLUSTERS, ROUTES = "/v3/discovery:clusters", "/v3/discovery:routes"
@@ -31,27 +31,27 @@ HOST = "localhost"
 """Envoy sends the name of the cluster as the Host header, so the cluster is named after the registry's host."""
 
 
-def ask(client: Client, address: str = CLUSTERS, **body: Any) -> Any:
+def discover(client: Client, address: str = CLUSTERS, **body: Any) -> Any:
     return client.post(address, data=body, content_type="application/json")
 
 
 def test_clusters_and_routes_are_those_of_the_release(service: Client, release: Release) -> None:
     clusters, routes = envoy.build_resources([json.loads(bytes(release.body))])
     for address, resources, kind in ((CLUSTERS, clusters, envoy.CLUSTER), (ROUTES, routes, envoy.ROUTES)):
-        answer = ask(service, address, type_url=kind).json()
-        assert answer["resources"] == resources
-        assert answer["type_url"] == kind
-        assert answer["version_info"].startswith(f"{release.number}-")
-        assert answer["nonce"] == answer["version_info"]
-    assert [each["name"] for each in clusters] == [NAME]
+        body = discover(service, address, type_url=kind).json()
+        assert body["resources"] == resources
+        assert body["type_url"] == kind
+        assert body["version_info"].startswith(f"{release.number}-")
+        assert body["nonce"] == body["version_info"]
+    assert [cluster["name"] for cluster in clusters] == [NAME]
 
 
-def test_what_envoy_holds_is_not_sent_again_and_kept_as_applied(service: Client, release: Release) -> None:
+def test_acknowledged_version_returns_304_and_is_recorded_as_applied(service: Client, release: Release) -> None:
     node = {"id": "envoy-1", "user_agent_name": "envoy",
             "user_agent_build_version": {"version": {"major_number": 1, "minor_number": 40}}}  # fmt: skip
-    version = ask(service, node=node).json()["version_info"]
+    version = discover(service, node=node).json()["version_info"]
     assert not InstanceReport.objects.exists()
-    again = ask(service, node=node, version_info=version)
+    again = discover(service, node=node, version_info=version)
     assert (again.status_code, again.content) == (304, b"")
     report = InstanceReport.objects.select_related("instance").get()
     assert (report.instance.name, report.instance.sdk) == ("envoy-1 clusters", "envoy 1.40.0, xDS")
@@ -59,40 +59,38 @@ def test_what_envoy_holds_is_not_sent_again_and_kept_as_applied(service: Client,
     assert report.refused_number is None
 
 
-def test_what_envoy_refuses_is_kept_with_its_reason_and_sent_again(service: Client, release: Release) -> None:
+def test_rejected_version_is_recorded_with_its_reason_and_resent(service: Client, release: Release) -> None:
     node = {"id": "envoy-1"}
-    refused = {"code": 3, "message": "Proto constraint validation failed"}
-    answer = ask(service, node=node, version_info="1-old", response_nonce="x", error_detail=refused)
-    assert answer.status_code == 200
+    error_detail = {"code": 3, "message": "Proto constraint validation failed"}
+    response = discover(service, node=node, version_info="1-old", response_nonce="x", error_detail=error_detail)
+    assert response.status_code == 200
     report = InstanceReport.objects.get()
-    assert (report.refused_number, report.refused_reason) == (release.number, refused["message"])
+    assert (report.refused_number, report.refused_reason) == (release.number, error_detail["message"])
 
 
-def test_a_node_that_goes_on_with_an_older_version_has_refused_the_new_one(
-    service: Client, release: Release, zoe: Person
-) -> None:
+def test_node_staying_on_an_older_version_counts_as_refusal(service: Client, release: Release, zoe: Person) -> None:
     """Over REST, Envoy sends no error_detail. Up to two responses may also have been lost."""
     node = {"id": "envoy-1"}
-    first = ask(service, node=node).json()["version_info"]
-    ask(service, node=node, version_info=first)
+    first = discover(service, node=node).json()["version_info"]
+    discover(service, node=node, version_info=first)
     second = releases.publish(release.revision, release.environment, by=zoe)
     for _ in range(2):
-        ask(service, node=node, version_info=first)
+        discover(service, node=node, version_info=first)
         assert InstanceReport.objects.get().refused_number is None
-    newest = ask(service, node=node, version_info=first).json()["version_info"]
+    newest = discover(service, node=node, version_info=first).json()["version_info"]
     report = InstanceReport.objects.get()
     assert (report.release_number, report.refused_number) == (release.number, second.number)
     assert report.refused_reason == "Envoy keeps its previous configuration. See Envoy's log for the reason."
-    ask(service, node=node, version_info=newest)
+    discover(service, node=node, version_info=newest)
     report.refresh_from_db()
     assert (report.release_number, report.refused_number) == (second.number, None)
 
 
-def test_a_node_that_starts_again_has_refused_nothing(service: Client, release: Release) -> None:
+def test_node_restart_does_not_count_as_refusal(service: Client, release: Release) -> None:
     node = {"id": "envoy-1"}
     for _ in range(4):
-        version = ask(service, node=node).json()["version_info"]
-        ask(service, node=node, version_info=version)
+        version = discover(service, node=node).json()["version_info"]
+        discover(service, node=node, version_info=version)
     assert InstanceReport.objects.get().refused_number is None
 
 
@@ -100,55 +98,53 @@ def test_settings_are_sent_without_the_cache(
     service: Client, release: Release, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """After one failure, the cache is avoided for a while, because Envoy doesn't wait long."""
-    asked = []
+    cache_calls = []
 
-    def away(*_: object) -> None:
-        asked.append(1)
+    def fail(*_: object) -> None:
+        cache_calls.append(1)
         raise RedisError
 
     monkeypatch.setattr(xds_sent, "_paused_until", 0.0)
-    monkeypatch.setattr(xds_sent, "cache", SimpleNamespace(get=away, set=away, delete=away))
+    monkeypatch.setattr(xds_sent, "cache", SimpleNamespace(get=fail, set=fail, delete=fail))
     for _ in range(4):
-        assert ask(service, node={"id": "envoy-1"}).status_code == 200
-    assert len(asked) == 1
+        assert discover(service, node={"id": "envoy-1"}).status_code == 200
+    assert len(cache_calls) == 1
 
 
 def test_a_new_release_is_a_new_version(service: Client, release: Release, zoe: Person) -> None:
-    before = ask(service).json()["version_info"]
+    before = discover(service).json()["version_info"]
     releases.publish(release.revision, release.environment, by=zoe)
-    assert ask(service, version_info=before).status_code == 200
+    assert discover(service, version_info=before).status_code == 200
 
 
 def test_only_the_resources_named_are_sent(service: Client) -> None:
-    assert ask(service, resource_names=[NAME]).json()["resources"]
-    assert ask(service, resource_names=["*"]).json()["resources"]
-    assert ask(service, resource_names=["other"]).json()["resources"] == []
+    assert discover(service, resource_names=[NAME]).json()["resources"]
+    assert discover(service, resource_names=["*"]).json()["resources"]
+    assert discover(service, resource_names=["other"]).json()["resources"] == []
 
 
-def test_the_token_may_stand_in_the_nodes_metadata(token: str) -> None:
+def test_token_is_accepted_in_node_metadata(token: str) -> None:
     """Envoy's REST client can't send custom headers."""
-    assert ask(Client(), node={"metadata": {"registry_token": token}}).json()["resources"]
-    assert ask(Client(), node={"metadata": {"registry_token": "reg_x"}}).status_code == 401
-    assert ask(Client()).status_code == 401
+    assert discover(Client(), node={"metadata": {"registry_token": token}}).json()["resources"]
+    assert discover(Client(), node={"metadata": {"registry_token": "reg_x"}}).status_code == 401
+    assert discover(Client()).status_code == 401
 
 
-def test_a_node_can_name_its_own_file_of_authorities(service: Client) -> None:
+def test_node_can_name_its_own_ca_file(service: Client) -> None:
     """Fedora, for example, stores its CA certificates elsewhere, and configuration from xDS can't be edited."""
-    own = "/etc/pki/tls/certs/ca-bundle.crt"
-    [usual], [named] = (
-        ask(service, node={"metadata": metadata}).json()["resources"] for metadata in ({}, {"trusted_ca": own})
+    ca_path = "/etc/pki/tls/certs/ca-bundle.crt"
+    [default_cluster], [custom_cluster] = (
+        discover(service, node={"metadata": metadata}).json()["resources"] for metadata in ({}, {"trusted_ca": ca_path})
     )
-    assert CA_BUNDLE in json.dumps(usual)
-    assert own in json.dumps(named) and CA_BUNDLE not in json.dumps(named)
+    assert CA_BUNDLE in json.dumps(default_cluster)
+    assert ca_path in json.dumps(custom_cluster) and CA_BUNDLE not in json.dumps(custom_cluster)
 
 
-def test_a_stranger_gets_nothing_and_the_provider_calls_nobody(
-    approved: Integration, foreign: str, issue: Issue
-) -> None:
+def test_non_party_and_provider_get_no_resources(approved: Integration, foreign: str, issue: TokenFactory) -> None:
     for token in (foreign, issue("payment-service", "production")[1]):
         holder = Client(headers={"authorization": f"Bearer {token}"})
-        assert ask(holder).json()["resources"] == []
-        assert ask(holder, ROUTES).json()["resources"][0]["virtual_hosts"] == []
+        assert discover(holder).json()["resources"] == []
+        assert discover(holder, ROUTES).json()["resources"][0]["virtual_hosts"] == []
 
 
 @pytest.mark.parametrize(
@@ -156,39 +152,39 @@ def test_a_stranger_gets_nothing_and_the_provider_calls_nobody(
     ["{", "[]", '{"node": 1}', '{"resource_names": 1}', '{"resource_names": [1]}', '{"error_detail": "x"}',
      '{"type_url": "other"}', '{"node": {"id": "a\\u0000b"}, "error_detail": {"code": 3}}'],
 )  # fmt: skip
-def test_what_cannot_be_read_is_refused_in_words(service: Client, body: str) -> None:
-    answer = service.post(CLUSTERS, data=body, content_type="application/json")
-    assert answer.status_code == 400
-    assert answer.json()["message"].endswith(".")
+def test_unreadable_request_returns_400_with_a_message(service: Client, body: str) -> None:
+    response = service.post(CLUSTERS, data=body, content_type="application/json")
+    assert response.status_code == 400
+    assert response.json()["message"].endswith(".")
     assert not InstanceReport.objects.exists()
 
 
 @contextmanager
-def following(live_server: Any, issue: Issue, home: Path) -> Iterator[Callable[[str], str]]:
+def run_envoy(live_server: Any, issue: TokenFactory, home: Path) -> Iterator[Callable[[str], str]]:
     """Run Envoy with the configuration from the guide for service developers. Yields a function that reads its admin
     pages.
     """
     token = issue("order-service", "production")[1]
     port = int(live_server.url.rpartition(":")[2])
-    (home / "envoy.yaml").write_text(yaml.safe_dump(bootstrap(token, port)))
-    command = [proxies.envoy_binary(), "-c", str(home / "envoy.yaml"), "--use-dynamic-base-id", "--concurrency", "1",
+    (home / "envoy.yaml").write_text(yaml.safe_dump(build_bootstrap(token, port)))
+    command = [proxies.find_envoy(), "-c", str(home / "envoy.yaml"), "--use-dynamic-base-id", "--concurrency", "1",
                "-l", "warn", "--admin-address-path", str(home / "admin")]  # fmt: skip
 
-    def page(name: str) -> str:
+    def read_admin_page(name: str) -> str:
         return httpx.get(f"http://{(home / 'admin').read_text()}/{name}", timeout=5).text
 
     with (home / "log").open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as running:
         try:
-            until(lambda: InstanceReport.objects.count() == 2, home / "log")
-            yield page
+            wait_until(lambda: InstanceReport.objects.count() == 2, home / "log")
+            yield read_admin_page
         finally:
             running.terminate()
 
 
-def test_envoy_itself_follows(
-    transactional_db: None, live_server: Any, approved: Integration, issue: Issue, tmp_path: Path
+def test_real_envoy_applies_clusters_and_routes(
+    transactional_db: None, live_server: Any, approved: Integration, issue: TokenFactory, tmp_path: Path
 ) -> None:
-    with following(live_server, issue, tmp_path) as page:
+    with run_envoy(live_server, issue, tmp_path) as page:
         clusters, routes = page("clusters"), page("config_dump")
     assert NAME in clusters
     assert "payments-api.orders-to-payments" in routes
@@ -197,46 +193,46 @@ def test_envoy_itself_follows(
     assert set(InstanceReport.objects.values_list("refused_number", flat=True)) == {None}
 
 
-def test_what_envoy_itself_refuses_is_seen(
+def test_real_envoy_refusal_is_recorded(
     transactional_db: None,
     live_server: Any,
     approved: Integration,
-    issue: Issue,
+    issue: TokenFactory,
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Envoy refuses a cluster if the file with its CA certificates is missing."""
-    with following(live_server, issue, tmp_path):
+    with run_envoy(live_server, issue, tmp_path):
         monkeypatch.setattr(envoy, "CA_BUNDLE", str(tmp_path / "missing.crt"))
-        refused = InstanceReport.objects.filter(
+        refused_reports = InstanceReport.objects.filter(
             refused_reason="Envoy keeps its previous configuration. See Envoy's log for the reason."
         )
-        until(refused.exists, tmp_path / "log")
-    assert refused.get().instance.name == "sidecar clusters"
+        wait_until(refused_reports.exists, tmp_path / "log")
+    assert refused_reports.get().instance.name == "sidecar clusters"
     assert "missing.crt" in (tmp_path / "log").read_text()
 
 
-def until(holds: Any, log: Path) -> None:
+def wait_until(condition: Any, log: Path) -> None:
     end = time.monotonic() + 60
-    while not holds():
+    while not condition():
         assert time.monotonic() < end, log.read_text()[-2_000:]
         time.sleep(0.2)
 
 
-def bootstrap(token: str, port: int) -> dict[str, Any]:
+def build_bootstrap(token: str, port: int) -> dict[str, Any]:
     """Return the configuration from the guide, changed to use a registry on this machine."""
-    example = next(each for each in GUIDE.read_text().split("```") if "dynamic_resources" in each)
-    here = example.replace("reg_…", token).replace("registry.example.com", HOST).replace("orders-1", "sidecar")
-    told = yaml.safe_load(here.replace("refresh_delay: 5s", "refresh_delay: 0.3s"))
+    example = next(block for block in GUIDE.read_text().split("```") if "dynamic_resources" in block)
+    local_example = example.replace("reg_…", token).replace("registry.example.com", HOST).replace("orders-1", "sidecar")
+    config = yaml.safe_load(local_example.replace("refresh_delay: 5s", "refresh_delay: 0.3s"))
     manager = {
         "@type": f"{envoy.TYPES}.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager",
         "stat_prefix": "out",
-        **{name: told.pop(name) for name in ("rds", "http_filters")},
+        **{name: config.pop(name) for name in ("rds", "http_filters")},
     }
     registry = {"address": {"socket_address": {"address": "127.0.0.1", "port_value": port}}}
     anywhere = {"socket_address": {"address": "127.0.0.1", "port_value": 0}}
     return {
-        **told,
+        **config,
         "admin": {"address": anywhere},
         "static_resources": {
             "clusters": [

@@ -10,35 +10,35 @@ import pytest
 
 from registry.models import Integration
 from tests import landscape
-from tests.api.conftest import Issue
-from tests.api.live.test_xds import following
+from tests.api.conftest import TokenFactory
+from tests.api.live.test_xds import run_envoy
 
 
 @pytest.fixture
 def design_document() -> dict[str, Any]:
     """A document with a provider on this machine that doesn't respond, and a limit of ten calls per second."""
-    document = landscape.document()
+    document = landscape.build_document()
     [contract] = document["contracts"]
-    for port, each in enumerate(contract["base_urls"], start=1):
-        each["url"] = f"http://127.0.0.1:{port}"
+    for port, base_url in enumerate(contract["base_urls"], start=1):
+        base_url["url"] = f"http://127.0.0.1:{port}"
     contract["policy"]["rate_limit"] |= {"burst_per_second": 10}
     return document
 
 
 def test_calls_above_the_limit_are_refused(
-    transactional_db: None, live_server: Any, approved: Integration, issue: Issue, tmp_path: Path
+    transactional_db: None, live_server: Any, approved: Integration, issue: TokenFactory, tmp_path: Path
 ) -> None:
-    with following(live_server, issue, tmp_path) as page:
+    with run_envoy(live_server, issue, tmp_path) as page:
         [listener] = json.loads(page("listeners?format=json"))["listener_statuses"]
         port = listener["local_address"]["socket_address"]["port_value"]
         with ThreadPoolExecutor(30) as callers:
-            statuses = list(callers.map(lambda _: ask(port), range(30)))
+            statuses = list(callers.map(lambda _: call_provider(port), range(30)))
     assert 503 in statuses and 429 in statuses
 
 
-def ask(port: int) -> int:
-    line = http.client.HTTPConnection("127.0.0.1", port, timeout=20)
-    line.request("GET", "/", headers={"Host": "payments-api"})
-    status = line.getresponse().status
-    line.close()
+def call_provider(port: int) -> int:
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=20)
+    connection.request("GET", "/", headers={"Host": "payments-api"})
+    status = connection.getresponse().status
+    connection.close()
     return status

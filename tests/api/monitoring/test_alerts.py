@@ -10,7 +10,7 @@ from django.utils import timezone
 from registry.models import Alert, Environment, Integration, Person
 from registry.services.live import release_checks
 from registry.services.monitoring import alerts
-from tests.api.conftest import Speak
+from tests.api.conftest import ClientFactory
 from tests.console.browsing import browse, text
 
 WEBHOOK = "/api/v1/alerts"
@@ -18,7 +18,7 @@ LIST = "/api/v1/integrations/orders-to-payments/alerts"
 NEVER = "0001-01-01T00:00:00Z"
 
 
-def alert(**changes: Any) -> dict[str, Any]:
+def build_alert(**changes: Any) -> dict[str, Any]:
     """Return an alert as Alertmanager sends it."""
     labels = {"alertname": "HighErrorRate", "integration": "orders-to-payments", "environment": "production"}
     return {
@@ -32,48 +32,48 @@ def alert(**changes: Any) -> dict[str, Any]:
     } | changes
 
 
-def message(*alerts: dict[str, Any]) -> dict[str, Any]:
+def build_message(*alerts: dict[str, Any]) -> dict[str, Any]:
     return {"version": "4", "groupKey": "{}", "status": "firing", "receiver": "registry", "alerts": list(alerts)}
 
 
-def checked(integration: Integration) -> str:
+def get_alert_check_state(integration: Integration) -> str:
     assert integration.in_force is not None
     place = Environment.objects.select_related("promoted_from").get(slug="production")
     checks = release_checks.check_release(integration, integration.in_force, place)
-    return next(each.state for each in checks if each.name == "alerts")
+    return next(check.state for check in checks if check.name == "alerts")
 
 
-def test_an_alert_is_shown_until_it_is_resolved(approved: Integration, speak: Speak, oncall: Person) -> None:
-    client, firing = speak(oncall), alert()
-    assert checked(approved) == "not_checked"
+def test_an_alert_is_shown_until_it_is_resolved(approved: Integration, speak: ClientFactory, oncall: Person) -> None:
+    client, firing = speak(oncall), build_alert()
+    assert get_alert_check_state(approved) == "not_checked"
 
     def send(*alerts: dict[str, Any]) -> dict[str, Any]:
-        answer = client.post(WEBHOOK, message(*alerts), content_type="application/json")
-        assert answer.status_code == 200, answer.json()
-        found: dict[str, Any] = answer.json()
-        return found
+        response = client.post(WEBHOOK, build_message(*alerts), content_type="application/json")
+        assert response.status_code == 200, response.json()
+        counts: dict[str, Any] = response.json()
+        return counts
 
-    other = alert(labels={"integration": "unknown"}, fingerprint="7")
+    other = build_alert(labels={"integration": "unknown"}, fingerprint="7")
     assert send(firing, other) == {"stored": 1, "ignored": 1}
     assert send(firing) == {"stored": 1, "ignored": 0}
-    [listed] = client.get(LIST).json()["items"]
-    assert (listed["name"], listed["severity"], listed["environment"]) == ("HighErrorRate", "high", "production")
-    assert listed["is_firing"] and checked(approved) == "failed"
+    [row] = client.get(LIST).json()["items"]
+    assert (row["name"], row["severity"], row["environment"]) == ("HighErrorRate", "high", "production")
+    assert row["is_firing"] and get_alert_check_state(approved) == "failed"
     page = browse(oncall).get(reverse("live", args=[approved.slug]))
     assert "HighErrorRate (high) in Production, firing since just now" in text(page)
     assert "&lt;b&gt;fail&lt;/b&gt;" in page.content.decode()
 
     send(firing | {"status": "resolved", "endsAt": (timezone.now() + timedelta(seconds=1)).isoformat()})
-    [listed] = client.get(LIST).json()["items"]
-    assert not listed["is_firing"] and listed["ended_at"] and checked(approved) == "passed"
+    [row] = client.get(LIST).json()["items"]
+    assert not row["is_firing"] and row["ended_at"] and get_alert_check_state(approved) == "passed"
 
 
 def test_alerts_that_are_not_repeated_end_and_old_ones_are_deleted(
-    approved: Integration, speak: Speak, oncall: Person
+    approved: Integration, speak: ClientFactory, oncall: Person
 ) -> None:
-    speak(oncall).post(WEBHOOK, message(alert()), content_type="application/json")
+    speak(oncall).post(WEBHOOK, build_message(build_alert()), content_type="application/json")
     Alert.objects.update(seen_at=timezone.now() - timedelta(hours=25))
-    assert checked(approved) == "passed"
+    assert get_alert_check_state(approved) == "passed"
     assert alerts.prune() == 0
     assert alerts.prune(at=timezone.now() + timedelta(days=90)) == 1
 
@@ -89,12 +89,12 @@ def test_alerts_that_are_not_repeated_end_and_old_ones_are_deleted(
     ],
     ids=str,
 )
-def test_what_is_no_alert_is_refused_with_its_place(
-    approved: Integration, speak: Speak, oncall: Person, changes: dict[str, Any]
+def test_invalid_alert_is_refused_with_a_pointer(
+    approved: Integration, speak: ClientFactory, oncall: Person, changes: dict[str, Any]
 ) -> None:
-    answer = speak(oncall).post(WEBHOOK, message(alert(**changes)), content_type="application/json")
-    assert answer.status_code == 422
-    assert answer.json()["errors"][0]["pointer"].startswith("alerts")
+    response = speak(oncall).post(WEBHOOK, build_message(build_alert(**changes)), content_type="application/json")
+    assert response.status_code == 422
+    assert response.json()["errors"][0]["pointer"].startswith("alerts")
     assert not Alert.objects.exists()
 
 
@@ -110,13 +110,17 @@ def test_what_is_no_alert_is_refused_with_its_place(
     ids=["resolved with a later start", "started again", "late repeat", "resolved with an earlier start", "late end"],
 )
 def test_only_the_last_start_of_an_alert_can_be_firing(
-    approved: Integration, speak: Speak, oncall: Person, messages: list[tuple[int, int | None]], expected: list[bool]
+    approved: Integration,
+    speak: ClientFactory,
+    oncall: Person,
+    messages: list[tuple[int, int | None]],
+    expected: list[bool],
 ) -> None:
     client, now = speak(oncall), timezone.now()
-    unrelated = alert(fingerprint="other", startsAt=(now - timedelta(minutes=20)).isoformat())
+    unrelated = build_alert(fingerprint="other", startsAt=(now - timedelta(minutes=20)).isoformat())
     for started_minutes_ago, ended_minutes_ago in messages:
-        sent = alert(startsAt=(now - timedelta(minutes=started_minutes_ago)).isoformat())
+        payload = build_alert(startsAt=(now - timedelta(minutes=started_minutes_ago)).isoformat())
         if ended_minutes_ago is not None:
-            sent |= {"status": "resolved", "endsAt": (now - timedelta(minutes=ended_minutes_ago)).isoformat()}
-        client.post(WEBHOOK, message(sent, unrelated), content_type="application/json")
+            payload |= {"status": "resolved", "endsAt": (now - timedelta(minutes=ended_minutes_ago)).isoformat()}
+        client.post(WEBHOOK, build_message(payload, unrelated), content_type="application/json")
     assert [item["is_firing"] for item in client.get(LIST).json()["items"]] == [*expected, True]

@@ -17,15 +17,15 @@ from tests.landscape import Catalog
 
 def read(url: str) -> str:
     parts = urlsplit(url)
-    answer = Client().get(f"{parts.path}?{parts.query}")
-    assert answer.status_code == 200
-    assert answer["Content-Type"] == "image/svg+xml"
-    title = ElementTree.fromstring(answer.content).find("{http://www.w3.org/2000/svg}title")
+    response = Client().get(f"{parts.path}?{parts.query}")
+    assert response.status_code == 200
+    assert response["Content-Type"] == "image/svg+xml"
+    title = ElementTree.fromstring(response.content).find("{http://www.w3.org/2000/svg}title")
     assert title is not None
     return title.text or ""
 
 
-def test_it_says_whether_the_newest_version_can_be_released(
+def test_badge_shows_whether_newest_version_can_be_released(
     approved: Integration, catalog: Catalog, oncall: Person
 ) -> None:
     url = badges.build_url(approved.slug, "production")
@@ -43,6 +43,6 @@ def test_a_key_only_opens_its_own_badge(approved: Integration, place: str) -> No
     assert Client().get(f"/api/v1/integrations/{approved.slug}/badges/{place}.svg?{key}").status_code == 404
 
 
-def test_names_stay_text() -> None:
+def test_badge_escapes_markup_in_names() -> None:
     title = ElementTree.fromstring(draw("A & <b>", '1.0 "ready"', "#000"))[0]
     assert title.text == 'A & <b>: 1.0 "ready"'

@@ -9,7 +9,7 @@ from django.utils import timezone
 from registry.models import Integration, TrafficMinute
 from registry.services.live import instances
 from registry.services.live.instances import Breaker, BreakerState, IntegrationReport
-from tests.api.monitoring.test_metrics import numbers
+from tests.api.monitoring.test_metrics import scrape_metrics
 from tests.landscape import Catalog
 
 pytestmark = pytest.mark.usefixtures("approved")
@@ -52,18 +52,18 @@ def test_a_half_open_breaker_counts_until_the_provider_is_back(
     report(catalog, "one", "half_open", state_minutes=minutes)
     if failures is not None:
         count_calls(catalog, failures=failures)
-    assert numbers(client)[GAUGE] == expected
+    assert scrape_metrics(client)[GAUGE] == expected
 
 
 def test_a_silent_open_breaker_leaves_the_value_unknown_until_calls_succeed(catalog: Catalog, client: Client) -> None:
     report(catalog, "one", "open", silent=3)
     report(catalog, "two", "closed")
-    assert GAUGE not in numbers(client)
+    assert GAUGE not in scrape_metrics(client)
     count_calls(catalog, failures=0)
-    assert numbers(client)[GAUGE] == 0
+    assert scrape_metrics(client)[GAUGE] == 0
 
 
 def test_an_instance_that_is_long_gone_does_not_count(catalog: Catalog, client: Client) -> None:
     report(catalog, "one", "open", silent=15)
     report(catalog, "two", "closed")
-    assert numbers(client)[GAUGE] == 0
+    assert scrape_metrics(client)[GAUGE] == 0

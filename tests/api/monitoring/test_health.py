@@ -8,26 +8,26 @@ from django.db import connection
 from django.test import Client
 
 
-def test_live_asks_nobody(db: None, client: Client, django_assert_num_queries: Any) -> None:
+def test_liveness_makes_no_queries(db: None, client: Client, django_assert_num_queries: Any) -> None:
     with django_assert_num_queries(0):
         assert client.get("/healthz/live").json() == {"status": "live"}
 
 
-def test_ready_when_everything_is(db: None, client: Client) -> None:
-    answer = client.get("/healthz/ready")
-    assert answer.json() == {"status": "ready", "checks": {"postgresql": "ok", "migrations": "ok", "valkey": "ok"}}
-    assert answer["Cache-Control"] == "no-store"
+def test_ready_when_all_checks_pass(db: None, client: Client) -> None:
+    response = client.get("/healthz/ready")
+    assert response.json() == {"status": "ready", "checks": {"postgresql": "ok", "migrations": "ok", "valkey": "ok"}}
+    assert response["Cache-Control"] == "no-store"
 
 
-def test_without_valkey_it_is_degraded_and_gets_requests_all_the_same(db: None, client: Client, settings: Any) -> None:
+def test_readiness_is_degraded_but_200_without_valkey(db: None, client: Client, settings: Any) -> None:
     settings.REDIS_URL = "redis://127.0.0.1:1/0"
-    answer = client.get("/healthz/ready")
-    assert answer.status_code == 200
+    response = client.get("/healthz/ready")
+    assert response.status_code == 200
     checks = {"postgresql": "ok", "migrations": "ok", "valkey": "down (ConnectionError)"}
-    assert answer.json() == {"status": "degraded", "checks": checks}
+    assert response.json() == {"status": "degraded", "checks": checks}
 
 
-def test_it_connects_with_the_options_that_pages_connect_with(
+def test_readiness_uses_the_application_connection_options(
     db: None, client: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The test server has no TLS, so these options would also make every page fail."""
@@ -47,18 +47,18 @@ def test_it_connects_with_the_options_that_pages_connect_with(
 def test_not_ready_without_postgresql(db: None, client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
     nowhere = {**connection.get_connection_params(), "host": "127.0.0.1", "port": "1"}
     monkeypatch.setattr(connection, "get_connection_params", lambda: nowhere)
-    answer = client.get("/healthz/ready")
-    assert answer.status_code == 503
-    assert answer["Retry-After"] == "5"
-    assert answer.json()["detail"] == "Not ready: postgresql, migrations."
-    assert answer.json()["checks"]["postgresql"] == "down (OperationalError)"
+    response = client.get("/healthz/ready")
+    assert response.status_code == 503
+    assert response["Retry-After"] == "5"
+    assert response.json()["detail"] == "Not ready: postgresql, migrations."
+    assert response.json()["checks"]["postgresql"] == "down (OperationalError)"
 
 
-def test_not_ready_while_a_migration_is_to_apply(db: None, client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_not_ready_while_a_migration_is_pending(db: None, client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
     from api.monitoring import health
 
-    known = health.list_known_migrations() | {("registry", "9999_tomorrow")}
-    monkeypatch.setattr(health, "list_known_migrations", lambda: known)
-    answer = client.get("/healthz/ready")
-    assert answer.status_code == 503
-    assert answer.json()["checks"]["migrations"] == "1 to apply"
+    migrations = health.list_known_migrations() | {("registry", "9999_tomorrow")}
+    monkeypatch.setattr(health, "list_known_migrations", lambda: migrations)
+    response = client.get("/healthz/ready")
+    assert response.status_code == 503
+    assert response.json()["checks"]["migrations"] == "1 to apply"

@@ -22,10 +22,10 @@ from registry.models import DeadLetterSource, Environment, Integration, LedgerRe
 from registry.services.monitoring import heartbeat
 from tests import letters
 from tests.api.checked import CheckedClient
-from tests.api.conftest import Issue, with_token
+from tests.api.conftest import TokenFactory, make_token_client
 
 
-def numbers(client: Client) -> dict[str, float]:
+def scrape_metrics(client: Client) -> dict[str, float]:
     text = client.get("/metrics").content.decode()
     return {
         f"{sample.name}{{{','.join(f'{k}={v}' for k, v in sample.labels.items())}}}": sample.value
@@ -34,10 +34,10 @@ def numbers(client: Client) -> dict[str, float]:
     }
 
 
-def test_what_is_in_the_registry_is_told(approved: Integration, client: Client) -> None:
-    told = numbers(client)
+def test_metrics_count_integrations_reviews_and_releases(approved: Integration, client: Client) -> None:
+    samples = scrape_metrics(client)
     assert {
-        name: told[name] for name in told if name.startswith(("registry_i", "registry_re", "registry_outbox_w"))
+        name: samples[name] for name in samples if name.startswith(("registry_i", "registry_re", "registry_outbox_w"))
     } == {
         "registry_integrations{state=active}": 1,
         "registry_reviews_open{}": 0,
@@ -48,69 +48,69 @@ def test_what_is_in_the_registry_is_told(approved: Integration, client: Client) 
         "registry_release_number{environment=local}": 1,
         "registry_release_number{environment=staging}": 1,
         "registry_release_number{environment=production}": 1,
-        "registry_outbox_waiting{}": told["registry_outbox_waiting{}"],
+        "registry_outbox_waiting{}": samples["registry_outbox_waiting{}"],
     }
-    assert told["registry_outbox_waiting{}"] > 0
+    assert samples["registry_outbox_waiting{}"] > 0
 
 
 def test_an_open_review_has_an_age(review: Review, client: Client) -> None:
-    told = numbers(client)
-    assert told["registry_reviews_open{}"] == 1
-    assert told["registry_reviews_oldest_open_seconds{}"] >= 0
+    samples = scrape_metrics(client)
+    assert samples["registry_reviews_open{}"] == 1
+    assert samples["registry_reviews_oldest_open_seconds{}"] >= 0
 
 
-def test_dead_letters_are_counted_and_the_books_checked(approved: Integration, ops: Person, client: Client) -> None:
-    at = letters.broker(Environment.objects.get(slug="production"))
-    source = letters.source(approved, at, by=ops, place="orders.dead", depth=7, looked_at=timezone.now())
+def test_metrics_report_dead_letters_and_ledger_imbalance(approved: Integration, ops: Person, client: Client) -> None:
+    broker = letters.create_broker(Environment.objects.get(slug="production"))
+    source = letters.create_source(approved, broker, by=ops, place="orders.dead", depth=7, looked_at=timezone.now())
     source.oldest_at = timezone.now() - timedelta(hours=1)
     source.trouble = "RabbitMQ does not answer."
     source.save()
-    letters.letter(source)
+    letters.create_letter(source)
     ledger.check()
-    told = numbers(client)
-    place = "environment=production,integration=orders-to-payments"
-    assert told["registry_ledger_imbalance{}"] == 0
-    assert told[f"registry_dead_letters{{{place},state=open}}"] == 1
-    assert told[f"registry_dead_letter_depth{{{place},place=orders.dead}}"] == 7
-    assert told[f"registry_dead_letter_oldest_seconds{{{place},place=orders.dead}}"] == pytest.approx(3_600, abs=60)
-    assert told[f"registry_dead_letter_source_up{{{place},place=orders.dead}}"] == 0
+    samples = scrape_metrics(client)
+    labels = "environment=production,integration=orders-to-payments"
+    assert samples["registry_ledger_imbalance{}"] == 0
+    assert samples[f"registry_dead_letters{{{labels},state=open}}"] == 1
+    assert samples[f"registry_dead_letter_depth{{{labels},place=orders.dead}}"] == 7
+    assert samples[f"registry_dead_letter_oldest_seconds{{{labels},place=orders.dead}}"] == pytest.approx(3_600, abs=60)
+    assert samples[f"registry_dead_letter_source_up{{{labels},place=orders.dead}}"] == 0
     DeadLetterSource.objects.update(harvested=3)
     assert ledger.check() == 2
-    assert numbers(client)["registry_ledger_imbalance{}"] == 2
+    assert scrape_metrics(client)["registry_ledger_imbalance{}"] == 2
 
 
-def test_how_old_the_count_of_dead_letters_is_stands_beside_it(
-    approved: Integration, ops: Person, client: Client
-) -> None:
+def test_metrics_report_the_age_of_the_ledger_check(approved: Integration, ops: Person, client: Client) -> None:
     hour_ago = timezone.now() - timedelta(hours=1)
-    at = letters.broker(Environment.objects.get(slug="production"))
-    source = letters.source(approved, at, by=ops, created_at=hour_ago)
-    assert numbers(client)["registry_ledger_checked_seconds{}"] == pytest.approx(3_600, abs=60)
+    broker = letters.create_broker(Environment.objects.get(slug="production"))
+    source = letters.create_source(approved, broker, by=ops, created_at=hour_ago)
+    assert scrape_metrics(client)["registry_ledger_checked_seconds{}"] == pytest.approx(3_600, abs=60)
     ledger.check()
-    assert numbers(client)["registry_ledger_checked_seconds{}"] < 60
+    assert scrape_metrics(client)["registry_ledger_checked_seconds{}"] < 60
     # Without new checks, the last result is returned together with its age.
-    letters.letter(source)
+    letters.create_letter(source)
     LedgerReading.objects.update(at=hour_ago)
-    told = numbers(client)
-    assert told["registry_ledger_checked_seconds{}"] == pytest.approx(3_600, abs=60)
-    assert not [name for name in told if name.startswith("registry_dead_letters{")]
+    samples = scrape_metrics(client)
+    assert samples["registry_ledger_checked_seconds{}"] == pytest.approx(3_600, abs=60)
+    assert not [name for name in samples if name.startswith("registry_dead_letters{")]
 
 
-def test_a_scrape_counts_no_letters(approved: Integration, client: Client, django_assert_num_queries: Any) -> None:
-    with django_assert_num_queries(20) as asked:
+def test_scrape_does_not_query_dead_letter_tables(
+    approved: Integration, client: Client, django_assert_num_queries: Any
+) -> None:
+    with django_assert_num_queries(20) as queries:
         client.get("/metrics")
-    read = " ".join(each["sql"] for each in asked.captured_queries)
-    assert not re.search(r"registry_(deadletter|ledger)\b", read)
+    sql = " ".join(query["sql"] for query in queries.captured_queries)
+    assert not re.search(r"registry_(deadletter|ledger)\b", sql)
 
 
-def test_reads_of_settings_are_counted_by_result(approved: Integration, client: Client, issue: Issue) -> None:
-    before = numbers(client)
-    service = with_token(issue("order-service", "production")[1])
+def test_reads_of_settings_are_counted_by_result(approved: Integration, client: Client, issue: TokenFactory) -> None:
+    before = scrape_metrics(client)
+    service = make_token_client(issue("order-service", "production")[1])
     etag = service.get("/api/v1/settings/orders-to-payments")["ETag"]
     service.get("/api/v1/settings/orders-to-payments", headers={"If-None-Match": etag})
     service.get("/api/v1/settings/other")
     CheckedClient().get("/api/v1/settings")
-    after = numbers(client)
+    after = scrape_metrics(client)
     grown = {
         result: after[key] - before.get(key, 0)
         for result in ("sent", "not_modified", "not_found", "token_refused")
@@ -123,11 +123,11 @@ def test_requests_are_counted_by_route_and_never_by_address(db: None, client: Cl
     for number in range(5):
         client.get(f"/api/v1/integrations/some-{number}")
     client.generic("BREW", "/healthz/live")
-    told = numbers(client)
+    samples = scrape_metrics(client)
     key = "registry_http_requests_total{method=GET,route=api/v1/integrations/<name:slug>,status=401}"
-    assert told[key] >= 5
-    assert not any("some-1" in name for name in told)
-    assert any("method=other" in name for name in told)
+    assert samples[key] >= 5
+    assert not any("some-1" in name for name in samples)
+    assert any("method=other" in name for name in samples)
 
 
 @pytest.mark.parametrize(
@@ -141,30 +141,30 @@ def test_requests_are_counted_by_route_and_never_by_address(db: None, client: Cl
         ("127.0.0.1", {"Via": "1.1 proxy"}, 403),
     ],
 )
-def test_only_this_machine_sees_them_unless_told_otherwise(
+def test_metrics_are_local_only_by_default(
     db: None, client: Client, address: str, headers: dict[str, str], status: int
 ) -> None:
     assert client.get("/metrics", REMOTE_ADDR=address, headers=headers).status_code == status
 
 
-def test_a_token_opens_them_to_its_holder_alone(db: None, client: Client, settings: Any) -> None:
+def test_metrics_token_is_required_when_configured(db: None, client: Client, settings: Any) -> None:
     settings.METRICS_TOKEN = "let-me-see"
     for header, status in [("Bearer let-me-see", 200), ("Bearer other", 403), ("Bearer é", 403)]:
         assert client.get("/metrics", headers={"Authorization": header}).status_code == status
     assert client.get("/metrics").status_code == 403
 
 
-def test_they_can_be_opened_to_everybody(db: None, client: Client, settings: Any) -> None:
+def test_metrics_can_be_made_public(db: None, client: Client, settings: Any) -> None:
     settings.METRICS_OPEN = True
     assert client.get("/metrics", REMOTE_ADDR="10.0.0.7").status_code == 200
 
 
-def test_requests_are_told_even_while_the_database_is_down(
+def test_request_metrics_are_served_while_the_database_is_down(
     db: None, client: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     from django.db import OperationalError
 
-    def refuse(*given: Any) -> None:
+    def refuse(*args: Any) -> None:
         raise OperationalError("gone")
 
     with monkeypatch.context() as patch:
@@ -180,12 +180,12 @@ def test_counts_of_several_processes_are_summed(tmp_path: Path) -> None:
     environment = {**os.environ, "PROMETHEUS_MULTIPROC_DIR": str(tmp_path), "DJANGO_SETTINGS_MODULE": "server.settings"}
     for _ in range(2):
         subprocess.run([sys.executable, "-c", script], env=environment, check=True)
-    told = subprocess.run([sys.executable, "-c", read], env=environment, check=True, capture_output=True, text=True)
-    assert 'registry_settings_requests_total{result="sent"} 4.0' in told.stdout
+    process = subprocess.run([sys.executable, "-c", read], env=environment, check=True, capture_output=True, text=True)
+    assert 'registry_settings_requests_total{result="sent"} 4.0' in process.stdout
 
 
-def test_how_long_no_worker_was_heard_of_is_told(db: None, client: Client) -> None:
+def test_metrics_report_worker_silence(db: None, client: Client) -> None:
     cache.set(heartbeat.KEY, time.time() - 90, None)
-    assert 90 <= numbers(client)["registry_worker_silent_seconds{}"] < 120
+    assert 90 <= scrape_metrics(client)["registry_worker_silent_seconds{}"] < 120
     tasks.keep_time()
-    assert numbers(client)["registry_worker_silent_seconds{}"] < 30
+    assert scrape_metrics(client)["registry_worker_silent_seconds{}"] < 30

@@ -16,7 +16,7 @@ from registry.services.monitoring import prometheus
 from server.demo_clients.alerting import Notification, find_programs, run
 from server.processes import read_last_lines
 from tests import landscape
-from tests.api.conftest import Issue
+from tests.api.conftest import TokenFactory
 from tests.programs import find_program
 
 pytestmark = pytest.mark.faults
@@ -45,14 +45,14 @@ RECEIVER = "webhook: https://on-call.example.com/checkout"
 
 @pytest.fixture
 def design_document() -> dict[str, Any]:
-    return landscape.document(monitoring=MONITORING)
+    return landscape.build_document(monitoring=MONITORING)
 
 
 def test_an_open_circuit_breaker_notifies_the_receiver_and_prevents_a_release(
     transactional_db: None,
     live_server: Any,
     approved: Integration,
-    issue: Issue,
+    issue: TokenFactory,
     oncall: Person,
     settings: Any,
     tmp_path: Path,
@@ -61,7 +61,7 @@ def test_an_open_circuit_breaker_notifies_the_receiver_and_prevents_a_release(
         find_program("prometheus")
     settings.METRICS_TOKEN = "let-me-see"
     _, token = tokens.issue_personal(name="Alertmanager", person=oncall, by=oncall)
-    _, of_service = issue("order-service", "production")
+    _, service_token = issue("order-service", "production")
     url = f"{live_server.url}/api/v1"
 
     def read(path: str, **parameters: str) -> httpx.Response:
@@ -71,27 +71,34 @@ def test_an_open_circuit_breaker_notifies_the_receiver_and_prevents_a_release(
     started_at = timezone.now().isoformat()
 
     def report(breaker: str) -> None:
-        told = {"release": 1, "breakers": {"payments-api": {"state": breaker, "since": started_at}}}
-        body = {"instance": "one", "sdk": "python", "started_at": started_at, "integrations": {approved.slug: told}}
-        headers = {"Authorization": f"Bearer {of_service}"}
+        integration_report = {"release": 1, "breakers": {"payments-api": {"state": breaker, "since": started_at}}}
+        body = {
+            "instance": "one",
+            "sdk": "python",
+            "started_at": started_at,
+            "integrations": {approved.slug: integration_report},
+        }
+        headers = {"Authorization": f"Bearer {service_token}"}
         httpx.post(f"{url}/instances", json=body, headers=headers, timeout=60).raise_for_status()
 
     notified: list[Notification] = []
 
-    def received() -> set[tuple[str, str]]:
-        return {(each.alert, each.status) for each in notified if each.receiver == RECEIVER}
+    def list_received() -> set[tuple[str, str]]:
+        return {
+            (notification.alert, notification.status) for notification in notified if notification.receiver == RECEIVER
+        }
 
     def check() -> str:
         checks = read(f"integrations/{approved.slug}/can-release", environment="production").json()["checks"]
-        return next(str(each["state"]) for each in checks if each["name"] == "alerts")
+        return next(str(release_check["state"]) for release_check in checks if release_check["name"] == "alerts")
 
     def report_until(breaker: str, *, alert: str, release_check: str) -> None:
         """Report a circuit breaker repeatedly, as instances do, until the receiver and the registry know the alert."""
         deadline = time.monotonic() + MAX_SECONDS
-        while ("IntegrationCircuitOpen", alert) not in received() or check() != release_check:
+        while ("IntegrationCircuitOpen", alert) not in list_received() or check() != release_check:
             if time.monotonic() > deadline:
                 logs = [read_last_lines(tmp_path / f"{name}.log") for name in ("prometheus", "alertmanager")]
-                pytest.fail("\n".join([f"The receiver got {received()}, and the release check {check()}.", *logs]))
+                pytest.fail("\n".join([f"The receiver got {list_received()}, and the release check {check()}.", *logs]))
             report(breaker)
             time.sleep(0.5)
 

@@ -9,48 +9,48 @@ from registry.models import Environment, Integration, Person
 from registry.monitoring import RENDERINGS
 from tests import landscape
 from tests.api.checked import CheckedClient
-from tests.api.conftest import Speak
+from tests.api.conftest import ClientFactory
 
-ONE = "/api/v1/integrations/orders-to-payments/monitoring"
+DETAIL = "/api/v1/integrations/orders-to-payments/monitoring"
 ALL = "/api/v1/monitoring"
 
 
 @pytest.fixture
-def reader(mallory: Person, speak: Speak) -> CheckedClient:
+def reader(mallory: Person, speak: ClientFactory) -> CheckedClient:
     return speak(mallory)
 
 
-@pytest.mark.parametrize("where", [ONE, ALL])
-@pytest.mark.parametrize("rendering", RENDERINGS, ids=lambda each: each.name)
-def test_a_file_is_read_once_until_it_changes(
+@pytest.mark.parametrize("where", [DETAIL, ALL])
+@pytest.mark.parametrize("rendering", RENDERINGS, ids=lambda rendering: rendering.name)
+def test_rendered_file_returns_304_until_changed(
     approved: Integration, reader: CheckedClient, django_assert_num_queries: Any, where: str, rendering: Any
 ) -> None:
     with django_assert_num_queries(6):
-        answer = reader.get(f"{where}/{rendering.name}")
-    assert answer.status_code == 200
-    assert answer["Content-Type"] == f"{rendering.media_type}; charset=utf-8"
-    assert answer.content
-    held = {"If-None-Match": answer["ETag"]}
+        response = reader.get(f"{where}/{rendering.name}")
+    assert response.status_code == 200
+    assert response["Content-Type"] == f"{rendering.media_type}; charset=utf-8"
+    assert response.content
+    conditional_headers = {"If-None-Match": response["ETag"]}
     with django_assert_num_queries(3):
-        again = reader.get(f"{where}/{rendering.name}", headers=held)
+        again = reader.get(f"{where}/{rendering.name}", headers=conditional_headers)
     assert (again.status_code, again.content) == (304, b"")
     Environment.objects.filter(slug="staging").update(is_production=True)
-    assert reader.get(f"{where}/{rendering.name}", headers=held).status_code == 200
+    assert reader.get(f"{where}/{rendering.name}", headers=conditional_headers).status_code == 200
 
 
 def test_only_integrations_in_force_are_written(approved: Integration, draft: Any, reader: CheckedClient) -> None:
     groups = yaml.safe_load(reader.get(f"{ALL}/prometheus-rules").content)["groups"]
-    assert [each["name"] for each in groups] == ["orders-to-payments"]
+    assert [group["name"] for group in groups] == ["orders-to-payments"]
     Integration.objects.update(state=Integration.State.RETIRED)
     assert yaml.safe_load(reader.get(f"{ALL}/prometheus-rules").content) == {"groups": []}
-    assert reader.get(f"{ONE}/prometheus-rules").status_code == 404
+    assert reader.get(f"{DETAIL}/prometheus-rules").status_code == 404
 
 
-def test_other_names_are_refused_with_those_that_exist(approved: Integration, reader: CheckedClient) -> None:
-    for where in (ONE, ALL):
-        answer = reader.get(f"{where}/nagios")
-        assert answer.status_code == 404
-        assert "prometheus-rules" in answer.json()["fix"]
+def test_unknown_rendering_lists_the_known_names(approved: Integration, reader: CheckedClient) -> None:
+    for where in (DETAIL, ALL):
+        response = reader.get(f"{where}/nagios")
+        assert response.status_code == 404
+        assert "prometheus-rules" in response.json()["fix"]
 
 
 ROUTES = [{"condition": "Anything", "channel": "slack", "target": target} for target in ("#checkout", "#payments")]
@@ -67,17 +67,17 @@ BREAKER = {
 class TestRecordWithAlerts:
     @pytest.fixture
     def design_document(self) -> dict[str, Any]:
-        document = landscape.document(monitoring={"metrics": [BREAKER], "alert_routes": ROUTES})
+        document = landscape.build_document(monitoring={"metrics": [BREAKER], "alert_routes": ROUTES})
         document["contracts"][0]["policy"].setdefault("circuit_breaker", {})["alert_after_seconds"] = 17
         return document
 
     def test_the_breaker_alert_has_the_delay_of_the_contract(
         self, approved: Integration, reader: CheckedClient
     ) -> None:
-        [group] = yaml.safe_load(reader.get(f"{ONE}/prometheus-rules").content)["groups"]
+        [group] = yaml.safe_load(reader.get(f"{DETAIL}/prometheus-rules").content)["groups"]
         assert [rule["for"] for rule in group["rules"] if rule.get("alert") == "IntegrationCircuitOpen"] == ["17s"]
 
-    def test_each_slack_route_has_its_own_secret_beside_the_shared_one(
+    def test_each_slack_route_has_its_own_and_a_shared_secret(
         self, approved: Integration, reader: CheckedClient
     ) -> None:
         def list_secrets(query: str) -> list[str]:

@@ -10,7 +10,7 @@ from registry.models import Integration
 from registry.models.instances import LATENCY_BUCKETS_MS
 from registry.services.live import instances
 from registry.services.live.instances import Breaker, BreakerState, Counters, IntegrationReport
-from tests.api.monitoring.test_metrics import numbers
+from tests.api.monitoring.test_metrics import scrape_metrics
 from tests.landscape import Catalog
 
 PLACE = "contract=payments-api,environment=production,integration=orders-to-payments"
@@ -19,7 +19,7 @@ PLACE = "contract=payments-api,environment=production,integration=orders-to-paym
 def report(catalog: Catalog, state: BreakerState, instance: str = "one", **counted: int) -> None:
     now = timezone.now()
     latency = (4, *[0] * (len(LATENCY_BUCKETS_MS) - 1), 1, 40_000)
-    told = IntegrationReport(
+    reported = IntegrationReport(
         release=1,
         breakers={name: Breaker(state, now) for name in ("payments-api", "invented")},
         counters={"payments-api": Counters(**counted, latency=latency)},
@@ -30,16 +30,18 @@ def report(catalog: Catalog, state: BreakerState, instance: str = "one", **count
         instance=instance,
         sdk="python 0.1",
         started_at=now - timedelta(seconds=30),
-        integrations={"orders-to-payments": told},
+        integrations={"orders-to-payments": reported},
     )
 
 
-def test_calls_breakers_and_durations_are_told(approved: Integration, catalog: Catalog, client: Client) -> None:
+def test_metrics_report_calls_breakers_and_latency(approved: Integration, catalog: Catalog, client: Client) -> None:
     report(catalog, "open", calls=5, failures=4, retries=3, rejected=2, timeouts=1, attempts=8, failed_attempts=7)
     report(catalog, "half_open", "two")
-    told = {name: value for name, value in numbers(client).items() if name.startswith("registry_integration_")}
-    buckets = {name: told.pop(name) for name in [*told] if "_bucket" in name}
-    assert told == {
+    samples = {
+        name: value for name, value in scrape_metrics(client).items() if name.startswith("registry_integration_")
+    }
+    buckets = {name: samples.pop(name) for name in [*samples] if "_bucket" in name}
+    assert samples == {
         f"registry_integration_requests_total{{{PLACE}}}": 5,
         f"registry_integration_failures_total{{{PLACE}}}": 4,
         f"registry_integration_attempts_total{{{PLACE}}}": 8,
@@ -56,9 +58,11 @@ def test_calls_breakers_and_durations_are_told(approved: Integration, catalog: C
 
 
 @pytest.mark.parametrize("state", ["retired", "active"])
-def test_only_what_is_served_is_told(approved: Integration, catalog: Catalog, client: Client, state: str) -> None:
+def test_retired_integrations_have_no_traffic_metrics(
+    approved: Integration, catalog: Catalog, client: Client, state: str
+) -> None:
     report(catalog, "closed", calls=5)
     Integration.objects.update(state=state)
-    assert any("orders-to-payments" in name and "_integration_" in name for name in numbers(client)) == (
+    assert any("orders-to-payments" in name and "_integration_" in name for name in scrape_metrics(client)) == (
         state == "active"
     )

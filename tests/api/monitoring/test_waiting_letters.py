@@ -11,20 +11,20 @@ from registry.dead_letters import ledger
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person, RedriveJob
 from registry.services.monitoring import current
 from tests import letters
-from tests.api.monitoring.test_metrics import numbers
+from tests.api.monitoring.test_metrics import scrape_metrics
 
 GAUGE = "registry_dead_letters_waiting{environment=production,integration=orders-to-payments,place=dead}"
 
 
 def add_source(integration: Integration, by: Person, **fields: Any) -> DeadLetterSource:
-    broker = letters.broker(Environment.objects.get(slug="production"))
-    return letters.source(integration, broker, by=by, place="dead", **fields)
+    broker = letters.create_broker(Environment.objects.get(slug="production"))
+    return letters.create_source(integration, broker, by=by, place="dead", **fields)
 
 
 def count_waiting(client: Client) -> float | None:
     """Return the metric, which must be the number on the monitoring page."""
     ledger.check()
-    waiting = numbers(client).get(GAUGE)
+    waiting = scrape_metrics(client).get(GAUGE)
     rows = current.load_by_environment(Integration.objects.get())
     assert [row.dead_letters for row in rows if row.environment.slug == "production"] == [waiting]
     return waiting
@@ -35,9 +35,9 @@ def test_collected_messages_wait_until_they_are_decided(
     approved: Integration, ops: Person, client: Client, mode: str, depth: int
 ) -> None:
     source = add_source(approved, ops, mode=mode, depth=depth)
-    first, second = letters.letter(source), letters.letter(source)
+    first, second = letters.create_letter(source), letters.create_letter(source)
     assert count_waiting(client) == 2
-    letters.sent_again(first, by=ops)
+    letters.create_redrive_attempt(first, by=ops)
     assert ledger.move(second, DeadLetter.State.PARKED, by=ops, reason="For the next release")
     assert count_waiting(client) == 0
 
@@ -55,14 +55,14 @@ def test_messages_that_cannot_be_collected_wait_too(
     approved: Integration, ops: Person, client: Client, mode: str, expected: int
 ) -> None:
     hour_ago = timezone.now() - timedelta(hours=1)
-    letters.letter(add_source(approved, ops, mode=mode, depth=5, read_through_at=hour_ago))
+    letters.create_letter(add_source(approved, ops, mode=mode, depth=5, read_through_at=hour_ago))
     assert count_waiting(client) == expected
 
 
 def test_messages_of_a_paused_redrive_wait(approved: Integration, ops: Person, client: Client) -> None:
     source = add_source(approved, ops)
-    letters.sent_again(letters.letter(source), by=ops)
-    assert ledger.move(letters.letter(source), DeadLetter.State.QUEUED)
+    letters.create_redrive_attempt(letters.create_letter(source), by=ops)
+    assert ledger.move(letters.create_letter(source), DeadLetter.State.QUEUED)
     assert count_waiting(client) == 0
     RedriveJob.objects.update(state=RedriveJob.State.PAUSED, paused_because="Too many failed again.")
     assert count_waiting(client) == 1

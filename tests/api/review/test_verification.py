@@ -3,15 +3,17 @@
 from registry import signing
 from registry.models import Integration, Person, Release, Review
 from tests.api.checked import CheckedClient
-from tests.api.conftest import Speak
+from tests.api.conftest import ClientFactory
 
 
-def test_a_text_is_verified_by_its_hash_and_by_an_etag(approved: Integration, speak: Speak, ann: Person) -> None:
+def test_a_text_is_verified_by_its_hash_and_by_an_etag(
+    approved: Integration, speak: ClientFactory, ann: Person
+) -> None:
     client, digest = speak(ann), Review.objects.get().content_hash
-    found = client.get(f"/api/v1/verify/{digest}").json()
-    assert (found["genuine"], found["approved"], found["page"]) == (True, True, f"/verify/{digest}/")
-    [review] = found["reviews"]
-    assert [each["name"] for each in review["signatures"]] == [
+    body = client.get(f"/api/v1/verify/{digest}").json()
+    assert (body["genuine"], body["approved"], body["page"]) == (True, True, f"/verify/{digest}/")
+    [review] = body["reviews"]
+    assert [signature["name"] for signature in review["signatures"]] == [
         "Ann Archer",
         "Cora Cole",
         "Paul Pratt",
@@ -19,10 +21,10 @@ def test_a_text_is_verified_by_its_hash_and_by_an_etag(approved: Integration, sp
         "Zoe Zimmer",
     ]
     etag = Release.objects.filter(environment__slug="production").get().etag.strip('"')
-    assert client.get(f"/api/v1/verify/{etag}").json() == found
+    assert client.get(f"/api/v1/verify/{etag}").json() == body
 
 
 def test_the_keys_are_public(db: None) -> None:
-    answer = CheckedClient().get("/api/v1/keys")
-    assert answer["Access-Control-Allow-Origin"] == "*"
-    assert {each["id"]: each["key"] for each in answer.json()["keys"]} == signing.export_public_keys()
+    response = CheckedClient().get("/api/v1/keys")
+    assert response["Access-Control-Allow-Origin"] == "*"
+    assert {key["id"]: key["key"] for key in response.json()["keys"]} == signing.export_public_keys()

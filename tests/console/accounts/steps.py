@@ -14,24 +14,24 @@ from registry.models import Event
 from registry.services import outbox
 
 NEW_PASSWORD = "plum-harbour-41"
-CHOSEN = {"new_password": NEW_PASSWORD, "repeated": NEW_PASSWORD}
+NEW_PASSWORD_FORM = {"new_password": NEW_PASSWORD, "repeated": NEW_PASSWORD}
 
 
-def sign_in(client: Client, username: str, password: str = "", **more: Any) -> Any:
-    return client.post("/sign-in/", {"username": username, "password": password or username}, **more)
+def sign_in(client: Client, username: str, password: str = "", **extra: Any) -> Any:
+    return client.post("/sign-in/", {"username": username, "password": password or username}, **extra)
 
 
 def is_signed_in(client: Client) -> bool:
     return client.get("/notices/count/").status_code == 200
 
 
-def mailed_link() -> str:
+def get_mailed_link() -> str:
     """Deliver all e-mails, and return the path and query of the last link to a sign-in page."""
     outbox.deliver()
-    return str(re.findall(r"/sign-in/\S+", " ".join(str(each.body) for each in mail.outbox))[-1])
+    return str(re.findall(r"/sign-in/\S+", " ".join(str(message.body) for message in mail.outbox))[-1])
 
 
-def app_code(secret: str, *, steps_ahead: int = 0) -> str:
+def generate_app_code(secret: str, *, steps_ahead: int = 0) -> str:
     generator = TOTP(base64.b32decode(secret.replace(" ", "")), 6, SHA1(), 30)
     return generator.generate(time.time() + 30 * steps_ahead).decode()
 
@@ -39,11 +39,11 @@ def app_code(secret: str, *, steps_ahead: int = 0) -> str:
 def add_app(client: Client, password: str) -> tuple[str, list[str]]:
     """Add an authenticator app, and return its secret and the recovery codes."""
     secret = client.get("/account/security/app/").context["secret"]
-    answer = client.post("/account/security/app/", {"code": app_code(secret), "password": password})
-    return secret, answer.context["codes"]
+    response = client.post("/account/security/app/", {"code": generate_app_code(secret), "password": password})
+    return secret, response.context["codes"]
 
 
-def logged() -> list[str]:
+def list_person_events() -> list[str]:
     """Return the kinds of all events about users, without their common prefix."""
     kinds = Event.objects.filter(kind__startswith="person.").order_by("id").values_list("kind", flat=True)
-    return [each.removeprefix("person.") for each in kinds]
+    return [kind.removeprefix("person.") for kind in kinds]

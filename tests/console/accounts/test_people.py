@@ -16,12 +16,12 @@ from registry.models import (
 from registry.services.accounts import people, tokens
 from registry.services.accounts.people import Access
 from tests.console.accounts.steps import (
-    CHOSEN,
     NEW_PASSWORD,
+    NEW_PASSWORD_FORM,
     add_app,
+    get_mailed_link,
     is_signed_in,
-    logged,
-    mailed_link,
+    list_person_events,
     sign_in,
 )
 from tests.console.browsing import browse, text
@@ -32,13 +32,13 @@ NINA = {"name": "Nina Novak", "username": "nina", "email": "nina@example.com"}
 def test_an_invited_person_chooses_a_password_and_has_their_access(client, ada, catalog):
     access = {"roles": "architects", "teams": "checkout", "leads": "payments", "is_external": "on"}
     browse(ada).post("/people/invite/", NINA | access)
-    link = mailed_link()
-    client.post(link, CHOSEN)
+    link = get_mailed_link()
+    client.post(link, NEW_PASSWORD_FORM)
     assert is_signed_in(client)
     assert Client().get(link).status_code == 410
     expected = {"groups": ["architects"], "teams": ["checkout", "payments"], "leads": ["payments"], "is_external": True}
     assert people.get_access(Person.objects.get(username="nina")).to_event_data() == expected
-    assert logged() == ["invited", "invitation_accepted", "signed_in"]
+    assert list_person_events() == ["invited", "invitation_accepted", "signed_in"]
 
 
 def test_invalid_invitations_are_explained_at_their_field(ada, settings):
@@ -47,7 +47,7 @@ def test_invalid_invitations_are_explained_at_their_field(ada, settings):
         assert list(client.post("/people/invite/", NINA | {field: value}).context["form"].errors) == [field]
     settings.PUBLIC_URL = ""
     assert "PUBLIC_URL" in text(client.post("/people/invite/", NINA))
-    assert logged() == []
+    assert list_person_events() == []
 
 
 def test_only_administrators_manage_people(ann, zoe):
@@ -68,7 +68,7 @@ def test_a_change_of_access_is_logged_with_before_and_after(ada, cora, catalog):
 
 
 def test_many_teams_are_entered_by_name(ada, ann):
-    Team.objects.bulk_create(Team(slug=f"t{each}", name="Team") for each in range(people_forms.MAX_CHECKBOXES + 1))
+    Team.objects.bulk_create(Team(slug=f"t{number}", name="Team") for number in range(people_forms.MAX_CHECKBOXES + 1))
     client = browse(ada)
     assert client.post(f"/people/{ann.pk}/", {"teams": "t1, nope"}).status_code == 400
     client.post(f"/people/{ann.pk}/", {"teams": "T2,t1"})
@@ -82,8 +82,8 @@ def test_administrators_cannot_lock_themselves_out(ada):
         403,
         403,
     ]
-    for more in ({"is_external": "on"}, {"roles": ["administrators", "auditors"]}):
-        assert client.post(f"/people/{ada.pk}/", {"roles": "administrators", **more}).status_code == 400
+    for fields in ({"is_external": "on"}, {"roles": ["administrators", "auditors"]}):
+        assert client.post(f"/people/{ada.pk}/", {"roles": "administrators", **fields}).status_code == 400
     assert client.get("/people/").status_code == 200
 
 
@@ -100,12 +100,12 @@ def test_deactivation_stops_sessions_and_tokens(client, ada, ann):
 
 def test_a_new_invitation_replaces_all_ways_to_sign_in(client, ada, ann):
     add_app(browse(ann), "ann")
-    sent = []
+    invitation_links = []
     for _ in range(2):
         browse(ada).post(f"/people/{ann.pk}/invite/")
-        sent.append(mailed_link())
+        invitation_links.append(get_mailed_link())
     assert sign_in(client, "ann").status_code == 200
-    assert [Client().post(link, CHOSEN).status_code for link in sent] == [410, 302]
+    assert [Client().post(link, NEW_PASSWORD_FORM).status_code for link in invitation_links] == [410, 302]
     assert sign_in(client, "ann", NEW_PASSWORD)["Location"] == "/"
 
 
@@ -113,7 +113,7 @@ def test_the_first_administrator_comes_from_a_command(client, ada):
     printed = io.StringIO()
     for _ in range(2):
         call_command("create_administrator", "nina", "--email", "nina@example.com", stdout=printed)
-    client.post(printed.getvalue().split()[-1], CHOSEN)
+    client.post(printed.getvalue().split()[-1], NEW_PASSWORD_FORM)
     assert [client.get(page).status_code for page in ("/people/", "/admin/registry/person/")] == [200, 200]
     with pytest.raises(CommandError, match="username"):
         call_command("create_administrator", "nina", "--email", "nina@example.com")
@@ -121,7 +121,7 @@ def test_the_first_administrator_comes_from_a_command(client, ada):
     assert [client.get(page, follow=True).status_code for page in ("/people/", "/admin/")] == [403, 403]
 
 
-def test_queries_and_search(ada, cora, catalog, django_assert_num_queries):
+def test_people_pages_query_counts_and_search(ada, cora, catalog, django_assert_num_queries):
     client = browse(ada)
     for page, queries in {"": 6, "invite/": 5, f"{cora.pk}/": 8}.items():
         with django_assert_num_queries(queries):

@@ -10,21 +10,31 @@ from prometheus_client import REGISTRY
 from registry.errors import NotAllowed
 from registry.models import Event, Passkey, Person, RecoveryCode, SignIn
 from registry.services.accounts import links, passwords, second_factors
-from tests.console.accounts.steps import CHOSEN, NEW_PASSWORD, add_app, app_code, is_signed_in, logged, sign_in
+from tests.console.accounts.steps import (
+    NEW_PASSWORD,
+    NEW_PASSWORD_FORM,
+    add_app,
+    generate_app_code,
+    is_signed_in,
+    list_person_events,
+    sign_in,
+)
 from tests.console.browsing import browse
 
 
-def failures(reason: str) -> float:
+def count_failures(reason: str) -> float:
     return REGISTRY.get_sample_value("registry_sign_in_failures_total", {"reason": reason}) or 0
 
 
 def test_failed_sign_ins_are_logged_and_counted_without_unknown_names(client, ann):
-    before = failures("password")
+    before = count_failures("password")
     sign_in(client, "ann", "wrong", REMOTE_ADDR="192.0.2.1")
     sign_in(client, "typed-my-password", "wrong")
-    found = Event.objects.filter(kind="person.sign_in_failed").order_by("id").values_list("subject", "origin_ip")
-    assert list(found) == [("person/ann", "192.0.2.1"), ("unknown person", "127.0.0.1")]
-    assert failures("password") == before + 2
+    failure_events = (
+        Event.objects.filter(kind="person.sign_in_failed").order_by("id").values_list("subject", "origin_ip")
+    )
+    assert list(failure_events) == [("person/ann", "192.0.2.1"), ("unknown person", "127.0.0.1")]
+    assert count_failures("password") == before + 2
 
 
 @pytest.mark.parametrize(
@@ -35,12 +45,12 @@ def test_failed_sign_ins_are_logged_and_counted_without_unknown_names(client, an
 def test_guessing_is_blocked_with_the_time_to_wait(client, ann, zoe, limit, name, address):
     for number in range(limit):
         assert sign_in(client, name.format(number), "wrong", REMOTE_ADDR=address.format(number)).status_code == 200
-    before = failures("blocked")
-    answer = sign_in(client, "ann", REMOTE_ADDR=address.format(99))
-    assert answer.status_code == 429
-    assert 1 < int(answer["Retry-After"]) <= 900
+    before = count_failures("blocked")
+    response = sign_in(client, "ann", REMOTE_ADDR=address.format(99))
+    assert response.status_code == 429
+    assert 1 < int(response["Retry-After"]) <= 900
     assert not is_signed_in(client)
-    assert (len(logged()), failures("blocked")) == (limit, before + 1)
+    assert (len(list_person_events()), count_failures("blocked")) == (limit, before + 1)
     assert sign_in(client, "zoe", REMOTE_ADDR="198.51.100.1").status_code == 302
 
 
@@ -49,22 +59,22 @@ def test_correct_passwords_from_one_office_are_not_limited(ann):
         assert passwords.authenticate("ann", "ann") == ann
 
 
-def test_with_a_second_factor_the_password_alone_opens_nothing(client, ann):
+def test_password_alone_does_not_sign_in_with_a_second_factor(client, ann):
     Person.objects.filter(pk=ann.pk).update(is_staff=True)
     secret, _ = add_app(browse(ann), "ann")
-    given = {"username": "ann", "password": "ann", "next": "/admin/"}
-    assert client.post("/admin/login/", given)["Location"] == "/sign-in/?next=/admin/"
-    assert client.post("/sign-in/", given)["Location"] == "/sign-in/code/"
-    assert client.post("/sign-in/new-password/", CHOSEN)["Location"] == "/sign-in/"
+    credentials = {"username": "ann", "password": "ann", "next": "/admin/"}
+    assert client.post("/admin/login/", credentials)["Location"] == "/sign-in/?next=/admin/"
+    assert client.post("/sign-in/", credentials)["Location"] == "/sign-in/code/"
+    assert client.post("/sign-in/new-password/", NEW_PASSWORD_FORM)["Location"] == "/sign-in/"
     assert [client.get(path).status_code for path in ("/", "/admin/", "/api/v1/integrations")] == [302, 302, 401]
-    assert client.post("/sign-in/code/", {"code": app_code(secret, steps_ahead=1)})["Location"] == "/admin/"
+    assert client.post("/sign-in/code/", {"code": generate_app_code(secret, steps_ahead=1)})["Location"] == "/admin/"
     assert client.get("/admin/").status_code == 200
     assert SignIn.objects.get().method == "second_factor"
 
 
 def test_each_code_works_once(ann):
     secret, codes = add_app(browse(ann), "ann")
-    for code in (app_code(secret, steps_ahead=1), codes[0].upper()):
+    for code in (generate_app_code(secret, steps_ahead=1), codes[0].upper()):
         for status in (302, 400):
             client = Client()
             sign_in(client, "ann")
@@ -75,7 +85,7 @@ def test_each_code_works_once(ann):
 def test_wrong_codes_are_limited_even_if_the_cache_forgets(client, ann):
     secret, codes = add_app(browse(ann), "ann")
     sign_in(client, "ann")
-    for code in ("x", "ü", "-", "١٢٣٤٥٦", app_code(secret, steps_ahead=100)):
+    for code in ("x", "ü", "-", "١٢٣٤٥٦", generate_app_code(secret, steps_ahead=100)):
         assert client.post("/sign-in/code/", {"code": code}).status_code == 400
     cache.clear()
     sign_in(client, "ann")
@@ -93,7 +103,7 @@ def test_a_new_password_ends_a_sign_in_that_waits_for_its_code(client, ann):
 def test_second_factors_only_change_with_the_password(ann):
     client = browse(ann)
     secret = client.get("/account/security/app/").context["secret"]
-    for code, password in ((app_code(secret), "wrong"), ("12", "ann")):
+    for code, password in ((generate_app_code(secret), "wrong"), ("12", "ann")):
         assert client.post("/account/security/app/", {"code": code, "password": password}).status_code == 400
     _, old = add_app(client, "ann")
     for page in ("recovery-codes", "app/remove"):
@@ -103,7 +113,12 @@ def test_second_factors_only_change_with_the_password(ann):
         second_factors.check_code(ann, old[0])
     client.post("/account/security/app/remove/", {"password": "ann"})
     assert not RecoveryCode.objects.exists()
-    assert logged() == ["second_factor_added", "recovery_codes_replaced", "sign_in_failed", "second_factor_removed"]
+    assert list_person_events() == [
+        "second_factor_added",
+        "recovery_codes_replaced",
+        "sign_in_failed",
+        "second_factor_removed",
+    ]
     assert sign_in(Client(), "ann")["Location"] == "/"
 
 
@@ -111,23 +126,23 @@ def test_malformed_answers_of_passkeys_are_refused(client, ann):
     parts = dict.fromkeys(("clientDataJSON", "authenticatorData", "signature", "attestationObject"), "AA")
     for answer in ("", "null", "[]", "{}", "[" * 5_000, json.dumps({"id": "AA", "rawId": "AA", "response": parts})):
         assert client.post("/sign-in/passkey/", {"answer": answer}).status_code == 400
-        given = {"answer": answer, "name": "Key", "password": "ann"}
-        assert browse(ann).post("/account/security/passkeys/new/", given).status_code == 400
+        form_data = {"answer": answer, "name": "Key", "password": "ann"}
+        assert browse(ann).post("/account/security/passkeys/new/", form_data).status_code == 400
 
 
 def test_users_list_and_end_only_their_own_sessions(ann, zoe):
     Person.objects.filter(pk=ann.pk).update(is_external=True)
-    here, phone, laptop, other = clients = [Client() for _ in range(4)]
+    current, phone, laptop, other = clients = [Client() for _ in range(4)]
     sign_in(phone, "ann", HTTP_USER_AGENT="Mozilla/5.0 (Linux; Android 15) Chrome/140.0 Safari/537.36")
-    for client, name in ((here, "ann"), (laptop, "ann"), (other, "zoe")):
+    for client, name in ((current, "ann"), (laptop, "ann"), (other, "zoe")):
         sign_in(client, name)
-    listed = [each[1:] for each in here.get("/account/security/").context["sessions"]]
-    assert listed == [("Unknown browser", False), ("Unknown browser", True), ("Chrome on Android", False)]
+    sessions = [session[1:] for session in current.get("/account/security/").context["sessions"]]
+    assert sessions == [("Unknown browser", False), ("Unknown browser", True), ("Chrome on Android", False)]
     for client in (phone, other):
-        here.post(f"/account/security/sessions/{SignIn.objects.get(session_key=client.session.session_key).pk}/end/")
-    assert [is_signed_in(each) for each in clients] == [True, False, True, True]
-    here.post("/account/security/sessions/end/")
-    assert [is_signed_in(each) for each in clients] == [True, False, False, True]
+        current.post(f"/account/security/sessions/{SignIn.objects.get(session_key=client.session.session_key).pk}/end/")
+    assert [is_signed_in(browser) for browser in clients] == [True, False, True, True]
+    current.post("/account/security/sessions/end/")
+    assert [is_signed_in(browser) for browser in clients] == [True, False, False, True]
 
 
 def test_queries_of_the_security_pages(ann, zoe, django_assert_num_queries):

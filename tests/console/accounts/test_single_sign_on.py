@@ -19,7 +19,7 @@ from registry.services.review import reviews
 from server.places import PROJECT
 from server.single_sign_on import parse_group_mapping
 from tests import landscape, letters
-from tests.console.accounts.steps import is_signed_in, logged, mailed_link, sign_in
+from tests.console.accounts.steps import get_mailed_link, is_signed_in, list_person_events, sign_in
 from tests.console.browsing import browse, text
 from tests.tools import identity_provider
 
@@ -29,7 +29,7 @@ GROUPS = {"staff": [], "board": ["role:approvers"], "pay": ["lead:payments"], "g
 
 @pytest.fixture(scope="module")
 def running(tmp_path_factory):
-    with identity_provider.running("http://testserver", tmp_path_factory.mktemp("provider")) as provider:
+    with identity_provider.run_provider("http://testserver", tmp_path_factory.mktemp("provider")) as provider:
         yield provider
 
 
@@ -40,45 +40,45 @@ def provider(running, settings, db):
     return running
 
 
-def target(answer) -> httpx.URL:
-    return httpx.URL(answer.get("Location") or answer["Refresh"].partition("url=")[2])
+def get_redirect_url(response) -> httpx.URL:
+    return httpx.URL(response.get("Location") or response["Refresh"].partition("url=")[2])
 
 
-def at_provider(url: httpx.URL, subject: str = "s-1", cookies: httpx.Cookies | None = None) -> str:
+def sign_in_at_provider(url: httpx.URL, subject: str = "s-1", cookies: httpx.Cookies | None = None) -> str:
     """Sign in at the provider if it asks, and return the address of the registry that it redirects to."""
     with httpx.Client(cookies=None if cookies is None else cookies.jar, verify=False, trust_env=False) as browser:
         while url.host != "testserver":
-            given = {"prompt": "login", "login": subject}
-            answer = browser.post(url, data=given) if url.path.startswith("/interaction/") else browser.get(url)
-            url = url.join(answer.headers["Location"])
+            form_data = {"prompt": "login", "login": subject}
+            response = browser.post(url, data=form_data) if url.path.startswith("/interaction/") else browser.get(url)
+            url = url.join(response.headers["Location"])
     return str(url)
 
 
-def enter(subject: str = "s-1", cookies: httpx.Cookies | None = None) -> Client:
+def sign_in_with_sso(subject: str = "s-1", cookies: httpx.Cookies | None = None) -> Client:
     client = Client()
-    client.get(at_provider(target(client.get("/sign-in/sso/")), subject, cookies))
+    client.get(sign_in_at_provider(get_redirect_url(client.get("/sign-in/sso/")), subject, cookies))
     return client
 
 
 def start_signing(client: Client, review) -> httpx.URL:
-    return target(client.post(SIGN, {"review": review.pk, "seen": review.content_hash}))
+    return get_redirect_url(client.post(SIGN, {"review": review.pk, "seen": review.content_hash}))
 
 
-def access() -> list[Any]:
+def get_access() -> list[Any]:
     return list(people.get_access(Person.objects.get(username="sam")).to_event_data().values())
 
 
 def test_groups_decide_about_the_roles_and_teams_that_are_mapped(provider, catalog):
-    assert is_signed_in(enter())
-    assert access() == [["approvers"], ["payments"], ["payments"], False]
-    Person.objects.get(username="sam").groups.add(landscape.group_of("architects"))
+    assert is_signed_in(sign_in_with_sso())
+    assert get_access() == [["approvers"], ["payments"], ["payments"], False]
+    Person.objects.get(username="sam").groups.add(landscape.get_group("architects"))
     provider.knows("s-1", preferred_username="renamed", groups="guests")
-    assert is_signed_in(enter())
-    assert access() == [["architects"], ["checkout"], [], True]
+    assert is_signed_in(sign_in_with_sso())
+    assert get_access() == [["architects"], ["checkout"], [], True]
     provider.knows("s-1", groups=["unknown"])
-    assert not is_signed_in(enter())
-    assert access() == [["architects"], [], [], True]
-    assert logged() == ["added", "signed_in", "changed", "signed_in", "changed", "sign_in_failed"]
+    assert not is_signed_in(sign_in_with_sso())
+    assert get_access() == [["architects"], [], [], True]
+    assert list_person_events() == ["added", "signed_in", "changed", "signed_in", "changed", "sign_in_failed"]
 
 
 @pytest.mark.parametrize(
@@ -90,10 +90,10 @@ def test_groups_decide_about_the_roles_and_teams_that_are_mapped(provider, catal
     ],
     ids=["name and address of another user", "no mapped group", "invalid name"],
 )
-def test_who_gets_no_account(provider, ann, claims):
+def test_unacceptable_claims_create_no_account(provider, ann, claims):
     provider.knows("s-2", **claims)
-    assert not is_signed_in(enter("s-2"))
-    assert logged() == ["sign_in_failed"]
+    assert not is_signed_in(sign_in_with_sso("s-2"))
+    assert list_person_events() == ["sign_in_failed"]
 
 
 @pytest.mark.parametrize(
@@ -104,54 +104,54 @@ def test_who_gets_no_account(provider, ann, claims):
     ],
     ids=["distributed claim", "hasgroups"],
 )
-def test_groups_that_the_provider_left_out_refuse_the_sign_in_and_change_nothing(provider, settings, catalog, marker):
+def test_omitted_groups_claim_refuses_sign_in_and_changes_nothing(provider, settings, catalog, marker):
     settings.OIDC_GROUPS = GROUPS | {"*": []}
-    enter()
+    sign_in_with_sso()
     for subject in ("s-1", "contractor"):
         provider.knows(subject, preferred_username=subject, **marker)
         client = Client()
-        page = client.get(at_provider(target(client.get("/sign-in/sso/")), subject), follow=True)
+        page = client.get(sign_in_at_provider(get_redirect_url(client.get("/sign-in/sso/")), subject), follow=True)
         assert "left out your groups, because you are in too many" in text(page)
         assert not is_signed_in(client)
-    assert access() == [["approvers"], ["payments"], ["payments"], False]
+    assert get_access() == [["approvers"], ["payments"], ["payments"], False]
     assert not Person.objects.filter(username="contractor").exists()
 
 
 def test_missing_groups_claim_without_a_marker_means_no_groups(provider, settings, catalog):
     settings.OIDC_GROUPS = GROUPS | {"*": []}
-    enter()
+    sign_in_with_sso()
     provider.knows("s-1")
-    assert is_signed_in(enter())
-    assert access() == [[], [], [], False]
+    assert is_signed_in(sign_in_with_sso())
+    assert get_access() == [[], [], [], False]
 
 
 def test_the_same_subject_of_another_issuer_is_someone_else(provider):
-    enter()
+    sign_in_with_sso()
     apps.get_model("socialaccount", "SocialAccount").objects.update(provider="https://other.example")
-    assert not is_signed_in(enter())
+    assert not is_signed_in(sign_in_with_sso())
 
 
 def test_a_deactivated_user_stays_out(provider, ada):
-    enter()
+    sign_in_with_sso()
     people.set_active(Person.objects.get(username="sam"), is_active=False, by=ada)
-    assert "_auth_user_id" not in enter().session
+    assert "_auth_user_id" not in sign_in_with_sso().session
 
 
-def test_an_answer_only_works_in_the_browser_that_asked(provider, client):
-    back = at_provider(target(client.get("/sign-in/sso/?next=/rules/")))
+def test_callback_works_only_in_the_browser_that_started_sign_in(provider, client):
+    back = sign_in_at_provider(get_redirect_url(client.get("/sign-in/sso/?next=/rules/")))
     other = Client()
     assert "was started in another browser" in text(other.get(back, follow=True))
     assert client.get(back)["Location"] == "/rules/"
 
 
 @pytest.mark.parametrize("name", ["nonce", "code_challenge"])
-def test_an_answer_to_another_request_is_refused(provider, client, name):
-    url = target(client.get("/sign-in/sso/")).copy_set_param(name, "x" * 43)
-    assert "Single sign-on is not working" in text(client.get(at_provider(url), follow=True))
+def test_callback_for_another_request_is_refused(provider, client, name):
+    url = get_redirect_url(client.get("/sign-in/sso/")).copy_set_param(name, "x" * 43)
+    assert "Single sign-on is not working" in text(client.get(sign_in_at_provider(url), follow=True))
 
 
-def test_without_its_provider_the_registry_explains_and_still_signs_out(provider, settings):
-    client = enter()
+def test_unreachable_provider_shows_an_error_and_allows_sign_out(provider, settings):
+    client = sign_in_with_sso()
     settings.OIDC_ISSUER += "/gone"
     assert client.post("/sign-out/")["Location"] == "/sign-in/"
     assert not is_signed_in(client)
@@ -163,27 +163,29 @@ def test_without_its_provider_the_registry_explains_and_still_signs_out(provider
 def test_users_connect_their_own_account_and_lose_its_password(provider, ann, zoe):
     for person in (ann, zoe):
         client = browse(person)
-        client.get(at_provider(target(client.post("/account/security/sso/", {"password": person.username}))))
-    assert enter().session["_auth_user_id"] == str(ann.pk)
+        client.get(
+            sign_in_at_provider(get_redirect_url(client.post("/account/security/sso/", {"password": person.username})))
+        )
+    assert sign_in_with_sso().session["_auth_user_id"] == str(ann.pk)
     assert [sign_in(Client(), name).status_code for name in ("ann", "zoe")] == [200, 302]
 
 
 def test_an_invitation_can_be_accepted_without_any_group(provider, client, ada):
     nina = people.invite(username="nina", name="Nina", email="nina@example.com", access=Access(), by=ada)
     provider.knows("s-3")
-    link = mailed_link()
-    client.get(at_provider(target(client.post(link, {"sso": "1"})), "s-3"))
-    assert enter("s-3").session["_auth_user_id"] == str(nina.pk)
+    link = get_mailed_link()
+    client.get(sign_in_at_provider(get_redirect_url(client.post(link, {"sso": "1"})), "s-3"))
+    assert sign_in_with_sso("s-3").session["_auth_user_id"] == str(nina.pk)
     assert Client().get(link).status_code == 410
 
 
 def test_a_signature_records_the_new_authentication(provider, review):
-    client = enter()
+    client = sign_in_with_sso()
     url = start_signing(client, review)
     assert (url.params["max_age"], url.params["code_challenge_method"]) == ("0", "S256")
     client.get(SIGN)
     assert not SignOff.objects.exists()
-    client.get(at_provider(url), follow=True)
+    client.get(sign_in_at_provider(url), follow=True)
     proof = json.loads(SignOff.objects.get().signed_bytes)["saw"]["authentication"]
     assert (proof["method"], proof["issuer"], proof["subject"]) == ("sso", provider.issuer, "s-1")
     assert provider.issuer in text(client.get(f"/verify/{review.content_hash}/"))
@@ -191,61 +193,61 @@ def test_a_signature_records_the_new_authentication(provider, review):
 
 def test_an_old_session_at_the_provider_does_not_sign(provider, review):
     cookies = httpx.Cookies()
-    client = enter(cookies=cookies)
+    client = sign_in_with_sso(cookies=cookies)
     httpx.get(f"{provider.issuer}/earlier", cookies=cookies, verify=False, trust_env=False).raise_for_status()
     url = start_signing(client, review).copy_remove_param("max_age").copy_remove_param("prompt")
-    assert "did not confirm a new sign-in" in text(client.get(at_provider(url, cookies=cookies), follow=True))
+    assert "did not confirm a new sign-in" in text(client.get(sign_in_at_provider(url, cookies=cookies), follow=True))
     assert not SignOff.objects.exists()
 
 
 @pytest.mark.parametrize(("subject", "group"), [("s-2", "board"), ("s-1", "staff")], ids=["someone else", "role lost"])
 def test_only_the_same_user_with_the_role_signs(provider, review, subject, group):
-    client = enter()
+    client = sign_in_with_sso()
     url = start_signing(client, review)
     provider.knows(subject, preferred_username="other", groups=[group])
-    assert client.get(at_provider(url, subject), follow=True).status_code == 403
+    assert client.get(sign_in_at_provider(url, subject), follow=True).status_code == 403
     assert not SignOff.objects.exists()
 
 
 def test_a_review_that_ended_meanwhile_is_not_signed(provider, review, ann):
-    client = enter()
+    client = sign_in_with_sso()
     url = start_signing(client, review)
     reviews.withdraw(review, by=ann, reason="Not ready")
-    assert client.get(at_provider(url), follow=True).status_code == 409
+    assert client.get(sign_in_at_provider(url), follow=True).status_code == 409
 
 
-def test_a_company_is_set_up_as_the_guide_says_and_everyone_sees_their_part(running, settings, db):
+def test_setup_from_the_guide_gives_each_group_its_access(running, settings, db):
     guide = (PROJECT / "docs" / "guides" / "sign-in.md").read_text()
     running.configure(settings, parse_group_mapping(re.findall(r"OIDC_GROUPS='(.*?)'", guide, re.DOTALL)[0]))
 
-    def member_of(group):
+    def sign_in_as_member(group):
         running.knows(group, preferred_username=group, groups=[group])
-        return enter(group)
+        return sign_in_with_sso(group)
 
     printed, ada = io.StringIO(), Client()
     call_command("create_administrator", "ada", "--email", "ada@example.com", "--name", "Ada Adams", stdout=printed)
     running.knows("ada", preferred_username="ada")
     link = re.findall(r"/sign-in/invitation/\S+", printed.getvalue())[0]
-    ada.get(at_provider(target(ada.post(link, {"sso": "1"})), "ada"))
+    ada.get(sign_in_at_provider(get_redirect_url(ada.post(link, {"sso": "1"})), "ada"))
     for team in ("checkout", "payments", "finance"):
         assert ada.post("/teams/new/", {"slug": team, "name": team.title()}).status_code == 302
 
-    architect = member_of("payments-dev")
+    architect = sign_in_as_member("payments-dev")
     for slug, consumer in (("orders", "checkout"), ("ledger", "finance")):
         parties = [{"role": "consumer", "team": consumer}, {"role": "provider", "team": "payments"}]
         record = {"name": slug, "slug": slug, "document": {"parties": parties}}
         assert architect.post("/api/v1/integrations", record, "application/json").status_code == 201
-    broker = letters.broker(baker.make(Environment, slug="production"))
-    letter = letters.letter(letters.source(Integration.objects.get(slug="ledger"), broker))
+    broker = letters.create_broker(baker.make(Environment, slug="production"))
+    letter = letters.create_letter(letters.create_source(Integration.objects.get(slug="ledger"), broker))
 
-    def seen_by(client):
-        listed = [each["slug"] for each in client.get("/api/v1/integrations").json()["items"]]
+    def get_visibility(client):
+        slugs = [row["slug"] for row in client.get("/api/v1/integrations").json()["items"]]
         pages = ("/integrations/ledger/", "/integrations/orders/edit/overview/", "/trail/", "/people/")
-        return listed, [client.get(each).status_code for each in (*pages, f"/dead-letters/letters/{letter.pk}/")]
+        return slugs, [client.get(url).status_code for url in (*pages, f"/dead-letters/letters/{letter.pk}/")]
 
     both = ["ledger", "orders"]
-    assert seen_by(ada) == (both, [200, 403, 200, 200, 404])
-    assert seen_by(architect) == (both, [200, 200, 200, 403, 404])
-    assert seen_by(member_of("engineering")) == (both, [200, 403, 200, 403, 404])
-    assert seen_by(member_of("contractors")) == (["orders"], [404, 403, 403, 403, 404])
-    assert seen_by(member_of("internal-audit")) == (both, [200, 403, 200, 200, 200])
+    assert get_visibility(ada) == (both, [200, 403, 200, 200, 404])
+    assert get_visibility(architect) == (both, [200, 200, 200, 403, 404])
+    assert get_visibility(sign_in_as_member("engineering")) == (both, [200, 403, 200, 403, 404])
+    assert get_visibility(sign_in_as_member("contractors")) == (["orders"], [404, 403, 403, 403, 404])
+    assert get_visibility(sign_in_as_member("internal-audit")) == (both, [200, 403, 200, 200, 200])

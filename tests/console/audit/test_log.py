@@ -13,25 +13,25 @@ from tests import letters
 from tests.console.browsing import browse, text
 
 
-def test_an_act_is_said_in_words_beside_its_kind(approved: Integration, ops: Person, oncall: Person) -> None:
-    at = letters.broker(Environment.objects.get(slug="production"))
-    source = letters.source(approved, at, by=ops)
-    decided.park(source, [letters.letter(source).pk], reason="Until Monday", by=oncall)
+def test_event_shows_a_description_beside_its_kind(approved: Integration, ops: Person, oncall: Person) -> None:
+    broker = letters.create_broker(Environment.objects.get(slug="production"))
+    source = letters.create_source(approved, broker, by=ops)
+    decided.park(source, [letters.create_letter(source).pk], reason="Until Monday", by=oncall)
     page = browse(ops).get(reverse("audit-log"), {"kind": "letter."})
     assert "Dead letters parked letter.parked" in text(page)
     assert '<option value="letter.parked">Dead letters parked</option>' in page.content.decode()
 
 
-def test_a_webhook_may_ask_for_what_becomes_of_dead_letters(ada: Person) -> None:
+def test_webhook_can_subscribe_to_dead_letter_events(ada: Person) -> None:
     kinds = ["letter.assigned", "source.mode_changed"]
-    made, _ = webhooks.save(name="Pager", url="https://93.184.216.34/", kinds=kinds, is_active=True, by=ada)
-    page = browse(ada).get(reverse("webhook", args=[made.pk]))
+    webhook, _ = webhooks.save(name="Pager", url="https://93.184.216.34/", kinds=kinds, is_active=True, by=ada)
+    page = browse(ada).get(reverse("webhook", args=[webhook.pk]))
     assert "Dead-letter source: reading mode changed" in text(page)
     assert "Dead letters assigned" in text(page)
 
 
 @pytest.mark.parametrize(
-    "asked",
+    "params",
     [
         {"actor": "Zoe Zimmer"},
         {"actor": "zimmer"},
@@ -41,20 +41,20 @@ def test_a_webhook_may_ask_for_what_becomes_of_dead_letters(ada: Person) -> None
         {"kind": "Version approved"},
     ],
 )
-def test_it_is_searched_by_what_it_shows(approved: Integration, ann: Person, asked: dict[str, str]) -> None:
-    page = text(browse(ann).get(reverse("audit-log"), asked))
+def test_log_is_searched_by_displayed_names(approved: Integration, ann: Person, params: dict[str, str]) -> None:
+    page = text(browse(ann).get(reverse("audit-log"), params))
     assert "revision.approved" in page
     assert "review.signed" not in page
 
 
-def test_it_is_searched_by_day(approved: Integration, ann: Person) -> None:
-    def found(**days: str) -> bool:
+def test_log_is_filtered_by_date(approved: Integration, ann: Person) -> None:
+    def is_listed(**days: str) -> bool:
         return "revision.approved" in text(browse(ann).get(reverse("audit-log"), days | {"kind": "revision.approved"}))
 
     today, tomorrow = (f"{timezone.now() + timedelta(days=days):%Y-%m-%d}" for days in (0, 1))
-    assert [found(**{"from": day}) for day in (today, tomorrow)] == [True, False]
-    assert [found(to=day) for day in ("2020-01-01", today, "9999-12-31")] == [False, True, True]
-    assert found(**{"from": "soon"})
+    assert [is_listed(**{"from": day}) for day in (today, tomorrow)] == [True, False]
+    assert [is_listed(to=day) for day in ("2020-01-01", today, "9999-12-31")] == [False, True, True]
+    assert is_listed(**{"from": "soon"})
 
 
 def test_each_event_shows_its_time_with_its_zone(approved: Integration, ann: Person) -> None:

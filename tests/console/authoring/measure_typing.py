@@ -21,33 +21,37 @@ KEY_SECONDS, STEP_SECONDS = 0.2, 1.35
 CHOICE_KEYS = 2
 
 
-def items(values):
+def list_row_names(values):
     """Return the names of all rows and blocks of a form, each before those that it contains."""
     names = (name for name in values if name.partition(".")[0] in SECTIONS)
-    return list(dict.fromkeys(name[: each.end()] for name in names for each in re.finditer(r"\.\d+(?=\.)", name)))
+    return list(dict.fromkeys(name[: match.end()] for name in names for match in re.finditer(r"\.\d+(?=\.)", name)))
 
 
-def match_rows(client, url, wanted, counts):
+def match_rows(client, url, target_values, counts):
     """Add and delete rows until the form has those that are wanted, and return its values."""
     values = form(client.get(url), "sheet")
     while True:
-        acts = [f"delete:{each}" for each in items(values) if each not in items(wanted)]
-        acts += [f"add:{each.rpartition('.')[0]}" for each in items(wanted) if each not in items(values)]
-        if not acts:
+        actions = [f"delete:{row}" for row in list_row_names(values) if row not in list_row_names(target_values)]
+        actions += [
+            f"add:{row.rpartition('.')[0]}"
+            for row in list_row_names(target_values)
+            if row not in list_row_names(values)
+        ]
+        if not actions:
             return values
-        before, values = items(values), form(client.post(url, values | {"act": acts[0]}), "sheet")
-        assert items(values) != before, acts[0]
+        before, values = list_row_names(values), form(client.post(url, values | {"act": actions[0]}), "sheet")
+        assert list_row_names(values) != before, actions[0]
         counts["rows"] += 1
 
 
 def write_section(client, slug, section, counts):
     model = client.get(f"/integrations/{slug}/edit/{section}/")
-    wanted = {name: value for name, value in form(model, "sheet").items() if name.startswith(f"{section}.")}
+    target_values = {name: value for name, value in form(model, "sheet").items() if name.startswith(f"{section}.")}
     menus = re.findall(r'<(?:select|input type="radio")[^>]* name="([^"]+)"', model.content.decode())
     url = f"/integrations/again/edit/{section}/"
-    values = match_rows(client, url, wanted, counts)
-    for name in (each for each in values | wanted if each.startswith(f"{section}.") and "~" not in each):
-        value = wanted.get(name, "")
+    values = match_rows(client, url, target_values, counts)
+    for name in (field for field in values | target_values if field.startswith(f"{section}.") and "~" not in field):
+        value = target_values.get(name, "")
         if value != values.get(name, ""):
             is_pasted = value.startswith(("{", "syntax"))
             counts.update(fields=1, pasted=is_pasted)
@@ -57,12 +61,12 @@ def write_section(client, slug, section, counts):
     counts["pages"] += 1
 
 
-def answered(fixed, answers):
+def merge_answers(fixed, answers):
     if not isinstance(answers, dict):
         return answers
     is_list = isinstance(next(iter(answers)), int)
     before = dict(enumerate(fixed or ())) if is_list else fixed or {}
-    after = before | {key: answered(before.get(key), each) for key, each in answers.items()}
+    after = before | {key: merge_answers(before.get(key), answer) for key, answer in answers.items()}
     return list(after.values()) if is_list else after
 
 
@@ -75,12 +79,14 @@ def answered(fixed, answers):
         ("orders-to-stock", "bidirectional"),
     ],
 )
-def test_a_record_is_written_again(db, slug, template):
+def test_record_is_retyped_in_the_editor(db, slug, template):
     states.restore_demo()
     ann, complete = Person.objects.get(username="ann"), skeletons.find_template("complete")
     assert complete
-    whole = answered(complete.document("again"), yaml.safe_load(Path(__file__).with_name("answers.yaml").read_text()))
-    integrations.create(name="Whole", slug="whole", document=whole, by=ann)
+    full_document = merge_answers(
+        complete.document("again"), yaml.safe_load(Path(__file__).with_name("answers.yaml").read_text())
+    )
+    integrations.create(name="Whole", slug="whole", document=full_document, by=ann)
     model = Integration.objects.get(slug=slug)
     assert model.current is not None
     draft = model.current if model.current.state == "draft" else revisions.start_draft(model, by=ann)

@@ -22,7 +22,7 @@ from tests.console import browsing
 
 EDIT = "/integrations/orders-to-payments/edit"
 OVERVIEW, PARTIES, CONTRACTS = f"{EDIT}/overview/", f"{EDIT}/parties/", f"{EDIT}/contracts/"
-SCRIPT = {"HX-Request": "true"}
+HTMX_HEADERS = {"HX-Request": "true"}
 
 
 @pytest.fixture
@@ -35,20 +35,20 @@ def browser(client: Client, ann: Person, integration: Integration) -> Client:
 @pytest.fixture
 def ben(db: None) -> Person:
     """Another architect."""
-    return landscape.person("ben", "Ben Osei", group="lead-architects")
+    return landscape.create_person("ben", "Ben Osei", group="lead-architects")
 
 
-def form(browser: Client, url: str) -> dict[str, str]:
+def load_form(browser: Client, url: str) -> dict[str, str]:
     return browsing.form(browser.get(url), "sheet")
 
 
 def autosave(browser: Client, url: str, typed: dict[str, str], *, status: int = 200) -> dict[str, Any]:
-    answer = browser.post(f"{url}autosave/", typed, headers=SCRIPT)
-    assert answer.status_code == status, answer.content
-    return dict(answer.json())
+    response = browser.post(f"{url}autosave/", typed, headers=HTMX_HEADERS)
+    assert response.status_code == status, response.content
+    return dict(response.json())
 
 
-def saved(integration: Integration) -> dict[str, Any]:
+def load_document(integration: Integration) -> dict[str, Any]:
     draft = Integration.objects.select_related("current").get(pk=integration.pk).current
     assert draft is not None
     return dict(draft.document)
@@ -62,38 +62,38 @@ def save_meanwhile(draft: Revision, section: str, value: Any, *, by: Person) -> 
 # --- saving -----------------------------------------------------------------------------------------------------------
 
 
-def test_what_is_typed_is_saved_and_the_next_save_goes_on_from_there(browser: Client, integration: Integration) -> None:
-    typed = form(browser, OVERVIEW) | {"overview.purpose": "First."}
+def test_consecutive_autosaves_build_on_each_other(browser: Client, integration: Integration) -> None:
+    typed = load_form(browser, OVERVIEW) | {"overview.purpose": "First."}
     first = autosave(browser, OVERVIEW, typed)
     assert (first["state"], first["said"], first["values"], first["lists"]) == ("saved", "", {}, {})
     second = autosave(browser, OVERVIEW, typed | {"base": first["base"], "overview.purpose": "Second."})
-    assert (second["state"], saved(integration)["overview"]["purpose"]) == ("saved", "Second.")
-    assert [each.actor_name for each in Event.objects.filter(kind="revision.saved")] == ["Ann Archer", "Ann Archer"]
+    assert (second["state"], load_document(integration)["overview"]["purpose"]) == ("saved", "Second.")
+    assert [event.actor_name for event in Event.objects.filter(kind="revision.saved")] == ["Ann Archer", "Ann Archer"]
 
 
 def test_rules_are_run_once_for_a_save(browser: Client, draft: Revision, monkeypatch: pytest.MonkeyPatch) -> None:
-    typed, checked = form(browser, OVERVIEW), []
+    typed, checked = load_form(browser, OVERVIEW), []
 
-    def counted(record: DesignRecord, names: Catalog) -> list[Finding]:
+    def counting_check(record: DesignRecord, names: Catalog) -> list[Finding]:
         checked.append(record)
         return check(record, names)
 
-    monkeypatch.setattr(revisions, "check", counted)
-    answer = autosave(browser, OVERVIEW, typed | {"overview.purpose": ""})
-    assert (answer["state"], len(checked)) == ("saved", 1)
-    assert "overview.purpose" in answer["parts"]
+    monkeypatch.setattr(revisions, "check", counting_check)
+    body = autosave(browser, OVERVIEW, typed | {"overview.purpose": ""})
+    assert (body["state"], len(checked)) == ("saved", 1)
+    assert "overview.purpose" in body["parts"]
 
 
 def test_a_save_that_changes_nothing_leaves_no_event(browser: Client, draft: Revision) -> None:
-    answer = autosave(browser, OVERVIEW, form(browser, OVERVIEW))
-    assert (answer["state"], answer["etag"]) == ("saved", draft.etag)
+    body = autosave(browser, OVERVIEW, load_form(browser, OVERVIEW))
+    assert (body["state"], body["etag"]) == ("saved", draft.etag)
     assert not Event.objects.filter(kind="revision.saved").exists()
 
 
-def test_an_autosave_that_changes_nothing_and_a_look_count_their_queries(
+def test_unchanged_autosave_and_presence_poll_query_counts(
     browser: Client, django_assert_num_queries: DjangoAssertNumQueries
 ) -> None:
-    typed = form(browser, OVERVIEW)
+    typed = load_form(browser, OVERVIEW)
     with django_assert_num_queries(15):
         autosave(browser, OVERVIEW, typed)
     with django_assert_num_queries(4):
@@ -101,39 +101,39 @@ def test_an_autosave_that_changes_nothing_and_a_look_count_their_queries(
 
 
 def test_findings_come_with_each_save(browser: Client) -> None:
-    answer = autosave(browser, OVERVIEW, form(browser, OVERVIEW) | {"overview.criticality": "critical"})
-    assert "Impact if down is not stated" in answer["parts"]
-    swapped = set(re.findall(r'id="([^"]*)"[^>]*hx-swap-oob', answer["parts"]))
+    body = autosave(browser, OVERVIEW, load_form(browser, OVERVIEW) | {"overview.criticality": "critical"})
+    assert "Impact if down is not stated" in body["parts"]
+    swapped = set(re.findall(r'id="([^"]*)"[^>]*hx-swap-oob', body["parts"]))
     assert swapped == {"rail", "summary", "f-overview-impact_if_down-notes"}
 
 
-def test_a_finding_that_is_mended_leaves_its_field(browser: Client) -> None:
-    typed = form(browser, OVERVIEW) | {"overview.impact_if_down": "Nobody can pay."}
+def test_fixed_finding_is_cleared_from_its_field(browser: Client) -> None:
+    typed = load_form(browser, OVERVIEW) | {"overview.impact_if_down": "Nobody can pay."}
     assert "overview.impact_if_down" in typed["noted"]
     parts = autosave(browser, OVERVIEW, typed)["parts"]
     assert re.search(r'<div class="notes" id="f-overview-impact_if_down-notes" hx-swap-oob="true">\s*</div>', parts)
 
 
-def test_values_that_cannot_be_kept_hold_nothing_else_back(
+def test_invalid_values_do_not_block_saving_other_fields(
     browser: Client, integration: Integration, draft: Revision, ben: Person
 ) -> None:
-    before = saved(integration)
+    before = load_document(integration)
     wrong = {"contracts.0.protocol": "pigeon", "contracts.0.policy.retry.max_retries": "many"}
-    typed = form(browser, CONTRACTS) | wrong | {"contracts.0.policy.retry.base_delay_ms": "250"}
-    answer = autosave(browser, CONTRACTS, typed)
-    assert (answer["state"], answer["said"]) == ("problems", "Saved, except for 2 values")
-    assert "Max retries</strong> is not a whole number" in answer["parts"]
-    now = saved(integration)
-    assert now["contracts"][0]["policy"]["retry"].pop("base_delay_ms") == 250
+    typed = load_form(browser, CONTRACTS) | wrong | {"contracts.0.policy.retry.base_delay_ms": "250"}
+    body = autosave(browser, CONTRACTS, typed)
+    assert (body["state"], body["said"]) == ("problems", "Saved, except for 2 values")
+    assert "Max retries</strong> is not a whole number" in body["parts"]
+    after = load_document(integration)
+    assert after["contracts"][0]["policy"]["retry"].pop("base_delay_ms") == 250
     before["contracts"][0]["policy"]["retry"].pop("base_delay_ms", None)
-    assert now == before
+    assert after == before
     # The page uses what it sent as its new base, so that later changes of other users are merged, not reverted.
-    others = landscape.document()["contracts"]
+    others = landscape.build_document()["contracts"]
     others[0]["policy"]["retry"] |= {"base_delay_ms": 250, "max_delay_ms": 9_000}
     save_meanwhile(draft, "contracts", others, by=ben)
-    typed |= {"base": answer["sent"], "contracts.0.protocol": "rest", "contracts.0.policy.retry.max_retries": "1"}
+    typed |= {"base": body["sent"], "contracts.0.protocol": "rest", "contracts.0.policy.retry.max_retries": "1"}
     assert autosave(browser, CONTRACTS, typed)["state"] == "saved"
-    retry = saved(integration)["contracts"][0]["policy"]["retry"]
+    retry = load_document(integration)["contracts"][0]["policy"]["retry"]
     assert (retry["max_retries"], retry["base_delay_ms"], retry["max_delay_ms"]) == (1, 250, 9_000)
 
 
@@ -141,68 +141,71 @@ def test_values_that_cannot_be_kept_hold_nothing_else_back(
 def test_a_form_that_arrives_incomplete_is_refused(
     browser: Client, integration: Integration, typed: dict[str, str]
 ) -> None:
-    before = saved(integration)
+    before = load_document(integration)
     assert autosave(browser, OVERVIEW, typed, status=400)["state"] == "refused"
-    assert saved(integration) == before
+    assert load_document(integration) == before
 
 
-def test_what_is_typed_while_a_review_runs_is_refused_and_said(browser: Client, draft: Revision, ann: Person) -> None:
-    typed = form(browser, OVERVIEW) | {"overview.purpose": "Too late?"}
+def test_autosave_during_review_is_refused_with_a_message(browser: Client, draft: Revision, ann: Person) -> None:
+    typed = load_form(browser, OVERVIEW) | {"overview.purpose": "Too late?"}
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="First")
-    answer = autosave(browser, OVERVIEW, typed)
-    assert answer["state"] == "refused"
-    assert "is in review and can't be edited. Withdraw the review" in answer["said"]
+    body = autosave(browser, OVERVIEW, typed)
+    assert body["state"] == "refused"
+    assert "is in review and can't be edited. Withdraw the review" in body["said"]
 
 
 # --- two at once ------------------------------------------------------------------------------------------------------
 
 
-def test_others_changes_to_other_fields_come_back_with_who_made_them(
+def test_concurrent_changes_to_other_fields_return_with_their_author(
     browser: Client, integration: Integration, draft: Revision, ben: Person
 ) -> None:
-    typed = form(browser, OVERVIEW) | {"overview.purpose": "  Mine. "}
+    typed = load_form(browser, OVERVIEW) | {"overview.purpose": "  Mine. "}
     save_meanwhile(draft, "overview", draft.document["overview"] | {"project": "Theirs"}, by=ben)
-    answer = autosave(browser, OVERVIEW, typed)
-    assert (answer["state"], answer["values"]) == ("saved", {"overview.project": "Theirs"})
-    assert answer["said"] == "Ben Osei changed 1 field here."
-    assert saved(integration)["overview"] | {"project": "Theirs", "purpose": "Mine."} == saved(integration)["overview"]
+    body = autosave(browser, OVERVIEW, typed)
+    assert (body["state"], body["values"]) == ("saved", {"overview.project": "Theirs"})
+    assert body["said"] == "Ben Osei changed 1 field here."
+    assert (
+        load_document(integration)["overview"] | {"project": "Theirs", "purpose": "Mine."}
+        == load_document(integration)["overview"]
+    )
 
 
-def test_a_look_without_edits_brings_what_others_saved_and_changes_nothing(
+def test_autosave_without_edits_only_returns_concurrent_changes(
     browser: Client, integration: Integration, draft: Revision, ben: Person
 ) -> None:
-    typed = form(browser, OVERVIEW)
+    typed = load_form(browser, OVERVIEW)
     save_meanwhile(draft, "overview", draft.document["overview"] | {"purpose": "Theirs."}, by=ben)
-    before = saved(integration)
+    before = load_document(integration)
     assert autosave(browser, OVERVIEW, typed)["values"] == {"overview.purpose": "Theirs."}
-    assert saved(integration) == before
+    assert load_document(integration) == before
 
 
-def test_rows_others_added_come_as_the_whole_list_with_the_focus_where_it_was(
+def test_concurrently_added_rows_return_the_list_and_keep_focus(
     browser: Client, integration: Integration, draft: Revision, ben: Person
 ) -> None:
-    typed = form(browser, PARTIES) | {"parties.1.contact": "mine@example.com"}
+    typed = load_form(browser, PARTIES) | {"parties.1.contact": "mine@example.com"}
     parties = draft.document["parties"]
     broker = {"role": "provider", "system": "broker", "team": "payments", "contact": "b@example.com"}
     save_meanwhile(draft, "parties", [broker, *parties], by=ben)
-    answer = autosave(browser, PARTIES, typed | {"focus": "parties.1.contact"})
-    rows = browsing.form_in(answer["lists"]["f-parties"])
+    body = autosave(browser, PARTIES, typed | {"focus": "parties.1.contact"})
+    rows = browsing.read_fragment_form(body["lists"]["f-parties"])
     assert [rows[f"parties.{row}.contact"] for row in range(3)] == [
         "b@example.com",
         "checkout@example.com",
         "mine@example.com",
     ]
-    assert re.findall(r'id="([^"]*)"[^>]* autofocus', answer["lists"]["f-parties"]) == ["f-parties-2-contact"]
-    assert saved(integration)["parties"][2]["contact"] == "mine@example.com"
+    assert re.findall(r'id="([^"]*)"[^>]* autofocus', body["lists"]["f-parties"]) == ["f-parties-2-contact"]
+    assert load_document(integration)["parties"][2]["contact"] == "mine@example.com"
 
 
-def test_a_page_that_could_not_take_the_others_changes_goes_on_from_what_it_sent(
+def test_page_that_missed_concurrent_changes_continues_from_its_sent_base(
     browser: Client, integration: Integration, draft: Revision, ben: Person
 ) -> None:
     """While the response was on its way, the user typed in a field that it updates. The user then has to choose a
     value.
     """
-    typed = form(browser, OVERVIEW) | {"overview.purpose": "Mine."}
+    typed = load_form(browser, OVERVIEW) | {"overview.purpose": "Mine."}
     save_meanwhile(
         draft, "overview", draft.document["overview"] | {"project": "Theirs", "type": "bidirectional"}, by=ben
     )
@@ -214,54 +217,56 @@ def test_a_page_that_could_not_take_the_others_changes_goes_on_from_what_it_sent
     third = autosave(browser, OVERVIEW, typed | {"base": first["sent"], "overview.impact_if_down": "All"})
     assert (third["state"], set(third["values"])) == ("saved", {"overview.project", "overview.type"})
     assert (
-        saved(integration)["overview"] | {"project": "Theirs", "purpose": "Mine.", "impact_if_down": "All"}
-        == (saved(integration)["overview"])
+        load_document(integration)["overview"] | {"project": "Theirs", "purpose": "Mine.", "impact_if_down": "All"}
+        == (load_document(integration)["overview"])
     )
 
 
-def test_a_field_both_changed_is_not_saved_until_somebody_chose(
+def test_conflicting_field_is_saved_only_after_a_choice(
     browser: Client, integration: Integration, draft: Revision, ben: Person
 ) -> None:
-    typed = form(browser, OVERVIEW) | {"overview.purpose": "Mine."}
+    typed = load_form(browser, OVERVIEW) | {"overview.purpose": "Mine."}
     save_meanwhile(draft, "overview", draft.document["overview"] | {"purpose": "Theirs."}, by=ben)
     assert autosave(browser, OVERVIEW, typed)["state"] == "clash"
-    assert saved(integration)["overview"]["purpose"] == "Theirs."
+    assert load_document(integration)["overview"]["purpose"] == "Theirs."
     page = browser.post(OVERVIEW, typed)
     assert "Ben Osei saved changes in the meantime" in page.content.decode()
     after = browser.post(OVERVIEW, browsing.form(page) | {"all": "mine"}, follow=True)
     assert 'data-tags="settled"' in after.content.decode()
-    assert saved(integration)["overview"]["purpose"] == "Mine."
+    assert load_document(integration)["overview"]["purpose"] == "Mine."
 
 
 # --- who else is here -------------------------------------------------------------------------------------------------
 
 
-def look(browser: Client, section: str) -> dict[str, Any]:
-    answer = browser.get(f"{EDIT}/{section}/here/", headers=SCRIPT)
-    assert (answer.status_code, answer["Cache-Control"].split(",")[0]) == (200, "max-age=0")
-    return dict(answer.json())
+def poll_presence(browser: Client, section: str) -> dict[str, Any]:
+    response = browser.get(f"{EDIT}/{section}/here/", headers=HTMX_HEADERS)
+    assert (response.status_code, response["Cache-Control"].split(",")[0]) == (200, "max-age=0")
+    return dict(response.json())
 
 
-def said_of_others(answer: dict[str, Any]) -> str:
-    return " ".join(re.sub("<[^>]+>", " ", answer["others"]).split())
+def get_presence_text(body: dict[str, Any]) -> str:
+    return " ".join(re.sub("<[^>]+>", " ", body["others"]).split())
 
 
-def test_each_sees_who_else_is_in_the_draft_and_where(
+def test_presence_shows_other_editors_and_their_sections(
     browser: Client, draft: Revision, ben: Person, settings: Settings
 ) -> None:
-    assert said_of_others(look(browser, "overview")) == ""
+    assert get_presence_text(poll_presence(browser, "overview")) == ""
     other = Client()
     other.force_login(ben)
     assert "Ann Archer is here too" in browsing.text(other.get(OVERVIEW))
     other.get(f"{EDIT}/yaml/")
-    assert said_of_others(look(browser, "overview")) == "BO Ben Osei is in YAML"
+    assert get_presence_text(poll_presence(browser, "overview")) == "BO Ben Osei is in YAML"
     other.get(OVERVIEW)
-    seen = look(browser, "overview")
-    assert said_of_others(seen) == "BO Ben Osei is here too"
+    seen = poll_presence(browser, "overview")
+    assert get_presence_text(seen) == "BO Ben Osei is here too"
     assert (seen["person"], seen["etag"]) == ("ann", draft.etag)
 
 
-def test_whoever_left_is_forgotten(draft: Revision, ann: Person, ben: Person, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_presence_expires_for_users_who_left(
+    draft: Revision, ann: Person, ben: Person, monkeypatch: pytest.MonkeyPatch
+) -> None:
     presence.arrive(draft, "overview", ben)
     assert presence.arrive(draft, "sla", ann) == [presence.Visitor("Ben Osei", "overview")]
     monkeypatch.setattr(presence, "EXPIRY_SECONDS", -1)
@@ -274,23 +279,23 @@ def test_without_valkey_the_editor_works_and_shows_nobody(
     presence.arrive(draft, "overview", ben)
     settings.REDIS_URL = "redis://127.0.0.1:1/0"
     assert browser.get(OVERVIEW).status_code == 200
-    assert said_of_others(look(browser, "overview")) == ""
+    assert get_presence_text(poll_presence(browser, "overview")) == ""
 
 
-def test_a_draft_that_went_into_review_says_so(browser: Client, review: Review) -> None:
-    assert look(browser, "overview")["etag"] == ""
+def test_presence_poll_returns_no_etag_during_review(browser: Client, review: Review) -> None:
+    assert poll_presence(browser, "overview")["etag"] == ""
 
 
 # --- who may not, and what is too much --------------------------------------------------------------------------------
 
 
-def test_whoever_was_signed_out_is_told_so_in_a_word_a_script_understands(client: Client, draft: Revision) -> None:
-    for answer in (
-        client.post(f"{OVERVIEW}autosave/", {}, headers=SCRIPT),
-        client.post(OVERVIEW, {"act": "add:parties"}, headers=SCRIPT),
-        client.get(f"{OVERVIEW}here/", headers=SCRIPT),
+def test_signed_out_script_requests_get_401(client: Client, draft: Revision) -> None:
+    for response in (
+        client.post(f"{OVERVIEW}autosave/", {}, headers=HTMX_HEADERS),
+        client.post(OVERVIEW, {"act": "add:parties"}, headers=HTMX_HEADERS),
+        client.get(f"{OVERVIEW}here/", headers=HTMX_HEADERS),
     ):
-        assert answer.status_code == 401
+        assert response.status_code == 401
     assert client.post(f"{OVERVIEW}autosave/", {}).status_code == 302
 
 
@@ -300,7 +305,7 @@ def test_only_an_architect_saves(client: Client, draft: Revision, mallory: Perso
     assert client.get(f"{OVERVIEW}here/").json()["etag"] == ""
 
 
-def test_there_is_nothing_to_save_in_an_unknown_section(browser: Client) -> None:
+def test_autosave_of_an_unknown_section_returns_404(browser: Client) -> None:
     assert browser.post(f"{EDIT}/nothing/autosave/", {}).status_code == 404
     assert browser.post(f"{EDIT}/yaml/autosave/", {}).status_code == 404
     assert browser.get(f"{EDIT}/nothing/here/").status_code == 404
@@ -308,15 +313,15 @@ def test_there_is_nothing_to_save_in_an_unknown_section(browser: Client) -> None
 
 
 @pytest.mark.parametrize("url", [f"{OVERVIEW}autosave/", OVERVIEW, f"{EDIT}/yaml/"])
-def test_more_than_can_be_taken_is_refused_in_words(browser: Client, integration: Integration, url: str) -> None:
-    before = saved(integration)
+def test_oversized_form_returns_413_with_a_message(browser: Client, integration: Integration, url: str) -> None:
+    before = load_document(integration)
     for typed in ({"overview.purpose": "x" * 2_100_000}, {f"overview.{place}": "" for place in range(20_001)}):
         page = browser.post(url, typed)
         assert page.status_code == 413
         assert "larger than the limit of 2 MB" in page.content.decode()
-        answer = browser.post(url, urlencode(typed), "application/x-www-form-urlencoded", headers=SCRIPT)
-        assert (answer.status_code, answer["Content-Type"]) == (413, "text/plain")
-    assert saved(integration) == before
+        response = browser.post(url, urlencode(typed), "application/x-www-form-urlencoded", headers=HTMX_HEADERS)
+        assert (response.status_code, response["Content-Type"]) == (413, "text/plain")
+    assert load_document(integration) == before
 
 
 # --- YAML -------------------------------------------------------------------------------------------------------------
@@ -325,21 +330,21 @@ def test_more_than_can_be_taken_is_refused_in_words(browser: Client, integration
 YAML = f"{EDIT}/yaml/"
 
 
-def ask_yaml(browser: Client, typed: dict[str, str]) -> dict[str, Any]:
-    answer = browser.post(YAML, typed, headers=SCRIPT)
-    assert answer.status_code == 200
-    return dict(json.loads(answer.content))
+def post_yaml(browser: Client, typed: dict[str, str]) -> dict[str, Any]:
+    response = browser.post(YAML, typed, headers=HTMX_HEADERS)
+    assert response.status_code == 200
+    return dict(json.loads(response.content))
 
 
-def said(answer: dict[str, Any]) -> list[str]:
-    items = re.findall(r"<li class=\"is-(?:problem|error|warning|hint)\">(.*?)</li>", answer["parts"], re.S)
-    return [" ".join(re.sub("<[^>]+>", " ", each).split()) for each in items]
+def list_messages(body: dict[str, Any]) -> list[str]:
+    items = re.findall(r"<li class=\"is-(?:problem|error|warning|hint)\">(.*?)</li>", body["parts"], re.S)
+    return [" ".join(re.sub("<[^>]+>", " ", markup).split()) for markup in items]
 
 
-def test_text_is_checked_line_by_line_while_it_is_typed_and_not_saved(
+def test_yaml_check_reports_lines_without_saving(
     browser: Client, integration: Integration, django_assert_num_queries: DjangoAssertNumQueries
 ) -> None:
-    before, typed = saved(integration), form(browser, YAML)
+    before, typed = load_document(integration), load_form(browser, YAML)
     text = (
         typed["text"]
         .replace("criticality: low", "criticality: lowest", 1)
@@ -347,29 +352,27 @@ def test_text_is_checked_line_by_line_while_it_is_typed_and_not_saved(
     )
     lines = text.split("\n")
     with django_assert_num_queries(9):
-        answer = ask_yaml(browser, typed | {"text": text, "check": "1"})
-    first = next(at for at, line in enumerate(lines, 1) if "lowest" in line)
-    second = next(at for at, line in enumerate(lines, 1) if "max_retries: two" in line)
-    assert answer["lines"] == {str(first): "problem", str(second): "problem"}
-    assert [each.split(" Choose")[0].split(" Write")[0] for each in said(answer)] == [
+        body = post_yaml(browser, typed | {"text": text, "check": "1"})
+    first = next(number for number, line in enumerate(lines, 1) if "lowest" in line)
+    second = next(number for number, line in enumerate(lines, 1) if "max_retries: two" in line)
+    assert body["lines"] == {str(first): "problem", str(second): "problem"}
+    assert [message.split(" Choose")[0].split(" Write")[0] for message in list_messages(body)] == [
         f"Line {first} overview.criticality is not one of the choices.",
         f"Line {second} contracts[payments-api].policy.retry.max_retries is not a whole number.",
     ]
-    assert saved(integration) == before
+    assert load_document(integration) == before
 
 
-def test_findings_stand_on_their_lines(browser: Client) -> None:
-    typed = form(browser, YAML)
-    answer = ask_yaml(
-        browser, typed | {"text": typed["text"].replace("max_retries: 2", "max_retries: 9"), "check": "1"}
-    )
-    line = next(at for at, each in enumerate(typed["text"].split("\n"), 1) if "max_retries" in each)
-    assert answer["state"] == "checked"
-    assert any(each.startswith(f"Line {line} ") for each in said(answer)), said(answer)
+def test_yaml_findings_name_their_lines(browser: Client) -> None:
+    typed = load_form(browser, YAML)
+    body = post_yaml(browser, typed | {"text": typed["text"].replace("max_retries: 2", "max_retries: 9"), "check": "1"})
+    line = next(number for number, text_line in enumerate(typed["text"].split("\n"), 1) if "max_retries" in text_line)
+    assert body["state"] == "checked"
+    assert any(message.startswith(f"Line {line} ") for message in list_messages(body)), list_messages(body)
 
 
 @pytest.mark.parametrize(
-    ("text", "line", "words"),
+    ("text", "line", "expected"),
     [
         ("overview:\n  purpose: a\n  purpose: b\n", 3, "occurs twice"),
         ("overview: {}\nsla: *a\n", 2, "an anchor"),
@@ -382,26 +385,26 @@ def test_findings_stand_on_their_lines(browser: Client) -> None:
         ("\n\nsla: 3\n", 3, "is not a group of fields"),
     ],
 )
-def test_hostile_text_gets_a_line_and_a_mend(browser: Client, text: str, line: int, words: str) -> None:
-    answer = ask_yaml(browser, form(browser, YAML) | {"text": text, "check": "1"})
-    assert list(answer["lines"]) == [str(line)], said(answer)
-    assert words in unescape(said(answer)[0])
+def test_hostile_yaml_is_reported_with_line_and_message(browser: Client, text: str, line: int, expected: str) -> None:
+    body = post_yaml(browser, load_form(browser, YAML) | {"text": text, "check": "1"})
+    assert list(body["lines"]) == [str(line)], list_messages(body)
+    assert expected in unescape(list_messages(body)[0])
 
 
-def test_a_script_saves_the_text_and_gets_what_others_saved(
+def test_yaml_autosave_merges_concurrent_changes(
     browser: Client, integration: Integration, draft: Revision, ben: Person
 ) -> None:
-    typed = form(browser, YAML)
-    mine = typed | {"text": typed["text"].replace("Take the customer's money once", "# no comment\n    Mine")}
-    first = ask_yaml(browser, mine)
+    typed = load_form(browser, YAML)
+    edited = typed | {"text": typed["text"].replace("Take the customer's money once", "# no comment\n    Mine")}
+    first = post_yaml(browser, edited)
     assert (first["state"], first["merged"]) == ("saved", None)
     save_meanwhile(draft, "sla", {"rto": "PT1H"}, by=ben)
-    second = ask_yaml(browser, mine | {"base": first["base"], "text": mine["text"].replace("Mine", "Yours")})
+    second = post_yaml(browser, edited | {"base": first["base"], "text": edited["text"].replace("Mine", "Yours")})
     assert (second["state"], second["said"]) == ("saved", "Ben Osei also changed the draft. All changes are merged.")
     assert "rto: PT1H" in second["merged"]
-    assert saved(integration)["sla"] == {"rto": "PT1H"}
-    third = ask_yaml(browser, mine | {"base": second["base"], "text": "sla: {rto: soon}"})
+    assert load_document(integration)["sla"] == {"rto": "PT1H"}
+    third = post_yaml(browser, edited | {"base": second["base"], "text": "sla: {rto: soon}"})
     assert (third["state"], third["said"]) == ("problems", "1 problem to fix first.")
     save_meanwhile(draft, "sla", {"rto": "PT3H"}, by=ben)
-    fourth = ask_yaml(browser, mine | {"base": second["base"], "text": second["merged"].replace("PT1H", "PT2H")})
+    fourth = post_yaml(browser, edited | {"base": second["base"], "text": second["merged"].replace("PT1H", "PT2H")})
     assert (fourth["state"], fourth["said"]) == ("clash", "Ben Osei changed the same fields.")

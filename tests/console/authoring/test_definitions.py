@@ -46,9 +46,9 @@ def write(draft: Revision, ann: Person) -> Any:
     """Writes one contract, and events, into the draft."""
 
     def save(contract: dict[str, Any], events: list[dict[str, Any]] | None = None) -> None:
-        now = Revision.objects.get(pk=draft.pk)
+        current = Revision.objects.get(pk=draft.pk)
         document = {"contracts": [{"name": "api", **contract}], "events": events or []}
-        revisions.save(now, document, by=ann, if_match=now.etag)
+        revisions.save(current, document, by=ann, if_match=current.etag)
 
     return save
 
@@ -62,62 +62,64 @@ def read(client: Client) -> str:
 
 def test_a_proto_source_is_shown_as_methods_and_types(browser: Client, write: Any) -> None:
     write({"protocol": "grpc", "definition": {"proto": PROTO}})
-    told = read(browser)
-    assert "Service Stock Keeps the shelves. Method Takes Returns How" in told
-    assert "Reserve Ten minutes. ReserveRequest Reservation One answer" in told
-    assert "Watch stream ReserveRequest stream Reservation Both stream" in told
-    assert "1 lines map<string, Line >" in told.replace("Line>", "Line >")
-    assert "2 at google.protobuf.Timestamp one of until 3 never bool one of until, deprecated" in told
-    assert "enum State 0 OPEN 1 TAKEN" in told
+    page_text = read(browser)
+    assert "Service Stock Keeps the shelves. Method Takes Returns How" in page_text
+    assert "Reserve Ten minutes. ReserveRequest Reservation One answer" in page_text
+    assert "Watch stream ReserveRequest stream Reservation Both stream" in page_text
+    assert "1 lines map<string, Line >" in page_text.replace("Line>", "Line >")
+    assert "2 at google.protobuf.Timestamp one of until 3 never bool one of until, deprecated" in page_text
+    assert "enum State 0 OPEN 1 TAKEN" in page_text
     page = browser.get(DOCUMENT).content.decode()
     assert 'id="contract-1-type-ReserveRequest-Line"' in page
     assert '<a href="#contract-1-type-ReserveRequest-Line">Line</a>' in page
 
 
-def test_a_proto_source_that_cannot_be_read_is_shown_as_it_is(browser: Client, write: Any) -> None:
+def test_unparsable_proto_source_is_shown_verbatim(browser: Client, write: Any) -> None:
     write({"protocol": "grpc", "definition": {"proto": "message {"}})
     assert "This source has errors. The findings show where. Source message {" in read(browser)
 
 
 def test_graphql_is_shown_as_operations_and_types(browser: Client, write: Any) -> None:
     write({"protocol": "graphql", "definition": {"graphql": test_graphql.SHOP}})
-    told = read(browser)
-    assert "Query article id: ID! region: Region = WEST Article One article. old deprecated — Int" in told
-    assert "Mutation rate id: ID! stars: Int! Article!" in told
-    assert "type Article What is sold. id ID! variants [Article!]! Takes first: Int = 3" in told
+    page_text = read(browser)
+    assert "Query article id: ID! region: Region = WEST Article One article. old deprecated — Int" in page_text
+    assert "Mutation rate id: ID! stars: Int! Article!" in page_text
+    assert "type Article What is sold. id ID! variants [Article!]! Takes first: Int = 3" in page_text
 
 
-def test_frames_are_grouped_by_who_sends_them(browser: Client, write: Any) -> None:
+def test_frames_are_grouped_by_sender(browser: Client, write: Any) -> None:
     frames = [
         {"name": "moved", "sent_by": "provider", "body_schema": SCHEMA, "example": '{"id": 3}'},
         {"name": "watch", "sent_by": "consumer"},
         {"name": "odd"},
     ]
     write({"protocol": "websocket", "consumer": "web-shop", "definition": {"frames": frames}})
-    told = read(browser)
-    assert re.search("Sent by the consumer, web-shop watch .*Sent by the provider moved .*Sender not stated odd", told)
-    assert "id required integer At least 3 Example" in told
+    page_text = read(browser)
+    assert re.search(
+        "Sent by the consumer, web-shop watch .*Sent by the provider moved .*Sender not stated odd", page_text
+    )
+    assert "id required integer At least 3 Example" in page_text
     assert 'id="contract-1-frame-1"' in browser.get(DOCUMENT).content.decode()
 
 
-def test_an_exchange_says_what_its_pattern_lets_through(browser: Client, write: Any) -> None:
+def test_exchange_explains_its_routing_pattern(browser: Client, write: Any) -> None:
     definition = {"exchange": "orders", "exchange_type": "topic", "routing_key": "order.*",
                   "message_headers": [{"name": "x-region", "value": "eu", "required": True}]}  # fmt: skip
     write({"protocol": "amqp", "definition": definition})
-    told = read(browser)
-    assert "order.* matches keys of the form order.<one word> Matches: order.a" in told
-    assert "Message header Value Required x-region eu Yes" in told
+    page_text = read(browser)
+    assert "order.* matches keys of the form order.<one word> Matches: order.a" in page_text
+    assert "Message header Value Required x-region eu Yes" in page_text
 
 
-def test_files_say_their_names_and_when_they_come_next(browser: Client, write: Any) -> None:
+def test_file_definition_shows_example_names_and_next_runs(browser: Client, write: Any) -> None:
     definition = {"file_pattern": "settlement-{seq:04}.csv", "file_format": "csv", "file_encoding": "UTF-8",
                   "delimiter": "tab", "schedule": "30 2 * * * Europe/Amsterdam"}  # fmt: skip
     write({"protocol": "file", "definition": definition})
-    told = read(browser)
-    assert "Such as settlement-0001.csv , settlement-0002.csv" in told
-    assert "CSV, UTF-8, fields separated by tabs" in told
-    assert "At 02:30, every day ( 30 2 * * * Europe/Amsterdam )" in told
-    assert re.search(r"Next, in UTC: (\w{3} \d+ \w{3}, 0[01]:30 ?;? ?){3}", told)
+    page_text = read(browser)
+    assert "Such as settlement-0001.csv , settlement-0002.csv" in page_text
+    assert "CSV, UTF-8, fields separated by tabs" in page_text
+    assert "At 02:30, every day ( 30 2 * * * Europe/Amsterdam )" in page_text
+    assert re.search(r"Next, in UTC: (\w{3} \d+ \w{3}, 0[01]:30 ?;? ?){3}", page_text)
 
 
 DOUBLING = {f"d{n}": {"anyOf": [{"$ref": f"#/$defs/d{n + 1}"}] * 2} for n in range(40)}
@@ -129,8 +131,12 @@ SCHEMAS = {
 MARKUP = "<img src=x>"
 HOSTILE: dict[str, dict[str, Any]] = {
     # Browsers never send invalid UTF-8.
-    **{f"proto: {name}": {"proto": each} for name, each in test_proto.HOSTILE.items() if "\ud800" not in each},
-    **{f"graphql: {name}": {"graphql": each} for name, each in test_graphql.HOSTILE.items() if "\ud800" not in each},
+    **{f"proto: {name}": {"proto": source} for name, source in test_proto.HOSTILE.items() if "\ud800" not in source},
+    **{
+        f"graphql: {name}": {"graphql": source}
+        for name, source in test_graphql.HOSTILE.items()
+        if "\ud800" not in source
+    },
     **{
         f"schema: {name}": {"frames": [{"name": "a", "body_schema": schema, "example": example}]}
         for name, (schema, example) in SCHEMAS.items()
@@ -145,12 +151,12 @@ HOSTILE: dict[str, dict[str, Any]] = {
 
 
 @pytest.mark.parametrize("name", HOSTILE)
-def test_hostile_definitions_stop_no_page(browser: Client, write: Any, name: str) -> None:
+def test_hostile_definitions_break_no_page(browser: Client, write: Any, name: str) -> None:
     texts = {field: text for field, text in HOSTILE[name].items() if isinstance(text, str)}
     fields = {f"contracts.0.definition.{field}": text for field, text in texts.items()}
     form = browsing.form(browser.get(CONTRACTS), "sheet")
-    for url, more in ((CONTRACTS, {"check": "1"}), (f"{CONTRACTS}autosave/", {}), (CONTRACTS, {})):
-        checked = browser.post(url, form | fields | more)
+    for url, extra_fields in ((CONTRACTS, {"check": "1"}), (f"{CONTRACTS}autosave/", {}), (CONTRACTS, {})):
+        checked = browser.post(url, form | fields | extra_fields)
         assert checked.status_code in (200, 302, 422)
     if all(0 < len(text) <= 200_000 and text.isascii() and "\x00" not in text for text in texts.values()):
         write({"protocol": "grpc", "definition": HOSTILE[name]})
@@ -163,44 +169,44 @@ def test_hostile_definitions_stop_no_page(browser: Client, write: Any, name: str
 # --- the editor -------------------------------------------------------------------------------------------------------
 
 
-def notes(page: Any) -> list[str]:
+def list_notes(page: Any) -> list[str]:
     """Return the notes beside the fields, as text."""
-    found = re.findall(r'<p class="note is-[a-z]+">(.*?)</p>', page.content.decode(), re.S)
-    return [" ".join(unescape(re.sub("<[^>]+>", " ", each)).split()) for each in found]
+    matches = re.findall(r'<p class="note is-[a-z]+">(.*?)</p>', page.content.decode(), re.S)
+    return [" ".join(unescape(re.sub("<[^>]+>", " ", markup)).split()) for markup in matches]
 
 
-def test_a_flaw_is_told_beside_the_field_with_a_link_to_its_place(browser: Client, write: Any) -> None:
+def test_syntax_problem_appears_beside_the_field_with_a_position_link(browser: Client, write: Any) -> None:
     write({"protocol": "grpc"})
     form = browsing.form(browser.get(CONTRACTS), "sheet")
     typed = form | {"contracts.0.definition.proto": PROTO.replace("uint32 count", "Uint count")}
     page = browser.post(CONTRACTS, typed | {"check": "1"})
-    said = "Error: Line 9, column 70 : “Uint” is not declared. Declare it, or correct the name. proto-invalid"
-    assert said in notes(page)
+    expected = "Error: Line 9, column 70 : “Uint” is not declared. Declare it, or correct the name. proto-invalid"
+    assert expected in list_notes(page)
     assert '<a href="#f-contracts-0-definition-proto" data-at="9:70">Line 9, column 70</a>' in page.content.decode()
 
 
-def test_an_example_is_held_to_its_schema_as_either_is_left(browser: Client, write: Any) -> None:
+def test_example_is_validated_when_example_or_schema_changes(browser: Client, write: Any) -> None:
     write({"protocol": "rest", "operations": [{"name": "a", "request_schema": SCHEMA, "request_example": '{"id": 3}'}]})
     page = browser.get(CONTRACTS)
-    assert "Valid against its schema." in notes(page)
+    assert "Valid against its schema." in list_notes(page)
     form = browsing.form(page, "sheet")
     for typed in ({"contracts.0.operations.0.request_example": '{"id": 2}'},
                   {"contracts.0.operations.0.request_schema": SCHEMA.replace("3", "4")}):  # fmt: skip
-        told = notes(browser.post(CONTRACTS, form | typed | {"check": "1"}))
-        assert any("$.id: " in each and "is less than the minimum of" in each for each in told), told
-        assert "Valid against its schema." not in told
-    told = notes(browser.post(CONTRACTS, form | {"check": "1"}))
-    assert "Valid against its schema." in told
+        messages = list_notes(browser.post(CONTRACTS, form | typed | {"check": "1"}))
+        assert any("$.id: " in message and "is less than the minimum of" in message for message in messages), messages
+        assert "Valid against its schema." not in messages
+    messages = list_notes(browser.post(CONTRACTS, form | {"check": "1"}))
+    assert "Valid against its schema." in messages
 
 
 def test_an_example_is_made_from_the_schema_with_and_without_javascript(browser: Client, write: Any) -> None:
     write({"protocol": "rest"}, [{"name": "order.PLACED", "type": "com.example.a.b", "data_schema": SCHEMA}])
     page = browser.get(EVENTS)
     assert 'value="example:events.0.example"' in page.content.decode()
-    act = browsing.form(page, "sheet") | {"act": "example:events.0.example"}
-    made = json.loads(browsing.form(browser.post(EVENTS, act), "sheet")["events.0.example"])
-    assert (made["type"], made["data"]) == ("com.example.a.b", {"id": 3})
-    part = browser.post(EVENTS, act, headers={"HX-Request": "true"}).content.decode()
+    form_data = browsing.form(page, "sheet") | {"act": "example:events.0.example"}
+    example = json.loads(browsing.form(browser.post(EVENTS, form_data), "sheet")["events.0.example"])
+    assert (example["type"], example["data"]) == ("com.example.a.b", {"id": 3})
+    part = browser.post(EVENTS, form_data, headers={"HX-Request": "true"}).content.decode()
     assert part.lstrip().startswith('<div class="field is-code')
     assert "Valid against its schema." in part
     assert "example:events.0.example" not in part
@@ -223,7 +229,7 @@ def test_an_example_is_made_from_the_schema_with_and_without_javascript(browser:
         ({}, "example:events.x.y.z", "no longer exists"),
     ],
 )
-def test_where_no_example_can_be_made_what_was_typed_stays(
+def test_failed_example_generation_keeps_the_input(
     browser: Client, write: Any, typed: dict[str, str], act: str, notice: str
 ) -> None:
     write({"protocol": "rest"}, [{"name": "order.PLACED", "data_schema": SCHEMA}])

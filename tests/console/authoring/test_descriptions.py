@@ -4,7 +4,7 @@ import pytest
 
 from registry.models import Description, FollowedSource, Integration, Review, System, Upload
 from tests.console.browsing import browse, form, text
-from tests.registry.importers.samples import PAYMENTS, SHEET, changed
+from tests.registry.importers.samples import PAYMENTS, SHEET, edit_payments
 
 HOME = "/integrations/orders-to-payments"
 API = f"{HOME}/descriptions/payments-api/"
@@ -13,13 +13,14 @@ API = f"{HOME}/descriptions/payments-api/"
 def upload(client, url, files):
     """Django's test client removes the folders from file names, unlike a browser."""
     parts = [
-        f'Content-Disposition: form-data; name="file"; filename="{path}"\r\n\r\n{each}' for path, each in files.items()
+        f'Content-Disposition: form-data; name="file"; filename="{path}"\r\n\r\n{content}'
+        for path, content in files.items()
     ]
-    body = "".join(f"--edge\r\n{each}\r\n" for each in parts) + "--edge--\r\n"
+    body = "".join(f"--edge\r\n{part}\r\n" for part in parts) + "--edge--\r\n"
     return client.post(url, body.encode(), content_type="multipart/form-data; boundary=edge")
 
 
-def test_a_folder_becomes_a_searchable_reference_and_comes_out_unchanged(
+def test_uploaded_folder_becomes_a_searchable_reference_and_downloads_unchanged(
     integration, ann, mallory, django_assert_num_queries
 ):
     client = browse(ann)
@@ -36,7 +37,7 @@ def test_a_folder_becomes_a_searchable_reference_and_comes_out_unchanged(
         ("entry=Payment", ["Payment"]),
         ("q=%00", []),
     ):
-        assert [each.name for each in client.get(f"{API}?{query}").context["page"].rows] == names
+        assert [row.name for row in client.get(f"{API}?{query}").context["page"].rows] == names
     for path, content in PAYMENTS.items():
         with django_assert_num_queries(5):
             assert client.get(f"{API}file/?file={path}").getvalue() == content.encode()
@@ -48,23 +49,23 @@ def test_a_folder_becomes_a_searchable_reference_and_comes_out_unchanged(
 
 
 def test_a_broken_file_of_a_folder_is_shown_and_nothing_is_kept(integration, ann):
-    page = upload(browse(ann), f"{HOME}/import/", changed("  type: object", "\ttype: object"))
+    page = upload(browse(ann), f"{HOME}/import/", edit_payments("  type: object", "\ttype: object"))
     assert "api/schemas.yaml line 2" in text(page) and "<mark>\ttype: object</mark>" in page.text
     assert not Upload.objects.exists()
 
 
-def test_a_harmless_change_of_a_source_is_one_click_from_review(approved, ann, file_host, django_assert_num_queries):
-    client, given = (
+def test_followed_source_creates_a_draft_ready_to_submit(approved, ann, file_host, django_assert_num_queries):
+    client, form_data = (
         browse(ann),
         {"url": f"{file_host.url}/api/openapi.yaml", "schedule": "daily", "credential": "s3cret"},
     )
     with django_assert_num_queries(5):
         client.get(f"{HOME}/sources/new/")
-    refused = client.post(f"{HOME}/sources/new/", given)
-    assert "was not found (404)" in text(refused) and "s3cret" not in refused.text
+    response = client.post(f"{HOME}/sources/new/", form_data)
+    assert "was not found (404)" in text(response) and "s3cret" not in response.text
     assert not Description.objects.exists()
     file_host.publish(PAYMENTS)
-    page = client.post(f"{HOME}/sources/new/", given, follow=True)
+    page = client.post(f"{HOME}/sources/new/", form_data, follow=True)
     assert "Reserve an amount" in text(page)
     client.post(f"{HOME}/submit/", form(page, "submit-now"))
     assert Review.objects.open().get().version == "1.1"

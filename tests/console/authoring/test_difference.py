@@ -21,7 +21,7 @@ DIFF = f"{BASE}/diff/"
 def drafted(approved: Integration, ann: Person) -> Revision:
     """A draft 1.1 that renames the contract, adds retries and rewords the purpose."""
     draft = revisions.start_draft(approved, by=ann)
-    document = landscape.document()
+    document = landscape.build_document()
     document["overview"]["purpose"] = "Take the customer's money twice when an order is placed."
     document["contracts"][0]["name"] = "payments"
     document["contracts"][0]["policy"]["retry"]["max_retries"] = 5
@@ -34,15 +34,15 @@ def by_ann(client: Client, ann: Person) -> Client:
     return client
 
 
-def rows(page: Any) -> list[str]:
-    found = re.findall(r'<li class="change.*?</li>', page.content.decode(), re.DOTALL)
-    return [" ".join(re.sub("<[^>]+>", " ", each).split()) for each in found]
+def list_changes(page: Any) -> list[str]:
+    matches = re.findall(r'<li class="change.*?</li>', page.content.decode(), re.DOTALL)
+    return [" ".join(re.sub("<[^>]+>", " ", markup).split()) for markup in matches]
 
 
-def test_a_draft_is_compared_with_what_it_was_begun_from(drafted: Revision, by_ann: Client) -> None:
+def test_draft_is_compared_with_its_base_version(drafted: Revision, by_ann: Client) -> None:
     page = by_ann.get(DIFF)
-    assert rows(page) == rows(by_ann.get(f"{DIFF}?from=in-force&to=draft"))
-    assert rows(page) == [
+    assert list_changes(page) == list_changes(by_ann.get(f"{DIFF}?from=in-force&to=draft"))
+    assert list_changes(page) == [
         "~ Changed: Purpose Take the customer&#x27;s money once twice when an order is placed.",
         "→ Renamed: payments breaking payments-api → payments",
         "~ Changed: Max retries 2 → 5 × 2.5",
@@ -55,7 +55,7 @@ def test_the_fields_beside_a_changed_one_can_be_unfolded(drafted: Revision, by_a
     assert "Show 8 unchanged fields Retry on statuses 500, 429 Retry on network errors yes Strategy Exponential" in page
 
 
-def test_old_and_new_stand_side_by_side_from_then_on(drafted: Revision, by_ann: Client) -> None:
+def test_side_by_side_layout_is_remembered(drafted: Revision, by_ann: Client) -> None:
     assert 'class="differences is-apart"' not in by_ann.get(DIFF).content.decode()
     beside = by_ann.get(f"{DIFF}?view=side")
     assert 'class="differences is-apart"' in beside.content.decode()
@@ -67,7 +67,7 @@ def test_old_and_new_stand_side_by_side_from_then_on(drafted: Revision, by_ann: 
 
 
 @pytest.mark.parametrize(
-    ("query", "shown"),
+    ("query", "expected"),
     [
         ("section=overview", ["Purpose"]),
         ("section=contracts", ["payments", "Max retries"]),
@@ -78,10 +78,12 @@ def test_old_and_new_stand_side_by_side_from_then_on(drafted: Revision, by_ann: 
         ("page=-1&only=odd", ["Purpose", "payments", "Max retries"]),
     ],
 )
-def test_what_is_shown_can_be_narrowed(drafted: Revision, by_ann: Client, query: str, shown: list[str]) -> None:
+def test_changes_are_filtered_by_section_and_breaking(
+    drafted: Revision, by_ann: Client, query: str, expected: list[str]
+) -> None:
     page = by_ann.get(f"{DIFF}?from=1.0&to=1.1&{query}")
-    told = [re.search(r": (payments|Purpose|Max retries)", each) for each in rows(page)]
-    assert [each[1] for each in told if each] == shown
+    matches = [re.search(r": (payments|Purpose|Max retries)", row) for row in list_changes(page)]
+    assert [match[1] for match in matches if match] == expected
 
 
 def test_two_rounds_of_one_revision_are_compared(review: Review, ann: Person, by_ann: Client) -> None:
@@ -89,18 +91,20 @@ def test_two_rounds_of_one_revision_are_compared(review: Review, ann: Person, by
     draft = Revision.objects.get(pk=review.revision_id)
     draft = revisions.save_section(draft, "sla", {"rto": "PT1H"}, by=ann, if_match=draft.etag)
     page = by_ann.get(f"{DIFF}?from=0.1&to=0.2")
-    assert rows(page) == ["+ Added: RTO (acceptable downtime) 1 hour"]
+    assert list_changes(page) == ["+ Added: RTO (acceptable downtime) 1 hour"]
     assert text(page).split("Exports ")[1].startswith("0.1 Withdrawn → 0.2 Draft")
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="With an RTO")
-    assert rows(by_ann.get(f"{DIFF}?from=0.1&to=0.2")) == rows(page)
+    assert list_changes(by_ann.get(f"{DIFF}?from=0.1&to=0.2")) == list_changes(page)
 
 
-def test_what_says_the_same_in_another_layout_is_no_change(approved: Integration, ann: Person, by_ann: Client) -> None:
-    document = landscape.document()
+def test_formatting_only_difference_counts_as_no_change(approved: Integration, ann: Person, by_ann: Client) -> None:
+    document = landscape.build_document()
     document["contracts"][0]["operations"][0]["request_example"] = '{"a": 1, "b": 2}'
-    made = integrations.create(name="Other", slug="other", document=document, by=ann)
-    assert made.current
-    review = submitting.submit(made.current, by=ann, if_match=made.current.etag, change_note="First")
+    other_integration = integrations.create(name="Other", slug="other", document=document, by=ann)
+    assert other_integration.current
+    review = submitting.submit(
+        other_integration.current, by=ann, if_match=other_integration.current.etag, change_note="First"
+    )
     reviews.withdraw(review, by=ann, reason="Layout")
     document["contracts"][0]["operations"][0]["request_example"] = '{\n  "b": 2,\n  "a": 1\n}'
     draft = Revision.objects.get(pk=review.revision_id)
@@ -110,7 +114,7 @@ def test_what_says_the_same_in_another_layout_is_no_change(approved: Integration
     assert "Request example Only the formatting changed." in page
 
 
-def test_versions_that_say_the_same_say_so(approved: Integration, by_ann: Client) -> None:
+def test_identical_versions_show_no_differences(approved: Integration, by_ann: Client) -> None:
     assert "No differences" in text(by_ann.get(f"{DIFF}?from=1.0&to=1.0"))
 
 
@@ -118,17 +122,17 @@ def test_a_large_difference_is_shown_a_page_at_a_time(approved: Integration, ann
     steps = [{"name": f"step {number}", "action": "POST /"} for number in range(200)]
     scenarios = [{"title": f"case {number}", "expected": "Fine."} for number in range(60)]
     draft = revisions.start_draft(approved, by=ann)
-    document = landscape.document(saga={"steps": steps}, testing={"scenarios": scenarios})
+    document = landscape.build_document(saga={"steps": steps}, testing={"scenarios": scenarios})
     revisions.save(draft, document, by=ann, if_match=draft.etag)
     first = by_ann.get(DIFF)
-    assert len(rows(first)) == 100
+    assert len(list_changes(first)) == 100
     assert "Continued on the next page: Saga 100, Testing 60." in text(first)
     assert "Page 1 of 3" in text(first)
-    assert [len(rows(by_ann.get(f"{DIFF}?page={page}"))) for page in (2, 3, 4)] == [100, 60, 60]
-    assert len(rows(by_ann.get(f"{DIFF}?section=testing"))) == 60
+    assert [len(list_changes(by_ann.get(f"{DIFF}?page={page}"))) for page in (2, 3, 4)] == [100, 60, 60]
+    assert len(list_changes(by_ann.get(f"{DIFF}?section=testing"))) == 60
 
 
-def test_the_page_of_a_difference_counts_its_queries(
+def test_diff_page_query_counts(
     drafted: Revision, by_ann: Client, django_assert_num_queries: Callable[[int], Any]
 ) -> None:
     for query, count in (("", 6), ("?from=1.0&to=1.1", 5)):
@@ -137,5 +141,5 @@ def test_the_page_of_a_difference_counts_its_queries(
 
 
 @pytest.mark.parametrize("query", ["from=x", "to=9.9", "from=%00&to=1.0", "from=1.99999999999", "to=١.٠"])
-def test_a_version_that_is_not_there_is_not_found(approved: Integration, by_ann: Client, query: str) -> None:
+def test_unknown_version_returns_404(approved: Integration, by_ann: Client, query: str) -> None:
     assert by_ann.get(f"{DIFF}?{query}").status_code == 404

@@ -44,25 +44,23 @@ Approval
 """
 
 
-def page_of(client: Client, by: Person, query: str = "") -> str:
+def get_document_page(client: Client, by: Person, query: str = "") -> str:
     client.force_login(by)
     return client.get(reverse("integration", args=["orders-to-payments"]) + query).content.decode()
 
 
-def headings(page: str) -> list[str]:
-    found = re.findall(r"<h[234][^>]*>(.*?)</h[234]>", page[page.index("<article") :], re.DOTALL)
-    plain = (re.sub(r'<span class="section-number">(.*?)</span>', r"\1 ", each) for each in found)
-    return [" ".join(re.sub(r"<[^>]+>", "", each).replace("&amp;", "&").split()) for each in plain]
+def list_headings(page: str) -> list[str]:
+    matches = re.findall(r"<h[234][^>]*>(.*?)</h[234]>", page[page.index("<article") :], re.DOTALL)
+    numbered = (re.sub(r'<span class="section-number">(.*?)</span>', r"\1 ", markup) for markup in matches)
+    return [" ".join(re.sub(r"<[^>]+>", "", heading).replace("&amp;", "&").split()) for heading in numbered]
 
 
-def test_headings_stand_in_the_order_and_numbering_of_the_template(
-    client: Client, ann: Person, approved: Integration
-) -> None:
-    assert headings(page_of(client, ann)) == HEADINGS.strip().splitlines() + ["Keyboard"]
+def test_headings_follow_the_template_order_and_numbering(client: Client, ann: Person, approved: Integration) -> None:
+    assert list_headings(get_document_page(client, ann)) == HEADINGS.strip().splitlines() + ["Keyboard"]
 
 
-def test_an_approved_document_names_the_five_who_signed(client: Client, ann: Person, approved: Integration) -> None:
-    page = page_of(client, ann)
+def test_approved_document_names_all_five_signers(client: Client, ann: Person, approved: Integration) -> None:
+    page = get_document_page(client, ann)
     approval = page[page.index('id="approval"') :]
     assert re.findall(r'<th scope="row">([^<]+)</th>\s*<td>\s*([^<]+?)\s*</td>', approval) == [
         ("Author", "Ann Archer"),
@@ -73,38 +71,38 @@ def test_an_approved_document_names_the_five_who_signed(client: Client, ann: Per
     ]
 
 
-def test_a_draft_says_where_nothing_is_stated(client: Client, ann: Person, draft: Revision) -> None:
-    page = page_of(client, ann)
+def test_draft_marks_missing_values_and_signatures(client: Client, ann: Person, draft: Revision) -> None:
+    page = get_document_page(client, ann)
     assert 'Not stated<span class="yet"> yet</span>' in page
     assert page.count("Not signed yet") == 5
     assert "finding" in page
 
 
-def test_only_who_may_write_is_offered_to(client: Client, ann: Person, mallory: Person, draft: Revision) -> None:
-    assert "Edit draft" in page_of(client, ann)
-    assert "Edit draft" not in page_of(client, mallory)
+def test_edit_button_is_shown_only_to_editors(client: Client, ann: Person, mallory: Person, draft: Revision) -> None:
+    assert "Edit draft" in get_document_page(client, ann)
+    assert "Edit draft" not in get_document_page(client, mallory)
 
 
 def test_a_draft_is_started_from_the_page_of_an_approved_revision(
     client: Client, ann: Person, approved: Integration
 ) -> None:
-    assert "Start draft" in page_of(client, ann)
-    answer = client.post(reverse("draft-new", args=["orders-to-payments"]))
-    assert answer["Location"] == reverse("edit", args=["orders-to-payments", "overview"])
-    assert "Document history" in page_of(client, ann)
+    assert "Start draft" in get_document_page(client, ann)
+    response = client.post(reverse("draft-new", args=["orders-to-payments"]))
+    assert response["Location"] == reverse("edit", args=["orders-to-payments", "overview"])
+    assert "Document history" in get_document_page(client, ann)
 
 
-def test_who_may_not_write_starts_no_draft(client: Client, mallory: Person, approved: Integration) -> None:
+def test_user_without_edit_rights_cannot_start_a_draft(client: Client, mallory: Person, approved: Integration) -> None:
     client.force_login(mallory)
-    answer = client.post(reverse("draft-new", args=["orders-to-payments"]))
-    assert answer.status_code == 403
-    assert "You don't have permission" in answer.content.decode()
+    response = client.post(reverse("draft-new", args=["orders-to-payments"]))
+    assert response.status_code == 403
+    assert "You don't have permission" in response.content.decode()
 
 
-def test_a_second_draft_is_refused_with_a_page_that_says_why(client: Client, ann: Person, draft: Revision) -> None:
+def test_second_draft_returns_409(client: Client, ann: Person, draft: Revision) -> None:
     client.force_login(ann)
-    answer = client.post(reverse("draft-new", args=["orders-to-payments"]))
-    assert answer.status_code == 409
+    response = client.post(reverse("draft-new", args=["orders-to-payments"]))
+    assert response.status_code == 409
 
 
 def test_an_approver_publishes_in_an_environment_added_after_the_approval(
@@ -124,10 +122,10 @@ def test_an_approver_publishes_in_an_environment_added_after_the_approval(
     assert "Publish 1.0" not in client.get(live).content.decode()
 
 
-def test_nothing_odd_is_published(client: Client, approved: Integration, zoe: Person) -> None:
+def test_invalid_release_requests_publish_nothing(client: Client, approved: Integration, zoe: Person) -> None:
     client.force_login(zoe)
     release = reverse("release", args=[approved.slug])
-    for asked in ("", "?environment=%00", "?environment=staging&version=9.9", "?environment=staging&version=x"):
-        assert client.post(release + asked).status_code == 404
+    for query in ("", "?environment=%00", "?environment=staging&version=9.9", "?environment=staging&version=x"):
+        assert client.post(release + query).status_code == 404
     assert client.post(f"{release}?environment=staging", {"seen": "7"}).status_code == 409
     assert Release.objects.count() == 3

@@ -26,17 +26,17 @@ YAML = "/integrations/orders-to-payments/edit/yaml/"
 HTMX = {"HX-Request": "true"}
 
 
-def form(page: Any) -> dict[str, str]:
+def read_form(page: Any) -> dict[str, str]:
     return browsing.form(page, "sheet")
 
 
-def notes(page: Any) -> list[str]:
+def list_notes(page: Any) -> list[str]:
     """Return the notes beside the fields, as text."""
-    found = re.findall(r'<p class="note is-[a-z]+">(.*?)</p>', page.content.decode(), re.S)
-    return [" ".join(unescape(re.sub("<[^>]+>", " ", each)).split()) for each in found]
+    matches = re.findall(r'<p class="note is-[a-z]+">(.*?)</p>', page.content.decode(), re.S)
+    return [" ".join(unescape(re.sub("<[^>]+>", " ", markup)).split()) for markup in matches]
 
 
-def saved(integration: Integration) -> dict[str, Any]:
+def load_document(integration: Integration) -> dict[str, Any]:
     draft = Integration.objects.select_related("current").get(pk=integration.pk).current
     assert draft is not None
     return dict(draft.document)
@@ -56,7 +56,7 @@ NAMES_OFFERED = {"parties": 2, "contracts": 2, "events": 1, "topics": 2, "testin
 
 
 @pytest.mark.parametrize("section", SECTIONS)
-def test_a_section_page_counts_its_queries(
+def test_section_page_query_counts(
     browser: Client, section: str, django_assert_num_queries: DjangoAssertNumQueries
 ) -> None:
     with django_assert_num_queries(8 + NAMES_OFFERED.get(section, 0)):
@@ -64,7 +64,7 @@ def test_a_section_page_counts_its_queries(
     assert page.status_code == 200
 
 
-def test_the_yaml_page_and_the_page_for_a_new_one_count_their_queries(
+def test_yaml_and_new_integration_page_query_counts(
     browser: Client, django_assert_num_queries: DjangoAssertNumQueries
 ) -> None:
     with django_assert_num_queries(8):
@@ -73,42 +73,44 @@ def test_the_yaml_page_and_the_page_for_a_new_one_count_their_queries(
         assert browser.get("/integrations/new/").status_code == 200
 
 
-def test_a_save_as_it_is_changes_nothing(browser: Client, integration: Integration, draft: Revision) -> None:
+def test_saving_an_unchanged_form_changes_nothing(browser: Client, integration: Integration, draft: Revision) -> None:
     for section in SECTIONS:
         url = f"/integrations/orders-to-payments/edit/{section}/"
-        assert browser.post(url, form(browser.get(url))).status_code == 302
+        assert browser.post(url, read_form(browser.get(url))).status_code == 302
     after = Revision.objects.get(pk=draft.pk)
     assert (after.lock_version, after.document) == (draft.lock_version, draft.document)
 
 
 def test_a_changed_field_is_saved(browser: Client, integration: Integration) -> None:
-    answer = browser.post(OVERVIEW, form(browser.get(OVERVIEW)) | {"overview.purpose": "Take money."})
-    assert (answer.status_code, answer["Location"]) == (302, OVERVIEW)
-    assert saved(integration)["overview"]["purpose"] == "Take money."
+    response = browser.post(OVERVIEW, read_form(browser.get(OVERVIEW)) | {"overview.purpose": "Take money."})
+    assert (response.status_code, response["Location"]) == (302, OVERVIEW)
+    assert load_document(integration)["overview"]["purpose"] == "Take money."
 
 
 def test_save_and_next_leads_through_the_sections_to_submission(browser: Client) -> None:
-    first = browser.post(OVERVIEW, form(browser.get(OVERVIEW)) | {"next": "1"})
+    first = browser.post(OVERVIEW, read_form(browser.get(OVERVIEW)) | {"next": "1"})
     assert first["Location"].endswith("/edit/sla/")
     url = "/integrations/orders-to-payments/edit/monitoring/"
-    assert browser.post(url, form(browser.get(url)) | {"next": "1"})["Location"].endswith("/submit/")
+    assert browser.post(url, read_form(browser.get(url)) | {"next": "1"})["Location"].endswith("/submit/")
 
 
 def test_blank_rows_are_not_saved(browser: Client, integration: Integration) -> None:
-    page = browser.post(PARTIES, form(browser.get(PARTIES)) | {"act": "add:parties"})
-    browser.post(PARTIES, form(page))
-    assert len(saved(integration)["parties"]) == 2
+    page = browser.post(PARTIES, read_form(browser.get(PARTIES)) | {"act": "add:parties"})
+    browser.post(PARTIES, read_form(page))
+    assert len(load_document(integration)["parties"]) == 2
 
 
-def test_a_pointer_leads_to_its_field(browser: Client) -> None:
+def test_pointer_focuses_its_field(browser: Client) -> None:
     page = browser.get(CONTRACTS, {"at": "contracts[payments-api].policy.retry.max_retries"})
     focused = re.findall(r'<input[^>]*id="([^"]*)"[^>]*autofocus', page.content.decode())
     assert focused == ["f-contracts-0-policy-retry-max_retries"]
 
 
-@pytest.mark.parametrize("at", ["", "nonsense[", "contracts", "contracts[gone].policy", "\x00", "overview.purpose"])
-def test_a_pointer_to_nothing_does_no_harm(browser: Client, at: str) -> None:
-    assert browser.get(CONTRACTS, {"at": at}).status_code == 200
+@pytest.mark.parametrize(
+    "pointer", ["", "nonsense[", "contracts", "contracts[gone].policy", "\x00", "overview.purpose"]
+)
+def test_invalid_pointer_is_ignored(browser: Client, pointer: str) -> None:
+    assert browser.get(CONTRACTS, {"at": pointer}).status_code == 200
 
 
 # --- values that cannot be kept ---------------------------------------------------------------------------------------
@@ -137,15 +139,15 @@ def test_a_pointer_to_nothing_does_no_harm(browser: Client, at: str) -> None:
         ("base_urls.0.url", "ftp://x", "URL is not a URL. Start with https://"),
     ],
 )
-def test_a_value_that_cannot_be_kept_stands_there_again_with_the_mend(
+def test_invalid_value_is_redisplayed_with_a_fix(
     browser: Client, integration: Integration, name: str, typed: str, note: str
 ) -> None:
-    before = saved(integration)
-    page = browser.post(CONTRACTS, form(browser.get(CONTRACTS)) | {f"contracts.0.{name}": typed})
+    before = load_document(integration)
+    page = browser.post(CONTRACTS, read_form(browser.get(CONTRACTS)) | {f"contracts.0.{name}": typed})
     assert page.status_code == 422
-    assert form(page)[f"contracts.0.{name}"] == typed
-    assert any(note in each for each in notes(page)), notes(page)
-    assert saved(integration) == before
+    assert read_form(page)[f"contracts.0.{name}"] == typed
+    assert any(note in message for message in list_notes(page)), list_notes(page)
+    assert load_document(integration) == before
 
 
 @pytest.mark.parametrize(
@@ -162,9 +164,9 @@ def test_a_value_that_cannot_be_kept_stands_there_again_with_the_mend(
 def test_a_form_that_arrives_incomplete_changes_nothing(
     browser: Client, integration: Integration, post: dict[str, str]
 ) -> None:
-    before = saved(integration)
+    before = load_document(integration)
     assert browser.post(OVERVIEW, post).status_code == 400
-    assert saved(integration) == before
+    assert load_document(integration) == before
 
 
 @pytest.mark.parametrize(
@@ -184,26 +186,26 @@ def test_a_form_that_arrives_incomplete_changes_nothing(
     ],
 )
 def test_odd_posts_never_break_the_page(browser: Client, odd: dict[str, str]) -> None:
-    whole = form(browser.get(CONTRACTS))
+    form_data = read_form(browser.get(CONTRACTS))
     for headers in ({}, HTMX):
-        assert browser.post(CONTRACTS, whole | odd, headers=headers).status_code in (200, 302, 422)
-        assert browser.post(f"{CONTRACTS}autosave/", whole | odd, headers=headers).status_code == 200
+        assert browser.post(CONTRACTS, form_data | odd, headers=headers).status_code in (200, 302, 422)
+        assert browser.post(f"{CONTRACTS}autosave/", form_data | odd, headers=headers).status_code == 200
 
 
 # --- the form's shape -------------------------------------------------------------------------------------------------
 
 
-def systems(page: Any) -> list[str]:
-    return [value for name, value in form(page).items() if name.endswith(".system")]
+def list_systems(page: Any) -> list[str]:
+    return [value for name, value in read_form(page).items() if name.endswith(".system")]
 
 
-def test_rows_are_added_copied_moved_deleted_and_brought_back_without_javascript(browser: Client) -> None:
+def test_row_actions_work_without_javascript(browser: Client) -> None:
     page = browser.get(PARTIES)
-    seen = [systems(page)]
+    seen = [list_systems(page)]
     for act in ("add:parties", "duplicate:parties.0", "down:parties.0", "delete:parties.2", "restore:parties"):
-        page = browser.post(PARTIES, form(page) | {"act": act})
+        page = browser.post(PARTIES, read_form(page) | {"act": act})
         assert page.status_code == 200
-        seen.append(systems(page))
+        seen.append(list_systems(page))
     order, payment = "order-service", "payment-service"
     assert seen == [
         [order, payment],
@@ -215,18 +217,18 @@ def test_rows_are_added_copied_moved_deleted_and_brought_back_without_javascript
     ]
 
 
-def test_an_act_keeps_everything_typed(browser: Client) -> None:
-    typed = form(browser.get(PARTIES)) | {"parties.0.system": "Not A Slug", "parties.1.contact": "  spaced  "}
+def test_row_action_keeps_all_input(browser: Client) -> None:
+    typed = read_form(browser.get(PARTIES)) | {"parties.0.system": "Not A Slug", "parties.1.contact": "  spaced  "}
     page = browser.post(PARTIES, typed | {"act": "add:parties"})
-    assert {name: form(page)[name] for name in ("parties.0.system", "parties.1.contact")} == {
+    assert {name: read_form(page)[name] for name in ("parties.0.system", "parties.1.contact")} == {
         "parties.0.system": "Not A Slug",
         "parties.1.contact": "  spaced  ",
     }
     assert "data-unsaved" in page.content.decode()
 
 
-def test_an_act_with_htmx_answers_the_list_alone_and_says_where_the_focus_goes(browser: Client) -> None:
-    typed = form(browser.get(CONTRACTS)) | {"act": "add:contracts.0.errors"}
+def test_htmx_row_action_returns_only_the_list_with_focus(browser: Client) -> None:
+    typed = read_form(browser.get(CONTRACTS)) | {"act": "add:contracts.0.errors"}
     part = markup(browser.post(CONTRACTS, typed, headers=HTMX))
     assert re.findall(r'<div role="group" class="list" id="([^"]*)"', part) == ["f-contracts-0-errors"]
     assert re.findall(r'id="([^"]*)"[^>]* autofocus', part) == ["f-contracts-0-errors-5-status"]
@@ -235,7 +237,7 @@ def test_an_act_with_htmx_answers_the_list_alone_and_says_where_the_focus_goes(b
 
 
 def test_blocks_stay_open_as_they_were_left(browser: Client) -> None:
-    typed = form(browser.get(CONTRACTS)) | {"contracts.0.~open": "0", "contracts.0.operations.0.~open": "1"}
+    typed = read_form(browser.get(CONTRACTS)) | {"contracts.0.~open": "0", "contracts.0.operations.0.~open": "1"}
     page = markup(browser.post(CONTRACTS, typed | {"check": "1"}))
     assert re.findall(r'<details class="fold-item" id="([^"]*)"( open)?>', page) == [
         ("f-contracts-0", ""),
@@ -248,25 +250,25 @@ def test_blocks_stay_open_as_they_were_left(browser: Client) -> None:
 
 
 def test_without_javascript_a_check_shows_findings_and_saves_nothing(browser: Client, integration: Integration) -> None:
-    before, typed = saved(integration), form(browser.get(OVERVIEW)) | {"overview.criticality": "critical"}
+    before, typed = load_document(integration), read_form(browser.get(OVERVIEW)) | {"overview.criticality": "critical"}
     page = browser.post(OVERVIEW, typed | {"check": "1"})
-    assert any("Impact if down" in each for each in notes(page))
+    assert any("Impact if down" in message for message in list_notes(page))
     assert "data-unsaved" in page.content.decode()
-    assert saved(integration) == before
+    assert load_document(integration) == before
 
 
 def test_every_field_has_a_sentence_of_help_and_an_example() -> None:
-    wrong = [spec.name for spec in every_spec() if not (10 <= len(spec.help) <= 120 and spec.example)]
+    wrong = [spec.name for spec in iter_specs() if not (10 <= len(spec.help) <= 120 and spec.example)]
     assert wrong == []
 
 
-def every_spec() -> Iterator[fields.Spec]:
+def iter_specs() -> Iterator[fields.Spec]:
     """Yield the field of each control, by section."""
-    left = [fields.get_section_spec(section) for section in SECTIONS]
-    while left:
-        spec = left.pop()
+    pending = [fields.get_section_spec(section) for section in SECTIONS]
+    while pending:
+        spec = pending.pop()
         if spec.kind in ("group", "items"):
-            left += fields.get_specs(spec.inner)
+            pending += fields.get_specs(spec.inner)
         else:
             yield spec
 
@@ -277,7 +279,7 @@ def every_spec() -> Iterator[fields.Spec]:
 @pytest.fixture
 def ben(db: None) -> Person:
     """Another architect."""
-    return landscape.person("ben", "Ben Osei", group="lead-architects")
+    return landscape.create_person("ben", "Ben Osei", group="lead-architects")
 
 
 def save_meanwhile(draft: Revision, section: str, value: Any, *, by: Person) -> None:
@@ -285,61 +287,74 @@ def save_meanwhile(draft: Revision, section: str, value: Any, *, by: Person) -> 
     revisions.save_section(fresh, section, value, by=by, if_match=fresh.etag)
 
 
-def test_changes_to_different_fields_come_together_by_themselves(
+def test_concurrent_changes_to_different_fields_are_merged(
     browser: Client, integration: Integration, draft: Revision, ben: Person
 ) -> None:
-    mine = form(browser.get(OVERVIEW)) | {"overview.purpose": "Mine."}
+    form_data = read_form(browser.get(OVERVIEW)) | {"overview.purpose": "Mine."}
     theirs = draft.document["overview"] | {"project": "Theirs"}
     save_meanwhile(draft, "overview", theirs, by=ben)
-    assert browser.post(OVERVIEW, mine).status_code == 302
-    assert saved(integration)["overview"] == theirs | {"purpose": "Mine."}
+    assert browser.post(OVERVIEW, form_data).status_code == 302
+    assert load_document(integration)["overview"] == theirs | {"purpose": "Mine."}
 
 
 def test_another_section_saved_meanwhile_is_no_conflict(
     browser: Client, integration: Integration, draft: Revision, ben: Person
 ) -> None:
-    mine = form(browser.get(OVERVIEW)) | {"overview.purpose": "Mine."}
+    form_data = read_form(browser.get(OVERVIEW)) | {"overview.purpose": "Mine."}
     save_meanwhile(draft, "sla", {"rto": "PT1H"}, by=ben)
-    browser.post(OVERVIEW, mine)
-    assert (saved(integration)["sla"], saved(integration)["overview"]["purpose"]) == ({"rto": "PT1H"}, "Mine.")
+    browser.post(OVERVIEW, form_data)
+    assert (load_document(integration)["sla"], load_document(integration)["overview"]["purpose"]) == (
+        {"rto": "PT1H"},
+        "Mine.",
+    )
 
 
-@pytest.mark.parametrize(("choice", "kept"), [({"take-0": "mine"}, "Mine."), ({"all": "theirs"}, "Theirs.")])
-def test_a_field_both_changed_is_asked_about_and_the_choice_is_saved(
-    browser: Client, integration: Integration, draft: Revision, ben: Person, choice: dict[str, str], kept: str
+@pytest.mark.parametrize(
+    ("choice", "expected_purpose"), [({"take-0": "mine"}, "Mine."), ({"all": "theirs"}, "Theirs.")]
+)
+def test_conflicting_field_asks_for_a_choice_and_saves_the_result(
+    browser: Client,
+    integration: Integration,
+    draft: Revision,
+    ben: Person,
+    choice: dict[str, str],
+    expected_purpose: str,
 ) -> None:
-    mine = form(browser.get(OVERVIEW)) | {"overview.purpose": "Mine.", "overview.impact_if_down": "Also mine."}
+    form_data = read_form(browser.get(OVERVIEW)) | {
+        "overview.purpose": "Mine.",
+        "overview.impact_if_down": "Also mine.",
+    }
     save_meanwhile(draft, "overview", draft.document["overview"] | {"purpose": "Theirs.", "project": "P"}, by=ben)
-    page = browser.post(OVERVIEW, mine)
+    page = browser.post(OVERVIEW, form_data)
     assert page.status_code == 409
-    assert all(each in page.content.decode() for each in ("Mine.", "Theirs.", "Take the customer"))
+    assert all(version_text in page.content.decode() for version_text in ("Mine.", "Theirs.", "Take the customer"))
     assert browser.post(OVERVIEW, browsing.form(page)).status_code == 409
-    assert saved(integration)["overview"]["purpose"] == "Theirs."
+    assert load_document(integration)["overview"]["purpose"] == "Theirs."
     assert browser.post(OVERVIEW, browsing.form(page) | choice).status_code == 302
-    expected = {"purpose": kept, "project": "P", "impact_if_down": "Also mine."}
-    assert saved(integration)["overview"] == draft.document["overview"] | expected
+    expected = {"purpose": expected_purpose, "project": "P", "impact_if_down": "Also mine."}
+    assert load_document(integration)["overview"] == draft.document["overview"] | expected
 
 
-def test_a_choice_is_asked_again_when_somebody_saves_while_it_is_made(
+def test_conflict_is_shown_again_after_another_concurrent_save(
     browser: Client, integration: Integration, draft: Revision, ben: Person
 ) -> None:
-    mine = form(browser.get(OVERVIEW)) | {"overview.purpose": "Mine."}
-    for words in ("Theirs.", "Theirs again."):
-        save_meanwhile(draft, "overview", draft.document["overview"] | {"purpose": words}, by=ben)
-        page = browser.post(OVERVIEW, mine)
+    form_data = read_form(browser.get(OVERVIEW)) | {"overview.purpose": "Mine."}
+    for purpose in ("Theirs.", "Theirs again."):
+        save_meanwhile(draft, "overview", draft.document["overview"] | {"purpose": purpose}, by=ben)
+        page = browser.post(OVERVIEW, form_data)
         assert page.status_code == 409
-        assert words in page.content.decode()
-        mine = browsing.form(page) | {"take-0": "mine"}
-    assert browser.post(OVERVIEW, mine).status_code == 302
-    assert saved(integration)["overview"]["purpose"] == "Mine."
+        assert purpose in page.content.decode()
+        form_data = browsing.form(page) | {"take-0": "mine"}
+    assert browser.post(OVERVIEW, form_data).status_code == 302
+    assert load_document(integration)["overview"]["purpose"] == "Mine."
 
 
-def test_what_was_typed_when_a_review_began_is_not_lost(browser: Client, draft: Revision, ann: Person) -> None:
-    mine = form(browser.get(OVERVIEW)) | {"overview.purpose": "Typed in vain?"}
+def test_input_is_kept_when_a_review_starts_meanwhile(browser: Client, draft: Revision, ann: Person) -> None:
+    form_data = read_form(browser.get(OVERVIEW)) | {"overview.purpose": "Typed in vain?"}
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="First")
-    page = browser.post(OVERVIEW, mine)
+    page = browser.post(OVERVIEW, form_data)
     assert page.status_code == 409
-    assert form(page)["overview.purpose"] == "Typed in vain?"
+    assert read_form(page)["overview.purpose"] == "Typed in vain?"
     assert "is in review" in page.content.decode()
 
 
@@ -347,7 +362,7 @@ def test_what_was_typed_when_a_review_began_is_not_lost(browser: Client, draft: 
 
 
 def test_the_yaml_of_a_record_saves_as_the_same_record(browser: Client, draft: Revision) -> None:
-    typed = form(browser.get(YAML))
+    typed = read_form(browser.get(YAML))
     assert browser.post(YAML, typed).status_code == 302
     assert Revision.objects.get(pk=draft.pk).etag == draft.etag
 
@@ -368,49 +383,49 @@ def test_the_yaml_of_a_record_saves_as_the_same_record(browser: Client, draft: R
         ("x: " + "9" * 5_000, "problem"),
     ],
 )
-def test_yaml_that_is_no_record_stands_there_again_with_the_mend(
+def test_invalid_yaml_is_redisplayed_with_a_fix(
     browser: Client, integration: Integration, text: str, problem: str
 ) -> None:
-    before = saved(integration)
-    page = browser.post(YAML, form(browser.get(YAML)) | {"text": text})
+    before = load_document(integration)
+    page = browser.post(YAML, read_form(browser.get(YAML)) | {"text": text})
     assert page.status_code == 422
-    assert form(page)["text"] == text
+    assert read_form(page)["text"] == text
     assert problem in unescape(page.content.decode())
-    assert saved(integration) == before
+    assert load_document(integration) == before
 
 
-def test_yaml_saved_by_two_is_merged_by_field(
+def test_concurrent_yaml_saves_are_merged_by_field(
     browser: Client, integration: Integration, draft: Revision, ben: Person
 ) -> None:
-    typed = form(browser.get(YAML))
-    mine = typed | {"text": typed["text"].replace("Take the customer's money once", "Mine")}
+    typed = read_form(browser.get(YAML))
+    form_data = typed | {"text": typed["text"].replace("Take the customer's money once", "Mine")}
     save_meanwhile(draft, "sla", {"rto": "PT1H"}, by=ben)
-    assert browser.post(YAML, mine).status_code == 302
-    assert saved(integration)["sla"] == {"rto": "PT1H"}
-    assert saved(integration)["overview"]["purpose"].startswith("Mine")
+    assert browser.post(YAML, form_data).status_code == 302
+    assert load_document(integration)["sla"] == {"rto": "PT1H"}
+    assert load_document(integration)["overview"]["purpose"].startswith("Mine")
     save_meanwhile(draft, "overview", draft.document["overview"] | {"purpose": "Theirs"}, by=ben)
     page = browser.post(YAML, typed | {"text": typed["text"].replace("Take the customer's money once", "Third")})
     assert page.status_code == 409
     assert browser.post(YAML, browsing.form(page) | {"all": "mine"}).status_code == 302
-    assert saved(integration)["overview"]["purpose"].startswith("Third")
+    assert load_document(integration)["overview"]["purpose"].startswith("Third")
 
 
 # --- a new one --------------------------------------------------------------------------------------------------------
 
 
 def test_a_new_integration_begins_blank_or_as_a_copy(browser: Client, integration: Integration) -> None:
-    answer = browser.post("/integrations/new/", {"name": "Orders → stock", "slug": "", "project": "", "copy": ""})
-    assert answer["Location"] == "/integrations/orders-to-stock/edit/overview/"
-    assert saved(Integration.objects.get(slug="orders-to-stock")) == {}
+    response = browser.post("/integrations/new/", {"name": "Orders → stock", "slug": "", "project": "", "copy": ""})
+    assert response["Location"] == "/integrations/orders-to-stock/edit/overview/"
+    assert load_document(Integration.objects.get(slug="orders-to-stock")) == {}
     browser.post("/integrations/new/", {"name": "Copy", "slug": "copy", "copy": integration.slug})
-    assert saved(Integration.objects.get(slug="copy")) == saved(integration)
+    assert load_document(Integration.objects.get(slug="copy")) == load_document(integration)
 
 
-def test_the_one_to_copy_is_typed_where_a_menu_would_be_too_long(
+def test_copy_source_is_a_text_field_with_many_integrations(
     browser: Client, integration: Integration, ann: Person
 ) -> None:
     assert '<option value="orders-to-payments">' in markup(browser.get("/integrations/new/"))
-    landscape.bulk_integrations(200, by=ann, slug=seq("number-"), criticality="low", state="proposed")
+    landscape.create_integrations(200, by=ann, slug=seq("number-"), criticality="low", state="proposed")
     page = browser.get("/integrations/new/?copy=orders-to-payments").content.decode()
     assert '<option value="orders-to-payments"' not in page
     assert '<input class="control mono" type="text" name="copy" value="orders-to-payments"' in page
@@ -428,9 +443,7 @@ def test_the_one_to_copy_is_typed_where_a_menu_would_be_too_long(
         ({}, "Name is missing"),
     ],
 )
-def test_a_new_integration_says_what_is_wrong_beside_the_field(
-    browser: Client, typed: dict[str, str], problem: str
-) -> None:
+def test_new_integration_form_shows_field_errors(browser: Client, typed: dict[str, str], problem: str) -> None:
     page = browser.post("/integrations/new/", typed)
     assert page.status_code == 422
     assert problem in page.content.decode()
@@ -451,9 +464,9 @@ def test_only_an_architect_writes(client: Client, integration: Integration, mall
 
 
 @pytest.mark.parametrize("url", PAGES)
-def test_whoever_is_not_signed_in_is_asked_to(client: Client, integration: Integration, url: str) -> None:
-    for answer in (client.get(url), client.post(url, {})):
-        assert (answer.status_code, answer["Location"].split("?")[0]) == (302, "/sign-in/")
+def test_anonymous_user_is_redirected_to_sign_in(client: Client, integration: Integration, url: str) -> None:
+    for response in (client.get(url), client.post(url, {})):
+        assert (response.status_code, response["Location"].split("?")[0]) == (302, "/sign-in/")
 
 
 def test_unknown_sections_and_integrations_are_not_found(browser: Client) -> None:
@@ -461,14 +474,14 @@ def test_unknown_sections_and_integrations_are_not_found(browser: Client) -> Non
         assert browser.get(f"/integrations/{url}").status_code == 404
 
 
-def test_without_a_draft_the_editor_says_what_to_do(
+def test_editor_without_a_draft_offers_to_start_a_draft(
     client: Client, approved: Integration, ann: Person, mallory: Person
 ) -> None:
     client.force_login(ann)
     assert "Start a draft" in client.get(OVERVIEW).content.decode()
 
 
-def test_during_a_review_the_editor_leads_to_it(browser: Client, review: Review) -> None:
+def test_editor_links_to_the_open_review(browser: Client, review: Review) -> None:
     page = browser.get(OVERVIEW).content.decode()
     assert "is in review" in page
     assert "/integrations/orders-to-payments/review/" in page

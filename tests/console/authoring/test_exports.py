@@ -18,7 +18,7 @@ def by_ann(client: Client, ann: Person) -> Client:
     return client
 
 
-def test_the_page_shows_each_kind_that_has_something_to_write(approved: Integration, by_ann: Client) -> None:
+def test_page_lists_only_exports_with_content(approved: Integration, by_ann: Client) -> None:
     page = by_ann.get(PAGE).content.decode()
     assert [name for name in ("markdown", "html", "yaml", "json", "topology", "saga") if f'id="{name}"' in page] == [
         "markdown",
@@ -30,30 +30,30 @@ def test_the_page_shows_each_kind_that_has_something_to_write(approved: Integrat
 
 
 def test_markdown_carries_the_history_and_five_signatures(approved: Integration, by_ann: Client) -> None:
-    answer = by_ann.get(f"{PAGE}markdown/")
-    text = answer.content.decode()
-    assert answer["Content-Type"] == "text/markdown; charset=utf-8"
-    assert answer["Content-Disposition"] == 'attachment; filename="orders-to-payments-1.0.md"'
+    response = by_ann.get(f"{PAGE}markdown/")
+    text = response.content.decode()
+    assert response["Content-Type"] == "text/markdown; charset=utf-8"
+    assert response["Content-Disposition"] == 'attachment; filename="orders-to-payments-1.0.md"'
     assert "**Version:** 1.0" in text
     assert "| 1.0 |" in text
     assert text.count("Ed25519 ") == 5
 
 
 @pytest.mark.parametrize(("name", "read"), [("json", json.loads), ("yaml", yaml.safe_load)])
-def test_the_record_comes_back_whole(approved: Integration, by_ann: Client, name: str, read: object) -> None:
+def test_json_and_yaml_exports_round_trip(approved: Integration, by_ann: Client, name: str, read: object) -> None:
     document = read(by_ann.get(f"{PAGE}{name}/").content)  # type: ignore[operator]
     assert approved.current is not None
     assert documents.hash_content(documents.parse(document)) == approved.current.content_hash
 
 
 @pytest.mark.parametrize("address", [f"{PAGE}saga/", f"{PAGE}word/", f"{PAGE}?revision=9.9", f"{PAGE}json/?revision=x"])
-def test_what_is_not_there_is_not_found(approved: Integration, by_ann: Client, address: str) -> None:
+def test_unknown_export_or_version_returns_404(approved: Integration, by_ann: Client, address: str) -> None:
     assert by_ann.get(address).status_code == 404
 
 
 def test_a_printed_page_bears_name_version_and_hash(approved: Integration, by_ann: Client) -> None:
     assert approved.current is not None
-    answer = by_ann.get("/integrations/orders-to-payments/paper.css?revision=1.0")
-    assert answer["Content-Type"] == "text/css; charset=utf-8"
-    for words in ("Orders to payments", "Version 1.0 · Approved", f"sha256 {approved.current.content_hash}"):
-        assert f'content: "{words}"' in answer.content.decode()
+    response = by_ann.get("/integrations/orders-to-payments/paper.css?revision=1.0")
+    assert response["Content-Type"] == "text/css; charset=utf-8"
+    for label in ("Orders to payments", "Version 1.0 · Approved", f"sha256 {approved.current.content_hash}"):
+        assert f'content: "{label}"' in response.content.decode()

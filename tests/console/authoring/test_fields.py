@@ -16,23 +16,23 @@ from tests.strategies import records
 WORDS = st.text(st.characters(codec="utf-8", exclude_categories=("C", "Z")), min_size=1, max_size=12)
 
 
-def value(spec: fields.Spec, annotation: Any) -> st.SearchStrategy[Any]:
+def build_value_strategy(spec: fields.Spec, annotation: Any) -> st.SearchStrategy[Any]:
     """Generate plain data that the field `spec` accepts."""
     if spec.kind == "group":
-        return part(spec)
+        return build_part_strategy(spec)
     if spec.kind == "items":
-        return st.lists(part(spec).filter(bool), max_size=3)
+        return st.lists(build_part_strategy(spec).filter(bool), max_size=3)
     if spec.kind in ("words", "lines"):
         examples = st.sampled_from(spec.example.replace(", ", "\n").split("\n") if spec.example else ["a"])
         numbers = spec.items_kind == "whole"
         return st.lists(examples.map(int) if numbers else examples if spec.kind == "words" else WORDS, max_size=3)
-    return scalar(spec, is_free=_accepts(annotation, "Ä!"))
+    return build_scalar_strategy(spec, is_free=_accepts(annotation, "Ä!"))
 
 
-def scalar(spec: fields.Spec, *, is_free: bool) -> st.SearchStrategy[Any]:
+def build_scalar_strategy(spec: fields.Spec, *, is_free: bool) -> st.SearchStrategy[Any]:
     """Generate values for one control: values of its type, or its example."""
     if spec.kind == "choice":
-        return st.sampled_from([each for each, _ in spec.choices])
+        return st.sampled_from([choice for choice, _ in spec.choices])
     if spec.kind == "yesno":
         return st.booleans()
     if spec.kind == "whole":
@@ -42,40 +42,42 @@ def scalar(spec: fields.Spec, *, is_free: bool) -> st.SearchStrategy[Any]:
     return st.just(spec.example) | WORDS if is_free else st.just(spec.example)
 
 
-def _accepts(annotation: Any, each: Any) -> bool:
+def _accepts(annotation: Any, candidate: Any) -> bool:
     try:
-        TypeAdapter(annotation).validate_python(each)
+        TypeAdapter(annotation).validate_python(candidate)
     except ValidationError:
         return False
     return True
 
 
-def part(spec: fields.Spec) -> st.SearchStrategy[dict[str, Any]]:
+def build_part_strategy(spec: fields.Spec) -> st.SearchStrategy[dict[str, Any]]:
     annotations = {name: info.annotation for name, info in spec.inner.model_fields.items()}
-    each = {inner.name: value(inner, annotations[inner.name]) for inner in fields.get_specs(spec.inner)}
-    return st.fixed_dictionaries({}, optional=each)
+    strategies = {
+        inner.name: build_value_strategy(inner, annotations[inner.name]) for inner in fields.get_specs(spec.inner)
+    }
+    return st.fixed_dictionaries({}, optional=strategies)
 
 
 @cache
-def sections(section: str) -> st.SearchStrategy[Any]:
+def build_section_strategy(section: str) -> st.SearchStrategy[Any]:
     """Generate the part, or tuple of parts, of a section."""
     spec = fields.get_section_spec(section)
-    plain = value(spec, None)
-    return plain.map(lambda data: documents.parse_section(section, fields.drop_blank_items(data)))
+    raw_values = build_value_strategy(spec, None)
+    return raw_values.map(lambda data: documents.parse_section(section, fields.drop_blank_items(data)))
 
 
-def posted(form: fields.Field) -> dict[str, str]:
+def build_post_data(form: fields.Field) -> dict[str, str]:
     """Return the data that a browser sends for an unchanged form."""
-    return {each.name: each.text for each in fields.walk(form) if isinstance(each, fields.Control)}
+    return {control.name: control.text for control in fields.walk(form) if isinstance(control, fields.Control)}
 
 
 @pytest.mark.parametrize("section", SECTIONS)
 @given(data=st.data())
 def test_a_section_survives_its_form_unchanged(section: str, data: st.DataObject) -> None:
-    part = data.draw(sections(section))
+    part = data.draw(build_section_strategy(section))
     text = fields.section_to_text(section, part)
     form = fields.build_form(section, text, fields.parse_text(section, text))
-    again = fields.parse_text(section, fields.read_posted_text(section, posted(form)))
+    again = fields.parse_text(section, fields.read_posted_text(section, build_post_data(form)))
     assert again == fields.ParsedSection(part)
 
 
@@ -84,12 +86,12 @@ JUNK = st.text(max_size=30) | st.sampled_from(["\x00", "9" * 5_000, "-1", "1,5",
 
 @pytest.mark.parametrize("section", SECTIONS)
 @given(data=st.data())
-def test_whatever_is_typed_stands_in_its_control_again(section: str, data: st.DataObject) -> None:
-    whole = fields.section_to_text(section, data.draw(sections(section)))
-    names = sorted(posted(fields.build_form(section, whole, fields.parse_text(section, whole))))
+def test_any_input_is_redisplayed_in_its_control(section: str, data: st.DataObject) -> None:
+    section_text = fields.section_to_text(section, data.draw(build_section_strategy(section)))
+    names = sorted(build_post_data(fields.build_form(section, section_text, fields.parse_text(section, section_text))))
     typed = {name: data.draw(JUNK) for name in names}
     text = fields.read_posted_text(section, typed)
-    assert posted(fields.build_form(section, text, fields.parse_text(section, text))) == typed
+    assert build_post_data(fields.build_form(section, text, fields.parse_text(section, text))) == typed
 
 
 @given(
@@ -98,7 +100,7 @@ def test_whatever_is_typed_stands_in_its_control_again(section: str, data: st.Da
         st.text(max_size=5),
     )
 )
-def test_names_that_belong_to_no_field_are_left_aside(post: dict[str, str]) -> None:
+def test_unknown_field_names_are_ignored(post: dict[str, str]) -> None:
     for section in ("contracts", "overview"):
         text = fields.read_posted_text(section, post)
         fields.build_form(section, text, fields.parse_text(section, text))
@@ -122,18 +124,18 @@ def test_names_that_belong_to_no_field_are_left_aside(post: dict[str, str]) -> N
         ("base_delay_ms", "\x00", "is not a whole number", "Write digits only, such as 3."),
     ],
 )
-def test_a_value_that_cannot_be_kept_is_named_beside_its_control(name: str, typed: str, message: str, fix: str) -> None:
+def test_invalid_value_is_reported_beside_its_control(name: str, typed: str, message: str, fix: str) -> None:
     text = fields.read_posted_text("contracts", {"contracts.0.name": "api", f"contracts.0.policy.retry.{name}": typed})
     reading = fields.parse_text("contracts", text)
     form = fields.build_form("contracts", text, reading)
-    at_fault = [each for each in fields.walk(form) if each.problem]
-    assert [(each.name, each.problem.message, each.problem.fix) for each in at_fault if each.problem] == [
+    at_fault = [field for field in fields.walk(form) if field.problem]
+    assert [(field.name, field.problem.message, field.problem.fix) for field in at_fault if field.problem] == [
         (f"contracts.0.policy.retry.{name}", message, fix)
     ]
     assert documents.dump(reading.value) == [{"name": "api"}]
 
 
-def test_a_finding_stands_beside_its_field_or_the_nearest_part_it_lies_in() -> None:
+def test_finding_attaches_to_its_field_or_nearest_parent() -> None:
     document = {"contracts": [{}, {"name": "api", "operations": [{"responses": [{"status": 201}]}]}]}
     section = documents.parse(document).contracts
     paths = [
@@ -145,7 +147,7 @@ def test_a_finding_stands_beside_its_field_or_the_nearest_part_it_lies_in() -> N
     findings = [Finding("t", Severity.HINT, path, "", "") for path in paths]
     text = fields.section_to_text("contracts", section)
     form = fields.build_form("contracts", text, fields.parse_text("contracts", text), findings)
-    assert {each.name: [f.path for f in each.findings] for each in fields.walk(form) if each.findings} == {
+    assert {field.name: [f.path for f in field.findings] for field in fields.walk(form) if field.findings} == {
         "contracts": [paths[0]],
         "contracts.0": [paths[1]],
         "contracts.1.operations.0.responses.0.body_schema": [paths[2]],
@@ -153,16 +155,16 @@ def test_a_finding_stands_beside_its_field_or_the_nearest_part_it_lies_in() -> N
     }
 
 
-def test_a_value_that_cannot_be_kept_is_not_called_missing_too() -> None:
+def test_invalid_value_is_not_also_reported_as_missing() -> None:
     text = fields.read_posted_text("sla", {"sla.rto": "soon"})
     form = fields.build_form(
         "sla", text, fields.parse_text("sla", text), [Finding("rto-missing", Severity.ERROR, "sla.rto", "", "")]
     )
-    assert [(each.name, each.findings) for each in fields.walk(form) if each.problem] == [("sla.rto", ())]
+    assert [(field.name, field.findings) for field in fields.walk(form) if field.problem] == [("sla.rto", ())]
 
 
 @pytest.mark.parametrize(
-    ("name", "typed", "kept"),
+    ("name", "typed", "expected"),
     [
         ("sla.latency_p99_ms", "1,200", 1_200),
         ("sla.latency_p99_ms", "1.5 s", 1_500),
@@ -179,19 +181,19 @@ def test_a_value_that_cannot_be_kept_is_not_called_missing_too() -> None:
         ("consistency.max_lag_seconds", "\uff15", 5),
     ],
 )
-def test_a_quantity_may_be_typed_with_its_unit(name: str, typed: str, kept: Any) -> None:
+def test_a_quantity_may_be_typed_with_its_unit(name: str, typed: str, expected: Any) -> None:
     section, field = name.split(".")
     reading = fields.parse_text(section, fields.read_posted_text(section, {name: typed}))
-    assert (getattr(reading.value, field), reading.problems) == (kept, ())
+    assert (getattr(reading.value, field), reading.problems) == (expected, ())
 
 
 @pytest.mark.parametrize("typed", ["shop, pricing", "shop; pricing", "shop\r\npricing\n", "shop,\npricing"])
-def test_names_may_stand_on_lines_or_between_commas(typed: str) -> None:
+def test_names_are_split_on_lines_commas_and_semicolons(typed: str) -> None:
     [topic] = fields.parse_text("topics", fields.read_posted_text("topics", {"topics.0.consumer_groups": typed})).value
     assert topic.consumer_groups == ("shop", "pricing")
 
 
-def test_a_name_with_a_comma_in_it_survives_its_form() -> None:
+def test_name_containing_a_comma_survives_its_form() -> None:
     topics = documents.parse({"topics": [{"consumer_groups": ["a, b", "c;d", "e\\,f", "g\\"]}]}).topics
     assert fields.parse_text("topics", fields.section_to_text("topics", topics)).value == topics
 
@@ -206,15 +208,15 @@ def test_a_name_with_a_comma_in_it_survives_its_form() -> None:
         ("contracts.0.policy.retry.delays_ms", "200,400", ("200400 ms", "200, 400 ms")),
     ],
 )
-def test_a_quantity_that_can_mean_two_is_refused_with_both(name: str, typed: str, readings: tuple[str, str]) -> None:
+def test_ambiguous_quantity_is_refused_with_both_readings(name: str, typed: str, readings: tuple[str, str]) -> None:
     section = name.partition(".")[0]
     [problem] = fields.parse_text(section, fields.read_posted_text(section, {name: typed})).problems
-    assert all(each in f"{problem.message} {problem.fix}" for each in readings)
+    assert all(interpretation in f"{problem.message} {problem.fix}" for interpretation in readings)
 
 
-def names_of(text: fields.Text) -> list[str]:
+def list_system_names(text: fields.Text) -> list[str]:
     assert isinstance(text, list)
-    return [str(each["system"]) for each in text if isinstance(each, dict)]
+    return [str(row["system"]) for row in text if isinstance(row, dict)]
 
 
 @pytest.mark.parametrize(
@@ -229,18 +231,22 @@ def names_of(text: fields.Text) -> list[str]:
     ],
 )
 def test_items_are_added_copied_moved_and_deleted(command: str, names: list[str], focus: str) -> None:
-    text = fields.section_to_text("parties", documents.parse({"parties": [{"system": each} for each in "abc"]}).parties)
+    text = fields.section_to_text(
+        "parties", documents.parse({"parties": [{"system": system} for system in "abc"]}).parties
+    )
     acted = fields.apply_action("parties", text, command)
     assert acted is not None
-    assert (names_of(text), acted.focus) == (names, focus)
+    assert (list_system_names(text), acted.focus) == (names, focus)
 
 
 def test_a_deleted_item_comes_back_in_its_place() -> None:
-    text = fields.section_to_text("parties", documents.parse({"parties": [{"system": each} for each in "abc"]}).parties)
-    gone = fields.apply_action("parties", text, "delete:parties.1")
-    assert gone is not None
-    fields.apply_action("parties", text, f"restore:{gone.list_name}", item=gone.item, index=gone.index)
-    assert names_of(text) == ["a", "b", "c"]
+    text = fields.section_to_text(
+        "parties", documents.parse({"parties": [{"system": system} for system in "abc"]}).parties
+    )
+    deleted = fields.apply_action("parties", text, "delete:parties.1")
+    assert deleted is not None
+    fields.apply_action("parties", text, f"restore:{deleted.list_name}", item=deleted.item, index=deleted.index)
+    assert list_system_names(text) == ["a", "b", "c"]
 
 
 @pytest.mark.parametrize(
@@ -258,10 +264,10 @@ def test_a_deleted_item_comes_back_in_its_place() -> None:
         "add:parties.0.role",
     ],
 )
-def test_an_act_on_nothing_changes_nothing(command: str) -> None:
+def test_row_action_without_a_target_changes_nothing(command: str) -> None:
     text = fields.section_to_text("parties", documents.parse({"parties": [{"system": "a"}]}).parties)
     assert fields.apply_action("parties", text, command) is None
-    assert names_of(text) == ["a"]
+    assert list_system_names(text) == ["a"]
 
 
 def test_a_copy_shares_nothing_with_its_original() -> None:
@@ -270,59 +276,57 @@ def test_a_copy_shares_nothing_with_its_original() -> None:
     )
     fields.apply_action("contracts", text, "duplicate:contracts.0")
     fields.apply_action("contracts", text, "delete:contracts.1.errors.0")
-    kept = documents.dump(fields.parse_text("contracts", text).value)
-    assert kept == [{"name": "a", "errors": [{"status": "429"}]}, {}]
+    contracts = documents.dump(fields.parse_text("contracts", text).value)
+    assert contracts == [{"name": "a", "errors": [{"status": "429"}]}, {}]
 
 
 @pytest.mark.large_input
-def test_thousands_of_mistyped_values_are_read_at_once() -> None:
+def test_thousands_of_invalid_values_are_read_in_a_single_pass() -> None:
     post = {f"contracts.{i}.errors.{k}.action": "nope" for i in range(10) for k in range(150)}
     reading = fields.parse_text("contracts", fields.read_posted_text("contracts", post))
     assert len(reading.problems) == 1_500
     # If problems were read in batches of a hundred, this would take ten times as long.
-    with pytest.raises(InvalidRecord) as refused:
+    with pytest.raises(InvalidRecord) as raised:
         documents.parse_section("contracts", [{"errors": [{"action": "nope"}] * 150}] * 10, max_problems=1_500)
-    assert len(refused.value.problems) == 1_500
+    assert len(raised.value.problems) == 1_500
 
 
 # --- what others saved, brought in ------------------------------------------------------------------------------------
 
 
-def topics(*rows: dict[str, Any]) -> Any:
+def parse_topics(*rows: dict[str, Any]) -> Any:
     return documents.parse({"topics": list(rows)}).topics
 
 
-def test_what_others_saved_is_brought_in_beside_what_is_typed() -> None:
-    mine = topics({"name": "a", "broker": "one"}, {"name": "b"})
-    text: Any = fields.section_to_text("topics", mine)
+def test_concurrent_changes_are_merged_into_typed_text() -> None:
+    local = parse_topics({"name": "a", "broker": "one"}, {"name": "b"})
+    text: Any = fields.section_to_text("topics", local)
     text[0]["broker"] = " one  "
     text.append({**text[1], "name": ""})
-    merged = topics({"name": "a", "broker": "one", "key": "k"}, {"name": "b"})
-    brought = fields.merge_into_text("topics", text, mine, merged)
+    merged = parse_topics({"name": "a", "broker": "one", "key": "k"}, {"name": "b"})
+    brought = fields.merge_into_text("topics", text, local, merged)
     assert (brought.names, brought.lists, brought.now("topics.0.key")) == (("topics.0.key",), (), "topics.0.key")
-    assert [(each["name"], each["broker"], each["key"]) for each in brought.text] == [  # type: ignore[index, call-overload]
+    assert [(row["name"], row["broker"], row["key"]) for row in brought.text] == [  # type: ignore[index, call-overload]
         ("a", " one  ", "k"),
         ("b", "", ""),
         ("", "", ""),
     ]
 
 
-def test_rows_that_others_added_moved_or_deleted_leave_the_focus_in_its_row() -> None:
-    mine = topics({"name": "a"}, {"name": "b"}, {"name": "c"})
-    merged = topics({"name": "new", "key": "k"}, {"name": "c"}, {"name": "a"})
-    brought = fields.merge_into_text("topics", fields.section_to_text("topics", mine), mine, merged)
+def test_focus_follows_its_row_through_concurrent_row_changes() -> None:
+    local = parse_topics({"name": "a"}, {"name": "b"}, {"name": "c"})
+    merged = parse_topics({"name": "new", "key": "k"}, {"name": "c"}, {"name": "a"})
+    brought = fields.merge_into_text("topics", fields.section_to_text("topics", local), local, merged)
     assert brought.lists == ("topics",)
     assert brought.names == ("topics.0.name", "topics.0.key")
     assert [brought.now(f"topics.{row}.key") for row in range(3)] == ["topics.2.key", "", "topics.1.key"]
 
 
 @given(records(), records(), st.sampled_from(SECTIONS))
-def test_a_form_into_which_everything_was_brought_says_what_was_merged(
-    mine: DesignRecord, merged: DesignRecord, section: str
-) -> None:
-    has, becomes = (value_without_blanks(each, section) for each in (mine, merged))
-    brought = fields.merge_into_text(section, fields.section_to_text(section, has), has, becomes)
-    assert brought.text == fields.section_to_text(section, becomes)
+def test_updated_form_matches_the_merged_record(local: DesignRecord, merged: DesignRecord, section: str) -> None:
+    before, after = (value_without_blanks(record, section) for record in (local, merged))
+    brought = fields.merge_into_text(section, fields.section_to_text(section, before), before, after)
+    assert brought.text == fields.section_to_text(section, after)
 
 
 def value_without_blanks(record: DesignRecord, section: str) -> Any:

@@ -27,13 +27,13 @@ def by_ann(client: Client, ann: Person) -> Client:
 @pytest.fixture
 def pair(integration: Integration, ann: Person) -> Integration:
     """The shop calls orders with up to five attempts. Like "Orders to payments", this integration is a draft."""
-    told = landscape.document()
-    contract, parties = told["contracts"][0], told["parties"]
+    document = landscape.build_document()
+    contract, parties = document["contracts"][0], document["parties"]
     contract |= {"name": "orders-api", "consumer": "shop", "provider": "order-service"}
     contract["policy"]["retry"]["max_retries"] = 4
     contract["policy"]["timeouts"]["total_ms"] = 30_000
     parties[0]["system"], parties[1]["system"] = "shop", "order-service"
-    return integrations.create(name="Shop to orders", slug="shop-to-orders", document=told, by=ann)
+    return integrations.create(name="Shop to orders", slug="shop-to-orders", document=document, by=ann)
 
 
 def test_a_finding_names_and_links_both_sides(by_ann: Client, pair: Integration) -> None:
@@ -58,9 +58,7 @@ def test_findings_are_narrowed_by_rule_and_severity(by_ann: Client, pair: Integr
     assert "Show all" in text(none)
 
 
-def test_before_and_after_the_first_look_the_page_says_what_it_waits_for(
-    by_ann: Client, integration: Integration
-) -> None:
+def test_findings_page_has_empty_states_before_and_after_first_survey(by_ann: Client, integration: Integration) -> None:
     assert "Not checked yet" in text(by_ann.get(FINDINGS))
     surveys.run()
     assert "No findings" in text(by_ann.get(FINDINGS))
@@ -76,7 +74,7 @@ def test_long_lists_of_findings_go_page_by_page(by_ann: Client, catalog: landsca
     assert (len(first.rows), len(second.rows), second.next) == (50, 2, "")
 
 
-def test_a_finding_across_integrations_stands_in_document_editor_submission_and_review(
+def test_cross_integration_finding_appears_in_document_editor_submission_and_review(
     by_ann: Client, pair: Integration, ann: Person
 ) -> None:
     link = 'href="/integrations/shop-to-orders/?revision=0.1#contracts">draft 0.1 of shop-to-orders</a>'
@@ -98,7 +96,7 @@ def test_a_finding_across_integrations_stands_in_document_editor_submission_and_
     assert link in markup(frozen)
 
 
-def test_a_review_from_before_there_were_others_is_shown(
+def test_review_with_legacy_findings_is_rendered(
     by_ann: Client, review: Review, without_triggers: Callable[[str], None]
 ) -> None:
     old = {"key": "a b", "code": "retry-many", "severity": "hint", "path": "sla", "message": "Old.", "mend": "So."}
@@ -106,34 +104,34 @@ def test_a_review_from_before_there_were_others_is_shown(
     assert "Old." in text(by_ann.get("/integrations/orders-to-payments/review/"))
 
 
-def test_every_rule_is_explained_part_by_part_in_one_group() -> None:
-    listed = [each.rule.code for group in rule_guides.group_guides().values() for each in group]
-    assert sorted(listed) == sorted(RULES)
+def test_every_rule_has_a_complete_guide_in_a_single_group() -> None:
+    codes = [entry.rule.code for group in rule_guides.group_guides().values() for entry in group]
+    assert sorted(codes) == sorted(RULES)
     for code in RULES:
         guide = rule_guides.get_guide(code)
         assert guide.why
         assert guide.fix
         assert guide.examples or guide.asked
         assert guide.places, code
-        for each in guide.examples:
-            assert not {"Bad:", "Good:", "Example:", "Better:"} & {*each.bad.split(), *each.good.split()}
-            assert each.good or not each.is_bad, code
+        for example in guide.examples:
+            assert not {"Bad:", "Good:", "Example:", "Better:"} & {*example.bad.split(), *example.good.split()}
+            assert example.good or not example.is_bad, code
 
 
-def test_a_rules_page_says_where_it_was_found(by_ann: Client, pair: Integration) -> None:
+def test_rule_page_lists_affected_integrations(by_ann: Client, pair: Integration) -> None:
     surveys.run()
     page = by_ann.get(reverse("rule", args=["chain-retries"]))
     assert "Orders to payments" in text(page)
     assert 'href="/findings/?rule=chain-retries"' in markup(page)
     assert "contracts[].policy.environments[].retry" in text(page)
     assert "Nowhere" in text(by_ann.get(reverse("rule", args=["retry-success"])))
-    found = by_ann.get(reverse("rule", args=["system-unknown"]))
-    assert 'href="/integrations/shop-to-orders/">Shop to orders</a>' in markup(found)
+    response = by_ann.get(reverse("rule", args=["system-unknown"]))
+    assert 'href="/integrations/shop-to-orders/">Shop to orders</a>' in markup(response)
 
 
 def test_rules_are_searched_by_words_and_severity(by_ann: Client) -> None:
-    found = by_ann.get("/rules/", {"q": "token lifetime", "severity": "warning"})
-    codes = {each.rule.code for group in found.context["groups"].values() for each in group}
+    response = by_ann.get("/rules/", {"q": "token lifetime", "severity": "warning"})
+    codes = {guide.rule.code for group in response.context["groups"].values() for guide in group}
     assert codes <= {code for code, rule in RULES.items() if rule.severity == "warning"}
     assert by_ann.get("/rules/", {"q": "401 twice"}).context["count"] >= 0
     assert "No matching rules" in text(by_ann.get("/rules/", {"q": "zebra"}))

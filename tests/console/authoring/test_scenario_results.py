@@ -11,7 +11,7 @@ from registry.services.authoring import revisions
 from registry.services.monitoring import scenario_results
 from registry.services.monitoring.scenario_results import Reported
 from tests import landscape
-from tests.console.authoring.test_document import page_of
+from tests.console.authoring.test_document import get_document_page
 from tests.registry.services.monitoring.test_scenario_results import FAILS, PAID, SCENARIOS
 
 RUN = "https://ci.example.com/run?a=1&b=2"
@@ -19,31 +19,31 @@ RUN = "https://ci.example.com/run?a=1&b=2"
 
 @pytest.fixture
 def design_document() -> dict[str, Any]:
-    return landscape.document(testing={"scenarios": SCENARIOS})
+    return landscape.build_document(testing={"scenarios": SCENARIOS})
 
 
-def shown(client: Client, by: Person, query: str = "") -> list[str]:
+def list_result_html(client: Client, by: Person, query: str = "") -> list[str]:
     """Return the HTML of the result of each scenario."""
-    page = page_of(client, by, query)
+    page = get_document_page(client, by, query)
     return re.findall(r'<li id="scenario-\d+">.*?<p class="small">(.*?)</p>', page, re.DOTALL)
 
 
-def words(html: str) -> str:
+def strip_tags(html: str) -> str:
     return re.sub(r"<[^>]+>", "", html).strip()
 
 
 def test_each_scenario_shows_its_result_for_the_version_on_the_page(
     client: Client, ann: Person, approved: Integration
 ) -> None:
-    assert [words(each) for each in shown(client, ann)] == ["Not checked", "Not checked"]
+    assert [strip_tags(html) for html in list_result_html(client, ann)] == ["Not checked", "Not checked"]
     assert approved.in_force
     results = [Reported(PAID, "passed"), Reported(FAILS, "failed", "<script>alert(1)</script>", RUN)]
     scenario_results.report(approved, to_version(approved.in_force), results, by=ann)
-    paid, failed = shown(client, ann)
-    assert words(paid).startswith("Passed") and words(failed).startswith("Failed")
-    assert all("<svg" in each and "<time" in each for each in (paid, failed))
+    paid, failed = list_result_html(client, ann)
+    assert strip_tags(paid).startswith("Passed") and strip_tags(failed).startswith("Failed")
+    assert all("<svg" in html and "<time" in html for html in (paid, failed))
     assert "<a" not in paid and 'href="https://ci.example.com/run?a=1&amp;b=2"' in failed
     assert "<script>" not in failed and "&lt;script&gt;alert(1)" in failed
     revisions.start_draft(approved, by=ann)
-    assert [words(each) for each in shown(client, ann)] == ["Not checked", "Not checked"]
-    assert words(shown(client, ann, "?revision=1.0")[0]).startswith("Passed")
+    assert [strip_tags(html) for html in list_result_html(client, ann)] == ["Not checked", "Not checked"]
+    assert strip_tags(list_result_html(client, ann, "?revision=1.0")[0]).startswith("Passed")

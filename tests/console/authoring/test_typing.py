@@ -22,17 +22,17 @@ def browser(client: Client, ann: Person, integration: Integration) -> Client:
 
 def save(browser: Client, section: str, **typed: str) -> Any:
     url = f"{EDIT}/{section}/"
-    given = {name.replace("__", "."): value for name, value in typed.items()}
-    return browser.post(url, browsing.form(browser.get(url), "sheet") | given | {"save": "here"}, follow=True)
+    fields = {name.replace("__", "."): value for name, value in typed.items()}
+    return browser.post(url, browsing.form(browser.get(url), "sheet") | fields | {"save": "here"}, follow=True)
 
 
-def saved(section: str) -> Any:
+def load_section(section: str) -> Any:
     return Revision.objects.get().document[section]
 
 
-def test_names_are_typed_as_people_say_them(browser: Client) -> None:
+def test_display_names_are_converted_to_slugs(browser: Client) -> None:
     save(browser, "parties", parties__0__system="Web Shop", parties__1__team="Füllstände Köln")
-    assert [saved("parties")[0]["system"], saved("parties")[1]["team"]] == ["web-shop", "fullstande-koln"]
+    assert [load_section("parties")[0]["system"], load_section("parties")[1]["team"]] == ["web-shop", "fullstande-koln"]
 
 
 @pytest.mark.parametrize(
@@ -44,34 +44,34 @@ def test_names_are_typed_as_people_say_them(browser: Client) -> None:
         ("/get stock", "", "/get stock"),
     ],
 )
-def test_an_operation_is_typed_as_the_template_writes_it(browser: Client, typed: str, method: str, path: str) -> None:
-    given = {"contracts.0.operations.0.method": "", "contracts.0.operations.0.path": typed}
+def test_operation_path_accepts_a_method_and_full_url(browser: Client, typed: str, method: str, path: str) -> None:
+    fields = {"contracts.0.operations.0.method": "", "contracts.0.operations.0.path": typed}
     url = f"{EDIT}/contracts/"
-    browser.post(url, browsing.form(browser.get(url), "sheet") | given | {"save": "here"})
-    operation = saved("contracts")[0]["operations"][0]
+    browser.post(url, browsing.form(browser.get(url), "sheet") | fields | {"save": "here"})
+    operation = load_section("contracts")[0]["operations"][0]
     assert (operation.get("method", ""), operation["path"]) == (method, path)
 
 
-def test_an_address_nobody_knows_is_left_with_what_to_do(browser: Client) -> None:
+def test_unknown_base_url_shows_a_fix(browser: Client) -> None:
     page = save(browser, "contracts", contracts__0__operations__0__path="https://wms.example.com/api/stock")
     assert "Add https://wms.example.com under Base URLs, and write /api/stock here." in browsing.text(page)
 
 
-def test_the_catalogue_is_offered_where_it_can_be_chosen_from(browser: Client) -> None:
+def test_catalog_suggestions_appear_only_in_relevant_sections(browser: Client) -> None:
     page = browser.get(f"{EDIT}/parties/").content.decode()
     assert 'list="known-systems"' in page
     assert '<option value="order-service">Order Service</option>' in page
     assert "datalist" not in browser.get(f"{EDIT}/sla/").content.decode()
 
 
-def test_without_scripts_too_one_bad_value_holds_nothing_back(browser: Client) -> None:
+def test_invalid_value_does_not_block_saving_without_javascript(browser: Client) -> None:
     save(browser, "sla", sla__rto="2 hours")
     page = save(browser, "sla", sla__rto="soon", sla__support_hours="Office hours")
     assert page.status_code == 422
     assert "Saved, except for 1 value." in browsing.text(page)
     assert 'value="soon"' in page.content.decode()
-    assert saved("sla")["support_hours"] == "Office hours"
-    assert saved("sla")["rto"] == "PT2H"
+    assert load_section("sla")["support_hours"] == "Office hours"
+    assert load_section("sla")["rto"] == "PT2H"
 
 
 TOPICS: dict[str, Any] = {
@@ -85,16 +85,16 @@ TOPICS: dict[str, Any] = {
 }
 
 
-def test_a_renamed_topic_is_renamed_wherever_it_is_used(browser: Client, draft: Revision, ann: Person) -> None:
+def test_topic_rename_updates_all_references(browser: Client, draft: Revision, ann: Person) -> None:
     assert suggest(documents.parse(TOPICS)) == (Rename("old.events", "shop.events", 4),)
     assert suggest(rename_topic(documents.parse(TOPICS), "old.events", "shop.events")) == ()
     revisions.save(draft, draft.document | TOPICS, by=ann, if_match=draft.etag)
-    where = f"{EDIT}/rename/"
-    asked = {"old": "old.events", "new": "shop.events", "section": "ordering"}
-    assert f"{where}?old=old.events" in browser.get(f"{EDIT}/ordering/").content.decode()
-    page = browser.get(where, asked)
-    assert browser.post(where, browsing.form(page))["Location"] == f"{EDIT}/ordering/"
-    assert saved("topology") == {"queue": "shop.events", "dead_letter_queue": "shop.events.dlq"}
-    assert [each["name"] for each in saved("topics")] == ["shop.events", "shop.events.dlq", "stock.levels"]
-    assert [each["topic"] for each in saved("ordering")] == ["shop.events", "stock.levels"]
-    assert browser.get(where, asked | {"new": "unknown"}).status_code == 302
+    url = f"{EDIT}/rename/"
+    params = {"old": "old.events", "new": "shop.events", "section": "ordering"}
+    assert f"{url}?old=old.events" in browser.get(f"{EDIT}/ordering/").content.decode()
+    page = browser.get(url, params)
+    assert browser.post(url, browsing.form(page))["Location"] == f"{EDIT}/ordering/"
+    assert load_section("topology") == {"queue": "shop.events", "dead_letter_queue": "shop.events.dlq"}
+    assert [topic["name"] for topic in load_section("topics")] == ["shop.events", "shop.events.dlq", "stock.levels"]
+    assert [rule["topic"] for rule in load_section("ordering")] == ["shop.events", "stock.levels"]
+    assert browser.get(url, params | {"new": "unknown"}).status_code == 302

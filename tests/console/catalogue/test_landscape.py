@@ -45,46 +45,44 @@ def fresh() -> None:
     cache.clear()
 
 
-def places(page: Any) -> list[str]:
+def list_places(page: Any) -> list[str]:
     return re.findall(r'data-place="([^"]+)"', page.content.decode())
 
 
-def test_systems_and_topics_stand_on_the_map_and_lead_to_their_pages(told: Integration, by_ann: Client) -> None:
+def test_map_links_systems_and_topics_to_their_pages(told: Integration, by_ann: Client) -> None:
     page = by_ann.get(PAGE)
-    shown = page.content.decode()
-    assert places(page) == ["mail-service", "order-service", "payment-service", "topic  orders.events"]
+    html = page.content.decode()
+    assert list_places(page) == ["mail-service", "order-service", "payment-service", "topic  orders.events"]
     for address in (
         "/systems/order-service/",
         "/integrations/orders-to-payments/",
         "/topics/orders.events/",
     ):
-        assert f'<a href="{address}">' in shown
-    assert "proposed: REST/HTTPS" in shown
+        assert f'<a href="{address}">' in html
+    assert "proposed: REST/HTTPS" in html
 
 
-def test_the_list_says_what_the_map_shows(told: Integration, by_ann: Client) -> None:
-    shown = text(by_ann.get(PAGE))
-    assert "The map as a list: 3 lines" in shown
-    assert "Order Service Payment Service REST/HTTPS, proposed Orders to payments" in shown
-    assert "orders.events mail-service message, proposed Orders to mail" in shown
+def test_list_view_matches_the_map(told: Integration, by_ann: Client) -> None:
+    page_text = text(by_ann.get(PAGE))
+    assert "The map as a list: 3 lines" in page_text
+    assert "Order Service Payment Service REST/HTTPS, proposed Orders to payments" in page_text
+    assert "orders.events mail-service message, proposed Orders to mail" in page_text
 
 
-def test_around_a_system_the_page_says_who_needs_it_directly_and_through_others(
-    told: Integration, by_ann: Client
-) -> None:
+def test_system_focus_lists_direct_and_indirect_dependents(told: Integration, by_ann: Client) -> None:
     page = by_ann.get(f"{PAGE}?system=payment-service")
-    shown = text(page)
-    assert "What depends on Payment Service" in shown
-    assert "1 system needs it directly, 1 more through others." in shown
-    assert "Order Service Orders to payments (proposed)" in shown
-    assert "mail-service in 2 steps, through Order Service Orders to mail (proposed)" in shown
+    page_text = text(page)
+    assert "What depends on Payment Service" in page_text
+    assert "1 system needs it directly, 1 more through others." in page_text
+    assert "Order Service Orders to payments (proposed)" in page_text
+    assert "mail-service in 2 steps, through Order Service Orders to mail (proposed)" in page_text
     assert 'class="map-place is-focus" data-place="payment-service"' in page.content.decode()
 
 
-def test_what_a_system_needs_is_told_apart(told: Integration, by_ann: Client) -> None:
-    shown = text(by_ann.get(f"{PAGE}?system=order-service"))
-    assert "Directly 1 mail-service" in shown
-    assert "Dependencies of this system 1 Payment Service" in shown
+def test_system_focus_lists_dependencies_separately(told: Integration, by_ann: Client) -> None:
+    page_text = text(by_ann.get(f"{PAGE}?system=order-service"))
+    assert "Directly 1 mail-service" in page_text
+    assert "Dependencies of this system 1 Payment Service" in page_text
 
 
 @pytest.mark.parametrize(
@@ -98,14 +96,12 @@ def test_what_a_system_needs_is_told_apart(told: Integration, by_ann: Client) ->
         ("system=payment-service&criticality=low", ["order-service", "payment-service"]),
     ],
 )
-def test_filters_leave_on_the_map_what_they_ask_for(
-    told: Integration, by_ann: Client, query: str, expected: list[str]
-) -> None:
-    assert places(by_ann.get(f"{PAGE}?{query}")) == expected
+def test_filters_limit_the_map(told: Integration, by_ann: Client, query: str, expected: list[str]) -> None:
+    assert list_places(by_ann.get(f"{PAGE}?{query}")) == expected
 
 
 @pytest.mark.parametrize(
-    ("query", "words"),
+    ("query", "message"),
     [
         ("", "No map yet"),
         ("?state=active", "Nothing matches"),
@@ -114,41 +110,39 @@ def test_filters_leave_on_the_map_what_they_ask_for(
         ("?system=" + "x" * 5_000, "No design record names"),
     ],
 )
-def test_where_there_is_nothing_to_show_the_page_says_why(by_ann: Client, query: str, words: str) -> None:
+def test_empty_map_explains_the_reason(by_ann: Client, query: str, message: str) -> None:
     page = by_ann.get(PAGE + query)
     assert page.status_code == 200
-    assert words in text(page)
+    assert message in text(page)
 
 
-def test_more_than_can_be_read_is_shown_by_team(
-    told: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_oversized_map_is_grouped_by_team(told: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(maps, "MAX_AGREEMENTS", 1)
     page = by_ann.get(PAGE)
     assert "so it shows teams" in text(page)
-    assert places(page) == ["team ", "team checkout", "team payments"]
+    assert list_places(page) == ["team ", "team checkout", "team payments"]
     assert "Checkout Payments 1 use" in text(page)
 
 
-def test_of_a_large_team_its_own_systems_are_shown_and_others_by_team(
+def test_large_team_map_groups_other_systems_by_team(
     told: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(maps, "MAX_PLACES", 3)
-    assert places(by_ann.get(f"{PAGE}?team=checkout"))[:1] == ["order-service"]
+    assert list_places(by_ann.get(f"{PAGE}?team=checkout"))[:1] == ["order-service"]
 
 
-def test_a_line_of_several_integrations_leads_into_the_list(told: Integration, by_ann: Client, ann: Person) -> None:
+def test_line_with_several_integrations_links_to_the_list(told: Integration, by_ann: Client, ann: Person) -> None:
     assert told.current
     integrations.create(name="Again", slug="again", document=EVENTS, by=ann)
-    shown = by_ann.get(PAGE).content.decode()
-    [anchor] = set(re.findall(r'<a href="#(line-\w+)"', shown[: shown.index('id="lines"')])[:1])
-    assert f'<tr id="{anchor}">' in shown
+    html = by_ann.get(PAGE).content.decode()
+    [anchor] = set(re.findall(r'<a href="#(line-\w+)"', html[: html.index('id="lines"')])[:1])
+    assert f'<tr id="{anchor}">' in html
 
 
 @pytest.mark.parametrize(
     ("query", "first", "again"), [("", 11, 11), ("?system=payment-service", 15, 15), ("?team=payments", 11, 11)]
 )
-def test_a_map_asks_the_database_exactly_this_often(
+def test_map_query_counts(
     told: Integration, by_ann: Client, django_assert_num_queries: Count, query: str, first: int, again: int
 ) -> None:
     for queries in (first, again):
@@ -165,24 +159,24 @@ def test_teams_are_counted_once_a_minute(
             by_ann.get(PAGE)
 
 
-def test_a_map_is_arranged_once_for_all_who_look_at_it(told: Integration) -> None:
-    shown = maps.build_view(MapFilters(), "")
-    first = maps.draw(shown, maps.build_url)
-    key = f"landscape:layout:{maps._hash(build_layout_request(shown.graph))}"
-    kept = cache.get(key)
-    cache.set(key, kept | {"size": [123.0, 45.0]})
-    assert (first.count("<a "), 'width="131" height="53"' in maps.draw(shown, maps.build_url)) == (7, True)
+def test_map_layout_is_cached_across_users(told: Integration) -> None:
+    map_view = maps.build_view(MapFilters(), "")
+    first = maps.draw(map_view, maps.build_url)
+    key = f"landscape:layout:{maps._hash(build_layout_request(map_view.graph))}"
+    layout = cache.get(key)
+    cache.set(key, layout | {"size": [123.0, 45.0]})
+    assert (first.count("<a "), 'width="131" height="53"' in maps.draw(map_view, maps.build_url)) == (7, True)
 
 
-def test_a_map_that_cannot_be_arranged_leaves_the_list(
+def test_layout_timeout_still_shows_the_list(
     told: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     from registry.exporters.landscape import graphviz
 
     monkeypatch.setattr(graphviz.arrange, "__kwdefaults__", {"seconds": 0.001})
-    shown = text(by_ann.get(PAGE))
-    assert "took too long to draw" in shown
-    assert "The map as a list: 3 lines" in shown
+    page_text = text(by_ann.get(PAGE))
+    assert "took too long to draw" in page_text
+    assert "The map as a list: 3 lines" in page_text
 
 
 def test_a_crash_is_not_reported_as_a_timeout(
@@ -198,10 +192,10 @@ def test_a_crash_is_not_reported_as_a_timeout(
 
 
 def test_the_map_is_saved_as_mermaid_text(told: Integration, by_ann: Client) -> None:
-    answer = by_ann.get(reverse("landscape-mermaid"), {"system": "payment-service"})
-    assert answer["Content-Type"] == "text/vnd.mermaid; charset=utf-8"
-    assert answer["Content-Disposition"] == 'attachment; filename="landscape.mmd"'
-    assert answer.content.decode().startswith("flowchart LR\n")
+    response = by_ann.get(reverse("landscape-mermaid"), {"system": "payment-service"})
+    assert response["Content-Type"] == "text/vnd.mermaid; charset=utf-8"
+    assert response["Content-Disposition"] == 'attachment; filename="landscape.mmd"'
+    assert response.content.decode().startswith("flowchart LR\n")
     assert by_ann.get(reverse("landscape-mermaid"), {"system": "nobody"}).content == b"flowchart LR\n"
 
 
@@ -209,7 +203,7 @@ def test_a_systems_page_leads_to_its_blast_radius(integration: Integration, by_a
     assert f'href="{PAGE}?system=order-service"' in by_ann.get("/systems/order-service/").content.decode()
 
 
-def test_names_that_try_to_be_markup_are_text(integration: Integration, by_ann: Client, ann: Person) -> None:
+def test_markup_in_names_is_escaped(integration: Integration, by_ann: Client, ann: Person) -> None:
     document = EVENTS | {"topics": [{"name": '"><script>alert(1)</script>', "producer": "order-service"}]}
     integrations.create(name="<script>", slug="odd", document=document, by=ann)
     assert "<script>alert" not in by_ann.get(PAGE).content.decode()

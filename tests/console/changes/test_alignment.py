@@ -14,21 +14,21 @@ rows = st.lists(st.sampled_from("abcde"), max_size=40)
 @given(rows, rows)
 def test_the_runs_make_up_both_rows(old: list[str], new: list[str]) -> None:
     runs = align(old, new, Budget())
-    assert [each for run in runs for each in run.old] == old
-    assert [each for run in runs for each in run.new] == new
+    assert [token for run in runs for token in run.old] == old
+    assert [token for run in runs for token in run.new] == new
     assert all(run.old == run.new for run in runs if run.is_equal)
     assert all(before.is_equal != after.is_equal for before, after in itertools.pairwise(runs))
 
 
 @given(rows)
-def test_a_row_is_one_run_with_itself(row: list[str]) -> None:
+def test_identical_rows_form_a_single_run(row: list[str]) -> None:
     assert align(row, row, Budget()) == ([Run(True, row, row)] if row else [])
 
 
-def test_what_is_told_is_short() -> None:
+def test_differing_runs_are_minimal() -> None:
     old, new = list("take the money once"), list("take all the money twice")
-    told = [("".join(run.old), "".join(run.new)) for run in align(old, new, Budget()) if not run.is_equal]
-    assert told == [("", "all "), ("on", "twi")]
+    differences = [("".join(run.old), "".join(run.new)) for run in align(old, new, Budget()) if not run.is_equal]
+    assert differences == [("", "all "), ("on", "twi")]
 
 
 HOSTILE = {
@@ -40,7 +40,7 @@ HOSTILE = {
 }
 
 
-@pytest.mark.parametrize("what", HOSTILE)
+@pytest.mark.parametrize("case", HOSTILE)
 @pytest.mark.large_input
-def test_odd_rows_take_no_longer_than_the_budget(what: str) -> None:
-    align(*HOSTILE[what], Budget())
+def test_odd_rows_take_no_longer_than_the_budget(case: str) -> None:
+    align(*HOSTILE[case], Budget())

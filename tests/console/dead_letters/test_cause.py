@@ -15,14 +15,16 @@ from tests import letters
 from tests.console.browsing import text
 
 CALM, FAILING = Trend(), Trend((0,) * 47 + (9,))
-DONE, WRONG, AGAIN = (Clause("api", "409", "", action) for action in ("skip_as_duplicate", "fix_request", "fail_fast"))
+DUPLICATE, WRONG, AGAIN = (
+    Clause("api", "409", "", action) for action in ("skip_as_duplicate", "fix_request", "fail_fast")
+)
 
 
 @pytest.mark.parametrize(
     ("opened", "trend", "clause", "fails_schema", "action"),
     [
         (0, FAILING, None, False, "nothing"),
-        (3, FAILING, DONE, False, "archive"),
+        (3, FAILING, DUPLICATE, False, "archive"),
         (3, FAILING, AGAIN, True, "wait"),
         (3, CALM, WRONG, True, "edit"),
         (3, CALM, WRONG, False, "fix"),
@@ -36,27 +38,27 @@ def test_one_action_is_recommended(
     assert advise(open_count=opened, trend=trend, clause=clause, fails_schema=fails_schema).action == action
 
 
-def test_a_cause_shows_what_broke_what_changed_before_and_what_to_do(
+def test_cause_page_shows_failure_prior_changes_and_advice(
     approved: Integration,
     client: Client,
     oncall: Person,
     mallory: Person,
     django_assert_num_queries: DjangoAssertNumQueries,
 ) -> None:
-    source = letters.source(approved, letters.broker(Environment.objects.get(slug="production")))
-    letters.letter(source, died_at=timezone.now() + timedelta(minutes=1), error_class="TimeoutError")
+    source = letters.create_source(approved, letters.create_broker(Environment.objects.get(slug="production")))
+    letters.create_letter(source, died_at=timezone.now() + timedelta(minutes=1), error_class="TimeoutError")
     later = timezone.now() + timedelta(minutes=2)
-    latest = letters.letter(source, died_at=later, error_class="TimeoutError", state="uncertain")
-    letters.letter(source, died_at=later + timedelta(minutes=1), error_class="TimeoutError", state="archived")
+    latest = letters.create_letter(source, died_at=later, error_class="TimeoutError", state="uncertain")
+    letters.create_letter(source, died_at=later + timedelta(minutes=1), error_class="TimeoutError", state="archived")
     group = DeadLetterGroup.objects.get()
-    where = f"/dead-letters/{source.pk}/causes/{group.pk}/"
+    url = f"/dead-letters/{source.pk}/causes/{group.pk}/"
     client.force_login(oncall)
     with django_assert_num_queries(15):
-        page = client.get(where)
+        page = client.get(url)
     assert page.context["advice"].action == "wait"
     assert page.context["newest"] == latest
-    assert [each.row.revision.version for each in page.context["changes"]] == ["1.0"]
+    assert [change.row.revision.version for change in page.context["changes"]] == ["1.0"]
     client.force_login(mallory)
-    page = client.get(where)
+    page = client.get(url)
     assert "Plan a redrive…" not in text(page)
     assert client.get(f"/dead-letters/{source.pk}/causes/0/").status_code == 404

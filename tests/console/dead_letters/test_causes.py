@@ -31,66 +31,76 @@ SPRING = (
 @shared_fixture
 def source(approved: Integration, ops: Person) -> DeadLetterSource:
     production = Environment.objects.get(slug="production")
-    return letters.source(approved, letters.broker(production), by=ops, place="orders.events.dead")
+    return letters.create_source(approved, letters.create_broker(production), by=ops, place="orders.events.dead")
 
 
-def page(source: DeadLetterSource, by: Person, headers: Any, **more: Any) -> Any:
-    return browse(by).get(reverse("letter", args=[letters.letter(source, headers=headers, **more).pk]))
+def get_letter_page(source: DeadLetterSource, by: Person, headers: Any, **fields: Any) -> Any:
+    return browse(by).get(reverse("letter", args=[letters.create_letter(source, headers=headers, **fields).pk]))
 
 
-def test_it_says_who_failed_where_it_lay_and_by_whose_word(source: DeadLetterSource, ann: Person) -> None:
-    shown = page(source, ann, SPRING)
-    said = text(shown)
-    assert "Failed in payments Originally in orders.placed, partition 5, offset 4294967301" in said
-    assert "Sent 04 Nov 2025, 08:11:25 UTC" in said
-    assert "Reported by Spring Kafka" in said
-    assert "Sent, by the clock of its producer" in said
-    assert "Stack trace a.Broken: no stock" in said
+def test_letter_page_shows_consumer_origin_and_header_source(source: DeadLetterSource, ann: Person) -> None:
+    response = get_letter_page(source, ann, SPRING)
+    page_text = text(response)
+    assert "Failed in payments Originally in orders.placed, partition 5, offset 4294967301" in page_text
+    assert "Sent 04 Nov 2025, 08:11:25 UTC" in page_text
+    assert "Reported by Spring Kafka" in page_text
+    assert "Sent, by the clock of its producer" in page_text
+    assert "Stack trace a.Broken: no stock" in page_text
     for harmful in ("<b>x</b>", "\u202e", "\x1b"):
-        assert harmful not in shown.content.decode()
-    assert "U+202E" in said
+        assert harmful not in response.content.decode()
+    assert "U+202E" in page_text
 
 
-def test_a_header_of_bytes_says_what_number_or_moment_it_stands_for(source: DeadLetterSource, ann: Person) -> None:
-    said = text(page(source, ann, SPRING))
-    assert "kafka_dlt-original-partition 5 bytes 00 00 00 05" in said
-    assert "kafka_dlt-original-offset 4294967301 bytes 00 00 00 01 00 00 00 05" in said
-    assert "kafka_dlt-original-timestamp 04 Nov 2025, 08:11:25 UTC bytes 00 00 01 9a" in said
-    assert "tenant blue" in said
-    assert "U+0000" not in said
-    sqs = text(page(source, ann, [("sqs:SentTimestamp", "1762243885000"), ("sqs:ApproximateReceiveCount", "4")]))
+def test_binary_headers_are_decoded_as_numbers_or_times(source: DeadLetterSource, ann: Person) -> None:
+    page_text = text(get_letter_page(source, ann, SPRING))
+    assert "kafka_dlt-original-partition 5 bytes 00 00 00 05" in page_text
+    assert "kafka_dlt-original-offset 4294967301 bytes 00 00 00 01 00 00 00 05" in page_text
+    assert "kafka_dlt-original-timestamp 04 Nov 2025, 08:11:25 UTC bytes 00 00 01 9a" in page_text
+    assert "tenant blue" in page_text
+    assert "U+0000" not in page_text
+    sqs = text(
+        get_letter_page(source, ann, [("sqs:SentTimestamp", "1762243885000"), ("sqs:ApproximateReceiveCount", "4")])
+    )
     assert "sqs:SentTimestamp 04 Nov 2025, 08:11:25 UTC 1762243885000" in sqs
-    odd = text(page(source, ann, [("kafka_dlt-original-partition", b"null"), ("x-mine", b"\x00\x00\x00\x05")]))
+    odd = text(
+        get_letter_page(source, ann, [("kafka_dlt-original-partition", b"null"), ("x-mine", b"\x00\x00\x00\x05")])
+    )
     assert "kafka_dlt-original-partition null" in odd
     assert "x-mine U+0000 U+0000 U+0000 U+0005" in odd
 
 
 @pytest.mark.parametrize("name", [name for name, _ in SPRING[2:]])
-def test_what_its_source_hides_is_hidden_there_too(name: str, source: DeadLetterSource, ann: Person) -> None:
+def test_masked_headers_are_hidden_in_failure_details(name: str, source: DeadLetterSource, ann: Person) -> None:
     source.masked = [name]
     source.save(update_fields=["masked"])
-    told = dict(SPRING)[name]
+    raw_value = dict(SPRING)[name]
     headers = [
-        (each, b"secret-word" if each == name and name.endswith(("stacktrace", "topic", "group")) else value)
-        for each, value in SPRING
+        (header, b"secret-word" if header == name and name.endswith(("stacktrace", "topic", "group")) else value)
+        for header, value in SPRING
     ]
-    said = text(page(source, ann, headers))
-    assert f"{name} {HIDDEN}" in said
-    assert "secret-word" not in said
-    assert f"bytes {told.hex(' ')}" not in said
+    page_text = text(get_letter_page(source, ann, headers))
+    assert f"{name} {HIDDEN}" in page_text
+    assert "secret-word" not in page_text
+    assert f"bytes {raw_value.hex(' ')}" not in page_text
 
 
-def test_fields_of_a_table_that_are_hidden_are_hidden_there_too(source: DeadLetterSource, ann: Person) -> None:
+def test_masked_table_fields_are_hidden_in_failure_details(source: DeadLetterSource, ann: Person) -> None:
     source.masked = ["routing-keys"]
     source.save(update_fields=["masked"])
-    death = {"queue": "orders", "reason": "rejected", "count": 2, "exchange": "shop", "routing-keys": ["cora@example"]}
-    said = text(page(source, ann, [("x-death", [death])]))
-    assert "cora@example" not in said
-    assert f"Exchange shop Routing keys {HIDDEN}" in said
+    failure = {
+        "queue": "orders",
+        "reason": "rejected",
+        "count": 2,
+        "exchange": "shop",
+        "routing-keys": ["cora@example"],
+    }
+    page_text = text(get_letter_page(source, ann, [("x-death", [failure])]))
+    assert "cora@example" not in page_text
+    assert f"Exchange shop Routing keys {HIDDEN}" in page_text
 
 
 @pytest.mark.parametrize(
-    ("sample", "told"),
+    ("sample", "expected"),
     [
         ("azure-service-bus", "MaxDeliveryCountExceeded It reached the queue's delivery limit"),
         ("rabbitmq-quorum", "Deliveries counted 21; RabbitMQ 4 lets a quorum queue go up to 20"),
@@ -100,16 +110,18 @@ def test_fields_of_a_table_that_are_hidden_are_hidden_there_too(source: DeadLett
         ("kafka-connect", "Failed in org.apache.kafka.connect.json.JsonConverter"),
     ],
 )
-def test_what_each_family_says_is_there(sample: str, told: str, source: DeadLetterSource, ann: Person) -> None:
-    assert told in text(page(source, ann, samples.headers(samples.sample(sample)["headers"])))
+def test_failure_details_are_shown_for_each_header_family(
+    sample: str, expected: str, source: DeadLetterSource, ann: Person
+) -> None:
+    assert expected in text(get_letter_page(source, ann, samples.decode_headers(samples.load(sample)["headers"])))
 
 
-def test_where_no_library_said_anything_nothing_is_told_of_it(source: DeadLetterSource, ann: Person) -> None:
-    assert "Cause" not in text(page(source, ann, [("tenant", "blue")]))
+def test_no_cause_is_shown_without_failure_headers(source: DeadLetterSource, ann: Person) -> None:
+    assert "Cause" not in text(get_letter_page(source, ann, [("tenant", "blue")]))
 
 
-def test_of_sqs_it_says_that_the_moment_is_of_its_sending(source: DeadLetterSource, ann: Person) -> None:
+def test_sqs_letter_explains_that_its_time_is_the_send_time(source: DeadLetterSource, ann: Person) -> None:
     source.broker.kind = "sqs"
     source.broker.save(update_fields=["kind"])
-    headers = samples.headers(samples.sample("sqs-moved")["headers"])
-    assert "SQS records when a message was sent, not when it failed" in text(page(source, ann, headers))
+    headers = samples.decode_headers(samples.load("sqs-moved")["headers"])
+    assert "SQS records when a message was sent, not when it failed" in text(get_letter_page(source, ann, headers))

@@ -26,64 +26,93 @@ from tests.console.browsing import browse
 from tests.registry.dead_letters.redrives import redriving
 from tests.states import shared_fixture
 
-ODD = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u200b-\u200f\u202a-\u202e\u2066-\u2069]")
-WHERE = ("wire_id", "ordering_key", "reason", "error_class", "message", "origin", "event_type", "content_type")
-SAID = (*WHERE, "schema_problem", "position", "partition", "why")
+CONTROL_CHARACTERS = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u200b-\u200f\u202a-\u202e\u2066-\u2069]")
+MESSAGE_FIELDS = ("wire_id", "ordering_key", "reason", "error_class", "message", "origin", "event_type", "content_type")
+TEXT_FIELDS = (*MESSAGE_FIELDS, "schema_problem", "position", "partition", "why")
 PAGES = (
     *("home", "dead-letters", "source", "letters", "letters-of-group", "letter", "letter-edit", "letters-all"),
     *("redrive-new", "redrives", "redrive", "integration-dead-letters", "source-settings"),
 )
 
 
-def hostile(name: str) -> str:
+def build_hostile_text(name: str) -> str:
     return f"{name}\u202egnp.exe\x1b[2J\x07\x9b"
 
 
 @pytest.fixture
 def design_document() -> dict[str, Any]:
-    return redriving.document("orders.events")
+    return redriving.build_document("orders.events")
 
 
 @shared_fixture
 def source(approved: Integration, ann: Person) -> DeadLetterSource:
-    at, said = letters.broker(Environment.objects.get(slug="production")), {"trouble": hostile("source.trouble")}
-    made = letters.source(approved, at, by=ann, searchable=["tenant"], open_since=timezone.now(), **said)
-    letter(made, state="resolved", died_at=timezone.now())
-    return made
+    broker, fields = (
+        letters.create_broker(Environment.objects.get(slug="production")),
+        {"trouble": build_hostile_text("source.trouble")},
+    )
+    created_source = letters.create_source(
+        approved, broker, by=ann, searchable=["tenant"], open_since=timezone.now(), **fields
+    )
+    create_letter(created_source, state="resolved", died_at=timezone.now())
+    return created_source
 
 
-def letter(of: DeadLetterSource, **more: Any) -> DeadLetter:
-    said = {name: hostile(name) for name in SAID} | {"facts": {"tenant": hostile("tenant")}}
-    headers = [("x-\u202eheader\x1b", hostile("header"))]
-    made = letters.letter(of, body=hostile("body").encode(), headers=headers, **said | more)
-    told = {"error_class": hostile("error_class"), "reason": hostile("reason"), "message": hostile("group.message")}
-    DeadLetterGroup.objects.filter(pk=made.group_id).update(**told)
-    return made
+def create_letter(source: DeadLetterSource, **overrides: Any) -> DeadLetter:
+    fields = {name: build_hostile_text(name) for name in TEXT_FIELDS} | {
+        "facts": {"tenant": build_hostile_text("tenant")}
+    }
+    headers = [("x-\u202eheader\x1b", build_hostile_text("header"))]
+    dead_letter = letters.create_letter(
+        source, body=build_hostile_text("body").encode(), headers=headers, **fields | overrides
+    )
+    group_fields = {
+        "error_class": build_hostile_text("error_class"),
+        "reason": build_hostile_text("reason"),
+        "message": build_hostile_text("group.message"),
+    }
+    DeadLetterGroup.objects.filter(pk=dead_letter.group_id).update(**group_fields)
+    return dead_letter
 
 
 @shared_fixture
 def dead(source: DeadLetterSource) -> DeadLetter:
     """An open message whose ordering key was processed further without it."""
-    return letter(source, wire_id="evt-of-it", died_at=timezone.now() - timedelta(hours=1))
+    return create_letter(source, wire_id="evt-of-it", died_at=timezone.now() - timedelta(hours=1))
 
 
 @pytest.fixture
 def job(source: DeadLetterSource, oncall: Person) -> RedriveJob:
-    held = letter(source, wire_id="evt-sent", died_at=timezone.now() - timedelta(hours=2))
-    made = redriving.begun(source, held, by=oncall)
-    said = {"state": "paused", "paused_because": hostile("paused_because"), "trouble": hostile("job.trouble")}
-    RedriveJob.objects.filter(pk=made.pk).update(**said)
+    dead_letter = create_letter(source, wire_id="evt-sent", died_at=timezone.now() - timedelta(hours=2))
+    redrive = redriving.start_redrive(source, dead_letter, by=oncall)
+    job_fields = {
+        "state": "paused",
+        "paused_because": build_hostile_text("paused_because"),
+        "trouble": build_hostile_text("job.trouble"),
+    }
+    RedriveJob.objects.filter(pk=redrive.pk).update(**job_fields)
     item = RedriveItem.objects.create(
-        job=made, letter=held, position=1, state="refused", note=hostile("item.note"), settled_at=timezone.now()
+        job=redrive,
+        letter=dead_letter,
+        position=1,
+        state="refused",
+        note=build_hostile_text("item.note"),
+        settled_at=timezone.now(),
     )
-    more = {"claimed_at": timezone.now(), "lease_until": timezone.now(), "settled_at": timezone.now()}
+    times = {"claimed_at": timezone.now(), "lease_until": timezone.now(), "settled_at": timezone.now()}
     RedriveAttempt.objects.create(
-        item=item, letter=held, number=1, fence=1, wire_id="evt-sent", state="refused", why=hostile("attempt"), **more
+        item=item,
+        letter=dead_letter,
+        number=1,
+        fence=1,
+        wire_id="evt-sent",
+        state="refused",
+        why=build_hostile_text("attempt"),
+        **times,
     )
-    return made
+    return redrive
 
 
-def address(page: str, dead: DeadLetter, job: RedriveJob) -> str:
+def build_url(page: str, dead: DeadLetter, job: RedriveJob) -> str:
     source = [dead.source_id]
     return {
         "home": "/",
@@ -102,7 +131,7 @@ def address(page: str, dead: DeadLetter, job: RedriveJob) -> str:
     }[page]
 
 
-SHOWN = {
+FIELDS_BY_PAGE = {
     "dead-letters": ["source.trouble"],
     "source": ["source.trouble", "error_class", "group.message"],
     "letters": ["error_class", "message", "ordering_key"],
@@ -126,15 +155,15 @@ SHOWN = {
 
 
 @pytest.mark.parametrize("page", PAGES)
-def test_no_page_of_dead_letters_holds_what_cannot_be_seen(
+def test_dead_letter_pages_contain_no_raw_control_characters(
     page: str, dead: DeadLetter, job: RedriveJob, oncall: Person, paul: Person
 ) -> None:
     reader = paul if page == "source-settings" else oncall
-    shown = browse(reader).get(address(page, dead, job))
-    assert shown.status_code == 200
-    html = shown.content.decode()
+    response = browse(reader).get(build_url(page, dead, job))
+    assert response.status_code == 200
+    html = response.content.decode()
     # Form fields contain the original characters, and a note beside the field names them.
     html = re.sub(r"<textarea.*?</textarea>|<input[^>]*>", "", html, flags=re.DOTALL)
-    assert [html[max(0, at.start() - 40) : at.end()] for at in ODD.finditer(html)] == []
-    for name in SHOWN.get(page, []):
+    assert [html[max(0, match.start() - 40) : match.end()] for match in CONTROL_CHARACTERS.finditer(html)] == []
+    for name in FIELDS_BY_PAGE.get(page, []):
         assert f"{name}<span class" in html, name

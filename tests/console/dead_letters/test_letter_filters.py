@@ -24,15 +24,15 @@ def by_ann(ann: Person) -> Client:
 @shared_fixture
 def source(approved: Integration, ops: Person) -> DeadLetterSource:
     production = Environment.objects.get(slug="production")
-    at = letters.broker(production)
-    return letters.source(approved, at, by=ops, masked=["email"], searchable=["tenant", "x-region", "a=b"])
+    broker = letters.create_broker(production)
+    return letters.create_source(approved, broker, by=ops, masked=["email"], searchable=["tenant", "x-region", "a=b"])
 
 
 @shared_fixture
 def wanted(source: DeadLetterSource, ann: Person) -> DeadLetter:
     """A message that matches all filters below, in addition to one that matches none."""
-    letters.letter(source, died_at=timezone.now().replace(year=2020), message="Nothing")
-    return letters.letter(
+    letters.create_letter(source, died_at=timezone.now().replace(year=2020), message="Nothing")
+    return letters.create_letter(
         source,
         error_class="HolidayError",
         event_type="order.placed",
@@ -43,7 +43,7 @@ def wanted(source: DeadLetterSource, ann: Person) -> DeadLetter:
     )
 
 
-ASKED: dict[str, tuple[dict[str, str | list[str]], str]] = {
+FILTER_CASES: dict[str, tuple[dict[str, str | list[str]], str]] = {
     "error": ({"error_class": "HolidayError"}, "Error: HolidayError"),
     "event": ({"event_type": "order.placed"}, "Event: order.placed"),
     "key": ({"ordering_key": "order-1"}, "Key: order-1"),
@@ -58,26 +58,24 @@ ASKED: dict[str, tuple[dict[str, str | list[str]], str]] = {
 }
 
 
-@pytest.mark.parametrize("case", ASKED)
-def test_what_is_asked_for_is_found_said_and_taken_away(
+@pytest.mark.parametrize("case", FILTER_CASES)
+def test_filter_applies_to_list_chips_and_export(
     source: DeadLetterSource, wanted: DeadLetter, by_ann: Client, case: str
 ) -> None:
-    asked, words = ASKED[case]
-    page = by_ann.get(reverse("letters", args=[source.pk]), asked)
-    assert [each.pk for each in page.context["page"].rows] == [wanted.pk]
-    assert f"{words} × , remove" in text(page)
-    sheet = by_ann.get(reverse("letters-export", args=[source.pk, "json"]), asked)
-    assert [each["id"] for each in json.loads(b"".join(sheet))] == [wanted.pk]
+    params, chip = FILTER_CASES[case]
+    page = by_ann.get(reverse("letters", args=[source.pk]), params)
+    assert [row.pk for row in page.context["page"].rows] == [wanted.pk]
+    assert f"{chip} × , remove" in text(page)
+    sheet = by_ann.get(reverse("letters-export", args=[source.pk, "json"]), params)
+    assert [row["id"] for row in json.loads(b"".join(sheet))] == [wanted.pk]
     again = by_ann.get(f"{reverse('letters', args=[source.pk])}?{page.context['asked'].query}")
     assert again.context["asked"] == page.context["asked"]
-    assert [each.pk for each in again.context["page"].rows] == [wanted.pk]
+    assert [row.pk for row in again.context["page"].rows] == [wanted.pk]
 
 
-def test_a_filter_is_taken_away_and_the_others_stay(
-    source: DeadLetterSource, wanted: DeadLetter, by_ann: Client
-) -> None:
-    asked = {"fact": ["tenant=nl", "x-region=eu west"], "q": "bank & co", "assignee": "~nobody"}
-    chips = dict(by_ann.get(reverse("letters", args=[source.pk]), asked).context["chips"])
+def test_removing_a_filter_keeps_the_others(source: DeadLetterSource, wanted: DeadLetter, by_ann: Client) -> None:
+    params = {"fact": ["tenant=nl", "x-region=eu west"], "q": "bank & co", "assignee": "~nobody"}
+    chips = dict(by_ann.get(reverse("letters", args=[source.pk]), params).context["chips"])
     assert chips == {
         "Holds: bank & co": "assignee=~nobody&fact=tenant%3Dnl&fact=x-region%3Deu+west",
         "Assigned: nobody": "q=bank+%26+co&fact=tenant%3Dnl&fact=x-region%3Deu+west",
@@ -86,7 +84,7 @@ def test_a_filter_is_taken_away_and_the_others_stay(
     }
 
 
-def test_a_fact_that_is_asked_for_has_a_column(source: DeadLetterSource, wanted: DeadLetter, by_ann: Client) -> None:
+def test_filtered_fact_gets_a_column(source: DeadLetterSource, wanted: DeadLetter, by_ann: Client) -> None:
     DeadLetter.objects.filter(pk=wanted.pk).update(facts={"tenant": "<b>", "x-region": "eu"})
     page = by_ann.get(reverse("letters", args=[source.pk]), {"fact": "tenant=<b>"}).content.decode()
     assert '<th scope="col">tenant</th>' in page
@@ -94,7 +92,7 @@ def test_a_fact_that_is_asked_for_has_a_column(source: DeadLetterSource, wanted:
     assert "x-region</th>" not in page
 
 
-REFUSED: list[tuple[dict[str, str], str]] = [
+INVALID_FILTERS: list[tuple[dict[str, str], str]] = [
     ({"state": "lost"}, "state"),
     ({"age": "old"}, "age"),
     ({"since": "yesterday"}, "since"),
@@ -108,39 +106,37 @@ REFUSED: list[tuple[dict[str, str], str]] = [
 ]
 
 
-@pytest.mark.parametrize(("asked", "field"), REFUSED)
-def test_what_cannot_be_asked_for_is_named(
-    source: DeadLetterSource, wanted: DeadLetter, by_ann: Client, asked: dict[str, str], field: str
+@pytest.mark.parametrize(("params", "field"), INVALID_FILTERS)
+def test_invalid_filter_is_reported_by_name(
+    source: DeadLetterSource, wanted: DeadLetter, by_ann: Client, params: dict[str, str], field: str
 ) -> None:
-    page = by_ann.get(reverse("letters", args=[source.pk]), asked)
-    assert [each.path for each in page.context["problems"]] == [field]
+    page = by_ann.get(reverse("letters", args=[source.pk]), params)
+    assert [problem.path for problem in page.context["problems"]] == [field]
     assert (page.context["page"].rows, page.status_code) == ([], 200)
-    if "q" not in asked:
-        assert by_ann.get(reverse("letters-export", args=[source.pk, "json"]), asked).status_code == 400
+    if "q" not in params:
+        assert by_ann.get(reverse("letters-export", args=[source.pk, "json"]), params).status_code == 400
 
 
-def test_what_is_hidden_is_neither_offered_nor_found(source: DeadLetterSource, by_ann: Client) -> None:
+def test_masked_fact_is_neither_offered_nor_searchable(source: DeadLetterSource, by_ann: Client) -> None:
     """Even if a masked name is also searchable, which could happen if both lists were changed at the same time."""
     DeadLetterSource.objects.update(searchable=["tenant", "email"])
-    letter = letters.letter(source, facts={"email": "cora@example.com", "tenant": "nl"})
-    shown = text(by_ann.get(reverse("letter", args=[letter.pk])))
-    assert ("tenant nl" in shown, "cora@example.com" in shown) == (True, False)
+    letter = letters.create_letter(source, facts={"email": "cora@example.com", "tenant": "nl"})
+    page_text = text(by_ann.get(reverse("letter", args=[letter.pk])))
+    assert ("tenant nl" in page_text, "cora@example.com" in page_text) == (True, False)
     page = by_ann.get(reverse("letters", args=[source.pk]))
     assert page.context["menus"]["fact_names"] == ["tenant"]
-    asked = by_ann.get(reverse("letters", args=[source.pk]), {"fact": "email=cora@example.com"})
-    assert [each.path for each in asked.context["problems"]] == ["facts.email"]
-    assert asked.context["page"].rows == []
+    response = by_ann.get(reverse("letters", args=[source.pk]), {"fact": "email=cora@example.com"})
+    assert [problem.path for problem in response.context["problems"]] == ["facts.email"]
+    assert response.context["page"].rows == []
 
 
-def test_what_filters_offer_is_what_there_is(source: DeadLetterSource, wanted: DeadLetter, by_ann: Client) -> None:
+def test_filter_menus_offer_existing_values(source: DeadLetterSource, wanted: DeadLetter, by_ann: Client) -> None:
     offered = by_ann.get(reverse("letters", args=[source.pk]), {"assignee": "zoe"}).context["menus"]
     assert list(offered["errors"]) == ["HolidayError", "TimeoutError"]
     assert offered["assignees"] == [("zoe", "zoe"), ("~me", "Me"), ("~nobody", "Nobody"), ("ann", "Ann Archer")]
 
 
-def test_a_redrive_of_all_that_fit_says_what_they_are_chosen_by(
-    source: DeadLetterSource, wanted: DeadLetter, oncall: Person
-) -> None:
+def test_redrive_plan_lists_its_filters(source: DeadLetterSource, wanted: DeadLetter, oncall: Person) -> None:
     client, address = browse(oncall), reverse("redrive-new", args=[source.pk])
     page = client.get(address, {"fact": "tenant=nl", "assignee": "ann", "q": "bank"})
     assert page.context["plan"].total == 1
@@ -148,19 +144,19 @@ def test_a_redrive_of_all_that_fit_says_what_they_are_chosen_by(
     assert client.get(address, {"fact": "email=x"}).status_code == 400
 
 
-def test_a_page_costs_the_same_for_one_filter_and_for_all(
+def test_filtered_list_query_counts(
     source: DeadLetterSource, wanted: DeadLetter, by_ann: Client, django_assert_num_queries: Any
 ) -> None:
     address = reverse("letters", args=[source.pk])
     with django_assert_num_queries(8):
         by_ann.get(address, {"ordering_key": "order-1", "assignee": "ann", "state": "open"})
     # These run two queries, in a transaction with its own time limit.
-    for asked in ({"q": "bank"}, {"fact": "tenant=nl"}, {"error_class": "HolidayError", "event_type": "order.placed"}):
+    for params in ({"q": "bank"}, {"fact": "tenant=nl"}, {"error_class": "HolidayError", "event_type": "order.placed"}):
         with django_assert_num_queries(13):
-            by_ann.get(address, asked)
+            by_ann.get(address, params)
 
 
-def test_rows_are_marked_without_a_script_and_all_at_once_with_one(
+def test_row_checkboxes_work_without_javascript_but_select_all_is_hidden(
     source: DeadLetterSource, wanted: DeadLetter, by_ann: Client, oncall: Person
 ) -> None:
     address = reverse("letters", args=[source.pk])

@@ -58,14 +58,14 @@ def list_clear_text() -> str:
 
 @pytest.fixture
 def source(approved: Integration, stream: Stream, ann: Person) -> DeadLetterSource:
-    return redriving.source(approved, stream.name, by=ann, searchable=["greeting"])
+    return redriving.create_source(approved, stream.name, by=ann, searchable=["greeting"])
 
 
 @pytest.fixture(params=["before collection", "after collection"])
 def letter(request: pytest.FixtureRequest, source: DeadLetterSource, paul: Person) -> DeadLetter:
     if request.param == "before collection":
         set_masks(source, MASKED, by=paul)
-    letters.taken(source, build_message(1))
+    letters.collect(source, build_message(1))
     set_masks(source, MASKED, by=paul)
     return source.letters.get()
 
@@ -94,7 +94,7 @@ def test_no_page_export_or_endpoint_shows_the_value(letter: DeadLetter, oncall: 
 
 
 def test_the_message_is_sent_with_its_values_and_its_id(letter: DeadLetter, stream: Stream, oncall: Person) -> None:
-    redriving.driven(redriving.begun(letter.source, by=oncall))
+    redriving.drive(redriving.start_redrive(letter.source, by=oncall))
     [message] = stream.messages()
     assert message["body"].encode() == build_message(1).body
     assert (message["message-id"], message["reply-to"]) == ("signup-pat@example.org", "pat@example.org")
@@ -113,9 +113,9 @@ def test_an_edit_restores_copies_and_does_not_reveal_the_old_value(letter: DeadL
         assert ("Pat Example" in content, "Sam Other" in content, "A new event" in content) == (False, False, False)
 
 
-def test_errors_that_differ_in_a_masked_value_have_one_cause(source: DeadLetterSource, paul: Person) -> None:
+def test_errors_differing_only_in_masked_values_share_a_cause(source: DeadLetterSource, paul: Person) -> None:
     set_masks(source, MASKED, by=paul)
-    pat, sam, feign = letters.taken(
+    pat, sam, feign = letters.collect(
         source, build_message(1), build_message(2, "Sam Other"), build_message(3, error=FEIGN)
     )
     assert pat.group_id == sam.group_id != feign.group_id
@@ -126,7 +126,7 @@ def test_errors_stay_hidden_until_a_worker_has_searched_them(
     source: DeadLetterSource, paul: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(refreshing, "BATCH", 1)
-    deleted, *_ = letters.taken(source, build_message(1, error="Who is {}"), build_message(2), build_message(3))
+    deleted, *_ = letters.collect(source, build_message(1, error="Who is {}"), build_message(2), build_message(3))
     payloads.delete([deleted.pk])
     set_masks(source, MASKED, by=paul)
     errors = source.letters.order_by("pk").values_list("message", flat=True)
@@ -139,7 +139,7 @@ def test_errors_stay_hidden_until_a_worker_has_searched_them(
 def test_a_mask_can_be_added_after_an_edit_failed_its_schema(
     source: DeadLetterSource, oncall: Person, paul: Person
 ) -> None:
-    [letter] = letters.taken(source, build_message(1))
+    [letter] = letters.collect(source, build_message(1))
     edit = {"reason": "Tried", "wire_id": letter.wire_id, "schema_problem": "'Pat Example' is not a number"}
     letter.edits.create(by=oncall, at=letter.died_at, **edit, **payloads.encrypt_edit(letter, b"{}", ()))
     set_masks(source, MASKED, by=paul)

@@ -25,7 +25,7 @@ Count = Callable[..., Any]
 
 @pytest.fixture
 def design_document() -> dict[str, Any]:
-    return redriving.document(TOPIC)
+    return redriving.build_document(TOPIC)
 
 
 @pytest.fixture
@@ -35,42 +35,42 @@ def production(catalog: landscape.Catalog) -> Environment:
 
 @pytest.fixture
 def broker(production: Environment) -> Broker:
-    return letters.broker(production, slug="valkey-main", credentials="env:BROKER_HIDDEN")
+    return letters.create_broker(production, slug="valkey-main", credentials="env:BROKER_HIDDEN")
 
 
 @pytest.fixture
 def queues(production: Environment) -> Broker:
-    return letters.broker(production, slug="rabbit-main", kind="rabbitmq", url="amqp://127.0.0.1:1/")
+    return letters.create_broker(production, slug="rabbit-main", kind="rabbitmq", url="amqp://127.0.0.1:1/")
 
 
 @pytest.fixture
 def browse(client: Client) -> Browse:
-    def browsing(person: Person) -> Client:
+    def sign_in(person: Person) -> Client:
         client.force_login(person)
         return client
 
-    return browsing
+    return sign_in
 
 
-def test_brokers_are_named_and_changed_by_administrators(production: Environment, browse: Browse, ada: Person) -> None:
+def test_administrator_creates_and_edits_brokers(production: Environment, browse: Browse, ada: Person) -> None:
     client = browse(ada)
     assert "No brokers yet" in text(client.get(reverse("brokers")))
-    sent = form(client.get(reverse("broker-new"))) | {
+    form_data = form(client.get(reverse("broker-new"))) | {
         "slug": "valkey-main",
         "environment": str(production.pk),
         "kind": "redis-streams",
         "url": "redis://user:secret@valkey.example.com:6379/0",
     }
-    refused = client.post(reverse("broker-new"), sent)
-    assert refused.status_code == 422
+    with_password = client.post(reverse("broker-new"), form_data)
+    assert with_password.status_code == 422
     assert "Contains a password. Store the password in a variable or file, and enter that under credentials." in text(
-        refused
+        with_password
     )
-    done = client.post(reverse("broker-new"), sent | {"url": "redis://127.0.0.1:1/0"}, follow=True)
-    assert "valkey-main in Production is saved." in text(done)
+    saved = client.post(reverse("broker-new"), form_data | {"url": "redis://127.0.0.1:1/0"}, follow=True)
+    assert "valkey-main in Production is saved." in text(saved)
     broker = Broker.objects.get()
-    taken = client.post(reverse("broker-new"), sent | {"url": "redis://127.0.0.1:1/0"})
-    assert "Already exists in Production." in text(taken)
+    duplicate = client.post(reverse("broker-new"), form_data | {"url": "redis://127.0.0.1:1/0"})
+    assert "Already exists in Production." in text(duplicate)
     changed = {"url": "redis://127.0.0.1:2/0", "credentials": "env:BROKER_MAIN", "kind": "kafka", "slug": "other"}
     client.post(reverse("broker-edit", args=[broker.pk]), changed)
     broker.refresh_from_db()
@@ -82,10 +82,10 @@ def test_brokers_are_named_and_changed_by_administrators(production: Environment
     )
 
 
-def test_a_connection_is_tried_and_says_what_the_operator_would_have_to_add(
+def test_connection_test_reports_success_failure_and_blocked_networks(
     production: Environment, browse: Browse, ada: Person, settings: Any
 ) -> None:
-    broker = letters.broker(production, url=configured.REDIS_URL)
+    broker = letters.create_broker(production, url=configured.REDIS_URL)
     client, address = browse(ada), reverse("broker-edit", args=[broker.pk])
     nothing = client.post(address, {"act": "try", "place": "no.such.stream"})
     assert "The broker responds" in text(nothing)
@@ -95,17 +95,17 @@ def test_a_connection_is_tried_and_says_what_the_operator_would_have_to_add(
     assert ("is-good" in silent, 'class="notice is-bad" role="status"' in silent) == (False, True)
     settings.BROKER_NETWORKS = ()
     Broker.objects.update(url="redis://127.0.0.1:6379/0")
-    refused = client.post(address, {"act": "try", "place": "orders.dead"})
-    assert "Connections there are not allowed: add 127.0.0.1/32:6379 to BROKER_NETWORKS." in text(refused)
+    blocked = client.post(address, {"act": "try", "place": "orders.dead"})
+    assert "Connections there are not allowed: add 127.0.0.1/32:6379 to BROKER_NETWORKS." in text(blocked)
     assert Broker.objects.get().url == "redis://127.0.0.1:6379/0"
 
 
-def test_everybody_sees_who_uses_a_broker_and_nobody_its_credentials(
+def test_broker_list_shows_usage_but_never_credentials(
     approved: Integration, broker: Broker, browse: Browse, mallory: Person, django_assert_num_queries: Count
 ) -> None:
     client = browse(mallory)
     for _ in range(3):
-        letters.source(approved, broker)
+        letters.create_source(approved, broker)
         with django_assert_num_queries(5):
             page = client.get(reverse("brokers"))
     assert "Orders to payments" in text(page)
@@ -115,24 +115,24 @@ def test_everybody_sees_who_uses_a_broker_and_nobody_its_credentials(
         assert client.get(address).status_code == client.post(address, {"act": "try", "place": "x"}).status_code == 403
 
 
-def test_the_tab_shows_what_the_design_proposes_until_it_is_defined(
+def test_tab_shows_proposed_sources_until_they_are_defined(
     approved: Integration, broker: Broker, browse: Browse, cora: Person, django_assert_num_queries: Count
 ) -> None:
     client, tab = browse(cora), reverse("integration-dead-letters", args=[SLUG])
     with django_assert_num_queries(10):
         page = client.get(tab)
     assert f"{TOPIC} {TOPIC}.dead Production None in the design" in text(page)
-    asked = {"topic": TOPIC, "place": f"{TOPIC}.dead", "broker": broker.pk}
-    address = reverse("source-new", args=[SLUG], query=asked)
-    sent = form(client.get(address))
-    assert {name: sent[name] for name in asked} == {name: str(value) for name, value in asked.items()}
-    same = client.post(address, sent | {"place": TOPIC, "masked": "card.number\n", "retention_days": "0"})
+    params = {"topic": TOPIC, "place": f"{TOPIC}.dead", "broker": broker.pk}
+    address = reverse("source-new", args=[SLUG], query=params)
+    form_data = form(client.get(address))
+    assert {name: form_data[name] for name in params} == {name: str(value) for name, value in params.items()}
+    same = client.post(address, form_data | {"place": TOPIC, "masked": "card.number\n", "retention_days": "0"})
     assert same.status_code == 422
     assert "Is the source topic itself. Enter the queue or stream that receives failed messages." in text(same)
     assert "Is out of range. Write a number from 1 to 3,650." in text(same)
     assert form(same)["masked"].strip() == "card.number"
-    done = client.post(address, sent | {"masked": "card.number\ncustomer.email"}, follow=True)
-    assert f"{TOPIC}.dead is counted from now on." in text(done)
+    saved = client.post(address, form_data | {"masked": "card.number\ncustomer.email"}, follow=True)
+    assert f"{TOPIC}.dead is counted from now on." in text(saved)
     source = DeadLetterSource.objects.get()
     assert (source.mode, source.masked, source.unknown_policy) == ("counts", ["card.number", "customer.email"], "")
     with django_assert_num_queries(10):
@@ -140,94 +140,100 @@ def test_the_tab_shows_what_the_design_proposes_until_it_is_defined(
     assert "Proposed by the design" not in text(page)
 
 
-def test_a_place_suggests_the_topic_its_name_belongs_to(
+def test_source_form_suggests_the_topic_from_the_queue_name(
     approved: Integration, broker: Broker, browse: Browse, cora: Person
 ) -> None:
-    def suggested(place: str) -> str:
+    def get_suggested_topic(place: str) -> str:
         return form(browse(cora).get(reverse("source-new", args=[SLUG], query={"place": place})))["topic"]
 
-    assert [suggested(each) for each in (f"{TOPIC}-dlt", f"{TOPIC}_error", "another-dlt", "")] == [TOPIC, TOPIC, "", ""]
+    assert [get_suggested_topic(name) for name in (f"{TOPIC}-dlt", f"{TOPIC}_error", "another-dlt", "")] == [
+        TOPIC,
+        TOPIC,
+        "",
+        "",
+    ]
 
 
-def test_more_than_counting_needs_consent_to_what_it_does_to_the_place(
+def test_reading_a_source_requires_consent(
     approved: Integration, queues: Broker, browse: Browse, cora: Person, django_assert_num_queries: Count
 ) -> None:
-    source = letters.source(approved, queues, topic=TOPIC, place_kind="quorum", topic_kind="quorum")
+    source = letters.create_source(approved, queues, topic=TOPIC, place_kind="quorum", topic_kind="quorum")
     client, address = browse(cora), reverse("source-settings", args=[source.pk])
     with django_assert_num_queries(9):
         page = client.get(address)
     assert "Messages are removed from the queue once they are stored here" in text(page)
     assert "Copy" not in text(page)
-    asked = form(page, "settings") | ACTIVE | {"mode": "consume", "masked": "card.number"}
-    silent = client.post(address, asked)
-    said = "Nothing was saved. “I confirm this for this source” is missing. Confirm this: Messages are removed"
-    assert (silent.status_code, said in text(silent)) == (400, True)
-    assert form(silent, "settings") | ACTIVE == asked
+    form_data = form(page, "settings") | ACTIVE | {"mode": "consume", "masked": "card.number"}
+    silent = client.post(address, form_data)
+    message = "Nothing was saved. “I confirm this for this source” is missing. Confirm this: Messages are removed"
+    assert (silent.status_code, message in text(silent)) == (400, True)
+    assert form(silent, "settings") | ACTIVE == form_data
     source.refresh_from_db()
     assert (source.mode, source.masked) == ("counts", [])
-    done = client.post(address, asked | {"agreed": "consume"}, follow=True)
-    assert f"The settings of {source.place} are saved. Reading mode: take over" in text(done)
+    saved = client.post(address, form_data | {"agreed": "consume"}, follow=True)
+    assert f"The settings of {source.place} are saved. Reading mode: take over" in text(saved)
     source.refresh_from_db()
     assert (source.mode, source.consented_by, source.masked) == ("consume", cora, ["card.number"])
     assert "Cora Cole approved it" in text(client.get(address))
-    impossible = client.post(address, asked | {"mode": "cursor", "agreed": "cursor"})
+    impossible = client.post(address, form_data | {"mode": "cursor", "agreed": "cursor"})
     assert "“Reading” is not possible at RabbitMQ. Choose counts or consume." in text(impossible)
 
 
-def test_no_letter_is_read_with_masks_that_were_typed_and_refused(
+def test_invalid_settings_do_not_enable_reading(
     approved: Integration, broker: Broker, browse: Browse, cora: Person
 ) -> None:
-    source = letters.source(approved, broker, topic=TOPIC)
+    source = letters.create_source(approved, broker, topic=TOPIC)
     client, address = browse(cora), reverse("source-settings", args=[source.pk])
-    sent = form(client.get(address), "settings") | ACTIVE | READ | {"masked": "card.number"}
+    form_data = form(client.get(address), "settings") | ACTIVE | READ | {"masked": "card.number"}
     for wrong in ({"searchable": "card.number"}, {"retention_days": "x"}):
-        refused = client.post(address, sent | wrong)
-        assert (refused.status_code, "Nothing was saved. Errors are shown" in text(refused)) == (422, True)
-        assert form(refused, "settings") | ACTIVE == sent | wrong
+        response = client.post(address, form_data | wrong)
+        assert (response.status_code, "Nothing was saved. Errors are shown" in text(response)) == (422, True)
+        assert form(response, "settings") | ACTIVE == form_data | wrong
         source.refresh_from_db()
         assert (source.mode, source.masked) == ("counts", [])
 
 
-def test_what_two_people_save_at_once_undoes_nothing(
+def test_concurrent_settings_saves_keep_both_changes(
     approved: Integration, broker: Broker, browse: Browse, cora: Person
 ) -> None:
-    source = letters.source(approved, broker, topic=TOPIC)
+    source = letters.create_source(approved, broker, topic=TOPIC)
     client, address = browse(cora), reverse("source-settings", args=[source.pk])
-    mine = theirs = form(client.get(address), "settings") | ACTIVE
-    client.post(address, mine | READ | {"masked": "card.number\ncustomer.email"})
+    ours = theirs = form(client.get(address), "settings") | ACTIVE
+    client.post(address, ours | READ | {"masked": "card.number\ncustomer.email"})
     client.post(address, theirs | {"retention_days": "7"})
     source.refresh_from_db()
-    kept = (source.mode, source.masked, source.retention_days, source.is_active)
-    assert kept == ("cursor", ["card.number", "customer.email"], 7, True)
+    stored = (source.mode, source.masked, source.retention_days, source.is_active)
+    assert stored == ("cursor", ["card.number", "customer.email"], 7, True)
 
 
-def test_how_letters_are_kept_is_changed_and_refused_beside_the_field(
+def test_storage_settings_are_saved_or_show_field_errors(
     approved: Integration, broker: Broker, browse: Browse, cora: Person
 ) -> None:
-    source = letters.source(approved, broker, topic=TOPIC)
+    source = letters.create_source(approved, broker, topic=TOPIC)
     client, address = browse(cora), reverse("source-settings", args=[source.pk])
     page = client.get(address)
     assert "From the design: send it again with the same id." in text(page)
-    sent = form(page, "settings") | {"masked": "card.number", "searchable": "Card.Number\norder.id"}
-    refused = client.post(address, sent)
-    assert (refused.status_code, "which is masked. Searchable values are stored unencrypted" in text(refused)) == (
+    form_data = form(page, "settings") | {"masked": "card.number", "searchable": "Card.Number\norder.id"}
+    response = client.post(address, form_data)
+    assert (response.status_code, "which is masked. Searchable values are stored unencrypted" in text(response)) == (
         422,
         True,
     )
-    assert form(refused, "settings")["searchable"].split() == ["Card.Number", "order.id"]
-    assert client.post(address, sent | {"searchable": "", "retention_days": "x"}).status_code == 422
+    assert form(response, "settings")["searchable"].split() == ["Card.Number", "order.id"]
+    assert client.post(address, form_data | {"searchable": "", "retention_days": "x"}).status_code == 422
     client.post(
-        address, sent | {"searchable": "order.id", "unknown_policy": "hold", "max_redrives": "5", "is_active": "on"}
+        address,
+        form_data | {"searchable": "order.id", "unknown_policy": "hold", "max_redrives": "5", "is_active": "on"},
     )
     source.refresh_from_db()
-    kept = (source.masked, source.searchable, source.unknown_policy, source.max_redrives, source.is_active)
-    assert kept == (["card.number"], ["order.id"], "hold", 5, True)
+    stored = (source.masked, source.searchable, source.unknown_policy, source.max_redrives, source.is_active)
+    assert stored == (["card.number"], ["order.id"], "hold", 5, True)
 
 
-def test_who_leads_no_team_of_it_defines_and_changes_nothing(
+def test_non_lead_cannot_define_or_change_sources(
     approved: Integration, broker: Broker, browse: Browse, mallory: Person
 ) -> None:
-    source = letters.source(approved, broker, topic=TOPIC)
+    source = letters.create_source(approved, broker, topic=TOPIC)
     client = browse(mallory)
     DeadLetterSource.objects.update(trouble="Nobody answers there.")
     page = client.get(reverse("integration-dead-letters", args=[SLUG]))
@@ -241,10 +247,10 @@ def test_who_leads_no_team_of_it_defines_and_changes_nothing(
     assert source.mode == "counts"
 
 
-def test_a_design_without_topics_says_so_where_one_would_define_a_source(
+def test_source_form_explains_a_design_without_topics(
     catalog: landscape.Catalog, browse: Browse, ada: Person, ann: Person
 ) -> None:
-    integrations.create(name="Bare", slug="bare", document=landscape.document(), by=ann)
+    integrations.create(name="Bare", slug="bare", document=landscape.build_document(), by=ann)
     client = browse(ada)
     assert "The approved design has no topics" in text(client.get(reverse("source-new", args=["bare"])))
     assert "once a design is approved" in text(client.get(reverse("integration-dead-letters", args=["bare"])))

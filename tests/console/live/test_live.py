@@ -25,18 +25,18 @@ LIVE = f"/integrations/{SLUG}/live/"
 
 @pytest.fixture
 def browse(client: Client) -> Any:
-    def browsing(person: Person) -> Client:
+    def sign_in(person: Person) -> Client:
         client.force_login(person)
         return client
 
-    return browsing
+    return sign_in
 
 
 @pytest.fixture
 def said(approved: Integration, catalog: landscape.Catalog) -> Any:
     """`said("one", release=1)` reports an instance in production, at the present time or `ago`."""
 
-    def report(name: str, ago: timedelta = timedelta(), **given: Any) -> None:
+    def report(name: str, ago: timedelta = timedelta(), **fields: Any) -> None:
         now = timezone.now() - ago
         instances.report(
             system=catalog.systems["order-service"],
@@ -44,7 +44,7 @@ def said(approved: Integration, catalog: landscape.Catalog) -> Any:
             instance=name,
             sdk="python 0.1",
             started_at=now - timedelta(seconds=20),
-            integrations={SLUG: IntegrationReport(**given)},
+            integrations={SLUG: IntegrationReport(**fields)},
             now=now,
         )
 
@@ -58,9 +58,7 @@ def second(just_now: None, approved: Integration, ann: Person, sign: Any) -> Rev
     return Revision.objects.get(integration=approved, major=1, minor=1)
 
 
-def test_each_instance_stands_where_it_says_and_none_is_green_that_is_silent_or_unknown(
-    said: Any, second: Revision, browse: Any, mallory: Person
-) -> None:
+def test_board_shows_each_instance_status(said: Any, second: Revision, browse: Any, mallory: Person) -> None:
     said("a", release=2, content_hash=second.content_hash)
     said("b", release=1)
     said("c", release=1, refused=Refusal(2, "total_ms is odd"))
@@ -68,8 +66,8 @@ def test_each_instance_stands_where_it_says_and_none_is_green_that_is_silent_or_
     said("e")
     said("f", release=2, content_hash="0" * 64)
     page = browse(mallory).get(LIVE)
-    shown = text(page)
-    for words in (
+    page_text = text(page)
+    for expected in (
         "Behind still on 1 for",
         "Refused 2: total_ms is odd",
         "Silent for 4\xa0min , then on 2",
@@ -77,23 +75,23 @@ def test_each_instance_stands_where_it_says_and_none_is_green_that_is_silent_or_
         "Other content reports 2 with the hash 000000000000…",
         "On release 2",
     ):
-        assert " ".join(words.split()) in shown.replace("\xa0", " "), words
+        assert " ".join(expected.split()) in page_text.replace("\xa0", " "), expected
     assert page.content.decode().count('class="badge is-good"><svg') - page.content.decode().count("Active") >= 2
     board = browse(mallory).get("/live/").content.decode()
-    for words in ("1 refused", "1 with other content", "1 behind", "1 silent", "1 unknown", "1 up to date"):
-        assert words in board
+    for expected in ("1 refused", "1 with other content", "1 behind", "1 silent", "1 unknown", "1 up to date"):
+        assert expected in board
     assert board.count("1 up to date") == board.count("is-good")
     assert "1 refused" in browse(mallory).get("/live/?show=look").content.decode()
 
 
-def test_nobody_who_reports_is_not_green(approved: Integration, browse: Any, ann: Person) -> None:
+def test_board_without_instances_is_not_green(approved: Integration, browse: Any, ann: Person) -> None:
     board = browse(ann).get("/live/").content.decode()
     assert "No instances" in board
     assert "is-good" not in board.split('id="board"')[1]
     assert "Nothing needs attention" in browse(ann).get("/live/?show=look").content.decode()
 
 
-def test_calls_of_the_last_hour_are_a_chart_with_words(said: Any, browse: Any, ann: Person) -> None:
+def test_recent_calls_chart_has_a_text_alternative(said: Any, browse: Any, ann: Person) -> None:
     breaker = Breaker("open", datetime.now(UTC) - timedelta(minutes=5))
     counted = Counters(calls=120, failures=30)
     said("a", release=1, counters={"payments-api": counted}, breakers={"payments-api": breaker})
@@ -103,16 +101,14 @@ def test_calls_of_the_last_hour_are_a_chart_with_words(said: Any, browse: Any, a
     assert "style=" not in page.split("<main")[1]
 
 
-def test_the_board_alone_is_answered_to_the_board(approved: Integration, browse: Any, ann: Person) -> None:
+def test_htmx_request_returns_only_the_board(approved: Integration, browse: Any, ann: Person) -> None:
     for address in (LIVE, "/live/"):
         part = browse(ann).get(address, headers={"HX-Request": "true", "HX-Target": "board"}).content.decode()
         assert re.match(r'\s*<div\s+id="board"', part)
         assert "<main" not in part
 
 
-def test_the_board_costs_the_same_with_one_instance_and_with_sixty(
-    said: Any, browse: Any, ann: Person, django_assert_num_queries: Any
-) -> None:
+def test_board_query_count_is_constant(said: Any, browse: Any, ann: Person, django_assert_num_queries: Any) -> None:
     client = browse(ann)
     said("first", release=1)
     # One more than without instances, for the changes since the oldest release in use.
@@ -127,27 +123,28 @@ def test_the_board_costs_the_same_with_one_instance_and_with_sixty(
         client.get("/live/")
 
 
-def test_an_older_release_is_served_again_with_a_reason(
-    second: Revision, browse: Any, zoe: Person, approved: Integration
-) -> None:
+def test_rollback_requires_a_reason(second: Revision, browse: Any, zoe: Person, approved: Integration) -> None:
     client = browse(zoe)
     assert "Roll back…" in client.get(f"{LIVE}releases/?environment=staging").content.decode()
     address = f"{LIVE}roll-back/?environment=staging&to=1"
     page = client.get(address)
     assert "time limit for the whole call 9 s → 10 s +11 %" in text(page)
-    sent = form(page, "roll-back")
-    assert sent == {"seen": "2", "reason": ""}
-    refused = client.post(address, sent)
-    assert (refused.status_code, "Is missing. Write a few words." in refused.content.decode()) == (400, True)
-    done = client.post(address, sent | {"reason": "Too fast"}, follow=True)
-    assert "Staging serves 1.0 again, as release 3." in done.content.decode()
-    stale = client.post(address, sent | {"reason": "Too fast"})
+    form_data = form(page, "roll-back")
+    assert form_data == {"seen": "2", "reason": ""}
+    without_reason = client.post(address, form_data)
+    assert (without_reason.status_code, "Is missing. Write a few words." in without_reason.content.decode()) == (
+        400,
+        True,
+    )
+    rolled_back = client.post(address, form_data | {"reason": "Too fast"}, follow=True)
+    assert "Staging serves 1.0 again, as release 3." in rolled_back.content.decode()
+    stale = client.post(address, form_data | {"reason": "Too fast"})
     assert stale.status_code == 409
     assert "serves release 3 now; you saw 2" in text(stale)
     assert client.get(f"{LIVE}diff/?environment=staging&to=3").status_code == 200
 
 
-def test_what_is_served_before_is_promoted_now_or_scheduled_and_cancelled(
+def test_promotion_runs_now_or_is_scheduled_and_cancelled(
     approved: Integration, second: Revision, browse: Any, zoe: Person, ada: Person
 ) -> None:
     later = catalogs.save_environment(
@@ -156,48 +153,52 @@ def test_what_is_served_before_is_promoted_now_or_scheduled_and_cancelled(
     client = browse(zoe)
     assert "Promote 1.1…" in client.get(f"{LIVE}?environment=later").content.decode()
     address = f"{LIVE}release/?environment=later"
-    sent = form(client.get(address))
-    assert sent == {"seen": "0", "when": "now", "due_at": "", "reason": ""}
-    refused = client.post(address, sent | {"when": "later", "due_at": "tomorrow"})
-    assert (refused.status_code, "Is not a date and time" in refused.content.decode()) == (400, True)
+    form_data = form(client.get(address))
+    assert form_data == {"seen": "0", "when": "now", "due_at": "", "reason": ""}
+    invalid = client.post(address, form_data | {"when": "later", "due_at": "tomorrow"})
+    assert (invalid.status_code, "Is not a date and time" in invalid.content.decode()) == (400, True)
     due_at = (datetime.now(UTC) + timedelta(hours=5)).strftime("%Y-%m-%dT%H:%M")
-    client.post(address, sent | {"when": "later", "due_at": due_at, "reason": "Quiet"})
-    made = ScheduledRelease.objects.get()
-    assert (made.environment, made.revision, made.due_at.strftime("%Y-%m-%dT%H:%M")) == (later, second, due_at)
+    client.post(address, form_data | {"when": "later", "due_at": due_at, "reason": "Quiet"})
+    scheduled = ScheduledRelease.objects.get()
+    assert (scheduled.environment, scheduled.revision, scheduled.due_at.strftime("%Y-%m-%dT%H:%M")) == (
+        later,
+        second,
+        due_at,
+    )
     page = client.get(f"{LIVE}?environment=later")
     assert "1.1 will be served in 5 hours" in text(page)
-    client.post(f"{LIVE}scheduled/{made.pk}/cancel/")
-    made.refresh_from_db()
-    assert made.state == "cancelled"
-    done = client.post(address, sent, follow=True)
-    assert "1.1 is served in Later as release 1." in done.content.decode()
+    client.post(f"{LIVE}scheduled/{scheduled.pk}/cancel/")
+    scheduled.refresh_from_db()
+    assert scheduled.state == "cancelled"
+    promoted = client.post(address, form_data, follow=True)
+    assert "1.1 is served in Later as release 1." in promoted.content.decode()
     assert Release.objects.get(environment=later).kind == "promoted"
     assert "serves 1.1 already" in text(client.get(address))
 
 
-def test_somebody_on_call_overrides_from_the_page_and_it_is_shown_everywhere(
+def test_on_call_override_is_shown_on_every_page(
     approved: Integration, browse: Any, oncall: Person, zoe: Person
 ) -> None:
     client = browse(oncall)
     address = f"{LIVE}override/?environment=production"
-    sent = form(client.get(address))
-    assert (sent["seen"], sent["minutes"], sent["retry.max_retries"]) == ("1", "60", "")
-    wrong = client.post(address, sent | {"retry.max_retries": "many", "rate_limit.requests_per_minute": "1"})
+    form_data = form(client.get(address))
+    assert (form_data["seen"], form_data["minutes"], form_data["retry.max_retries"]) == ("1", "60", "")
+    wrong = client.post(address, form_data | {"retry.max_retries": "many", "rate_limit.requests_per_minute": "1"})
     assert wrong.status_code == 400
-    kept = form(wrong)
-    assert (kept["retry.max_retries"], kept["rate_limit.requests_per_minute"]) == ("many", "1")
+    redisplayed = form(wrong)
+    assert (redisplayed["retry.max_retries"], redisplayed["rate_limit.requests_per_minute"]) == ("many", "1")
     assert "Is not a whole number." in wrong.content.decode() or "Is missing." in wrong.content.decode()
-    beyond = client.post(address, sent | {"retry.max_retries": "11", "reason": "x"})
+    beyond = client.post(address, form_data | {"retry.max_retries": "11", "reason": "x"})
     assert "Is more than 10. Write 10 or less." in beyond.content.decode()
-    asked = {"retry.max_retries": "0", "circuit_breaker.forced": "open", "reason": "The bank is down"}
-    done = client.post(address, sent | asked, follow=True)
-    assert "Production is overridden until" in done.content.decode()
+    changes = {"retry.max_retries": "0", "circuit_breaker.forced": "open", "reason": "The bank is down"}
+    response = client.post(address, form_data | changes, follow=True)
+    assert "Production is overridden until" in response.content.decode()
     override = Override.objects.get()
     assert override.patch == PATCH
-    for shown in (f"/integrations/{SLUG}/", "/integrations/", LIVE, "/live/"):
-        assert "Overridden" in client.get(shown).content.decode(), shown
+    for url in (f"/integrations/{SLUG}/", "/integrations/", LIVE, "/live/"):
+        assert "Overridden" in client.get(url).content.decode(), url
     assert f"{LIVE}overrides/{override.pk}/" in client.get("/").content.decode()
-    again = client.post(address, sent | asked)
+    again = client.post(address, form_data | changes)
     assert again.status_code == 409
     page = client.get(f"{LIVE}overrides/{override.pk}/")
     assert "is forced open" in text(page)
@@ -207,8 +208,8 @@ def test_somebody_on_call_overrides_from_the_page_and_it_is_shown_everywhere(
     assert override.end_note == "Back"
     assert client.post(f"{LIVE}overrides/{override.pk}/", {"act": "review"}).status_code == 409
     assert "needs review by someone else" in text(browse(zoe).get(LIVE))
-    done = browse(zoe).post(f"{LIVE}overrides/{override.pk}/", {"act": "review", "note": "Fine"}, follow=True)
-    assert "Override reviewed" in text(done)
+    response = browse(zoe).post(f"{LIVE}overrides/{override.pk}/", {"act": "review", "note": "Fine"}, follow=True)
+    assert "Override reviewed" in text(response)
 
 
 @pytest.mark.parametrize(
@@ -226,7 +227,7 @@ def test_somebody_on_call_overrides_from_the_page_and_it_is_shown_everywhere(
         ("releases/?cursor=x", 400),
     ],
 )
-def test_mallory_looks_and_touches_nothing(
+def test_user_without_rights_cannot_release_roll_back_or_override(
     approved: Integration, browse: Any, mallory: Person, address: str, status: int
 ) -> None:
     client = browse(mallory)
@@ -235,7 +236,7 @@ def test_mallory_looks_and_touches_nothing(
         assert client.post(LIVE + address, {"reason": "x", "minutes": "60"}).status_code == 403
 
 
-def test_a_release_says_how_it_differs_from_the_one_before(
+def test_release_diff_shows_changes_from_the_previous_release(
     approved: Integration, second: Revision, browse: Any, ann: Person, oncall: Person
 ) -> None:
     production = Environment.objects.get(slug="production")
@@ -259,13 +260,13 @@ def test_a_release_is_checked_before_it_is_made(approved: Integration, browse: A
     assert "Version 1.1 is not approved." in page
 
 
-def test_an_administrator_says_how_an_environment_is_released(approved: Integration, browse: Any, ada: Person) -> None:
+def test_administrator_sets_the_promotion_source(approved: Integration, browse: Any, ada: Person) -> None:
     client = browse(ada)
     address = "/environments/production/edit/"
-    sent = form(client.get(address))
+    form_data = form(client.get(address))
     staging = Environment.objects.get(slug="staging")
-    done = client.post(address, sent | {"promoted_from": str(staging.pk)}, follow=True)
-    assert "released by promotion from Staging" in text(done)
+    saved = client.post(address, form_data | {"promoted_from": str(staging.pk)}, follow=True)
+    assert "released by promotion from Staging" in text(saved)
     assert form(client.get(address))["promoted_from"] == str(staging.pk)
     circle = client.post(
         "/environments/staging/edit/",

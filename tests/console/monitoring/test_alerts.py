@@ -11,7 +11,7 @@ from tests.console.browsing import browse, text
 PAGE = reverse("alerts")
 
 
-def alert(integration: Integration, name: str, *, hours: int, ended: bool = False, seen_hours: int = 0) -> Alert:
+def create_alert(integration: Integration, name: str, *, hours: int, ended: bool = False, seen_hours: int = 0) -> Alert:
     now = timezone.now()
     return Alert.objects.create(
         integration=integration,
@@ -26,13 +26,13 @@ def alert(integration: Integration, name: str, *, hours: int, ended: bool = Fals
 
 
 def test_firing_alerts_come_before_ended_ones(approved: Integration, mallory: Person) -> None:
-    alert(approved, "Ended", hours=1, ended=True)
-    alert(approved, "Newer", hours=2)
-    alert(approved, "Older", hours=5)
-    alert(approved, "Forgotten", hours=60, seen_hours=30)
+    create_alert(approved, "Ended", hours=1, ended=True)
+    create_alert(approved, "Newer", hours=2)
+    create_alert(approved, "Older", hours=5)
+    create_alert(approved, "Forgotten", hours=60, seen_hours=30)
     page = browse(mallory).get(PAGE)
-    shown = text(page)
-    assert [*sorted(("Older", "Newer", "Ended", "Forgotten"), key=shown.index)] == [
+    page_text = text(page)
+    assert [*sorted(("Older", "Newer", "Ended", "Forgotten"), key=page_text.index)] == [
         "Older",
         "Newer",
         "Ended",

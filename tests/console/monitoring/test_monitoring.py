@@ -19,8 +19,8 @@ def test_unknown_values_are_shown_as_unknown(approved: Integration, client: Clie
     page = client.get(PAGE).content.decode()
     now = page[page.index('id="now"') : page.index('id="checks"')]
     assert now.count("Unknown") == 8 * len(current.load_by_environment(approved))
-    for each in RENDERINGS:
-        url = f"/api/v1/integrations/orders-to-payments/monitoring/{each.name}"
+    for rendering in RENDERINGS:
+        url = f"/api/v1/integrations/orders-to-payments/monitoring/{rendering.name}"
         assert f'href="{url}"' in page
         assert client.get(url).status_code == 200
 
@@ -36,10 +36,10 @@ def test_errors_are_a_share_of_all_calls(approved: Integration, catalog: Catalog
             failures=15,
             rejected=10,
         )
-    found = {each.environment.slug: each for each in current.load_by_environment(approved)}
-    assert (found["staging"].calls, found["staging"].error_percent) == (90, 25)
-    assert isinstance(found["staging"].calls, int), "whole numbers are shown with separators"
-    assert (found["production"].calls, found["production"].error_percent) == (None, None)
+    rows_by_environment = {row.environment.slug: row for row in current.load_by_environment(approved)}
+    assert (rows_by_environment["staging"].calls, rows_by_environment["staging"].error_percent) == (90, 25)
+    assert isinstance(rows_by_environment["staging"].calls, int), "whole numbers are shown with separators"
+    assert (rows_by_environment["production"].calls, rows_by_environment["production"].error_percent) == (None, None)
 
 
 def test_a_design_that_is_not_approved_has_no_alerts(draft: object, client: Client, mallory: Person) -> None:

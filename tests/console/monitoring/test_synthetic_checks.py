@@ -10,7 +10,7 @@ from tests.console.browsing import browse, text
 PAGE = reverse("monitoring", args=["orders-to-payments"])
 FORM = reverse("synthetic-check", args=["orders-to-payments", "production", "payments-api"])
 API = "/api/v1/integrations/orders-to-payments/synthetic-checks"
-ONE = f"{API}/production/payments-api"
+CHECK_URL = f"{API}/production/payments-api"
 
 
 def test_an_administrator_starts_changes_and_stops_a_check(approved: Integration, ada: Person, mallory: Person) -> None:
@@ -18,9 +18,9 @@ def test_an_administrator_starts_changes_and_stops_a_check(approved: Integration
     assert browse(mallory).get(FORM).status_code == 403
     client = browse(ada)
     assert FORM in client.get(PAGE).content.decode()
-    refused = client.post(FORM, {"path": "", "secret": "a/b"})
-    assert refused.status_code == 400
-    assert refused.content.decode().count('class="error"') == 1
+    response = client.post(FORM, {"path": "", "secret": "a/b"})
+    assert response.status_code == 400
+    assert response.content.decode().count('class="error"') == 1
     assert client.post(FORM, {"path": "/payments/pay_1"}).headers["Location"] == f"{PAGE}#checks"
     assert "https://payments.example.com/v1/payments/pay_1" in text(client.get(PAGE))
     assert 'value="/payments/pay_1"' in client.get(FORM).content.decode()
@@ -30,16 +30,16 @@ def test_an_administrator_starts_changes_and_stops_a_check(approved: Integration
 
 def test_scripts_start_and_stop_checks(approved: Integration, speak, ada: Person, ann: Person) -> None:  # noqa: F811
     client = speak(ada)
-    listed = client.get(API).json()
-    assert {each["outcome"] for each in listed["checks"]} == {"not_checked"}
-    assert listed["outages"] == []
-    assert speak(ann).put(ONE, {}, content_type="application/json").status_code == 403
-    refused = client.put(ONE, {}, content_type="application/json")
-    assert (refused.status_code, refused.json()["errors"][0]["pointer"]) == (422, "path")
-    started = client.put(ONE, {"path": "/payments/1"}, content_type="application/json")
+    body = client.get(API).json()
+    assert {check["outcome"] for check in body["checks"]} == {"not_checked"}
+    assert body["outages"] == []
+    assert speak(ann).put(CHECK_URL, {}, content_type="application/json").status_code == 403
+    response = client.put(CHECK_URL, {}, content_type="application/json")
+    assert (response.status_code, response.json()["errors"][0]["pointer"]) == (422, "path")
+    started = client.put(CHECK_URL, {"path": "/payments/1"}, content_type="application/json")
     assert started.json()["is_running"]
     assert started.json()["url"] == "https://payments.example.com/v1/payments/1"
-    assert not client.delete(ONE).json()["is_running"]
+    assert not client.delete(CHECK_URL).json()["is_running"]
     assert client.delete(f"{API}/staging/payments-api").status_code == 404
     assert list(Event.objects.filter(kind__startswith="check.").order_by("id").values_list("kind", flat=True)) == [
         "check.started",
@@ -49,5 +49,5 @@ def test_scripts_start_and_stop_checks(approved: Integration, speak, ada: Person
 
 @pytest.mark.parametrize("place", ["nowhere/payments-api", "production/unknown"])
 def test_an_unknown_place_is_not_found_or_invalid(approved: Integration, speak, ada: Person, place: str) -> None:  # noqa: F811
-    answer = speak(ada).put(f"{API}/{place}", {"path": "/x"}, content_type="application/json")
-    assert answer.status_code in (404, 422)
+    response = speak(ada).put(f"{API}/{place}", {"path": "/x"}, content_type="application/json")
+    assert response.status_code in (404, 422)

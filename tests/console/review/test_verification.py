@@ -19,27 +19,27 @@ def by_mallory(client: Client, mallory: Person) -> Client:
     return client
 
 
-def test_the_page_says_who_signed_what(
+def test_verification_page_lists_signers_and_statements(
     by_mallory: Client, approved: Integration, django_assert_num_queries: Any
 ) -> None:
     digest = Review.objects.get().content_hash
     with django_assert_num_queries(7):
         page = by_mallory.get(f"/verify/{digest}/").content.decode()
-    for words in (
+    for expected in (
         "Unchanged since it was signed.",
         "Zoe Zimmer",
         "I approve this design record as a whole",
         "In force",
     ):
-        assert words in page
+        assert expected in page
 
 
 @pytest.mark.parametrize("form", ['"{}-{}"', "{}-{}"])
 def test_an_etag_leads_to_the_page_of_its_text(by_mallory: Client, approved: Integration, form: str) -> None:
     release = Release.objects.filter(environment__slug="production").get()
-    answer = by_mallory.get("/verify/", {"hash": form.format(release.number, release.sha256)}, follow=True)
-    assert answer.redirect_chain == [(f"/verify/{release.sha256}/", 302)]
-    assert "This is release 1 of Orders to payments in Production." in markup(answer)
+    response = by_mallory.get("/verify/", {"hash": form.format(release.number, release.sha256)}, follow=True)
+    assert response.redirect_chain == [(f"/verify/{release.sha256}/", 302)]
+    assert "This is release 1 of Orders to payments in Production." in markup(response)
 
 
 def test_a_forged_text_is_marked(by_mallory: Client, approved: Integration, without_triggers: Any) -> None:
@@ -50,38 +50,38 @@ def test_a_forged_text_is_marked(by_mallory: Client, approved: Integration, with
 
 
 @pytest.mark.parametrize(
-    ("typed", "words"),
+    ("typed", "message"),
     [
         ("0" * 64, "No review or release has"),
         ("nonsense", "Not a valid hash"),
         ("\x00<b>", "Not a valid hash"),
     ],
 )
-def test_what_is_not_known_is_said(by_mallory: Client, typed: str, words: str) -> None:
-    answer = by_mallory.get("/verify/", {"hash": typed}, follow=True)
-    assert answer.status_code == 404
-    assert words in answer.content.decode()
+def test_unknown_or_invalid_hash_returns_404_with_a_message(by_mallory: Client, typed: str, message: str) -> None:
+    response = by_mallory.get("/verify/", {"hash": typed}, follow=True)
+    assert response.status_code == 404
+    assert message in response.content.decode()
 
 
-def test_nothing_typed_shows_the_keys(by_mallory: Client) -> None:
-    answer = by_mallory.get("/verify/")
-    assert (answer.status_code, "Public keys" in answer.content.decode()) == (200, True)
+def test_page_without_a_hash_shows_the_public_keys(by_mallory: Client) -> None:
+    response = by_mallory.get("/verify/")
+    assert (response.status_code, "Public keys" in response.content.decode()) == (200, True)
 
 
-def test_the_evidence_is_taken_away_as_one_file(by_mallory: Client, approved: Integration) -> None:
+def test_evidence_downloads_as_a_zip_file(by_mallory: Client, approved: Integration) -> None:
     review = Review.objects.select_related("integration", "revision").get()
-    answer = by_mallory.get(f"/integrations/orders-to-payments/evidence/?review={review.pk}")
-    assert answer["Content-Disposition"] == 'attachment; filename="evidence-orders-to-payments-1.0.zip"'
-    with zipfile.ZipFile(BytesIO(answer.content)) as archive:
+    response = by_mallory.get(f"/integrations/orders-to-payments/evidence/?review={review.pk}")
+    assert response["Content-Disposition"] == 'attachment; filename="evidence-orders-to-payments-1.0.zip"'
+    with zipfile.ZipFile(BytesIO(response.content)) as archive:
         assert archive.testzip() is None
         assert f"{evidence.build_folder_name(review)}/check.py" in archive.namelist()
 
 
-@pytest.mark.parametrize("asked", ["?review=999999", "?review=x", "?review=99999999999999999999"])
-def test_evidence_of_nothing_is_not_found(by_mallory: Client, approved: Integration, asked: str) -> None:
-    assert by_mallory.get(f"/integrations/orders-to-payments/evidence/{asked}").status_code == 404
+@pytest.mark.parametrize("query", ["?review=999999", "?review=x", "?review=99999999999999999999"])
+def test_evidence_of_an_unknown_review_returns_404(by_mallory: Client, approved: Integration, query: str) -> None:
+    assert by_mallory.get(f"/integrations/orders-to-payments/evidence/{query}").status_code == 404
 
 
-def test_evidence_wants_a_sign_in(client: Client, approved: Integration) -> None:
+def test_evidence_and_verification_require_sign_in(client: Client, approved: Integration) -> None:
     assert client.get("/integrations/orders-to-payments/evidence/")["Location"].startswith("/sign-in/")
     assert client.get("/verify/")["Location"].startswith("/sign-in/")

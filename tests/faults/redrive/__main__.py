@@ -23,24 +23,24 @@ KILLS = ("worker_kills", "postgres_kills", "broker_kills")
 
 
 def main() -> int:
-    asked = read_arguments()
+    args = read_arguments()
     folder = Path(tempfile.mkdtemp(prefix="registry-trial-"))
     failed = 0
     with ExitStack() as stack:
-        if not asked.keep:
+        if not args.keep:
             stack.callback(shutil.rmtree, folder, ignore_errors=True)
-        place = stack.enter_context(standing(folder, asked.lease))
-        seeds = range(asked.seed, asked.seed + asked.seeds)
-        for broker, policy, seed in itertools.product(asked.broker, asked.policy, seeds):
-            failed += one(place, broker, policy, seed, asked)
-        if surprises := place.surprises():
+        place = stack.enter_context(run_stand(folder, args.lease))
+        seeds = range(args.seed, args.seed + args.seeds)
+        for broker, policy, seed in itertools.product(args.broker, args.policy, seeds):
+            failed += run_trial(place, broker, policy, seed, args)
+        if surprises := place.list_unexpected_errors():
             print("\n".join(surprises))
             failed += 1
     return 1 if failed else 0
 
 
 @contextmanager
-def standing(folder: Path, lease_s: int) -> Iterator[stand.Stand]:
+def run_stand(folder: Path, lease_s: int) -> Iterator[stand.Stand]:
     """Start PostgreSQL with a registry, and configure Django in this process and in the one that workers are forked
     from.
     """
@@ -51,18 +51,18 @@ def standing(folder: Path, lease_s: int) -> Iterator[stand.Stand]:
         import django
 
         django.setup()
-        stand.furnish()
+        stand.seed_registry()
         yield place
     finally:
         place.rabbitmq.stop()
         place.postgres.stop()
 
 
-def one(place: stand.Stand, broker: str, policy: str, seed: int, asked: argparse.Namespace) -> bool:
+def run_trial(place: stand.Stand, broker: str, policy: str, seed: int, args: argparse.Namespace) -> bool:
     """Run one trial with its own queues, and print the result as a line of JSON. Return whether a guarantee
     was broken.
     """
-    from tests.faults.redrive.trial import Asked, Found, Trial
+    from tests.faults.redrive.trial import Trial, TrialConfig, TrialResult
 
     name = f"{broker}-{policy}-{seed}"
     folder = place.folder / name
@@ -70,15 +70,15 @@ def one(place: stand.Stand, broker: str, policy: str, seed: int, asked: argparse
     world = WORLDS[broker](folder, place.rabbitmq)
     try:
         world.start()
-        world.fill(asked.letters, asked.twins)
-        counts = {each: getattr(asked, each) for each in ("letters", "twins", *KILLS)}
-        wanted = Asked(policy=policy, seed=seed, **counts)
-        say = (lambda text: None) if asked.quiet else Progress(name)
-        found = Trial(place, world, stand.source(world, policy, name), wanted, say, Found(wanted)).run()
+        world.fill(args.letters, args.twins)
+        counts = {option: getattr(args, option) for option in ("letters", "twins", *KILLS)}
+        config = TrialConfig(policy=policy, seed=seed, **counts)
+        say = (lambda text: None) if args.quiet else Progress(name)
+        outcome = Trial(place, world, stand.create_source(world, policy, name), config, say, TrialResult(config)).run()
     finally:
         world.stop()
-    broken = found.broken()
-    print(json.dumps({"broker": broker, "broken": broken, **found.told()}), flush=True)
+    broken = outcome.find_broken_guarantees()
+    print(json.dumps({"broker": broker, "broken": broken, **outcome.summarize()}), flush=True)
     return bool(broken)
 
 
@@ -87,12 +87,12 @@ class Progress:
     """Prints the progress, at most once per second."""
 
     name: str
-    said_at: float = 0
+    printed_at: float = 0
 
     def __call__(self, text: str) -> None:
-        if time.monotonic() - self.said_at > 1:
+        if time.monotonic() - self.printed_at > 1:
             print(f"{self.name}: {text}", file=sys.stderr, flush=True)
-            self.said_at = time.monotonic()
+            self.printed_at = time.monotonic()
 
 
 def read_arguments() -> argparse.Namespace:

@@ -58,10 +58,10 @@ class Stand:
         """The log file of workers and consumers."""
         return self.folder / "members.log"
 
-    def surprises(self) -> list[str]:
+    def list_unexpected_errors(self) -> list[str]:
         """Return the unexpected exceptions of workers, which are bugs."""
         text = self.log.read_text(errors="replace") if self.log.exists() else ""
-        return [each[:3_000] for each in text.split(SURPRISE)[1:]]
+        return [excerpt[:3_000] for excerpt in text.split(SURPRISE)[1:]]
 
     def kill_postgres(self) -> None:
         assert self.postgres.process
@@ -75,7 +75,7 @@ class Sampler(threading.Thread):
 
     database: str
     samples: int = 0
-    wrong: list[str] = field(default_factory=list)
+    imbalances: list[str] = field(default_factory=list)
     ended: threading.Event = field(default_factory=threading.Event)
 
     def __post_init__(self) -> None:
@@ -84,43 +84,43 @@ class Sampler(threading.Thread):
     def run(self) -> None:
         while not self.ended.is_set():
             try:
-                with psycopg.connect(self.database, autocommit=True) as held:
+                with psycopg.connect(self.database, autocommit=True) as connection:
                     while not self.ended.wait(0.1):
-                        self.look(held)
+                        self.sample(connection)
             except psycopg.Error:
                 self.ended.wait(0.1)
 
-    def look(self, held: psycopg.Connection) -> None:
+    def sample(self, connection: psycopg.Connection) -> None:
         names = "missing, unattended, unqueued, strays"
-        for row in held.execute(f"SELECT {names} FROM registry_ledger").fetchall():
+        for row in connection.execute(f"SELECT {names} FROM registry_ledger").fetchall():
             self.samples += 1
             if any(row):
-                self.wrong.append(f"{names}: {row}")
+                self.imbalances.append(f"{names}: {row}")
 
 
-def furnish(topics: Sequence[str] = (TOPIC,)) -> None:
+def seed_registry(topics: Sequence[str] = (TOPIC,)) -> None:
     """Create users, and an approved design whose topics allow redrives."""
     from registry.services.authoring import integrations, revisions
     from registry.services.review import submitting
     from tests import landscape
 
-    people = {name: landscape.person(name, f"{name.title()} Lead") for name in ("cora", "paul", "ivy")}
-    ada = landscape.person("ada", "Ada Adams", group="administrators")
-    ann = landscape.person("ann", "Ann Archer", group="lead-architects")
-    zoe = landscape.person("zoe", "Zoe Zimmer", group="approvers")
-    landscape.person("ops", "Otto Ops", group="on-call")
-    landscape.catalog(by=ada, **people)
+    people = {name: landscape.create_person(name, f"{name.title()} Lead") for name in ("cora", "paul", "ivy")}
+    ada = landscape.create_person("ada", "Ada Adams", group="administrators")
+    ann = landscape.create_person("ann", "Ann Archer", group="lead-architects")
+    zoe = landscape.create_person("zoe", "Zoe Zimmer", group="approvers")
+    landscape.create_person("ops", "Otto Ops", group="on-call")
+    landscape.create_catalog(by=ada, **people)
     roles = {"author": ann, "consumer_lead": people["cora"], "provider_lead": people["paul"], "platform": people["ivy"]}
-    made = integrations.create(name="Orders", slug="orders-to-payments", document=design(topics), by=ann)
-    assert made.current
-    reasons = {each.key: "For the trial." for each in revisions.list_findings(made.current)}
+    integration = integrations.create(name="Orders", slug="orders-to-payments", document=build_document(topics), by=ann)
+    assert integration.current
+    reasons = {finding.key: "For the trial." for finding in revisions.list_findings(integration.current)}
     review = submitting.submit(
-        made.current, by=ann, if_match=made.current.etag, change_note="First", justifications=reasons
+        integration.current, by=ann, if_match=integration.current.etag, change_note="First", justifications=reasons
     )
-    landscape.signer({**roles, "approver": zoe})(review)
+    landscape.make_signer({**roles, "approver": zoe})(review)
 
 
-def source(world: World, policy: str, name: str) -> int:
+def create_source(world: World, policy: str, name: str) -> int:
     """Create the source with this trial's messages, with consent to read it. Return its ID."""
     from django.conf import settings
     from django.utils import timezone
@@ -140,7 +140,7 @@ def source(world: World, policy: str, name: str) -> int:
         credentials=f"file:{secret}" if world.login else "",
         created_at=now,
     )
-    made = DeadLetterSource.objects.create(
+    dead_letter_source = DeadLetterSource.objects.create(
         integration=Integration.objects.get(),
         broker=broker,
         topic=TOPIC,
@@ -155,19 +155,19 @@ def source(world: World, policy: str, name: str) -> int:
         sealed_key=sealing.generate_key(),
         created_at=now,
     )
-    return made.pk
+    return dead_letter_source.pk
 
 
-def design(topics: Sequence[str]) -> dict[str, object]:
+def build_document(topics: Sequence[str]) -> dict[str, object]:
     """Return the tests' document with topics that are ordered by order ID, and with limits that don't slow
     the trial.
     """
     from tests import landscape
 
-    named = {"kind": "topic", "retention": "P7D", "key": "orderId", "producer": "order-service"}
-    document = landscape.document(
-        topics=[{"name": each, "consumer_groups": ["payers"], **named} for each in topics],
-        ordering=[{"topic": each, "guarantee": "strict"} for each in topics],
+    topic_defaults = {"kind": "topic", "retention": "P7D", "key": "orderId", "producer": "order-service"}
+    document = landscape.build_document(
+        topics=[{"name": topic, "consumer_groups": ["payers"], **topic_defaults} for topic in topics],
+        ordering=[{"topic": topic, "guarantee": "strict"} for topic in topics],
         deduplication={"strategy": "processed_events", "window": "P14D"},
     )
     document["contracts"][0]["policy"]["rate_limit"] |= {

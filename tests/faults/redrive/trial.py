@@ -26,18 +26,18 @@ from tests.faults.redrive.world import PER_KEY, TWINS, World
 
 State = DeadLetter.State
 ARRIVED = {State.PUBLISHED, State.RESOLVED, State.PRESUMED_RESOLVED}
-ON_THEIR_WAY = {State.OPEN, State.QUEUED, State.PUBLISHING}
+IN_FLIGHT = {State.OPEN, State.QUEUED, State.PUBLISHING}
 WORKERS = 3
 TOO_LONG_S = 1_800
 STUCK_S = 90
 """The trial fails after this time without progress."""
 PROBED_S = 10
 """How long to wait for the consumer to reach the end of its topic."""
-Say = Callable[[str], None]
+ProgressCallback = Callable[[str], None]
 
 
 @dataclass(frozen=True)
-class Asked:
+class TrialConfig:
     letters: int = 10_000
     twins: int = 100
     policy: str = "resend"
@@ -48,16 +48,16 @@ class Asked:
 
 
 @dataclass
-class Found:
+class TrialResult:
     """The result of a trial. If every guarantee held, everything except the counts is empty."""
 
-    asked: Asked
+    asked: TrialConfig
     seconds: float = 0
     states: dict[str, int] = field(default_factory=dict)
     kills: dict[str, int] = field(default_factory=dict)
     attempts: int = 0
     settled_by_hand: int = 0
-    taken_otherwise: int = 0
+    reordered_by_broker: int = 0
     """The number of messages that the broker delivered after a later one of the same order."""
     samples: int = 0
     lost: list[str] = field(default_factory=list)
@@ -71,7 +71,7 @@ class Found:
     out_of_order: list[str] = field(default_factory=list)
     gave_up: str = ""
 
-    def told(self) -> dict[str, Any]:
+    def summarize(self) -> dict[str, Any]:
         """Return the counts."""
         return {
             "policy": self.asked.policy,
@@ -82,21 +82,21 @@ class Found:
             "states": self.states,
             "attempts": self.attempts,
             "settled_by_hand": self.settled_by_hand,
-            "taken_otherwise": self.taken_otherwise,
+            "taken_otherwise": self.reordered_by_broker,
             "samples": self.samples,
         }
 
-    def broken(self) -> dict[str, Any]:
+    def find_broken_guarantees(self) -> dict[str, Any]:
         """Return the broken guarantees, each with examples."""
         promises = ("lost", "doubled", "imbalance", "certain_yet_undelivered", "sent_twice", "out_of_order", "gave_up")
-        found = {name: getattr(self, name) for name in promises if getattr(self, name)}
-        told: dict[str, Any] = {
+        violations = {name: getattr(self, name) for name in promises if getattr(self, name)}
+        summary: dict[str, Any] = {
             name: value if isinstance(value, str) else {"count": len(value), "such as": value[:3]}
-            for name, value in found.items()
+            for name, value in violations.items()
         }
-        told |= {"twins": self.twins} if self.twins != self.asked.twins else {}
-        told |= {"samples": self.samples} if not self.samples else {}
-        return told
+        summary |= {"twins": self.twins} if self.twins != self.asked.twins else {}
+        summary |= {"samples": self.samples} if not self.samples else {}
+        return summary
 
 
 @dataclass
@@ -104,12 +104,12 @@ class Trial:
     stand: Stand
     world: World
     source: int
-    asked: Asked
-    say: Say
-    found: Found
+    asked: TrialConfig
+    report_progress: ProgressCallback
+    outcome: TrialResult
     probes: int = 0
     moved_at: float = field(default_factory=time.monotonic)
-    stood: tuple[int, ...] = ()
+    last_progress: tuple[int, ...] = ()
     consumer_database: psycopg.Connection | None = None
 
     @property
@@ -120,60 +120,60 @@ class Trial:
     def letters(self) -> "QuerySet[DeadLetter]":
         return DeadLetter.objects.filter(source=self.source).order_by()
 
-    def run(self) -> Found:
-        found, began = self.found, time.monotonic()
+    def run(self) -> TrialResult:
+        outcome, started = self.outcome, time.monotonic()
         chance = random.Random(self.asked.seed)
-        with psycopg.connect(self.stand.postgres.url, autocommit=True) as held:
-            held.execute("DROP DATABASE IF EXISTS effects WITH (FORCE)")
-            held.execute("CREATE DATABASE effects")
-        with psycopg.connect(self.stand.effects, autocommit=True) as held:
+        with psycopg.connect(self.stand.postgres.url, autocommit=True) as database:
+            database.execute("DROP DATABASE IF EXISTS effects WITH (FORCE)")
+            database.execute("CREATE DATABASE effects")
+        with psycopg.connect(self.stand.effects, autocommit=True) as database:
             from integration_registry import schema
 
-            held.execute(schema("processed"))
-            held.execute(TABLES)
+            database.execute(schema("processed"))
+            database.execute(TABLES)
         self.workers = Crew(work, WORKERS, (self.source,))
-        self.consumers = Crew(consume, 1, (self.stand.effects, *self.world.told()))
+        self.consumers = Crew(consume, 1, (self.stand.effects, *self.world.get_consumer_args()))
         sampler = Sampler(self.stand.postgres.url)
         sampler.start()
         connections.close_all()
         try:
             self.workers.start()
             self.consumers.start()
-            found.kills = dict(self.kill_on(chance))
-            self.until(self.is_over)
-            self.until(self.compare)
-        except TimeoutError as why:
-            found.gave_up = str(why)
+            outcome.kills = dict(self.kill_on(chance))
+            self.wait_until(self.is_over)
+            self.wait_until(self.compare)
+        except TimeoutError as error:
+            outcome.gave_up = str(error)
         finally:
             self.workers.end()
             self.consumers.end()
             sampler.ended.set()
             sampler.join(10)
-        found.samples, found.imbalance = sampler.samples, sampler.wrong
-        self.judge(found)
+        outcome.samples, outcome.imbalance = sampler.samples, sampler.imbalances
+        self.judge(outcome)
         if self.consumer_database:
             self.consumer_database.close()
-        found.seconds = time.monotonic() - began
-        return found
+        outcome.seconds = time.monotonic() - started
+        return outcome
 
     # --- while it runs -------------------------------------------------------------------------------------------
 
     def kill_on(self, chance: random.Random) -> Counter[str]:
         """Spread the kills over the whole trial, so that every one interrupts some work."""
-        asked = self.asked
-        victims = ["worker"] * asked.worker_kills + ["postgres"] * asked.postgres_kills
-        victims += ["broker"] * asked.broker_kills
+        config = self.asked
+        victims = ["worker"] * config.worker_kills + ["postgres"] * config.postgres_kills
+        victims += ["broker"] * config.broker_kills
         chance.shuffle(victims)
-        done: Counter[str] = Counter()
+        kills: Counter[str] = Counter()
         for number, victim in enumerate(victims):
-            self.until(lambda number=number: self.share() >= number / len(victims) * 0.95)  # type: ignore[misc]
+            self.wait_until(lambda number=number: self.measure_progress() >= number / len(victims) * 0.95)  # type: ignore[misc]
             time.sleep(chance.uniform(0, 0.04))
             if victim != "worker":
                 self.kill(victim, chance)
-                done[victim] += 1
-            elif self.workers.killed < asked.worker_kills:
+                kills[victim] += 1
+            elif self.workers.killed < config.worker_kills:
                 self.kill_workers(chance)
-        return done + Counter(worker=self.workers.killed, consumer=self.consumers.killed)
+        return kills + Counter(worker=self.workers.killed, consumer=self.consumers.killed)
 
     def kill_workers(self, chance: random.Random) -> None:
         """Kill one worker at a random time, or all of them while messages are being sent. Sometimes also kill the
@@ -204,50 +204,52 @@ class Trial:
         # Progress was impossible during the outage.
         self.moved_at = time.monotonic()
 
-    def until(self, true: Callable[[], bool]) -> None:
+    def wait_until(self, condition: Callable[[], bool]) -> None:
         """Wait until the condition is true. Meanwhile, start and approve redrives as users would, and replace killed
         processes as an orchestrator would.
         """
-        began = time.monotonic()
+        started = time.monotonic()
         while True:
             self.workers.start()
             self.consumers.start()
             try:
-                if true():
+                if condition():
                     return
-                self.attend()
+                self.manage_redrives()
                 if time.monotonic() - self.moved_at > self.stand.lease_s + 2:
                     self.settle_by_hand()
             except (OperationalError, InterfaceError):
                 connection.close()
-            if time.monotonic() - began > TOO_LONG_S or time.monotonic() - self.moved_at > STUCK_S:
-                raise TimeoutError(f"Nothing moved any more: {self.stood}, {dict(self.stands())}, {self.trouble()}")
+            if time.monotonic() - started > TOO_LONG_S or time.monotonic() - self.moved_at > STUCK_S:
+                raise TimeoutError(
+                    f"Nothing moved any more: {self.last_progress}, {dict(self.count_states())}, {self.describe_trouble()}"
+                )
             time.sleep(0.05 if time.monotonic() - self.moved_at < 0.5 else 0.25)
 
-    def share(self) -> float:
+    def measure_progress(self) -> float:
         """Return the completed share of the work, which consists of collecting messages and processing them."""
-        now = (self.harvested(), self.effects())
-        if now != self.stood:
-            self.stood, self.moved_at = now, time.monotonic()
-            self.say(
-                f"{now[0]:,} harvested, {now[1]:,} of {self.total:,} had their effect, {self.workers.killed} killed"
+        progress = (self.harvested(), self.count_effects())
+        if progress != self.last_progress:
+            self.last_progress, self.moved_at = progress, time.monotonic()
+            self.report_progress(
+                f"{progress[0]:,} harvested, {progress[1]:,} of {self.total:,} had their effect, {self.workers.killed} killed"
             )
-        return (0.15 * now[0] + 0.85 * now[1]) / self.total
+        return (0.15 * progress[0] + 0.85 * progress[1]) / self.total
 
-    def attend(self) -> None:
+    def manage_redrives(self) -> None:
         """Create redrives for open messages, and approve those that need a second person."""
-        ops, zoe = (Person.objects.get(username=each) for each in ("ops", "zoe"))
+        ops, zoe = (Person.objects.get(username=username) for username in ("ops", "zoe"))
         source = DeadLetterSource.objects.select_related("integration", "broker__environment").get(pk=self.source)
         with suppress(DomainError):
             for job in RedriveJob.objects.filter(state=RedriveJob.State.AWAITING_APPROVAL):
                 jobs.approve(job, by=zoe)
             for job in RedriveJob.objects.filter(state=RedriveJob.State.PAUSED):
-                self.say(f"paused: {job.paused_because}")
+                self.report_progress(f"paused: {job.paused_because}")
                 jobs.resume(job, by=ops)
             gathering = RedriveJob.objects.filter(state__in=[RedriveJob.State.DRAFT, RedriveJob.State.SELECTING])
             opened = self.letters.filter(state=State.OPEN).count()
-            is_harvested = self.harvested() == self.total
-            if opened and not gathering.exists() and (is_harvested or opened > self.total // 5):
+            is_collected = self.harvested() == self.total
+            if opened and not gathering.exists() and (is_collected or opened > self.total // 5):
                 job = jobs.create_draft(
                     source,
                     {},
@@ -266,31 +268,31 @@ class Trial:
         uncertain = list(self.letters.filter(state=State.UNCERTAIN).select_related("source"))
         if not uncertain or not self.compare():
             return
-        arrived, ops = self.wire_ids(), Person.objects.get(username="ops")
+        arrived, ops = self.list_wire_ids(), Person.objects.get(username="ops")
         for letter in uncertain:
             # A worker that was paused, or that sends the message again, may have resolved it first.
             with suppress(DomainError):
                 actions.settle_uncertain(letter, arrived=letter.wire_id in arrived, reason="Looked.", by=ops)
-                self.found.settled_by_hand += 1
+                self.outcome.settled_by_hand += 1
         self.moved_at = time.monotonic()
 
     def is_over(self) -> bool:
         """Return whether every message is resolved and the consumer has processed its whole topic."""
-        self.share()
-        under_way = self.letters.filter(state__in={*ON_THEIR_WAY, State.UNCERTAIN}).exists()
-        is_harvested = self.harvested() == self.total
-        return is_harvested and not under_way and self.is_drained()
+        self.measure_progress()
+        under_way = self.letters.filter(state__in={*IN_FLIGHT, State.UNCERTAIN}).exists()
+        is_collected = self.harvested() == self.total
+        return is_collected and not under_way and self.is_drained()
 
     def is_drained(self) -> bool:
         """Return whether the consumer has processed all messages that are in its topic at the time of this call."""
         self.probes += 1
         name = f"{world.PROBE}{self.probes}"
-        if not world.probe(name, *self.world.told()):
+        if not world.probe(name, *self.world.get_consumer_args()):
             return False
         give_up_at = time.monotonic() + PROBED_S
         while time.monotonic() < give_up_at:
             self.consumers.start()
-            if self.ask(f"SELECT FROM arrivals WHERE wire_id = '{name}'"):
+            if self.query(f"SELECT FROM arrivals WHERE wire_id = '{name}'"):
                 return True
             time.sleep(0.02)
         return False
@@ -300,33 +302,33 @@ class Trial:
     def harvested(self) -> int:
         return DeadLetterSource.objects.values_list("harvested", flat=True).get(pk=self.source)
 
-    def stands(self) -> dict[str, int]:
+    def count_states(self) -> dict[str, int]:
         with suppress(OperationalError, InterfaceError):
             return Counter(self.letters.values_list("state", flat=True))
         return {}
 
-    def trouble(self) -> str:
+    def describe_trouble(self) -> str:
         """Return the registry's own explanation of why it waits."""
         with suppress(OperationalError, InterfaceError):
             return DeadLetterSource.objects.get(pk=self.source).trouble or "; ".join(
-                f"{each} {each.state} {each.trouble}" for each in RedriveJob.objects.filter(source=self.source)
+                f"{job} {job.state} {job.trouble}" for job in RedriveJob.objects.filter(source=self.source)
             )
         return ""
 
-    def ask(self, statement: str) -> list[Any]:
+    def query(self, statement: str) -> list[Any]:
         try:
             if self.consumer_database is None or self.consumer_database.closed:
                 self.consumer_database = psycopg.connect(self.stand.effects, autocommit=True)
             return self.consumer_database.execute(statement).fetchall()
-        except psycopg.OperationalError as gone:
-            raise OperationalError(str(gone)) from None
+        except psycopg.OperationalError as error:
+            raise OperationalError(str(error)) from None
 
-    def effects(self) -> int:
-        [(count,)] = self.ask("SELECT count(*) FROM effects")
+    def count_effects(self) -> int:
+        [(count,)] = self.query("SELECT count(*) FROM effects")
         return int(count)
 
-    def wire_ids(self) -> set[str]:
-        return {wire_id for (wire_id,) in self.ask("SELECT DISTINCT wire_id FROM arrivals")}
+    def list_wire_ids(self) -> set[str]:
+        return {wire_id for (wire_id,) in self.query("SELECT DISTINCT wire_id FROM arrivals")}
 
     # --- afterwards ----------------------------------------------------------------------------------------------
 
@@ -334,55 +336,57 @@ class Trial:
         """Collect the messages that are marked as sent but didn't arrive. There must be none. Return False if the check
         was impossible.
         """
-        told = dict(self.letters.filter(state__in=ARRIVED).values_list("wire_id", "state"))
+        states_by_id = dict(self.letters.filter(state__in=ARRIVED).values_list("wire_id", "state"))
         if not self.is_drained():
             return False
-        arrived = self.wire_ids()
-        self.found.certain_yet_undelivered += [f"{each} {told[each]}" for each in told if each not in arrived]
+        arrived = self.list_wire_ids()
+        self.outcome.certain_yet_undelivered += [
+            f"{wire_id} {states_by_id[wire_id]}" for wire_id in states_by_id if wire_id not in arrived
+        ]
         return True
 
-    def judge(self, found: Found) -> None:
-        found.states = self.stands()
-        found.attempts = RedriveAttempt.objects.filter(letter__source=self.source).count()
-        effects = self.ask("SELECT body FROM effects ORDER BY number")
+    def judge(self, outcome: TrialResult) -> None:
+        outcome.states = self.count_states()
+        outcome.attempts = RedriveAttempt.objects.filter(letter__source=self.source).count()
+        effects = self.query("SELECT body FROM effects ORDER BY number")
         bodies = Counter(bytes(body) for (body,) in effects)
-        found.twins = bodies.pop(TWINS, 0)
-        wanted = [body for name, body in world.letters(self.asked.letters, 0) if name]
-        found.lost = [each.decode() for each in wanted if each not in bodies]
-        found.doubled = [f"{each.decode()} {count} times" for each, count in bodies.items() if count > 1]
+        outcome.twins = bodies.pop(TWINS, 0)
+        expected = [body for name, body in world.generate_letters(self.asked.letters, 0) if name]
+        outcome.lost = [body.decode() for body in expected if body not in bodies]
+        outcome.doubled = [f"{body.decode()} {count} times" for body, count in bodies.items() if count > 1]
         rows = self.letters.values_list("wire_id", "died_at", "pk")
-        ledger = {wire_id: (died_at, pk) for wire_id, died_at, pk in rows}
-        found.out_of_order = list(out_of_order((bytes(body) for (body,) in effects), ledger))
-        found.taken_otherwise = sum(1 for _ in taken_otherwise(ledger))
+        ledger = {wire_id: (failed_at, pk) for wire_id, failed_at, pk in rows}
+        outcome.out_of_order = list(find_out_of_order((bytes(body) for (body,) in effects), ledger))
+        outcome.reordered_by_broker = sum(1 for _ in find_reordered_by_broker(ledger))
         if self.asked.policy == "hold":
             twice = "SELECT wire_id, count(*) FROM arrivals GROUP BY wire_id HAVING count(*) > 1"
-            found.sent_twice = [f"{wire_id} {count} times" for wire_id, count in self.ask(twice)]
+            outcome.sent_twice = [f"{wire_id} {count} times" for wire_id, count in self.query(twice)]
 
 
-Place = tuple[datetime, int]
+OrderKey = tuple[datetime, int]
 """The time of a message's failure, and its ID. Redrives use this order."""
 
 
-def out_of_order(bodies: Iterator[bytes], ledger: dict[str, Place]) -> Iterator[str]:
+def find_out_of_order(bodies: Iterator[bytes], ledger: dict[str, OrderKey]) -> Iterator[str]:
     """Yield messages that took effect after a later one of the same order, including refused ones and those resolved by
     hand.
     """
-    latest: dict[str, tuple[Place, int]] = {}
+    latest: dict[str, tuple[OrderKey, int]] = {}
     for body in bodies:
-        told = json.loads(body)
-        if "orderId" not in told:
+        payload = json.loads(body)
+        if "orderId" not in payload:
             continue
-        key, mine = told["orderId"], (ledger[f"evt-{told['number']}"], told["number"])
-        if key in latest and mine[0] < latest[key][0]:
-            yield f"{told} after {latest[key][1]}"
-        latest[key] = max(mine, latest.get(key, mine))
+        key, position = payload["orderId"], (ledger[f"evt-{payload['number']}"], payload["number"])
+        if key in latest and position[0] < latest[key][0]:
+            yield f"{payload} after {latest[key][1]}"
+        latest[key] = max(position, latest.get(key, position))
 
 
-def taken_otherwise(ledger: dict[str, Place]) -> Iterator[str]:
+def find_reordered_by_broker(ledger: dict[str, OrderKey]) -> Iterator[str]:
     """Yield messages that the broker delivered after a later one of the same order, which can happen after a reader was
     killed.
     """
-    for number in (int(each.removeprefix("evt-")) for each in ledger if each.startswith("evt-")):
+    for number in (int(wire_id.removeprefix("evt-")) for wire_id in ledger if wire_id.startswith("evt-")):
         after = f"evt-{number + 1}"
         if (number + 1) % PER_KEY and after in ledger and ledger[after] < ledger[f"evt-{number}"]:
             yield f"{number} after {number + 1}"

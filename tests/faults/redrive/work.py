@@ -32,7 +32,7 @@ CREATE TABLE effects (wire_id text, body bytea, number bigserial);
 CREATE TABLE arrivals (wire_id text, attempt text, UNIQUE (wire_id, attempt));
 """
 IDLE_S = 0.5
-AT_ONCE = 300
+BATCH_SIZE = 300
 """The number of messages collected at once. It is small, so that workers take turns."""
 
 
@@ -41,7 +41,7 @@ def work(number: int, source: int) -> None:
     leases.LEASE = timedelta(seconds=settings.REDRIVE_LEASE_SECONDS)
     while True:
         try:
-            if not collecting.collect(source, limit=AT_ONCE) + sending.drive():
+            if not collecting.collect(source, limit=BATCH_SIZE) + sending.drive():
                 time.sleep(IDLE_S)
         except (OperationalError, InterfaceError, BrokerError):
             connection.close()
@@ -67,15 +67,15 @@ def consume(number: int, database: str, kind: str, url: str) -> None:
 
 
 def _consume(number: int, database: str, kind: str, url: str) -> None:
-    with closing(psycopg.connect(database)) as held:
-        for wire_id, attempt, body, acknowledge in world.arrivals(kind, url, f"consumer-{number}"):
+    with closing(psycopg.connect(database)) as effects_db:
+        for wire_id, attempt, body, acknowledge in world.iter_arrivals(kind, url, f"consumer-{number}"):
             if not wire_id.startswith(world.PROBE):
-                effect = partial(act, wire_id=wire_id, body=body)
-                process_once(held, wire_id, "payers", effect, table="processed")
-            held.execute("INSERT INTO arrivals VALUES (%s, %s) ON CONFLICT DO NOTHING", (wire_id, attempt))
-            held.commit()
+                effect = partial(apply_effect, wire_id=wire_id, body=body)
+                process_once(effects_db, wire_id, "payers", effect, table="processed")
+            effects_db.execute("INSERT INTO arrivals VALUES (%s, %s) ON CONFLICT DO NOTHING", (wire_id, attempt))
+            effects_db.commit()
             acknowledge()
 
 
-def act(cursor: psycopg.Cursor, *, wire_id: str, body: bytes) -> None:
+def apply_effect(cursor: psycopg.Cursor, *, wire_id: str, body: bytes) -> None:
     cursor.execute("INSERT INTO effects VALUES (%s, %s)", (wire_id, body))

@@ -25,11 +25,11 @@ PROBE = "probe-"
 PER_KEY = 3
 """This many consecutive messages belong to one order, and must stay in sequence."""
 CHUNK = 500
-WRITTEN_DOWN_S = 5
+PERSIST_DELAY_S = 5
 """RabbitMQ 3.10 saves its list of quorum queues with this delay. If it is killed earlier, it forgets new queues."""
 
 
-def letters(count: int, twins: int) -> Iterator[tuple[str, bytes]]:
+def generate_letters(count: int, twins: int) -> Iterator[tuple[str, bytes]]:
     """Yield the ID and body of each message, with the identical ones spread among the others."""
     every = max(1, count // max(1, twins))
     for number in range(count):
@@ -62,7 +62,7 @@ class World:
         """Create the queues, and fill the first with dead letters."""
         raise NotImplementedError
 
-    def told(self) -> tuple[str, ...]:
+    def get_consumer_args(self) -> tuple[str, ...]:
         """Return the arguments for the consumer."""
         raise NotImplementedError
 
@@ -94,13 +94,13 @@ class RedisWorld(World):
     def fill(self, count: int, twins: int) -> None:
         with redis.Redis.from_url(self.server.url) as client, client.pipeline(transaction=False) as pipe:
             client.xgroup_create(TOPIC, "payers", mkstream=True)
-            for name, body in letters(count, twins):
+            for name, body in generate_letters(count, twins):
                 pipe.xadd(DEAD, {"body": body, **({"message-id": name} if name else {})})
                 if len(pipe) >= CHUNK:
                     pipe.execute()
             pipe.execute()
 
-    def told(self) -> tuple[str, ...]:
+    def get_consumer_args(self) -> tuple[str, ...]:
         return ("redis", self.server.url)
 
 
@@ -108,7 +108,7 @@ class RabbitWorld(World):
     """Two queues on a RabbitMQ server that all trials share, because it starts slowly."""
 
     broker = "rabbitmq"
-    written_down_at = 0.0
+    persisted_at = 0.0
 
     def __init__(self, _: Path, server: RabbitMQ) -> None:
         self.server = server
@@ -120,7 +120,7 @@ class RabbitWorld(World):
             self.server.start()
 
     def kill(self) -> None:
-        time.sleep(max(0.0, self.written_down_at - time.monotonic()))
+        time.sleep(max(0.0, self.persisted_at - time.monotonic()))
         self.server.kill()
 
     def stop(self) -> None:
@@ -137,15 +137,15 @@ class RabbitWorld(World):
             # would change their order.
             alone = {"x-queue-type": topic, "x-single-active-consumer": True}
             channel.queue_declare(TOPIC, durable=True, arguments=alone)
-            self.written_down_at = time.monotonic() + WRITTEN_DOWN_S
-            for name, body in letters(count, twins):
+            self.persisted_at = time.monotonic() + PERSIST_DELAY_S
+            for name, body in generate_letters(count, twins):
                 channel.basic_publish("", DEAD, body, pika.BasicProperties(message_id=name or None, delivery_mode=2))
             # Wait until the last message is stored. The others are then stored as well, because a queue keeps the
             # order.
             while channel.queue_declare(DEAD, passive=True).method.message_count < count + twins and dead == "quorum":
                 time.sleep(0.05)
 
-    def told(self) -> tuple[str, ...]:
+    def get_consumer_args(self) -> tuple[str, ...]:
         return ("rabbitmq", self.server.url)
 
 
@@ -161,20 +161,20 @@ class StreamWorld(RabbitWorld):
 WORLDS = {"redis": RedisWorld, "quorum": QuorumWorld, "stream": StreamWorld}
 
 
-def arrivals(kind: str, url: str, name: str) -> Iterator[tuple[str, str, bytes, Any]]:
+def iter_arrivals(kind: str, url: str, name: str) -> Iterator[tuple[str, str, bytes, Any]]:
     """Yield the messages in the topic as (message ID, attempt, body, acknowledge). Each is repeated until it is
     acknowledged.
     """
-    return _from_redis(url, name) if kind == "redis" else _from_rabbitmq(url)
+    return _read_redis(url, name) if kind == "redis" else _read_rabbitmq(url)
 
 
-def _from_redis(url: str, name: str) -> Iterator[tuple[str, str, bytes, Any]]:
+def _read_redis(url: str, name: str) -> Iterator[tuple[str, str, bytes, Any]]:
     with redis.Redis.from_url(url) as client:
         while True:
             # There is only one consumer at a time, so first process what the previous one didn't acknowledge.
-            left: Any = client.xautoclaim(TOPIC, "payers", name, 0, count=50)[1]
-            fresh: Any = left or client.xreadgroup("payers", name, {TOPIC: ">"}, count=50, block=100)
-            for position, fields in left or (fresh[0][1] if fresh else ()):
+            reclaimed: Any = client.xautoclaim(TOPIC, "payers", name, 0, count=50)[1]
+            fresh: Any = reclaimed or client.xreadgroup("payers", name, {TOPIC: ">"}, count=50, block=100)
+            for position, fields in reclaimed or (fresh[0][1] if fresh else ()):
 
                 def acknowledge(position: Any = position) -> None:
                     client.xack(TOPIC, "payers", position)
@@ -187,7 +187,7 @@ def _from_redis(url: str, name: str) -> Iterator[tuple[str, str, bytes, Any]]:
                 )
 
 
-def _from_rabbitmq(url: str) -> Iterator[tuple[str, str, bytes, Any]]:
+def _read_rabbitmq(url: str) -> Iterator[tuple[str, str, bytes, Any]]:
     with closing(pika.BlockingConnection(pika.URLParameters(url + "?heartbeat=0"))) as connection:
         channel = connection.channel()
         channel.basic_qos(prefetch_count=50)
@@ -214,7 +214,7 @@ def probe(name: str, kind: str, url: str) -> bool:
             with closing(pika.BlockingConnection(pika.URLParameters(url))) as connection:
                 channel = connection.channel()
                 channel.confirm_delivery()
-                told = pika.BasicProperties(message_id=name, headers={"x-registry-attempt": ""}, delivery_mode=2)
-                channel.basic_publish("", TOPIC, b"", told, mandatory=True)
+                properties = pika.BasicProperties(message_id=name, headers={"x-registry-attempt": ""}, delivery_mode=2)
+                channel.basic_publish("", TOPIC, b"", properties, mandatory=True)
         return True
     return False

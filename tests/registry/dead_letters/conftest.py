@@ -10,21 +10,21 @@ import pytest
 @pytest.fixture(scope="session")
 def urls(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[object, str]]:
     """The URLs of the servers that were started. Each server is started when it is first used."""
-    held: dict[object, str] = {None: os.environ["REDIS_URL"]}
-    open_ones = []
+    urls_by_server: dict[object, str] = {None: os.environ["REDIS_URL"]}
+    contexts = []
 
-    def started(server: object) -> str:
-        if server not in held:
+    def start_server(server: object) -> str:
+        if server not in urls_by_server:
             home: Path = tmp_path_factory.mktemp("broker")
-            one = server(home)  # type: ignore[operator]
-            held[server] = one.__enter__()
-            open_ones.append(one)
-        return held[server]
+            context = server(home)  # type: ignore[operator]
+            urls_by_server[server] = context.__enter__()
+            contexts.append(context)
+        return urls_by_server[server]
 
-    class Started(dict[object, str]):
+    class LazyUrls(dict[object, str]):
         def __missing__(self, server: object) -> str:
-            return started(server)
+            return start_server(server)
 
-    yield Started(held)
-    for one in reversed(open_ones):
-        one.__exit__(None, None, None)
+    yield LazyUrls(urls_by_server)
+    for context in reversed(contexts):
+        context.__exit__(None, None, None)

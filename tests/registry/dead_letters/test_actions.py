@@ -12,7 +12,7 @@ from registry.dead_letters import actions, ledger
 from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, Payload, Person
 from tests import landscape
-from tests import letters as made
+from tests import letters as factories
 from tests.on_call import oncall as oncall
 from tests.states import shared_fixture
 
@@ -27,16 +27,18 @@ def _books_balance(db: None) -> Iterator[None]:
 
 @shared_fixture
 def source(approved: Integration, oncall: Person) -> DeadLetterSource:
-    return made.source(approved, made.broker(Environment.objects.get(slug="production")), by=oncall)
+    return factories.create_source(
+        approved, factories.create_broker(Environment.objects.get(slug="production")), by=oncall
+    )
 
 
-def test_what_is_parked_is_opened_again(source: DeadLetterSource, oncall: Person) -> None:
-    keys = [made.letter(source).pk for _ in range(3)]
+def test_parked_and_archived_letters_can_be_reopened(source: DeadLetterSource, oncall: Person) -> None:
+    keys = [factories.create_letter(source).pk for _ in range(3)]
     assert actions.park(source, keys[:2], reason="Broken for good", by=oncall) == 2
     assert actions.archive(source, keys[1:], reason="Old", by=oncall) == 2
     assert actions.reopen(source, keys, reason="Mended", by=oncall) == 3
-    told = Event.objects.filter(kind__startswith="letter.").order_by("id").values_list("kind", flat=True)
-    assert list(told) == ["letter.parked", "letter.archived", "letter.reopened"]
+    kinds = Event.objects.filter(kind__startswith="letter.").order_by("id").values_list("kind", flat=True)
+    assert list(kinds) == ["letter.parked", "letter.archived", "letter.reopened"]
     event = Event.objects.get(kind="letter.parked")
     assert event.subject == f"integration/orders-to-payments/production/source/{source.pk}"
     assert event.details == {
@@ -48,46 +50,46 @@ def test_what_is_parked_is_opened_again(source: DeadLetterSource, oncall: Person
     }
 
 
-def test_an_act_needs_a_reason_a_right_and_a_letter_it_fits(
+def test_action_requires_reason_permission_and_a_matching_letter(
     source: DeadLetterSource, oncall: Person, mallory: Person
 ) -> None:
-    letter = made.letter(source)
+    letter = factories.create_letter(source)
     with pytest.raises(NotAllowed):
         actions.park(source, [letter.pk], reason="Because", by=mallory)
     with pytest.raises(Invalid, match="why: is missing"):
         actions.park(source, [letter.pk], reason=" ", by=oncall)
     with pytest.raises(Conflict, match="None of them is parked or archived"):
         actions.reopen(source, [letter.pk], reason="Because", by=oncall)
-    other = made.source(source.integration, source.broker)
+    other = factories.create_source(source.integration, source.broker)
     with pytest.raises(Conflict):
         actions.park(other, [letter.pk], reason="Because", by=oncall)
 
 
-def test_what_is_discarded_is_gone_and_its_row_stays(source: DeadLetterSource, oncall: Person) -> None:
-    letter, other = (made.letter(source, facts={"order": "o-1"}) for _ in range(2))
+def test_discard_deletes_the_content_and_keeps_the_row(source: DeadLetterSource, oncall: Person) -> None:
+    letter, other = (factories.create_letter(source, facts={"order": "o-1"}) for _ in range(2))
     assert actions.discard(source, [letter.pk], reason="A test order", by=oncall) == 1
     letter.refresh_from_db()
     assert (letter.state, letter.moved_by, letter.why) == ("discarded", oncall, "A test order")
     assert list(Payload.objects.values_list("letter", flat=True)) == [other.pk]
-    found = DeadLetter.objects.filter(facts__contains={"order": "o-1"})
-    assert list(found) == [other], "nor is it found by what it held"
+    matching = DeadLetter.objects.filter(facts__contains={"order": "o-1"})
+    assert list(matching) == [other], "nor is it found by what it held"
 
 
-def test_letters_discarded_before_are_not_found_by_what_they_held_either(source: DeadLetterSource) -> None:
-    gone, _kept = (made.letter(source, facts={"order": "o-1"}) for _ in range(2))
-    ledger.move(gone, State.DISCARDED)
+def test_migration_clears_facts_of_discarded_letters(source: DeadLetterSource) -> None:
+    discarded, _untouched = (factories.create_letter(source, facts={"order": "o-1"}) for _ in range(2))
+    ledger.move(discarded, State.DISCARDED)
     with connection.cursor() as cursor:
         cursor.execute(import_module("registry.migrations.0032_what_is_gone").GONE)
     assert list(DeadLetter.objects.order_by("pk").values_list("facts", flat=True)) == [{}, {"order": "o-1"}]
 
 
-def test_letters_of_a_critical_integration_are_discarded_by_two(
+def test_discarding_critical_letters_requires_two_people(
     source: DeadLetterSource, oncall: Person, cora: Person
 ) -> None:
     Integration.objects.update(criticality="critical")
     source.integration.refresh_from_db()
-    cora.groups.add(landscape.group_of("on-call"))
-    letter = made.letter(source)
+    cora.groups.add(landscape.get_group("on-call"))
+    letter = factories.create_letter(source)
     with pytest.raises(Conflict, match="Discarding these messages requires two people: Orders to payments is critical"):
         actions.discard(source, [letter.pk], reason="Test orders", by=oncall)
     actions.archive(source, [letter.pk], reason="Test orders", by=oncall)
@@ -96,12 +98,12 @@ def test_letters_of_a_critical_integration_are_discarded_by_two(
     assert actions.discard(source, [letter.pk], reason="Seen, they are", by=cora) == 1
 
 
-def test_many_are_two_peoples_to_discard_in_however_many_portions(
+def test_two_person_discard_threshold_counts_across_batches(
     source: DeadLetterSource, oncall: Person, cora: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(actions, "SECOND_PERSON_THRESHOLD", 3)
-    cora.groups.add(landscape.group_of("on-call"))
-    keys = [made.letter(source).pk for _ in range(8)]
+    cora.groups.add(landscape.get_group("on-call"))
+    keys = [factories.create_letter(source).pk for _ in range(8)]
     assert actions.discard(source, keys[:2], reason="Test orders", by=oncall) == 2
     with pytest.raises(
         Conflict, match=f"with those that {oncall.name} discarded alone in the last 24 hours, .* than 3"
@@ -117,26 +119,26 @@ def test_many_are_two_peoples_to_discard_in_however_many_portions(
     )
     with pytest.raises(Conflict, match="Discarding these messages requires two people"):
         actions.discard(source, keys[7:], reason="The fourth", by=oncall)
-    other = made.source(source.integration, source.broker, by=oncall)
-    assert actions.discard(other, [made.letter(other).pk], reason="Elsewhere", by=oncall) == 1
+    other = factories.create_source(source.integration, source.broker, by=oncall)
+    assert actions.discard(other, [factories.create_letter(other).pk], reason="Elsewhere", by=oncall) == 1
     assert actions.discard(source, keys[7:], reason="By another", by=cora) == 1
     monkeypatch.setattr(actions, "A_DAY", timedelta())
     assert actions.discard(source, keys[3:4], reason="The next day", by=oncall) == 1
 
 
-def test_letters_are_handed_over_and_talked_about(source: DeadLetterSource, oncall: Person, cora: Person) -> None:
-    letter = made.letter(source)
+def test_letters_can_be_assigned_and_annotated(source: DeadLetterSource, oncall: Person, cora: Person) -> None:
+    letter = factories.create_letter(source)
     assert actions.assign(source, [letter.pk], to=cora, by=oncall) == 1
     noted = actions.add_note(letter, text="The customer called.", by=oncall)
     letter.refresh_from_db()
     assert letter.assignee == cora
-    assert [each.text for each in letter.notes.all()] == ["The customer called."]
+    assert [note.text for note in letter.notes.all()] == ["The customer called."]
     event = Event.objects.get(kind="letter.noted")
     sha256 = hashlib.sha256(b"The customer called.").hexdigest()
     assert (event.actor, event.details) == (oncall, {"letter": letter.pk, "note": noted.pk, "sha256": sha256})
     assert actions.assign(source, [letter.pk], to=None, by=oncall) == 1
 
 
-def test_only_what_is_uncertain_is_settled_by_hand(source: DeadLetterSource, oncall: Person) -> None:
+def test_only_uncertain_letters_can_be_settled_manually(source: DeadLetterSource, oncall: Person) -> None:
     with pytest.raises(Conflict, match="It is open"):
-        actions.settle_uncertain(made.letter(source), arrived=True, reason="I looked", by=oncall)
+        actions.settle_uncertain(factories.create_letter(source), arrived=True, reason="I looked", by=oncall)

@@ -23,41 +23,41 @@ def production(catalog: landscape.Catalog) -> Environment:
     return catalog.environments["production"]
 
 
-def named(production: Environment, by: Person, **more: Any) -> Broker:
-    given: dict[str, Any] = {"slug": "rabbit-main", "kind": "rabbitmq", "url": "amqps://rabbit.example.com/orders"}
-    return connections.save(environment=production, by=by, **given | more)
+def save_broker(production: Environment, by: Person, **more: Any) -> Broker:
+    defaults: dict[str, Any] = {"slug": "rabbit-main", "kind": "rabbitmq", "url": "amqps://rabbit.example.com/orders"}
+    return connections.save(environment=production, by=by, **defaults | more)
 
 
-def refusal(production: Environment, by: Person, **more: Any) -> tuple[str, str]:
-    with pytest.raises(Invalid) as refused:
-        named(production, by, **more)
-    [problem] = refused.value.problems
+def get_save_problem(production: Environment, by: Person, **overrides: Any) -> tuple[str, str]:
+    with pytest.raises(Invalid) as raised:
+        save_broker(production, by, **overrides)
+    [problem] = raised.value.problems
     return problem.path, problem.message
 
 
-def test_administrators_name_brokers_and_the_trail_says_so(production: Environment, ada: Person) -> None:
-    made = named(production, ada, credentials="env:BROKER_RABBIT")
-    changed = named(production, ada, broker=made, url="amqp://10.1.2.3", credentials="")
-    assert (changed.pk, changed.url, changed.credentials) == (made.pk, "amqp://10.1.2.3", "")
-    named(production, ada, broker=made, url="amqp://10.1.2.3")
-    told = Event.objects.filter(subject="broker/production/rabbit-main").order_by("id")
-    assert [each.kind for each in told] == ["broker.added", "broker.changed"]
+def test_administrators_save_brokers_with_audit_events(production: Environment, ada: Person) -> None:
+    broker = save_broker(production, ada, credentials="env:BROKER_RABBIT")
+    changed = save_broker(production, ada, broker=broker, url="amqp://10.1.2.3", credentials="")
+    assert (changed.pk, changed.url, changed.credentials) == (broker.pk, "amqp://10.1.2.3", "")
+    save_broker(production, ada, broker=broker, url="amqp://10.1.2.3")
+    broker_events = Event.objects.filter(subject="broker/production/rabbit-main").order_by("id")
+    assert [event.kind for event in broker_events] == ["broker.added", "broker.changed"]
 
 
-def test_nobody_else_does(production: Environment, ann: Person) -> None:
+def test_only_administrators_save_brokers(production: Environment, ann: Person) -> None:
     with pytest.raises(NotAllowed, match="administrator"):
-        named(production, ann)
+        save_broker(production, ann)
 
 
-def test_addresses_hold_no_password_and_are_of_their_kind(production: Environment, ada: Person) -> None:
-    assert refusal(production, ada, url="amqp://guest:guest@rabbit") == ("url", "contains a password")
-    assert refusal(production, ada, url="redis://valkey") == ("url", "is not an address of RabbitMQ")
-    assert refusal(production, ada, url="amqp://rabbit:port") == ("url", "is not an address")
-    assert refusal(production, ada, url="amqp:///orders") == ("url", "has no host")
-    assert refusal(production, ada, kind="mqtt")[0] == "kind"
+def test_address_must_match_the_kind_and_contain_no_password(production: Environment, ada: Person) -> None:
+    assert get_save_problem(production, ada, url="amqp://guest:guest@rabbit") == ("url", "contains a password")
+    assert get_save_problem(production, ada, url="redis://valkey") == ("url", "is not an address of RabbitMQ")
+    assert get_save_problem(production, ada, url="amqp://rabbit:port") == ("url", "is not an address")
+    assert get_save_problem(production, ada, url="amqp:///orders") == ("url", "has no host")
+    assert get_save_problem(production, ada, kind="mqtt")[0] == "kind"
 
 
-ELSEWHERE = {
+AMBIGUOUS_URLS = {
     "kafka://127.0.0.1:9092/x,127.0.0.9:9092": ("kafka", "has a path, which this kind of broker does not use"),
     "kafka://127.0.0.1:9092/x@127.0.0.9:9092": ("kafka", "has a path, which this kind of broker does not use"),
     "kafka://127.0.0.1:9092?x=://127.0.0.9:9092": ("kafka", "has the option x"),
@@ -85,18 +85,18 @@ ELSEWHERE = {
 """URL options that a client would interpret differently from the validation, or that disable a required feature."""
 
 
-@pytest.mark.parametrize("url", ELSEWHERE)
-def test_an_address_says_no_more_than_is_checked(production: Environment, ada: Person, url: str) -> None:
-    kind, what = ELSEWHERE[url]
-    assert refusal(production, ada, kind=kind, url=url) == ("url", what)
-    kept = letters.broker(production, kind=kind, url=url)
+@pytest.mark.parametrize("url", AMBIGUOUS_URLS)
+def test_ambiguous_address_is_refused(production: Environment, ada: Person, url: str) -> None:
+    kind, message = AMBIGUOUS_URLS[url]
+    assert get_save_problem(production, ada, kind=kind, url=url) == ("url", message)
+    broker = letters.create_broker(production, kind=kind, url=url)
     with (
         pytest.raises(connections.BlockedConnectionError, match="The broker's address "),
-        connections.open(kept, "dead"),
+        connections.open(broker, "dead"),
     ):
         pytest.fail("It was opened.")
-    tried = connections.check_connection(kept, "dead", by=ada)
-    assert (tried.is_reached, what in tried.words) == (False, True)
+    tried = connections.check_connection(broker, "dead", by=ada)
+    assert (tried.is_reached, message in tried.words) == (False, True)
 
 
 @pytest.mark.parametrize(
@@ -112,25 +112,30 @@ def test_an_address_says_no_more_than_is_checked(production: Environment, ada: P
         ("sqs", "http://localhost:4566/sqs?region=us-gov-east-1"),
     ],
 )
-def test_an_address_that_means_something_is_taken(production: Environment, ada: Person, kind: str, url: str) -> None:
-    assert named(production, ada, kind=kind, url=url).url == url
+def test_valid_address_is_accepted(production: Environment, ada: Person, kind: str, url: str) -> None:
+    assert save_broker(production, ada, kind=kind, url=url).url == url
 
 
-def test_a_kafka_elsewhere_is_not_reached(production: Environment, settings: Any) -> None:
-    heard = socket.create_server(("127.0.0.1", 0))
-    heard.settimeout(0.2)
+def test_kafka_host_hidden_in_the_url_is_not_contacted(production: Environment, settings: Any) -> None:
+    listener = socket.create_server(("127.0.0.1", 0))
+    listener.settimeout(0.2)
     settings.BROKER_NETWORKS = [(ipaddress.ip_network("127.0.0.9/32"), 9092)]
     for url in ("/x,{}", "/x@{}", "?x=://{}"):
-        bad = f"kafka://127.0.0.9:9092{url.format(f'127.0.0.1:{heard.getsockname()[1]}')}"
-        with pytest.raises(BrokerError), connections.open(letters.broker(production, kind="kafka", url=bad), "x"):
+        bad = f"kafka://127.0.0.9:9092{url.format(f'127.0.0.1:{listener.getsockname()[1]}')}"
+        with (
+            pytest.raises(BrokerError),
+            connections.open(letters.create_broker(production, kind="kafka", url=bad), "x"),
+        ):
             pytest.fail("It was opened.")
-    with heard, pytest.raises(TimeoutError):
-        heard.accept()
+    with listener, pytest.raises(TimeoutError):
+        listener.accept()
 
 
-def test_a_socket_is_the_one_that_its_client_opens(production: Environment, settings: Any, tmp_path: Path) -> None:
+def test_socket_path_is_checked_as_the_client_resolves_it(
+    production: Environment, settings: Any, tmp_path: Path
+) -> None:
     settings.BROKER_SOCKETS = [str(tmp_path)]
-    broker = letters.broker(production, url=f"unix://{tmp_path}/..%2F..%2F..%2Fvar%2Frun%2Fother.sock")
+    broker = letters.create_broker(production, url=f"unix://{tmp_path}/..%2F..%2F..%2Fvar%2Frun%2Fother.sock")
     assert connections.list_missing_networks(broker) == [broker.url]
     with (
         pytest.raises(connections.BlockedConnectionError, match="Local sockets"),
@@ -139,34 +144,39 @@ def test_a_socket_is_the_one_that_its_client_opens(production: Environment, sett
         pytest.fail("It was opened.")
 
 
-def test_a_client_that_fails_otherwise_is_an_answer_too(
+def test_unexpected_client_error_is_reported_as_unreachable(
     production: Environment, ada: Person, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    def fails(*_: Any, **__: Any) -> None:
+    def fail(*_: Any, **__: Any) -> None:
         raise ValueError(f"What is {PASSWORD!r}?")
 
     monkeypatch.setenv("BROKER_VALKEY", f"registry:{PASSWORD}")
-    monkeypatch.setattr(redis.Redis, "from_url", fails)
-    broker = letters.broker(production, url="redis://127.0.0.1:1/0", credentials="env:BROKER_VALKEY")
-    with pytest.raises(Unreachable) as refused, connections.open(broker, "dead"):
+    monkeypatch.setattr(redis.Redis, "from_url", fail)
+    broker = letters.create_broker(production, url="redis://127.0.0.1:1/0", credentials="env:BROKER_VALKEY")
+    with pytest.raises(Unreachable) as raised, connections.open(broker, "dead"):
         pytest.fail("It was opened.")
-    assert str(refused.value) == "The client of Redis Streams fails with ValueError. See the log for details."
+    assert str(raised.value) == "The client of Redis Streams fails with ValueError. See the log for details."
     assert "ValueError while connecting to" in caplog.text
     assert "horse" not in caplog.text
     assert not connections.check_connection(broker, "dead", by=ada).is_reached
 
 
-def test_what_fails_while_a_place_is_held_is_left_as_it_is(production: Environment) -> None:
-    with pytest.raises(ZeroDivisionError), connections.open(_unix(production, ""), "dead"):
+def test_callers_error_passes_through_an_open_connection(production: Environment) -> None:
+    with pytest.raises(ZeroDivisionError), connections.open(_create_socket_broker(production, ""), "dead"):
         raise ZeroDivisionError
 
 
-def test_passwords_stand_where_nothing_else_of_ours_does(production: Environment, ada: Person) -> None:
-    for each in ("env:SECRET_KEY", "file:/etc/passwd", f"file:{settings.BROKER_SECRETS}/../secret_key", "hunter2"):
-        assert refusal(production, ada, credentials=each)[0] == "credentials"
+def test_credentials_cannot_refer_to_other_secrets(production: Environment, ada: Person) -> None:
+    for credentials in (
+        "env:SECRET_KEY",
+        "file:/etc/passwd",
+        f"file:{settings.BROKER_SECRETS}/../secret_key",
+        "hunter2",
+    ):
+        assert get_save_problem(production, ada, credentials=credentials)[0] == "credentials"
     for broker in (
-        letters.broker(production, credentials="env:SECRET_KEY"),
-        letters.broker(production, credentials="file:/etc/passwd"),
+        letters.create_broker(production, credentials="env:SECRET_KEY"),
+        letters.create_broker(production, credentials="file:/etc/passwd"),
     ):
         with (
             pytest.raises(Unreachable, match="is not an allowed folder for broker passwords"),
@@ -175,62 +185,65 @@ def test_passwords_stand_where_nothing_else_of_ours_does(production: Environment
             pytest.fail("It was opened.")
 
 
-def test_a_name_is_taken_once(production: Environment, ada: Person) -> None:
-    named(production, ada)
-    assert refusal(production, ada) == ("slug", "already exists in Production")
+def test_broker_slug_is_unique_per_environment(production: Environment, ada: Person) -> None:
+    save_broker(production, ada)
+    assert get_save_problem(production, ada) == ("slug", "already exists in Production")
 
 
-def test_where_nothing_is_allowed_the_refusal_says_what_to_add(production: Environment, settings: Any) -> None:
+def test_blocked_network_error_names_the_setting_to_add(production: Environment, settings: Any) -> None:
     settings.BROKER_NETWORKS = [(ipaddress.ip_network("10.0.0.0/8"), 5672)]
-    broker = letters.broker(production, kind="rabbitmq", url="amqp://localhost:5672")
-    with pytest.raises(BrokerError) as refused, connections.open(broker, "dead", "quorum"):
+    broker = letters.create_broker(production, kind="rabbitmq", url="amqp://localhost:5672")
+    with pytest.raises(BrokerError) as raised, connections.open(broker, "dead", "quorum"):
         pytest.fail("It was opened.")
-    assert "Connections there are not allowed: add " in str(refused.value)
-    assert ":5672 to BROKER_NETWORKS." in str(refused.value)
+    assert "Connections there are not allowed: add " in str(raised.value)
+    assert ":5672 to BROKER_NETWORKS." in str(raised.value)
     assert set(connections.list_missing_networks(broker)) <= {"127.0.0.1/32:5672", "[::1/128]:5672"}
 
 
-def test_another_port_or_a_wrapped_address_is_another_door(production: Environment, settings: Any) -> None:
+def test_allowed_networks_check_the_port_and_unwrap_mapped_addresses(production: Environment, settings: Any) -> None:
     settings.BROKER_NETWORKS = [(ipaddress.ip_network("127.0.0.1/32"), 5672)]
-    doors = {
+    blocked_by_url = {
         "amqp://127.0.0.1": [],
         "amqp://[::ffff:127.0.0.1]:5672": [],
         "amqp://127.0.0.1:5673": ["127.0.0.1/32:5673"],
         "amqps://127.0.0.1": ["127.0.0.1/32:5671"],
     }
-    for url, missing in doors.items():
-        assert connections.list_missing_networks(letters.broker(production, kind="rabbitmq", url=url)) == missing
-    kafka = letters.broker(production, kind="kafka", url="kafka://127.0.0.1:5672,10.0.0.1")
+    for url, missing in blocked_by_url.items():
+        assert connections.list_missing_networks(letters.create_broker(production, kind="rabbitmq", url=url)) == missing
+    kafka = letters.create_broker(production, kind="kafka", url="kafka://127.0.0.1:5672,10.0.0.1")
     assert connections.list_missing_networks(kafka) == ["10.0.0.1/32:9092"]
 
 
-def test_sockets_of_others_are_not_reached(production: Environment, settings: Any) -> None:
+def test_unlisted_sockets_are_refused(production: Environment, settings: Any) -> None:
     settings.BROKER_SOCKETS = []
-    broker = letters.broker(production, url=settings.REDIS_URL)
+    broker = letters.create_broker(production, url=settings.REDIS_URL)
     with pytest.raises(connections.BlockedConnectionError), connections.open(broker, "dead"):
         pytest.fail("It was opened.")
 
 
-def test_no_refusal_tells_the_password(
+def test_errors_never_contain_the_password(
     production: Environment, settings: Any, tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     settings.BROKER_SECRETS = str(tmp_path)
     (tmp_path / "valkey").write_text(f"registry:{PASSWORD}\n")
-    broker = letters.broker(production, url="redis://127.0.0.1:1/0", credentials=f"file:{tmp_path}/valkey")
-    with pytest.raises(Unreachable) as refused, connections.open(broker, "dead"):
+    broker = letters.create_broker(production, url="redis://127.0.0.1:1/0", credentials=f"file:{tmp_path}/valkey")
+    with pytest.raises(Unreachable) as raised, connections.open(broker, "dead"):
         pytest.fail("It was opened.")
-    said = f"{refused.value}{refused.value.__cause__}{caplog.text}"
-    assert "horse" not in said
-    with pytest.raises(BrokerError) as repeated, connections.open(_unix(production, broker.credentials), "dead"):
+    output = f"{raised.value}{raised.value.__cause__}{caplog.text}"
+    assert "horse" not in output
+    with (
+        pytest.raises(BrokerError) as repeated,
+        connections.open(_create_socket_broker(production, broker.credentials), "dead"),
+    ):
         raise BrokerError(f"The server was told {PASSWORD} and correct%2Fhorse%3Abattery%40staple.")
     assert str(repeated.value) == "The server was told … and …."
 
 
-def _unix(production: Environment, credentials: str) -> Broker:
-    return letters.broker(production, url=settings.REDIS_URL, credentials=credentials)
+def _create_socket_broker(production: Environment, credentials: str) -> Broker:
+    return letters.create_broker(production, url=settings.REDIS_URL, credentials=credentials)
 
 
-def test_a_missing_password_is_said_to_be_missing(production: Environment) -> None:
-    broker = letters.broker(production, credentials="env:BROKER_NOT_THERE")
+def test_missing_password_is_reported(production: Environment) -> None:
+    broker = letters.create_broker(production, credentials="env:BROKER_NOT_THERE")
     with pytest.raises(Unreachable, match="BROKER_NOT_THERE is not set"), connections.open(broker, "dead"):
         pytest.fail("It was opened.")

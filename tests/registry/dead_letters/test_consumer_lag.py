@@ -18,9 +18,9 @@ TOPIC = "orders.events"
 
 @pytest.fixture
 def design_document() -> dict[str, Any]:
-    document = letters.document()
+    document = letters.build_document()
     changed = {"broker": "streams", "consumer_groups": ["payment-workers", "unknown"]}
-    document["topics"] = [each | changed for each in document["topics"]]
+    document["topics"] = [topic | changed for topic in document["topics"]]
     return document
 
 
@@ -35,7 +35,7 @@ def stream() -> Any:
         client.delete(TOPIC)
 
 
-def counted() -> dict[str, int | None]:
+def measure_lags() -> dict[str, int | None]:
     consumer_lag.count_lags()
     return dict(ConsumerLag.objects.values_list("consumer_group", "messages"))
 
@@ -43,17 +43,17 @@ def counted() -> dict[str, int | None]:
 def test_groups_of_records_in_force_are_counted_and_published(
     approved: Integration, catalog: Catalog, ada: Person, stream: Any, client: Client
 ) -> None:
-    assert counted() == {}, "no broker is connected"
+    assert measure_lags() == {}, "no broker is connected"
     production = catalog.environments["production"]
     broker = connections.save(
         slug="streams", environment=production, kind="redis-streams", url=settings.REDIS_URL, by=ada
     )
-    assert counted() == {"payment-workers": 3, "unknown": None}
-    lags = {each.environment.slug: each.consumer_lag for each in current.load_by_environment(approved)}
+    assert measure_lags() == {"payment-workers": 3, "unknown": None}
+    lags = {status.environment.slug: status.consumer_lag for status in current.load_by_environment(approved)}
     assert lags == {"local": None, "staging": None, "production": 3}
     labels = f'consumer_group="payment-workers",environment="production",integration="{approved.slug}",topic="{TOPIC}"'
     assert f"registry_consumer_lag{{{labels}}} 3.0" in client.get("/metrics").content.decode()
     stream.delete(TOPIC)
-    assert counted() == {"payment-workers": None, "unknown": None}
+    assert measure_lags() == {"payment-workers": None, "unknown": None}
     type(broker).objects.update(is_active=False)
-    assert counted() == {}
+    assert measure_lags() == {}

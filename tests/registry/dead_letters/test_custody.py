@@ -24,15 +24,15 @@ pytestmark = pytest.mark.brokers
 TWINS = 12
 
 
-class Killed(BaseException):
+class SimulatedKill(BaseException):
     """Simulates SIGKILL. The registry's code never catches it."""
 
 
 @pytest.fixture
 def world(urls: dict[object, str]) -> Iterator[QuorumWorld]:
-    made = QuorumWorld(urls[servers.rabbitmq])
-    yield made
-    made.close()
+    quorum_world = QuorumWorld(urls[servers.run_rabbitmq])
+    yield quorum_world
+    quorum_world.close()
 
 
 @pytest.fixture
@@ -43,16 +43,16 @@ def queue(world: QuorumWorld, approved: Integration, ops: Person, monkeypatch: p
     place = world.place()
     for _ in range(TWINS):
         world.put_bare(place, b"the same")
-    at = letters.broker(
+    broker = letters.create_broker(
         Environment.objects.get(slug="production"),
         kind="rabbitmq",
         url=f"amqp://{host}",
         credentials="env:BROKER_TESTS",
     )
-    return letters.source(approved, at, by=ops, place=place.name, place_kind="quorum", mode="consume")
+    return letters.create_source(approved, broker, by=ops, place=place.name, place_kind="quorum", mode="consume")
 
 
-def taken_in(queue: DeadLetterSource) -> int:
+def collect_after_lease_expiry(queue: DeadLetterSource) -> int:
     """Let another worker collect the messages after the lease of the killed one has expired. Return their number."""
     DeadLetterSource.objects.filter(pk=queue.pk).update(lease_until=timezone.now())
     deadline = time.monotonic() + 20
@@ -65,80 +65,80 @@ def taken_in(queue: DeadLetterSource) -> int:
             return count
 
 
-def test_equal_letters_are_as_many_when_the_reader_dies_before_its_commit(
+def test_identical_letters_survive_a_kill_before_commit(
     queue: DeadLetterSource, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with monkeypatch.context() as patch:
-        patch.setattr(message_store, "store", dies)
-        with pytest.raises(Killed):
+        patch.setattr(message_store, "store", crash)
+        with pytest.raises(SimulatedKill):
             collecting.collect(queue.pk)
     assert DeadLetter.objects.count() == 0
-    assert taken_in(queue) == TWINS
+    assert collect_after_lease_expiry(queue) == TWINS
     assert (DeadLetter.objects.count(), ledger.count_imbalance()) == (TWINS, 0)
 
 
-def test_equal_letters_are_as_many_when_the_reader_dies_between_commit_and_acknowledgement(
+def test_identical_letters_survive_a_kill_between_commit_and_acknowledgement(
     queue: DeadLetterSource,
 ) -> None:
-    with pytest.raises(Killed):
-        commit_and_die(queue, 5)
-    assert taken_in(queue) == TWINS - 5
+    with pytest.raises(SimulatedKill):
+        commit_and_crash(queue, 5)
+    assert collect_after_lease_expiry(queue) == TWINS - 5
     assert (DeadLetter.objects.count(), ledger.count_imbalance()) == (TWINS, 0)
-    assert len({each.wire_id for each in DeadLetter.objects.all()}) == TWINS
+    assert len({letter.wire_id for letter in DeadLetter.objects.all()}) == TWINS
 
 
-def test_one_letter_with_an_id_tells_that_its_whole_batch_is_back_however_many_readers_died(
+def test_known_message_id_identifies_a_redelivered_batch_after_many_kills(
     queue: DeadLetterSource, world: QuorumWorld
 ) -> None:
-    world.put(queue_place(queue), (b"another", (), None, "evt-1"))
-    with pytest.raises(Killed):
-        commit_and_die(queue, TWINS + 1)
+    world.put(get_queue_place(queue), (b"another", (), None, "evt-1"))
+    with pytest.raises(SimulatedKill):
+        commit_and_crash(queue, TWINS + 1)
     for _ in range(3):
-        noted_and_died(queue)
-    assert taken_in(queue) == 0
+        expect_and_crash(queue)
+    assert collect_after_lease_expiry(queue) == 0
     assert (DeadLetter.objects.count(), ledger.count_imbalance()) == (TWINS + 1, 0)
 
 
-def test_letters_equal_to_those_of_an_acknowledged_batch_are_new(queue: DeadLetterSource, world: QuorumWorld) -> None:
-    world.put(queue_place(queue), (b"another", (), None, "evt-1"))
-    with pytest.raises(Killed):
-        commit_and_die(queue, TWINS + 1, acknowledges=True)
+def test_letters_identical_to_an_acknowledged_batch_are_new(queue: DeadLetterSource, world: QuorumWorld) -> None:
+    world.put(get_queue_place(queue), (b"another", (), None, "evt-1"))
+    with pytest.raises(SimulatedKill):
+        commit_and_crash(queue, TWINS + 1, acknowledges=True)
     for _ in range(5):
-        world.put_bare(queue_place(queue), b"the same")
-    assert taken_in(queue) == 5
+        world.put_bare(get_queue_place(queue), b"the same")
+    assert collect_after_lease_expiry(queue) == 5
     assert (DeadLetter.objects.count(), ledger.count_imbalance()) == (TWINS + 6, 0)
 
 
-def test_a_second_death_with_the_id_and_headers_of_the_first_is_not_acknowledged_and_lost(
+def test_second_failure_with_the_same_id_and_headers_is_stored(
     queue: DeadLetterSource, world: QuorumWorld, ops: Person
 ) -> None:
-    died = (b"another", (("error", "Timeout"),), None, "evt-1")
-    world.put(queue_place(queue), died)
-    assert taken_in(queue) == TWINS + 1
+    message = (b"another", (("error", "Timeout"),), None, "evt-1")
+    world.put(get_queue_place(queue), message)
+    assert collect_after_lease_expiry(queue) == TWINS + 1
     first = DeadLetter.objects.get(wire_id="evt-1")
-    letters.sent_again(first, by=ops)
-    world.put(queue_place(queue), died)
-    assert taken_in(queue) == 1
-    told = DeadLetter.objects.filter(wire_id="evt-1").order_by("pk").values_list("state", "parent")
-    assert (list(told), ledger.count_imbalance()) == ([("returned", None), ("parked", first.pk)], 0)
+    letters.create_redrive_attempt(first, by=ops)
+    world.put(get_queue_place(queue), message)
+    assert collect_after_lease_expiry(queue) == 1
+    rows = DeadLetter.objects.filter(wire_id="evt-1").order_by("pk").values_list("state", "parent")
+    assert (list(rows), ledger.count_imbalance()) == ([("returned", None), ("parked", first.pk)], 0)
 
 
-def test_what_a_dead_reader_held_comes_back_in_its_order(queue: DeadLetterSource, world: QuorumWorld) -> None:
+def test_killed_readers_messages_are_redelivered_in_order(queue: DeadLetterSource, world: QuorumWorld) -> None:
     place = world.place()
     world.put(place, *((b"%d" % number, (), None, f"evt-{number}") for number in range(9)))
     for _ in range(6):
         reader = RabbitMQ(place)
-        with reader.take(9) as taken:
+        with reader.take(9) as batch:
             reader.connection.transport.sock.shutdown(socket.SHUT_RDWR)
         reader.connection.collect()
-        assert [each.body for each in taken.messages] == [b"%d" % number for number in range(9)]
+        assert [message.body for message in batch.messages] == [b"%d" % number for number in range(9)]
 
 
-def queue_place(queue: DeadLetterSource) -> Place:
+def get_queue_place(queue: DeadLetterSource) -> Place:
     return Place(queue.broker.url, queue.place, "quorum")
 
 
-def noted_and_died(queue: DeadLetterSource) -> None:
+def expect_and_crash(queue: DeadLetterSource) -> None:
     """Simulate a reader that recorded what it expects to receive, and was killed before that."""
     DeadLetterSource.objects.filter(pk=queue.pk).update(lease_until=timezone.now())
     reader = leases.claim(queue.pk)
@@ -146,29 +146,27 @@ def noted_and_died(queue: DeadLetterSource) -> None:
     message_store.expect_redelivery(reader)
 
 
-def commit_and_die(queue: DeadLetterSource, count: int, *, acknowledges: bool = False) -> None:
+def commit_and_crash(queue: DeadLetterSource, count: int, *, acknowledges: bool = False) -> None:
     reader = leases.claim(queue.pk)
     assert reader is not None
     with (
         connections.open(reader.source.broker, queue.place, "quorum") as broker,
-        broker.take(count, on_exclusive=lambda: message_store.expect_redelivery(reader)) as taken,
+        broker.take(count, on_exclusive=lambda: message_store.expect_redelivery(reader)) as batch,
     ):
-        assert message_store.store(reader, taken.messages).letters == count
+        assert message_store.store(reader, batch.messages).letters == count
         if acknowledges:
-            taken.acknowledge()
-        dies()
+            batch.acknowledge()
+        crash()
 
 
-def dies(*_: object, **__: object) -> None:
-    raise Killed
+def crash(*_: object, **__: object) -> None:
+    raise SimulatedKill
 
 
-def test_what_nobody_foresaw_is_not_tried_again_every_few_seconds(
-    queue: DeadLetterSource, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_unexpected_error_delays_the_next_read(queue: DeadLetterSource, monkeypatch: pytest.MonkeyPatch) -> None:
     """A queue counts each delivery, and some drop a message after twenty."""
     with monkeypatch.context() as patch:
-        patch.setattr(message_store, "store", fails)
+        patch.setattr(message_store, "store", raise_data_error)
         assert collecting.collect(queue.pk) == 0
     queue.refresh_from_db()
     assert queue.trouble == (
@@ -178,8 +176,8 @@ def test_what_nobody_foresaw_is_not_tried_again_every_few_seconds(
     assert collecting.collect_all() == 0
     assert queue.lease_until is not None
     assert queue.lease_until > timezone.now() + timedelta(minutes=9)
-    assert taken_in(queue) == TWINS
+    assert collect_after_lease_expiry(queue) == TWINS
 
 
-def fails(*_: object, **__: object) -> None:
+def raise_data_error(*_: object, **__: object) -> None:
     raise DataError

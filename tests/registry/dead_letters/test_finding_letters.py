@@ -24,109 +24,109 @@ from tests.states import shared_fixture
 @shared_fixture
 def source(approved: Integration, ops: Person) -> DeadLetterSource:
     production = Environment.objects.get(slug="production")
-    return letters.source(approved, letters.broker(production), by=ops, searchable=["tenant", "customer.id"])
+    return letters.create_source(
+        approved, letters.create_broker(production), by=ops, searchable=["tenant", "customer.id"]
+    )
 
 
-def found(source: DeadLetterSource, **asked: Any) -> list[DeadLetter]:
+def search(source: DeadLetterSource, **asked: Any) -> list[DeadLetter]:
     """Return the messages of all pages, with one per page. Reading the pages backwards must give the same result."""
     state, selector = asked.pop("state", ""), Selector(**asked)
-    forth: list[DeadLetter] = []
+    forward: list[DeadLetter] = []
     page = selector.page(source, state=state, size=1)
     while page.next:
-        forth += page.rows
+        forward += page.rows
         page = selector.page(source, state=state, cursor=page.next, size=1)
-    forth += page.rows
-    back = list(page.rows)
+    forward += page.rows
+    backward = list(page.rows)
     while page.previous:
         page = selector.page(source, state=state, cursor=page.previous, size=1)
-        back = page.rows + back
-    assert back == forth
-    assert set(selector.select(source).filter(**({"state": state} if state else {}))) == set(forth)
-    return forth
+        backward = page.rows + backward
+    assert backward == forward
+    assert set(selector.select(source).filter(**({"state": state} if state else {}))) == set(forward)
+    return forward
 
 
 @pytest.mark.parametrize("nearby", [1, 5_000])
-def test_letters_are_found_by_whatever_is_known_of_them(
+def test_letters_can_be_filtered_by_every_property(
     source: DeadLetterSource, approved: Integration, ops: Person, monkeypatch: pytest.MonkeyPatch, nearby: int
 ) -> None:
     monkeypatch.setattr(pages, "MAX_SCANNED_ROWS", nearby)
     now = timezone.now()
-    told: dict[str, Any] = {
+    fields: dict[str, Any] = {
         "error_class": "HolidayError",
         "event_type": "order.placed",
         "message": "Bank holiday: 100% of it",
         "facts": {"tenant": "nl", "customer.id": "c-7"},
     }
-    old = letters.letter(source, **told, key=b"k-1", died_at=now - timedelta(days=2))
-    mine = letters.letter(source, assignee=ops, facts={"tenant": "nl"}, died_at=now - timedelta(hours=2))
-    new = letters.letter(source, **told | {"facts": {"tenant": "de"}}, died_at=now - timedelta(hours=1))
-    parked = letters.letter(source, message="None of these", died_at=now)
+    old = letters.create_letter(source, **fields, key=b"k-1", died_at=now - timedelta(days=2))
+    assigned = letters.create_letter(source, assignee=ops, facts={"tenant": "nl"}, died_at=now - timedelta(hours=2))
+    new = letters.create_letter(source, **fields | {"facts": {"tenant": "de"}}, died_at=now - timedelta(hours=1))
+    parked = letters.create_letter(source, message="None of these", died_at=now)
     ledger.move(parked, DeadLetter.State.PARKED)
-    elsewhere = letters.source(approved, source.broker, by=ops)
-    letters.letter(elsewhere, **told, key=b"k-1", assignee=ops)
+    elsewhere = letters.create_source(approved, source.broker, by=ops)
+    letters.create_letter(elsewhere, **fields, key=b"k-1", assignee=ops)
     cases: list[tuple[dict[str, Any], list[DeadLetter]]] = [
-        ({}, [parked, new, mine, old]),
-        ({"state": "open"}, [new, mine, old]),
+        ({}, [parked, new, assigned, old]),
+        ({"state": "open"}, [new, assigned, old]),
         ({"group": new.group_id}, [new, old]),
         ({"group": new.group_id, "state": "parked"}, []),
         ({"error_class": "HolidayError"}, [new, old]),
         ({"event_type": "order.placed"}, [new, old]),
         ({"ordering_key": "k-1"}, [old]),
-        ({"wire_id": mine.wire_id}, [mine]),
-        ({"assignee": "ops"}, [mine]),
+        ({"wire_id": assigned.wire_id}, [assigned]),
+        ({"assignee": "ops"}, [assigned]),
         ({"assignee": "zoe"}, []),
         ({"assignee": NOBODY}, [parked, new, old]),
-        ({"facts": {"tenant": "nl"}}, [mine, old]),
+        ({"facts": {"tenant": "nl"}}, [assigned, old]),
         ({"facts": {"tenant": "nl", "customer.id": "c-7"}}, [old]),
         ({"facts": {"tenant": "n"}}, []),
-        ({"since": now - timedelta(hours=2), "until": now - timedelta(hours=1)}, [new, mine]),
+        ({"since": now - timedelta(hours=2), "until": now - timedelta(hours=1)}, [new, assigned]),
         ({"q": "HOLIDAY"}, [new, old]),
         ({"q": "100% of"}, [new, old]),
         ({"q": "bank_holiday"}, []),
-        ({"q": mine.wire_id.upper()}, [mine]),
+        ({"q": assigned.wire_id.upper()}, [assigned]),
         ({"q": "k-1"}, [old]),
         ({"q": "holiday", "facts": {"tenant": "de"}, "state": "open"}, [new]),
     ]
-    for asked, expected in cases:
-        assert found(source, **dict(asked)) == expected, asked
+    for filters, expected in cases:
+        assert search(source, **dict(filters)) == expected, filters
 
 
-def test_a_word_of_two_letters_is_not_looked_for(source: DeadLetterSource) -> None:
-    for ask in (Selector.page, Selector.select):
-        with pytest.raises(Invalid) as refused:
-            ask(Selector(q="ab"), source)
-        assert [each.path for each in refused.value.problems] == ["q"]
+def test_two_character_search_is_refused(source: DeadLetterSource) -> None:
+    for query in (Selector.page, Selector.select):
+        with pytest.raises(Invalid) as raised:
+            query(Selector(q="ab"), source)
+        assert [problem.path for problem in raised.value.problems] == ["q"]
 
 
-def test_what_is_hidden_is_not_searched_by(source: DeadLetterSource) -> None:
+def test_masked_fields_are_not_searchable(source: DeadLetterSource) -> None:
     assert sources.list_searchable_names(source) == ["tenant", "customer.id"]
     source.masked = ["customer"]
     assert sources.list_searchable_names(source) == ["tenant"]
     for name in ("customer.id", "order"):
-        with pytest.raises(Invalid) as refused:
+        with pytest.raises(Invalid) as raised:
             Selector(facts={name: "c-7"}).require_searchable(source)
-        assert [each.path for each in refused.value.problems] == [f"facts.{name}"]
+        assert [problem.path for problem in raised.value.problems] == [f"facts.{name}"]
 
 
-def test_facts_are_kept_and_read_again() -> None:
-    asked = Selector(facts={"tenant": "nl"}, assignee=NOBODY)
-    assert Selector.read(asked.kept()) == asked
-    for given in (["tenant"], {"tenant": ""}, {"tenant": "a\nb"}, {str(n): "x" for n in range(11)}):
-        with pytest.raises(Invalid) as refused:
-            Selector.read({"facts": given})
-        assert refused.value.problems[0].path.startswith("facts")
+def test_fact_filters_survive_a_round_trip_and_are_validated() -> None:
+    selector = Selector(facts={"tenant": "nl"}, assignee=NOBODY)
+    assert Selector.read(selector.kept()) == selector
+    for facts in (["tenant"], {"tenant": ""}, {"tenant": "a\nb"}, {str(n): "x" for n in range(11)}):
+        with pytest.raises(Invalid) as raised:
+            Selector.read({"facts": facts})
+        assert raised.value.problems[0].path.startswith("facts")
 
 
-def test_the_words_of_a_letter_follow_it_and_not_its_state(source: DeadLetterSource) -> None:
-    letter = letters.letter(source, error_class="E", reason="R", message="M", wire_id="evt", key=b"k")
+def test_search_words_follow_changes_to_the_letter(source: DeadLetterSource) -> None:
+    letter = letters.create_letter(source, error_class="E", reason="R", message="M", wire_id="evt", key=b"k")
     assert LetterWords.objects.get().words == "E\nR\nM\nevt\nk"
     DeadLetter.objects.update(message="Other")
     assert LetterWords.objects.get(pk=letter.pk).words == "E\nR\nOther\nevt\nk"
 
 
-def test_neither_the_common_nor_the_rare_is_found_by_reading_all(
-    source: DeadLetterSource, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_common_and_rare_searches_use_indexes(source: DeadLetterSource, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(pages, "MAX_SCANNED_ROWS", 100)
     with database.as_owner() as cursor:
         for statement in (fill.GROUP, fill.LETTERS, "ANALYZE registry_deadletter, registry_letterwords"):
@@ -135,7 +135,7 @@ def test_neither_the_common_nor_the_rare_is_found_by_reading_all(
         cursor.execute("SELECT gin_clean_pending_list('letter_found_by'), gin_clean_pending_list('letter_by_words')")
         cursor.execute("SET LOCAL enable_seqscan = off")
     for common in ({"q": "payments"}, {"event_type": "order.placed"}):
-        [_, near] = pages_of(source, common)
+        [_, near] = explain_page(source, common)
         assert "Index Cond: ((source_id = " in near, common
         assert "died_at >=" in near, common
     rare: list[tuple[dict[str, Any], str]] = [
@@ -144,38 +144,40 @@ def test_neither_the_common_nor_the_rare_is_found_by_reading_all(
         ({"error_class": "Error777"}, "letter_found_by"),
         ({"q": "after 899 ms"}, "letter_by_words"),
     ]
-    for asked, index in rare:
-        [_, _, last] = pages_of(source, asked)
-        assert index in last, asked
+    for filters, index in rare:
+        [_, _, last] = explain_page(source, filters)
+        assert index in last, filters
 
 
-def pages_of(source: DeadLetterSource, asked: dict[str, Any]) -> list[str]:
+def explain_page(source: DeadLetterSource, filters: dict[str, Any]) -> list[str]:
     """Return the query plan of each statement for a page."""
     with CaptureQueriesContext(connection) as captured:
-        Selector(**asked).page(source)
-    told = []
+        Selector(**filters).page(source)
+    plans = []
     with connection.cursor() as cursor:
-        for statement in (each["sql"] for each in captured if "died_at" in each["sql"]):
+        for statement in (query["sql"] for query in captured if "died_at" in query["sql"]):
             cursor.execute(f"EXPLAIN {statement}")
-            told.append("\n".join(row for (row,) in cursor.fetchall()))
-    return told
+            plans.append("\n".join(row for (row,) in cursor.fetchall()))
+    return plans
 
 
 @pytest.fixture
 def another() -> Iterator[psycopg.Connection]:
-    with psycopg.connect(**connection.get_connection_params() | {"cursor_factory": None}) as made:
-        yield made
+    with psycopg.connect(**connection.get_connection_params() | {"cursor_factory": None}) as other_connection:
+        yield other_connection
 
 
 @pytest.mark.django_db(transaction=True)
-def test_what_takes_too_long_is_given_up_with_a_word_of_how_to_ask(
+def test_slow_search_times_out_with_advice(
     source: DeadLetterSource, monkeypatch: pytest.MonkeyPatch, another: psycopg.Connection
 ) -> None:
-    letters.letter(source)
+    letters.create_letter(source)
     monkeypatch.setattr("registry.dead_letters.redrives.selector.MAX_MS", 50)
     another.execute("LOCK TABLE registry_deadletter")
-    with pytest.raises(Invalid) as refused:
+    with pytest.raises(Invalid) as raised:
         Selector(q="word").page(source)
     another.rollback()
-    assert [(each.path, each.message) for each in refused.value.problems] == [("q", "matches too many old messages")]
+    assert [(problem.path, problem.message) for problem in raised.value.problems] == [
+        ("q", "matches too many old messages")
+    ]
     assert Selector(q="TimeoutError").page(source).rows

@@ -12,7 +12,7 @@ from tests import letters
 from tests.states import shared_fixture
 
 State = DeadLetter.State
-NEXT: dict[str, frozenset[str]] = {
+TRANSITIONS: dict[str, frozenset[str]] = {
     State.OPEN: frozenset(
         {State.QUEUED, State.UNCERTAIN, State.PARKED, State.ARCHIVED, State.DISCARDED, State.EXPIRED}
     ),
@@ -35,11 +35,11 @@ NEXT: dict[str, frozenset[str]] = {
 @shared_fixture
 def source(approved: Integration, ops: Person) -> DeadLetterSource:
     production = Environment.objects.get(slug="production")
-    return letters.source(approved, letters.broker(production), by=ops)
+    return letters.create_source(approved, letters.create_broker(production), by=ops)
 
 
-def test_a_step_is_taken_once_however_many_try(source: DeadLetterSource, ops: Person) -> None:
-    letter = letters.letter(source)
+def test_concurrent_moves_apply_only_once(source: DeadLetterSource, ops: Person) -> None:
+    letter = letters.create_letter(source)
     stale = DeadLetter.objects.get(pk=letter.pk)
     assert ledger.move(letter, State.PARKED, by=ops, reason="Broken for good")
     assert not ledger.move(stale, State.ARCHIVED, by=ops)
@@ -48,18 +48,18 @@ def test_a_step_is_taken_once_however_many_try(source: DeadLetterSource, ops: Pe
 
 
 def test_the_database_writes_the_history(source: DeadLetterSource, ops: Person) -> None:
-    letter = letters.letter(source)
+    letter = letters.create_letter(source)
     ledger.move(letter, State.PARKED, by=ops, reason="Broken for good")
     ledger.move(letter, State.OPEN, reason="Mended")
-    told = letter.moves.values_list("version", "was", "became", "by__username", "why")
-    assert list(told) == [
+    history = letter.moves.values_list("version", "was", "became", "by__username", "why")
+    assert list(history) == [
         (1, "", "open", None, ""),
         (2, "open", "parked", "ops", "Broken for good"),
         (3, "parked", "open", None, "Mended"),
     ]
 
 
-def test_the_database_knows_the_same_steps(db: None) -> None:
+def test_database_allows_the_same_transitions(db: None) -> None:
     with connection.cursor() as cursor:
         cursor.execute(
             "SELECT was, became FROM unnest(%s::text[]) was, unnest(%s::text[]) became"
@@ -67,12 +67,14 @@ def test_the_database_knows_the_same_steps(db: None) -> None:
             [State.values, State.values],
         )
         allowed = set(cursor.fetchall())
-    assert allowed == {(str(was), str(became)) for was, after in NEXT.items() for became in after}
+    assert allowed == {
+        (str(old_state), str(new_state)) for old_state, next_states in TRANSITIONS.items() for new_state in next_states
+    }
 
 
-def test_no_other_step_is_taken(source: DeadLetterSource) -> None:
-    letter = letters.letter(source)
-    for state in set(State.values) - {str(each) for each in NEXT[State.OPEN]} - {State.OPEN}:
+def test_other_transitions_are_refused(source: DeadLetterSource) -> None:
+    letter = letters.create_letter(source)
+    for state in set(State.values) - {str(next_state) for next_state in TRANSITIONS[State.OPEN]} - {State.OPEN}:
         with pytest.raises(IntegrityError, match="letter_moves_as_it_may"), transaction.atomic():
             ledger.move(DeadLetter.objects.get(pk=letter.pk), state)
 
@@ -88,50 +90,53 @@ def test_no_other_step_is_taken(source: DeadLetterSource) -> None:
         "UPDATE registry_deadletter SET state = 'parked'",
     ],
 )
-def test_what_happened_cannot_be_rewritten(source: DeadLetterSource, as_owner: None, statement: str) -> None:
-    letters.letter(source)
+def test_history_cannot_be_rewritten(source: DeadLetterSource, as_owner: None, statement: str) -> None:
+    letters.create_letter(source)
     with pytest.raises(IntegrityError), transaction.atomic(), connection.cursor() as cursor:
         cursor.execute(statement)
 
 
-def test_the_same_letter_is_taken_in_once_and_equal_ones_without_an_id_each(source: DeadLetterSource) -> None:
-    letters.letter(source, identity="7")
+def test_identity_is_unique_except_for_letters_without_an_id(source: DeadLetterSource) -> None:
+    letters.create_letter(source, identity="7")
     with pytest.raises(IntegrityError, match="letter_once_per_identity"), transaction.atomic():
-        letters.letter(source, identity="7")
+        letters.create_letter(source, identity="7")
     for _ in range(2):
-        letters.letter(source, id_kind=DeadLetter.IdKind.WEAK, identity="")
+        letters.create_letter(source, id_kind=DeadLetter.IdKind.WEAK, identity="")
     assert source.letters.count() == 3
 
 
-def test_one_letter_of_a_key_is_on_its_way_at_a_time(source: DeadLetterSource) -> None:
-    first, second = (letters.letter(source, key=b"order-1") for _ in range(2))
-    for each in (first, second):
-        assert ledger.move(each, State.QUEUED)
+def test_only_one_letter_per_key_is_in_flight(source: DeadLetterSource) -> None:
+    first, second = (letters.create_letter(source, key=b"order-1") for _ in range(2))
+    for letter in (first, second):
+        assert ledger.move(letter, State.QUEUED)
     assert ledger.move(first, State.PUBLISHING)
     with pytest.raises(IntegrityError, match="letter_one_in_flight_per_key"), transaction.atomic():
         ledger.move(second, State.PUBLISHING)
 
 
-def test_the_books_balance_until_something_is_lost(source: DeadLetterSource) -> None:
+def test_ledger_balances_until_a_letter_is_lost(source: DeadLetterSource) -> None:
     for _ in range(3):
-        letters.letter(source)
+        letters.create_letter(source)
     assert ledger.count_imbalance() == 0
     DeadLetterSource.objects.update(harvested=5)
     [balance] = ledger.list_balances()
     assert (balance.harvested, balance.total, balance.missing, balance.imbalance) == (5, 3, 2, 2)
 
 
-def test_a_letter_being_sent_without_an_attempt_is_told(source: DeadLetterSource) -> None:
-    letter = letters.letter(source)
+def test_sending_without_an_attempt_unbalances_the_ledger(source: DeadLetterSource) -> None:
+    letter = letters.create_letter(source)
     for state in (State.QUEUED, State.PUBLISHING):
         ledger.move(letter, state)
         assert ledger.count_imbalance() == 1
 
 
-def test_many_take_the_same_step_at_once(source: DeadLetterSource, ops: Person) -> None:
-    made = [letters.letter(source) for _ in range(3)]
-    ledger.move(made[0], State.PARKED)
+def test_many_letters_move_at_once(source: DeadLetterSource, ops: Person) -> None:
+    dead_letters = [letters.create_letter(source) for _ in range(3)]
+    ledger.move(dead_letters[0], State.PARKED)
     at = timezone.now()
-    assert ledger.move_all([each.pk for each in made], State.OPEN, State.ARCHIVED, by=ops, reason="Old", at=at) == 2
+    assert (
+        ledger.move_all([letter.pk for letter in dead_letters], State.OPEN, State.ARCHIVED, by=ops, reason="Old", at=at)
+        == 2
+    )
     states = list(source.letters.order_by("pk").values_list("state", "version", "moved_at"))
     assert states[1:] == list(itertools.repeat(("archived", 2, at), 2))

@@ -17,20 +17,20 @@ ORDER = {
 MASKED = ("customer.email", "$.items[*].card", "X-User")
 
 
-def shown(body: Any, headers: Any = (), masked: Any = MASKED) -> masking.MaskedPayload:
+def mask_message(body: Any, headers: Any = (), masked: Any = MASKED) -> masking.MaskedPayload:
     raw = body if isinstance(body, bytes) else json.dumps(body).encode()
     return masking.mask_payload(PlainPayload(raw, headers), masked)
 
 
 def test_fields_and_headers_are_hidden_and_named() -> None:
-    found = shown(ORDER, (("x-user", "ann"), ("traceparent", "00-1")))
-    assert json.loads(found.body) == {
+    masked = mask_message(ORDER, (("x-user", "ann"), ("traceparent", "00-1")))
+    assert json.loads(masked.body) == {
         "id": 7,
         "customer": {"email": HIDDEN, "name": "Ann"},
         "items": [{"card": HIDDEN}, {"card": HIDDEN}],
     }
-    assert found.hidden == ("body/customer/email", "body/items/0/card", "body/items/1/card", "headers/x-user")
-    assert found.headers == (MaskedHeader("x-user", HIDDEN, True), MaskedHeader("traceparent", "00-1"))
+    assert masked.hidden == ("body/customer/email", "body/items/0/card", "body/items/1/card", "headers/x-user")
+    assert masked.headers == (MaskedHeader("x-user", HIDDEN, True), MaskedHeader("traceparent", "00-1"))
 
 
 @pytest.mark.parametrize(
@@ -51,9 +51,9 @@ def test_fields_and_headers_are_hidden_and_named() -> None:
     ],
 )
 def test_no_form_of_a_body_leaks(body: Any) -> None:
-    found = shown(body)
-    assert "ann@example.com" not in found.body
-    assert found.hidden
+    masked = mask_message(body)
+    assert "ann@example.com" not in masked.body
+    assert masked.hidden
 
 
 @pytest.mark.parametrize(
@@ -65,33 +65,35 @@ def test_no_form_of_a_body_leaks(body: Any) -> None:
         ["kept", b'{"customer": {"email": "ann@example.com"}}'],
     ],
 )
-def test_no_header_leaks_what_it_holds_as_text(value: Any) -> None:
-    found = shown({}, (("x-original-body", value), ("x-plain", "kept")))
-    assert [each.is_hidden for each in found.headers] == [True, False]
-    assert "ann@example.com" not in str(found.headers)
-    assert found.hidden == ("headers/x-original-body",)
+def test_headers_with_embedded_json_or_xml_are_masked(value: Any) -> None:
+    masked = mask_message({}, (("x-original-body", value), ("x-plain", "kept")))
+    assert [header.is_hidden for header in masked.headers] == [True, False]
+    assert "ann@example.com" not in str(masked.headers)
+    assert masked.hidden == ("headers/x-original-body",)
     assert "ann@example.com" not in str(Mask(MASKED).apply_to_headers((("x-original-body", value),)))
-    assert shown({}, (("x-original-body", value),), masked=()).headers[0].value == masking.format_header_value(value)
+    assert mask_message({}, (("x-original-body", value),), masked=()).headers[0].value == masking.format_header_value(
+        value
+    )
 
 
-def test_what_hides_nothing_shows_all() -> None:
-    assert shown(b"<a/>", masked=()) == masking.MaskedPayload("<a/>", "text")
-    assert shown(b"\xff\x00", masked=()) == masking.MaskedPayload("ff 00", "bytes")
-    assert shown({"a": "\u202e"}, masked=()).body == '{\n  "a": "\u202e"\n}'
-    assert shown(b"", masked=MASKED) == masking.MaskedPayload("", "text")
+def test_empty_mask_shows_the_whole_body() -> None:
+    assert mask_message(b"<a/>", masked=()) == masking.MaskedPayload("<a/>", "text")
+    assert mask_message(b"\xff\x00", masked=()) == masking.MaskedPayload("ff 00", "bytes")
+    assert mask_message({"a": "\u202e"}, masked=()).body == '{\n  "a": "\u202e"\n}'
+    assert mask_message(b"", masked=MASKED) == masking.MaskedPayload("", "text")
 
 
 def test_a_long_body_is_cut() -> None:
-    found = shown(b"x" * (masking.MAX_SHOWN_LENGTH + 1), masked=())
-    assert (len(found.body), found.is_cut) == (masking.MAX_SHOWN_LENGTH, True)
+    masked = mask_message(b"x" * (masking.MAX_SHOWN_LENGTH + 1), masked=())
+    assert (len(masked.body), masked.is_cut) == (masking.MAX_SHOWN_LENGTH, True)
 
 
 def test_each_hidden_value_is_found_by_its_path() -> None:
     opened = PlainPayload(
         json.dumps({**ORDER, "a/b": {"~": {"secret": 1}}}).encode(), (("X-User", b"ann"), ("n", {"x": [1]}))
     )
-    found = masking.mask_payload(opened, ("secret", *MASKED, "n"))
-    assert {path: masking.get_value_at(opened, path) for path in found.hidden} == {
+    masked = masking.mask_payload(opened, ("secret", *MASKED, "n"))
+    assert {path: masking.get_value_at(opened, path) for path in masked.hidden} == {
         "body/customer/email": "ann@example.com",
         "body/items/0/card": "4111",
         "body/items/1/card": "5500",
@@ -99,9 +101,9 @@ def test_each_hidden_value_is_found_by_its_path() -> None:
         "headers/X-User": "ann",
         "headers/n": '{"x": [1]}',
     }
-    for nowhere in ("body/nowhere", "body/items/9/card", "body/items/x", "headers/none"):
-        assert masking.get_value_at(opened, nowhere) is None
+    for missing_path in ("body/nowhere", "body/items/9/card", "body/items/x", "headers/none"):
+        assert masking.get_value_at(opened, missing_path) is None
 
 
-def test_a_mask_of_nothing_hides_nothing() -> None:
+def test_blank_mask_is_empty() -> None:
     assert not Mask(["", " "])

@@ -23,11 +23,11 @@ TOPICS_OF_SAMPLES = {
 }
 
 
-def compare(headers: Any, topic: str, kind: str = "kafka", **more: Any) -> Origin:
-    return compare_origin(read_hops(tuple(headers), kind), Destination(kind, topic, **more))
+def compare(headers: Any, topic: str, kind: str = "kafka", **options: Any) -> Origin:
+    return compare_origin(read_hops(tuple(headers), kind), Destination(kind, topic, **options))
 
 
-def deaths(*entries: tuple[str, str, str, str]) -> Any:
+def build_x_death(*entries: tuple[str, str, str, str]) -> Any:
     """Return x-death for these queues, reasons, exchanges and routing keys, the latest first."""
     table = [
         {"queue": queue, "reason": reason, "exchange": exchange, "routing-keys": [key]}
@@ -37,9 +37,9 @@ def deaths(*entries: tuple[str, str, str, str]) -> Any:
 
 
 @pytest.mark.parametrize("kind", ["kafka", "rabbitmq", "nats", "redis-streams", "sqs"])
-@pytest.mark.parametrize("name", samples.names())
+@pytest.mark.parametrize("name", samples.list_names())
 def test_each_convention_agrees_with_its_topic_and_contradicts_another(name: str, kind: str) -> None:
-    headers = samples.headers(samples.sample(name)["headers"])
+    headers = samples.decode_headers(samples.load(name)["headers"])
     if name in TOPICS_OF_SAMPLES:
         assert compare(headers, TOPICS_OF_SAMPLES[name], kind).conflict == ""
         assert compare(headers, "payments", kind).conflict
@@ -68,7 +68,7 @@ def test_failures_are_followed_back_through_retry_topics(topics: list[str], conf
     assert compare(headers, "orders", place="errors", aliases=["slow-lane"]).conflict == conflict
 
 
-def test_the_partition_is_that_in_the_destination() -> None:
+def test_partition_is_taken_from_the_destination_topic() -> None:
     main, retry = [(DLT, b"orders"), (PARTITION, pack(">i", 5))], [(DLT, b"orders-retry"), (PARTITION, pack(">i", 0))]
     assert compare(main + retry, "orders").partition == 5
     assert compare(retry, "orders").partition is None
@@ -82,11 +82,15 @@ SPRING = [("x-original-exchange", "shop"), ("x-original-routingKey", "order.canc
 @pytest.mark.parametrize(
     ("headers", "topic", "origin"),
     [
-        (deaths(REJECTED), "shop:order.created", Origin("", "order.cancelled")),
-        (deaths(("later", "expired", "requeue", "billing"), REJECTED), "shop", Origin("", "order.cancelled")),
-        (deaths(("billing", "rejected", "work", "a"), ("later", "expired", "shop", "b")), "shop", Origin("", "b")),
-        (deaths(REJECTED), "payments:order.cancelled", Origin("exchange shop")),
-        (deaths(("billing", "rejected", "", "billing")), "shop:order.created", Origin("billing")),
+        (build_x_death(REJECTED), "shop:order.created", Origin("", "order.cancelled")),
+        (build_x_death(("later", "expired", "requeue", "billing"), REJECTED), "shop", Origin("", "order.cancelled")),
+        (
+            build_x_death(("billing", "rejected", "work", "a"), ("later", "expired", "shop", "b")),
+            "shop",
+            Origin("", "b"),
+        ),
+        (build_x_death(REJECTED), "payments:order.cancelled", Origin("exchange shop")),
+        (build_x_death(("billing", "rejected", "", "billing")), "shop:order.created", Origin("billing")),
         (SPRING, "shop:order.created", Origin("", "order.cancelled")),
         (SPRING, "payments", Origin("exchange shop")),
         ([("NServiceBus.FailedQ", "Sales")], "Sales", Origin("")),
@@ -102,16 +106,16 @@ def test_an_exchange_is_compared_with_the_original_exchange(headers: Any, topic:
 @pytest.mark.parametrize(
     ("headers", "conflict"),
     [
-        (deaths(REJECTED), ""),
-        (deaths(("later", "expired", "", "later"), ("billing", "expired", "shop", "a")), ""),
-        (deaths(("shipping", "rejected", "shop", "a"), REJECTED), "shipping"),
-        (deaths(("shipping", "expired", "shop", "a")), "shipping"),
+        (build_x_death(REJECTED), ""),
+        (build_x_death(("later", "expired", "", "later"), ("billing", "expired", "shop", "a")), ""),
+        (build_x_death(("shipping", "rejected", "shop", "a"), REJECTED), "shipping"),
+        (build_x_death(("shipping", "expired", "shop", "a")), "shipping"),
         (SPRING, None),
-        (SPRING + deaths(("later", "expired", "", "later")), None),
+        (SPRING + build_x_death(("later", "expired", "", "later")), None),
         ([("x-original-exchange", ""), ("x-original-routingKey", "shipping")], "shipping"),
         ([("x-original-exchange", ""), ("x-original-routingKey", "a.b"), ("x-registry-attempt", "1")], None),
         ([("MT-Fault-InputAddress", "rabbitmq://host/vhost/billing?bind=true")], ""),
-        ([(DLT, b"upstream"), *deaths(REJECTED)], ""),
+        ([(DLT, b"upstream"), *build_x_death(REJECTED)], ""),
     ],
 )
 def test_a_queue_is_compared_with_the_queue_that_failed(headers: Any, conflict: str | None) -> None:

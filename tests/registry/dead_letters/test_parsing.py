@@ -19,10 +19,10 @@ OURS, ANOTHER = ("message-id", "evt-7"), ("ce_id", "evt-8")
         ("rabbitmq", (OURS, ANOTHER), "broker-1"),
     ],
 )
-def test_a_message_is_known_by_what_its_consumers_know_it_by(
+def test_message_id_is_the_id_that_consumers_see(
     approved: Integration, ops: Person, kind: str, headers: tuple[tuple[str, str], ...], known_as: str
 ) -> None:
-    at = letters.broker(Environment.objects.get(slug="production"), kind=kind)
-    source: DeadLetterSource = letters.source(approved, at, by=ops, place="orders-dead")
-    found = BrokerMessage("1", b'{"order": 1}', headers, message_id="broker-1")
-    assert parsing.get_message_id(source, found) == known_as
+    broker = letters.create_broker(Environment.objects.get(slug="production"), kind=kind)
+    source: DeadLetterSource = letters.create_source(approved, broker, by=ops, place="orders-dead")
+    message = BrokerMessage("1", b'{"order": 1}', headers, message_id="broker-1")
+    assert parsing.get_message_id(source, message) == known_as

@@ -21,7 +21,7 @@ from tests.registry.services.live.test_overrides import approve_next
 
 @pytest.fixture
 def design_document() -> dict[str, Any]:
-    return letters.document()
+    return letters.build_document()
 
 
 @pytest.fixture
@@ -31,7 +31,7 @@ def production(catalog: landscape.Catalog) -> Environment:
 
 @pytest.fixture
 def kafka(production: Environment) -> Broker:
-    return letters.broker(production, kind="kafka", slug="kafka-main", url="kafka://127.0.0.1:1")
+    return letters.create_broker(production, kind="kafka", slug="kafka-main", url="kafka://127.0.0.1:1")
 
 
 Define = Callable[..., DeadLetterSource]
@@ -39,88 +39,100 @@ Define = Callable[..., DeadLetterSource]
 
 @pytest.fixture
 def define(approved: Integration, kafka: Broker, cora: Person) -> Define:
-    def defined(**more: Any) -> DeadLetterSource:
-        given: dict[str, Any] = {"topic": "orders.events", "place": "orders.dlq", "by": cora, "broker": kafka} | more
-        return sources.define(approved, **given)
+    def define_source(**overrides: Any) -> DeadLetterSource:
+        arguments: dict[str, Any] = {
+            "topic": "orders.events",
+            "place": "orders.dlq",
+            "by": cora,
+            "broker": kafka,
+        } | overrides
+        return sources.define(approved, **arguments)
 
-    return defined
+    return define_source
 
 
-def refused(act: Callable[..., Any], **more: Any) -> tuple[str, str]:
+def get_problem(action: Callable[..., Any], **kwargs: Any) -> tuple[str, str]:
     with pytest.raises(Invalid) as refusal:
-        act(**more)
+        action(**kwargs)
     [problem] = refusal.value.problems
     return problem.path, problem.message
 
 
-def test_who_leads_a_team_defines_a_source_and_it_is_only_counted(define: Define, cora: Person) -> None:
-    made = define(masked=["customer.email", " "], searchable=["order"])
-    assert (made.mode, made.masked, made.searchable, made.harvested) == ("counts", ["customer.email"], ["order"], 0)
+def test_team_lead_defines_a_source_in_counting_mode(define: Define, cora: Person) -> None:
+    source = define(masked=["customer.email", " "], searchable=["order"])
+    assert (source.mode, source.masked, source.searchable, source.harvested) == (
+        "counts",
+        ["customer.email"],
+        ["order"],
+        0,
+    )
     event = Event.objects.get(kind="source.defined")
-    assert (event.subject, event.actor) == (f"integration/orders-to-payments/production/source/{made.pk}", cora)
+    assert (event.subject, event.actor) == (f"integration/orders-to-payments/production/source/{source.pk}", cora)
 
 
-def test_nobody_else_defines_or_changes_one(define: Define, ops: Person, ivy: Person, ada: Person) -> None:
-    for each in (ops, ivy):
+def test_others_cannot_define_or_change_a_source(define: Define, ops: Person, ivy: Person, ada: Person) -> None:
+    for person in (ops, ivy):
         with pytest.raises(NotAllowed):
-            define(by=each)
-    made = define(by=ada)
+            define(by=person)
+    source = define(by=ada)
     with pytest.raises(NotAllowed):
-        sources.change_mode(made, Mode.CURSOR, agreed=True, by=ops)
+        sources.change_mode(source, Mode.CURSOR, agreed=True, by=ops)
 
 
-def test_letters_come_from_and_go_back_to_topics_of_the_approved_design(
+def test_source_must_match_a_topic_of_the_approved_design(
     define: Define, approved: Integration, production: Environment
 ) -> None:
-    assert refused(define, topic="orders.other") == ("topic", "is not a topic of the approved design")
-    other = letters.broker(production, kind="kafka", slug="kafka-other")
-    assert refused(define, broker=other) == ("broker", "is not Kafka main, where the design has this topic")
-    assert refused(define, place="orders.events") == ("place", "is the source topic itself")
+    assert get_problem(define, topic="orders.other") == ("topic", "is not a topic of the approved design")
+    other = letters.create_broker(production, kind="kafka", slug="kafka-other")
+    assert get_problem(define, broker=other) == ("broker", "is not Kafka main, where the design has this topic")
+    assert get_problem(define, place="orders.events") == ("place", "is the source topic itself")
     define()
-    assert refused(define) == ("place", "is read for Orders to payments already")
+    assert get_problem(define) == ("place", "is read for Orders to payments already")
 
 
-def test_what_is_masked_is_not_kept_in_clear(define: Define) -> None:
-    assert refused(define, masked=["Email"], searchable=["email"]) == (
+def test_invalid_masks_and_source_options_are_refused(define: Define) -> None:
+    assert get_problem(define, masked=["Email"], searchable=["email"]) == (
         "searchable",
         "names email, which is masked",
     )
-    assert refused(define, masked=["email"], searchable=["customer.email"])[0] == "searchable"
-    assert refused(define, masked=["customer"], searchable=["order", "customer.email"])[0] == "searchable"
-    assert refused(define, masked=["ce_id"]) == ("masked", "names ce_id, which is the id")
-    assert refused(define, retention_days=0) == ("retention_days", "is out of range")
-    assert refused(define, unknown_policy="guess") == ("unknown_policy", "is not known")
+    assert get_problem(define, masked=["email"], searchable=["customer.email"])[0] == "searchable"
+    assert get_problem(define, masked=["customer"], searchable=["order", "customer.email"])[0] == "searchable"
+    assert get_problem(define, masked=["ce_id"]) == ("masked", "names ce_id, which is the id")
+    assert get_problem(define, retention_days=0) == ("retention_days", "is out of range")
+    assert get_problem(define, unknown_policy="guess") == ("unknown_policy", "is not known")
 
 
-def test_kinds_are_said_where_a_broker_has_several(define: Define, approved: Integration, kafka: Broker) -> None:
-    assert refused(define, place_kind="quorum") == ("place_kind", "is not supported by Kafka")
+def test_place_kind_is_required_where_the_broker_has_several(
+    define: Define, approved: Integration, kafka: Broker
+) -> None:
+    assert get_problem(define, place_kind="quorum") == ("place_kind", "is not supported by Kafka")
     Broker.objects.filter(pk=kafka.pk).update(kind="rabbitmq")
     kafka.refresh_from_db()
-    assert refused(define, topic_kind="exchange") == ("place_kind", "is missing")
+    assert get_problem(define, topic_kind="exchange") == ("place_kind", "is missing")
     assert define(topic_kind="exchange", place_kind="quorum").place_kind == "quorum"
 
 
-def test_more_than_counting_needs_consent_which_is_recorded(define: Define, cora: Person) -> None:
-    made = define()
-    path, message = refused(lambda: sources.change_mode(made, Mode.CURSOR, by=cora))
+def test_reading_messages_needs_recorded_consent(define: Define, cora: Person) -> None:
+    source = define()
+    path, message = get_problem(lambda: sources.change_mode(source, Mode.CURSOR, by=cora))
     assert (path, message) == ("agreed", "is missing")
-    assert refused(lambda: sources.change_mode(made, Mode.CONSUME, agreed=True, by=cora))[0] == "mode"
-    changed = sources.change_mode(made, Mode.CURSOR, agreed=True, by=cora)
+    assert get_problem(lambda: sources.change_mode(source, Mode.CONSUME, agreed=True, by=cora))[0] == "mode"
+    changed = sources.change_mode(source, Mode.CURSOR, agreed=True, by=cora)
     assert (changed.mode, changed.consented_by, changed.fence) == ("cursor", cora, 1)
     assert sources.change_mode(changed, Mode.COUNTS, by=cora).mode == "counts"
     assert Event.objects.filter(kind="source.mode_changed").count() == 2
 
 
-def test_what_is_to_be_hidden_is_kept_before_a_letter_is_read_or_neither_is(define: Define, cora: Person) -> None:
-    made = define()
-    kept: Any = {"masked": ["card.number"], "searchable": [], "retention_days": 7, "max_redrives": 3}
-    kept |= {"unknown_policy": "", "returns_within_seconds": 60}
-    assert refused(lambda: sources.change_with_mode(made, Mode.CURSOR, by=cora, **kept))[0] == "agreed"
-    made.refresh_from_db()
-    assert (made.mode, made.masked) == ("counts", [])
-    changed = sources.change_with_mode(made, Mode.CURSOR, agreed=True, by=cora, **kept)
+def test_mask_and_mode_change_together_or_not_at_all(define: Define, cora: Person) -> None:
+    source = define()
+    options: Any = {"masked": ["card.number"], "searchable": [], "retention_days": 7, "max_redrives": 3}
+    options |= {"unknown_policy": "", "returns_within_seconds": 60}
+    assert get_problem(lambda: sources.change_with_mode(source, Mode.CURSOR, by=cora, **options))[0] == "agreed"
+    source.refresh_from_db()
+    assert (source.mode, source.masked) == ("counts", [])
+    changed = sources.change_with_mode(source, Mode.CURSOR, agreed=True, by=cora, **options)
     assert (changed.mode, changed.masked) == ("cursor", ["card.number"])
-    assert [each.kind for each in Event.objects.order_by("-pk")[:2]] == ["source.mode_changed", "source.changed"]
+    assert [event.kind for event in Event.objects.order_by("-pk")[:2]] == ["source.mode_changed", "source.changed"]
 
 
 @pytest.mark.parametrize(
@@ -133,19 +145,19 @@ def test_what_is_to_be_hidden_is_kept_before_a_letter_is_read_or_neither_is(defi
         ("sqs", "", ("counts", "consume"), "exact"),
     ],
 )
-def test_the_broker_decides_how_it_can_be_read_and_what_that_risks(
+def test_broker_kind_determines_modes_and_guarantee(
     approved: Integration, production: Environment, kind: str, place_kind: str, modes: tuple[str, ...], taken_in: str
 ) -> None:
-    source = letters.source(approved, letters.broker(production, kind=kind), place_kind=place_kind)
+    source = letters.create_source(approved, letters.create_broker(production, kind=kind), place_kind=place_kind)
     assert reading_modes.list_modes(source) == modes
     source.mode = modes[-1]
     assert guarantees.get_collection_guarantee(source).name == taken_in
     assert reading_modes.describe_risk(source, source.mode)
 
 
-def test_changes_are_kept_and_told_once(define: Define, cora: Person) -> None:
-    made = define()
-    terms: dict[str, Any] = {
+def test_repeated_change_is_saved_with_one_event(define: Define, cora: Person) -> None:
+    source = define()
+    options: dict[str, Any] = {
         "masked": ["email"],
         "searchable": [],
         "retention_days": 7,
@@ -154,54 +166,60 @@ def test_changes_are_kept_and_told_once(define: Define, cora: Person) -> None:
         "returns_within_seconds": 60,
     }
     for _ in range(2):
-        changed = sources.change(made, by=cora, **terms)
+        changed = sources.change(source, by=cora, **options)
     assert (changed.masked, changed.retention_days, changed.is_active) == (["email"], 7, True)
     assert Event.objects.filter(kind="source.changed").count() == 1
 
 
-def test_what_is_hidden_from_now_on_is_taken_out_of_what_was_kept_in_clear(define: Define, cora: Person) -> None:
-    made = define(searchable=["tenant", "email"])
+def test_new_mask_is_applied_to_stored_letters(define: Define, cora: Person) -> None:
+    source = define(searchable=["tenant", "email"])
     quoted = "$.email: 'ann@example.com' is not of type 'integer'"
     facts = {"tenant": "nl", "email": "ann@example.com"}
-    one = letters.letter(made, body=json.dumps(facts).encode(), facts=facts, schema_problem=quoted)
-    other = letters.letter(made, headers=[("tenant", "nl")], facts={"tenant": "nl"}, schema_problem="")
-    said = '{"email": "ann@example.com"}'
-    unchecked = letters.letter(made, schema_problem=None, message=said, error_class=said)
+    with_email = letters.create_letter(source, body=json.dumps(facts).encode(), facts=facts, schema_problem=quoted)
+    without_email = letters.create_letter(source, headers=[("tenant", "nl")], facts={"tenant": "nl"}, schema_problem="")
+    text = '{"email": "ann@example.com"}'
+    unchecked = letters.create_letter(source, schema_problem=None, message=text, error_class=text)
     payloads.delete([unchecked.pk])
-    elsewhere = letters.letter(define(place="other"), message=said)
-    terms: Any = {"retention_days": 7, "max_redrives": 3, "unknown_policy": "", "returns_within_seconds": 60}
-    sources.change(made, masked=["email"], searchable=["tenant"], by=cora, **terms)
-    for each in (one, other, unchecked, elsewhere):
-        each.refresh_from_db()
-    assert (one.facts, one.schema_problem, one.message) == ({"tenant": "nl"}, hiding.REDACTED_SCHEMA_PROBLEM, "")
-    assert (other.facts, other.schema_problem) == ({"tenant": "nl"}, "")
+    elsewhere = letters.create_letter(define(place="other"), message=text)
+    options: Any = {"retention_days": 7, "max_redrives": 3, "unknown_policy": "", "returns_within_seconds": 60}
+    sources.change(source, masked=["email"], searchable=["tenant"], by=cora, **options)
+    for letter in (with_email, without_email, unchecked, elsewhere):
+        letter.refresh_from_db()
+    assert (with_email.facts, with_email.schema_problem, with_email.message) == (
+        {"tenant": "nl"},
+        hiding.REDACTED_SCHEMA_PROBLEM,
+        "",
+    )
+    assert (without_email.facts, without_email.schema_problem) == ({"tenant": "nl"}, "")
     # Without the payload, the masked values are unknown, so the whole text is hidden. Messages that weren't checked
     # have no schema problem.
     assert (unchecked.message, unchecked.error_class, unchecked.schema_problem) == (HIDDEN, HIDDEN, None)
     assert DeadLetterGroup.objects.get(pk=unchecked.group_id).error_class == HIDDEN
-    assert elsewhere.message == said
+    assert elsewhere.message == text
 
 
-def test_what_was_kept_under_a_mask_before_its_text_was_hidden_is_hidden_too(define: Define) -> None:
-    said, refused = (
+def test_migration_hides_error_texts_of_masked_sources(define: Define) -> None:
+    text, schema_problem = (
         '[{"email": "ann@example.com"}]',
         "$.customers['ann@example.com']: does not match “type” of the schema",
     )
-    masked, plain = (
-        letters.letter(define(place=place, masked=names), message=said, error_class=said, schema_problem=refused)
+    masked, unmasked = (
+        letters.create_letter(
+            define(place=place, masked=names), message=text, error_class=text, schema_problem=schema_problem
+        )
         for place, names in (("masked", ["email"]), ("plain", []))
     )
-    unchecked = letters.letter(masked.source, schema_problem=None)
+    unchecked = letters.create_letter(masked.source, schema_problem=None)
     import_module("registry.migrations.0035_hidden_in_text").hide(apps, None)
-    for each in (masked, plain, unchecked):
-        each.refresh_from_db()
+    for letter in (masked, unmasked, unchecked):
+        letter.refresh_from_db()
     assert (masked.message, masked.error_class, masked.schema_problem) == (
         HIDDEN,
         HIDDEN,
         hiding.REDACTED_SCHEMA_PROBLEM,
     )
     assert DeadLetterGroup.objects.get(pk=masked.group_id).error_class == HIDDEN
-    assert (plain.message, plain.error_class, plain.schema_problem) == (said, said, refused)
+    assert (unmasked.message, unmasked.error_class, unmasked.schema_problem) == (text, text, schema_problem)
     assert (unchecked.message, unchecked.error_class, unchecked.schema_problem) == ("", "TimeoutError", None)
 
 
@@ -216,11 +234,11 @@ DESIGNS: dict[str, tuple[dict[str, Any], dict[str, Any], bool, bool]] = {
 }
 
 
-@pytest.mark.parametrize("named", DESIGNS)
-def test_what_is_uncertain_is_sent_again_only_where_the_design_says_it_does_no_harm(
-    approved: Integration, production: Environment, named: str
+@pytest.mark.parametrize("case", DESIGNS)
+def test_uncertain_letters_are_resent_only_if_the_design_tolerates_duplicates(
+    approved: Integration, production: Environment, case: str
 ) -> None:
-    deduplication, topic, idempotent, harmless = DESIGNS[named]
+    deduplication, topic, idempotent, harmless = DESIGNS[case]
     assert approved.in_force is not None
     record = approved.in_force.record
     designed = record.model_copy(
@@ -230,56 +248,65 @@ def test_what_is_uncertain_is_sent_again_only_where_the_design_says_it_does_no_h
             "contracts": (record.contracts[0].model_copy(update={"idempotent": idempotent}),),
         }
     )
-    source = letters.source(approved, letters.broker(production))
+    source = letters.create_source(approved, letters.create_broker(production))
     assert guarantees.tolerates_duplicates(Route(source, None, designed)) == harmless
 
 
-def test_the_design_gives_the_grade_unless_its_owner_says_otherwise(define: Define) -> None:
-    made = define()
-    assert told(made) == ("resend", "once within window")
-    made.unknown_policy = "hold"
-    assert told(made) == ("hold", "hold and ask")
+def test_owner_can_override_the_designs_delivery_guarantee(define: Define) -> None:
+    source = define()
+    assert get_policy_and_grade(source) == ("resend", "once within window")
+    source.unknown_policy = "hold"
+    assert get_policy_and_grade(source) == ("hold", "hold and ask")
 
 
-def test_who_wants_more_than_the_design_allows_gets_at_least_once(
-    approved: Integration, production: Environment
-) -> None:
-    source = letters.source(approved, letters.broker(production), topic="orders.other", unknown_policy="resend")
-    assert told(source) == ("resend", "at least once")
+def test_resending_beyond_the_design_is_graded_at_least_once(approved: Integration, production: Environment) -> None:
+    source = letters.create_source(
+        approved, letters.create_broker(production), topic="orders.other", unknown_policy="resend"
+    )
+    assert get_policy_and_grade(source) == ("resend", "at least once")
     source.unknown_policy = ""
-    assert told(source) == ("hold", "hold and ask")
+    assert get_policy_and_grade(source) == ("hold", "hold and ask")
 
 
-def test_what_counts_is_the_design_served_where_the_source_lies(
+def test_guarantee_follows_the_design_served_in_the_sources_environment(
     approved: Integration, production: Environment, ann: Person, sign: Any, without_triggers: Callable[[str], None]
 ) -> None:
     """A later version is approved, but only staging serves it."""
-    here, ahead = (
-        letters.source(approved, letters.broker(each)) for each in (production, Environment.objects.get(slug="staging"))
+    in_production, in_staging = (
+        letters.create_source(approved, letters.create_broker(environment))
+        for environment in (production, Environment.objects.get(slug="staging"))
     )
     approve_next(approved, ann, sign, lambda policy: policy["retry"].update(max_retries=0), idempotent=False)
     Environment.objects.filter(pk=production.pk).update(
-        release_policy="promote", promoted_from=ahead.broker.environment
+        release_policy="promote", promoted_from=in_staging.broker.environment
     )
     approve_next(Integration.objects.get(pk=approved.pk), ann, sign, None, idempotent=True)
-    here, ahead = (DeadLetterSource.objects.with_related().get(pk=each.pk) for each in (here, ahead))
-    assert (told(here), told(ahead)) == (("hold", "hold and ask"), ("resend", "once within window"))
+    in_production, in_staging = (
+        DeadLetterSource.objects.with_related().get(pk=source.pk) for source in (in_production, in_staging)
+    )
+    assert (get_policy_and_grade(in_production), get_policy_and_grade(in_staging)) == (
+        ("hold", "hold and ask"),
+        ("resend", "once within window"),
+    )
     second = "the design does not state that processing a message twice is safe"
-    assert [explain_second_person(load_route(each), 1, 0, by=ann) for each in (here, ahead)] == [second, ""]
-    served = [designs.get_served_design(each) for each in (here, ahead)]
-    assert [each and each.contracts[0].idempotent for each in served] == [False, True]
+    assert [explain_second_person(load_route(source), 1, 0, by=ann) for source in (in_production, in_staging)] == [
+        second,
+        "",
+    ]
+    served = [designs.get_served_design(source) for source in (in_production, in_staging)]
+    assert [design and design.contracts[0].idempotent for design in served] == [False, True]
     without_triggers(f"DELETE FROM registry_release WHERE environment_id = {production.pk}")
-    assert told(here) == ("hold", "hold and ask")
-    assert designs.get_served_design(here) == designs.get_served_design(ahead)
+    assert get_policy_and_grade(in_production) == ("hold", "hold and ask")
+    assert designs.get_served_design(in_production) == designs.get_served_design(in_staging)
 
 
-def told(source: DeadLetterSource) -> tuple[str, str]:
+def get_policy_and_grade(source: DeadLetterSource) -> tuple[str, str]:
     """Return the policy for messages with an unknown result, and the delivery guarantee."""
     route = load_route(source)
     return guarantees.get_unknown_policy(route), guarantees.get_redrive_guarantee(route).name
 
 
-def test_the_design_proposes_what_is_not_defined(
+def test_design_proposes_sources_that_are_not_yet_defined(
     define: Define, approved: Integration, production: Environment, kafka: Broker
 ) -> None:
     [proposal] = designs.propose_sources(approved, production)
@@ -288,13 +315,13 @@ def test_the_design_proposes_what_is_not_defined(
     assert designs.propose_sources(approved, production) == []
 
 
-def test_a_place_the_design_only_names_is_proposed_by_its_name_and_said_to_be_a_guess(
+def test_source_proposed_by_topic_name_is_marked_as_a_guess(
     approved: Integration, production: Environment, kafka: Broker
 ) -> None:
     assert approved.in_force is not None
     record = approved.in_force.record
     topic = record.topics[0].model_copy(update={"dead_letter": None})
-    named = [topic, topic.model_copy(update={"name": "orders.events-dlt"}), topic.model_copy(update={"name": "other"})]
-    vars(approved.in_force)["record"] = record.model_copy(update={"topics": tuple(named)})
+    topics = [topic, topic.model_copy(update={"name": "orders.events-dlt"}), topic.model_copy(update={"name": "other"})]
+    vars(approved.in_force)["record"] = record.model_copy(update={"topics": tuple(topics)})
     [guess] = designs.propose_sources(approved, production)
     assert guess == designs.SourceProposal("orders.events", "orders.events-dlt", "Kafka main", kafka, is_guess=True)

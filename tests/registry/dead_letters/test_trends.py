@@ -22,43 +22,43 @@ from tests.states import shared_fixture
 
 @shared_fixture
 def source(approved: Integration) -> DeadLetterSource:
-    return letters.source(approved, letters.broker(Environment.objects.get(slug="production")))
+    return letters.create_source(approved, letters.create_broker(Environment.objects.get(slug="production")))
 
 
-def group(source: DeadLetterSource, name: str, **hours_ago: int) -> DeadLetterGroup:
+def create_group(source: DeadLetterSource, name: str, **hours_ago: int) -> DeadLetterGroup:
     now = timezone.now()
-    made = DeadLetterGroup.objects.create(source=source, key=name, error_class=name, first_at=now, last_at=now)
+    group = DeadLetterGroup.objects.create(source=source, key=name, error_class=name, first_at=now, last_at=now)
     for ago, count in hours_ago.items():
         hour = truncate_to_hour(now) - int(ago.removeprefix("h")) * HOUR
-        GroupHour.objects.create(group=made, hour=hour, letters=count)
-    return made
+        GroupHour.objects.create(group=group, hour=hour, letters=count)
+    return group
 
 
-def test_a_trend_is_two_days_by_hour_the_newest_last(source: DeadLetterSource) -> None:
-    one = group(source, "one", h0=5, h23=2, h24=1, h47=1, h48=900)
-    other = group(source, "other")
-    found = trends.load_group_trends([one.pk, other.pk])
-    trend = found[one.pk]
+def test_trend_covers_two_days_by_hour_oldest_first(source: DeadLetterSource) -> None:
+    busy = create_group(source, "one", h0=5, h23=2, h24=1, h47=1, h48=900)
+    quiet = create_group(source, "other")
+    by_group = trends.load_group_trends([busy.pk, quiet.pk])
+    trend = by_group[busy.pk]
     assert {place: count for place, count in enumerate(trend.hours) if count} == {0: 1, 23: 1, 24: 2, 47: 5}
     assert (trend.last_day, trend.day_before, trend.direction) == (7, 2, "rising")
-    assert found[other.pk] == Trend()
+    assert by_group[quiet.pk] == Trend()
 
 
 @pytest.mark.parametrize(
     ("before", "last", "course"),
     [(0, 0, "quiet"), (0, 1, "rising"), (1, 0, "falling"), (10, 14, "steady"), (10, 15, "rising"), (15, 10, "falling")],
 )
-def test_a_few_more_are_not_yet_a_rise(before: int, last: int, course: str) -> None:
+def test_small_increase_is_not_a_rise(before: int, last: int, course: str) -> None:
     assert Trend((before, *[0] * (2 * DAY - 2), last)).direction == course
 
 
-def test_an_hour_is_that_of_the_clock_everywhere() -> None:
+def test_hour_is_the_same_in_every_time_zone() -> None:
     now = timezone.now()
     assert truncate_to_hour(now.astimezone(timezone.get_fixed_timezone(330))) == truncate_to_hour(now)
     assert timedelta(0) <= now - truncate_to_hour(now) < HOUR
 
 
-def test_depth_and_age_are_told_by_hour(source: DeadLetterSource) -> None:
+def test_depth_and_age_are_reported_by_hour(source: DeadLetterSource) -> None:
     now = timezone.now()
     hour = truncate_to_hour(now)
     for minute, count in ((hour, 3), (hour - timedelta(minutes=5), 9), (hour - timedelta(minutes=50), 2)):
@@ -71,14 +71,14 @@ def test_depth_and_age_are_told_by_hour(source: DeadLetterSource) -> None:
         Level(1, 9, DAY * HOUR - early),
         Level(0, 3, DAY * HOUR),
     ]
-    other = letters.source(source.integration, source.broker)
+    other = letters.create_source(source.integration, source.broker)
     assert trends.load_depths([source.pk, other.pk]) == {
         source.pk: [*[None] * 21, 0, 9, 3],
         other.pk: [None] * DAY,
     }
 
 
-def test_all_trends_of_a_page_are_one_statement(source: DeadLetterSource, django_assert_num_queries: Any) -> None:
-    keys = [group(source, f"g{number}", h1=1).pk for number in range(25)]
+def test_trends_of_a_page_need_one_query(source: DeadLetterSource, django_assert_num_queries: Any) -> None:
+    keys = [create_group(source, f"g{number}", h1=1).pk for number in range(25)]
     with django_assert_num_queries(1):
         assert len(trends.load_group_trends(keys)) == 25

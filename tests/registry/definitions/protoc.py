@@ -29,18 +29,18 @@ ODD = (
 )
 
 
-def corpus() -> list[str]:
+def read_corpus() -> list[str]:
     """Return every source in the corpus."""
-    found, begin = list(ODD), ""
+    sources, prefix = list(ODD), ""
     for line in (CORPUS / "protos.txt").read_text().splitlines():
         if line.startswith(">>> "):
-            begin = line.removeprefix(">>> ")
-        elif begin:
-            found.append(f"{begin}\n{line}")
-    return found
+            prefix = line.removeprefix(">>> ")
+        elif prefix:
+            sources.append(f"{prefix}\n{line}")
+    return sources
 
 
-def refusals(text: str, folder: Path) -> list[tuple[int, str]]:
+def list_errors(text: str, folder: Path) -> list[tuple[int, str]]:
     """Return protoc's errors as lines, starting at 1, and messages. The command finds some errors that its library
     doesn't.
     """
@@ -49,22 +49,22 @@ def refusals(text: str, folder: Path) -> list[tuple[int, str]]:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")
             _protoc_compiler.get_protos(b"asked.proto", [str(folder).encode(), str(OWN_FILES).encode()])
-    except _protoc_compiler.ProtocErrors as refused:
-        return [(each.line + 1, each.message.decode("utf-8", "replace")) for each in refused.errors()]
-    return [] if _command(folder) == 0 else [(0, "refused by the command")]
+    except _protoc_compiler.ProtocErrors as error:
+        return [(problem.line + 1, problem.message.decode("utf-8", "replace")) for problem in error.errors()]
+    return [] if _run_protoc(folder) == 0 else [(0, "refused by the command")]
 
 
-def described(text: str, folder: Path) -> FileDescriptorProto:
+def describe(text: str, folder: Path) -> FileDescriptorProto:
     """Return protoc's description of a valid source."""
     (folder / "asked.proto").write_text(text)
-    assert _command(folder) == 0
+    assert _run_protoc(folder) == 0
     return FileDescriptorSet.FromString((folder / "asked.bin").read_bytes()).file[0]
 
 
-def _command(folder: Path) -> int:
+def _run_protoc(folder: Path) -> int:
     out = f"--descriptor_set_out={folder / 'asked.bin'}"
-    answer: int = protoc.main(["protoc", f"-I{folder}", f"-I{OWN_FILES}", out, "asked.proto"])
-    return answer
+    exit_code: int = protoc.main(["protoc", f"-I{folder}", f"-I{OWN_FILES}", out, "asked.proto"])
+    return exit_code
 
 
 WORD = re.compile(r""""[^"\n]*"|'[^'\n]*'|[A-Za-z_]\w*|[0-9][\w.]*|//[^\n]*|/\*.*?\*/|\s+|.""", re.DOTALL)

@@ -36,7 +36,7 @@ enum State { UNKNOWN = 0; OPEN = 2; LOST = 3; }
 """
 
 
-def test_a_changed_proto_source_tells_methods_fields_and_values() -> None:
+def test_proto_comparison_lists_changed_methods_fields_and_values() -> None:
     assert list_effects(proto.parse(OLD), proto.parse(NEW)) == [
         Effect("Stock.Old can no longer be called", True),
         Effect("Stock.Watch: server streams, now both stream", True),
@@ -55,9 +55,9 @@ def test_a_changed_proto_source_tells_methods_fields_and_values() -> None:
     ]
 
 
-def test_comments_and_order_come_to_nothing() -> None:
-    turned = OLD.replace("int32 count = 2; string gone = 3;", "string gone = 3; // no more\n  int32 count = 2;")
-    assert list_effects(proto.parse(OLD), proto.parse(turned)) == []
+def test_comments_and_order_have_no_effect() -> None:
+    reordered = OLD.replace("int32 count = 2; string gone = 3;", "string gone = 3; // no more\n  int32 count = 2;")
+    assert list_effects(proto.parse(OLD), proto.parse(reordered)) == []
 
 
 # The old and new schema, the explanation, and whom the change breaks: clients that send requests, clients that read
@@ -100,14 +100,14 @@ SCHEMAS: list[tuple[Any, Any, str, str]] = [
 ]  # fmt: skip
 
 
-@pytest.mark.parametrize(("old", "new", "what", "breaks"), SCHEMAS, ids=[each[2] for each in SCHEMAS])
+@pytest.mark.parametrize(("old", "new", "what", "breaks"), SCHEMAS, ids=[case[2] for case in SCHEMAS])
 def test_a_changed_schema_breaks_writers_or_readers(old: Any, new: Any, what: str, breaks: str) -> None:
     for changing in ("read", "written", "kept"):
-        found = schema_effects.list_effects(json.dumps(old), json.dumps(new), changing)
-        assert found == [Effect(what, changing in breaks.split())], changing
+        changes = schema_effects.list_effects(json.dumps(old), json.dumps(new), changing)
+        assert changes == [Effect(what, changing in breaks.split())], changing
 
 
-def test_words_about_a_schema_and_a_reference_written_out_come_to_nothing() -> None:
+def test_annotations_and_inlined_references_have_no_effect() -> None:
     old = {"properties": {"m": {"$ref": "#/$defs/M"}}, "$defs": {"M": {"type": "string"}}}
     new = {"properties": {"m": {"type": "string", "description": "Money."}}, "title": "Order"}
     assert schema_effects.list_effects(json.dumps(old), json.dumps(new), "kept") == []
@@ -115,7 +115,7 @@ def test_words_about_a_schema_and_a_reference_written_out_come_to_nothing() -> N
 
 
 @pytest.mark.large_input
-def test_schemas_that_refer_to_themselves_are_compared_in_a_second() -> None:
+def test_recursive_schemas_are_compared_within_limits() -> None:
     doubling = {}
     for n in range(30):
         following = {"$ref": f"#/$defs/d{n + 1}"}
@@ -130,8 +130,10 @@ MALFORMED = {"properties": 3, "required": 1, "type": [{}, 5], "enum": "x", "allO
 
 
 @pytest.mark.parametrize("name", MALFORMED)
-def test_a_schema_with_flaws_is_compared_as_far_as_it_goes(name: str) -> None:
-    odd = json.dumps({"properties": {"a": {name: MALFORMED[name]}}, name: MALFORMED[name], "allOf": [MALFORMED, 3]})
-    sound = '{"properties": {"a": {"type": "string", "minimum": 3, "maxLength": 4, "required": ["b"]}}}'
-    for pair in ((odd, sound), (sound, odd), (odd, odd)):
+def test_malformed_schema_can_still_be_compared(name: str) -> None:
+    malformed = json.dumps(
+        {"properties": {"a": {name: MALFORMED[name]}}, name: MALFORMED[name], "allOf": [MALFORMED, 3]}
+    )
+    valid = '{"properties": {"a": {"type": "string", "minimum": 3, "maxLength": 4, "required": ["b"]}}}'
+    for pair in ((malformed, valid), (valid, malformed), (malformed, malformed)):
         assert schema_effects.list_effects(*pair, "kept") is not None

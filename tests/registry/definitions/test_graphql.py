@@ -19,46 +19,49 @@ type Article { id: ID!, variants(first: Int = 3): [Article!]! }
 """
 
 
-def test_a_schema_says_what_can_be_asked_and_of_which_types() -> None:
-    found = graphql.read(SHOP)
-    assert found.problems == ()
-    assert [(each.kind, graphql.format_signature(each), each.is_deprecated) for each in found.operations] == [
+def test_schema_yields_operations_and_types() -> None:
+    parsed = graphql.read(SHOP)
+    assert parsed.problems == ()
+    assert [
+        (operation.kind, graphql.format_signature(operation), operation.is_deprecated)
+        for operation in parsed.operations
+    ] == [
         ("query", "article(id: ID!, region: Region): Article", False),
         ("query", "old: Int", True),
         ("mutation", "rate(id: ID!, stars: Int!): Article!", False),
     ]
-    assert [(each.name, each.is_required, each.default) for each in found.operations[0].arguments] == [
+    assert [(argument.name, argument.is_required, argument.default) for argument in parsed.operations[0].arguments] == [
         ("id", True, ""),
         ("region", False, "WEST"),
     ]
-    assert found.operations[0].doc == "One article."
-    assert [(each.kind, each.name, each.values, each.doc) for each in found.types] == [
+    assert parsed.operations[0].doc == "One article."
+    assert [(named_type.kind, named_type.name, named_type.values, named_type.doc) for named_type in parsed.types] == [
         ("enum", "Region", ("WEST", "EAST"), ""),
         ("type", "Article", (), "What is sold."),
     ]
 
 
-def test_what_is_said_of_an_operation_and_its_variables_is_no_part_of_its_values() -> None:
+def test_descriptions_of_operations_and_variables_are_read() -> None:
     """Descriptions in this place are allowed since the September 2025 edition of the specification."""
     schema = "type Query { stock(of: Int): Int }"
     text = f'{schema} """How many""" query Q("""the number""" $x: Int = 1) {{ stock(of: $x) }}'
-    read = graphql.read(text)
-    assert read.problems == ()
-    assert (read.operations[-1].doc, read.operations[-1].arguments[0].doc) == ("How many", "the number")
+    parsed = graphql.read(text)
+    assert parsed.problems == ()
+    assert (parsed.operations[-1].doc, parsed.operations[-1].arguments[0].doc) == ("How many", "the number")
 
 
-def test_operations_that_are_written_out_say_what_they_take_and_ask() -> None:
+def test_query_documents_yield_arguments_and_selections() -> None:
     text = "query Find($id: ID!, $deep: Boolean = false) { article(id: $id) { id @include(if: $deep) } }"
-    [found] = graphql.read(text).operations
-    assert (found.kind, found.name, found.returns) == ("query", "Find", "article")
-    assert [(each.name, each.type, each.default) for each in found.arguments] == [
+    [operation] = graphql.read(text).operations
+    assert (operation.kind, operation.name, operation.returns) == ("query", "Find", "article")
+    assert [(argument.name, argument.type, argument.default) for argument in operation.arguments] == [
         ("$id", "ID!", ""),
         ("$deep", "Boolean", "false"),
     ]
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "expected"),
     [
         ("type Query {\n  a: Nope\n}", ["line 2, column 6: unknown type “Nope”"]),
         ("type Query {\n  a: Int", ["line 2, column 9: expected Name, found <EOF>"]),
@@ -74,8 +77,8 @@ def test_operations_that_are_written_out_say_what_they_take_and_ask() -> None:
         ("type Mutation { pay: Int }", []),
     ],
 )  # fmt: skip
-def test_what_is_wrong_is_said_with_line_and_column(text: str, said: list[str]) -> None:
-    assert [str(each) for each in graphql.read(text).problems] == said
+def test_problems_have_line_and_column(text: str, expected: list[str]) -> None:
+    assert [str(problem) for problem in graphql.read(text).problems] == expected
 
 
 @pytest.mark.parametrize(
@@ -86,7 +89,7 @@ def test_whole_schema_has_no_problems(name: str, operations: int, types: int) ->
     assert (found.problems, len(found.operations), len(found.types)) == ((), operations, types)
 
 
-def test_a_changed_schema_tells_what_breaks() -> None:
+def test_schema_comparison_marks_breaking_changes() -> None:
     old = "type Query { a(x: Int): A, b: Int } type A { id: ID!, s: S } enum S { X Y }"
     new = "type Query { a(x: Int, y: Int!): A, c: Int } type A { id: ID, s: S } enum S { X Y Z }"
     assert graphql_effects.list_effects(old, new) == [
@@ -98,7 +101,7 @@ def test_a_changed_schema_tells_what_breaks() -> None:
     ]
 
 
-def test_the_consumers_own_queries_break_nobody() -> None:
+def test_changes_to_consumer_queries_are_not_breaking() -> None:
     assert graphql_effects.list_effects("query A { a } query B { b }", "query A($x: Int) { a(x: $x) }") == [
         Effect("A: a is now A($x: Int): a"),
         Effect("the query B is no longer asked"),
@@ -132,6 +135,6 @@ HOSTILE = {
 
 @pytest.mark.parametrize("name", HOSTILE)
 @pytest.mark.large_input
-def test_a_hostile_source_is_done_with_in_a_second(name: str) -> None:
-    found = graphql.read(HOSTILE[name])
-    assert all(len(str(each)) < 400 for each in found.problems)
+def test_hostile_source_is_parsed_within_limits(name: str) -> None:
+    parsed = graphql.read(HOSTILE[name])
+    assert all(len(str(problem)) < 400 for problem in parsed.problems)

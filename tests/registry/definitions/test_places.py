@@ -25,16 +25,16 @@ NOW = datetime(2026, 11, 24, 14, 20, tzinfo=UTC)
         ("order.placed", ["order.placed"], ["order.*"]),
     ],
 )
-def test_a_pattern_lets_keys_through_word_by_word(pattern: str, passes: list[str], stays: list[str]) -> None:
-    assert [each for each in passes if not routing.matches(pattern, each)] == []
-    assert [each for each in stays if routing.matches(pattern, each)] == []
-    through, not_through = routing.list_examples(pattern)
-    assert all(routing.matches(pattern, each) for each in through)
-    assert not any(routing.matches(pattern, each) for each in not_through)
+def test_routing_pattern_matches_keys_word_by_word(pattern: str, passes: list[str], stays: list[str]) -> None:
+    assert [key for key in passes if not routing.matches(pattern, key)] == []
+    assert [key for key in stays if routing.matches(pattern, key)] == []
+    matching, not_matching = routing.list_examples(pattern)
+    assert all(routing.matches(pattern, key) for key in matching)
+    assert not any(routing.matches(pattern, key) for key in not_matching)
 
 
 @pytest.mark.large_input
-def test_a_pattern_of_many_signs_is_matched_at_once() -> None:
+def test_pattern_with_many_wildcards_does_not_backtrack() -> None:
     assert not routing.matches(".".join(["#", "b"] * 60), ".".join("a" * 120) + ".b")
     assert not routing.matches(".".join(["#", "a"] * 60), ".".join("a" * 120) + ".b")
 
@@ -55,14 +55,14 @@ def test_a_pattern_of_many_signs_is_matched_at_once() -> None:
     ],
 )
 def test_a_key_must_fit_its_exchange(kind: str, key: str | None, field: str) -> None:
-    found = Definition.model_validate({"exchange": "orders", "exchange_type": kind, "routing_key": key})
-    assert [each[0] for each in routing.find_problems(found)] == ([field] if field else [])
+    definition = Definition.model_validate({"exchange": "orders", "exchange_type": kind, "routing_key": key})
+    assert [problem[0] for problem in routing.find_problems(definition)] == ([field] if field else [])
 
 
-def test_a_headers_exchange_needs_headers_and_knows_how_to_match() -> None:
+def test_headers_exchange_needs_a_valid_x_match() -> None:
     rows = (Header(name="region", value="eu"), Header(name="x-match", value="some"))
-    found = Definition(exchange_type="headers", message_headers=rows)
-    assert [each[1] for each in routing.find_problems(found)] == ["x-match is some."]
+    definition = Definition(exchange_type="headers", message_headers=rows)
+    assert [problem[1] for problem in routing.find_problems(definition)] == ["x-match is some."]
 
 
 @pytest.mark.parametrize(
@@ -79,7 +79,7 @@ def test_a_headers_exchange_needs_headers_and_knows_how_to_match() -> None:
         ("settlement.csv", ["settlement.csv"]),
     ],
 )
-def test_names_come_out_of_a_pattern(pattern: str, names: list[str]) -> None:
+def test_file_pattern_yields_example_names(pattern: str, names: list[str]) -> None:
     assert files.read(pattern).problems == ()
     assert files.list_examples(pattern, NOW) == names
 
@@ -96,8 +96,8 @@ def test_names_come_out_of_a_pattern(pattern: str, names: list[str]) -> None:
         ("[a.csv", "“[” has no matching brace"),
     ],
 )
-def test_a_pattern_that_nobody_can_read_is_told(pattern: str, wrong: str) -> None:
-    assert [each for each, _ in files.read(pattern).problems] == [wrong]
+def test_invalid_file_pattern_is_reported(pattern: str, wrong: str) -> None:
+    assert [message for message, _ in files.read(pattern).problems] == [wrong]
 
 
 @pytest.mark.parametrize(
@@ -126,17 +126,17 @@ def test_a_pattern_that_nobody_can_read_is_told(pattern: str, wrong: str) -> Non
         ("daily at 23:00 UTC; also 12:00 on the last two days of a month", "", ["24T23:00", "25T23:00", "26T23:00"]),
     ],
 )
-def test_a_schedule_is_told_in_words_with_its_next_times(text: str, words: str, next_times: list[str]) -> None:
-    found = schedules.read(text)
-    assert (found.is_understood, found.problems, found.words) == (True, (), words)
-    assert [f"{each:%dT%H:%M}" for each in found.after(NOW)] == next_times
-    assert all(each.tzinfo is UTC for each in found.after(NOW))
+def test_schedule_is_explained_with_its_next_times(text: str, words: str, next_times: list[str]) -> None:
+    schedule = schedules.read(text)
+    assert (schedule.is_understood, schedule.problems, schedule.words) == (True, (), words)
+    assert [f"{run_at:%dT%H:%M}" for run_at in schedule.after(NOW)] == next_times
+    assert all(run_at.tzinfo is UTC for run_at in schedule.after(NOW))
 
 
-def test_several_times_come_in_one_order() -> None:
-    found = schedules.read("daily at 02:30 Europe/Amsterdam; also 12:00 on the last two days of a month")
-    later = found.after(datetime(2026, 11, 28, 12, tzinfo=UTC), 5)
-    assert [f"{each:%m-%dT%H:%M}" for each in later] == [
+def test_times_of_combined_schedules_are_sorted() -> None:
+    schedule = schedules.read("daily at 02:30 Europe/Amsterdam; also 12:00 on the last two days of a month")
+    later = schedule.after(datetime(2026, 11, 28, 12, tzinfo=UTC), 5)
+    assert [f"{run_at:%m-%dT%H:%M}" for run_at in later] == [
         "11-29T01:30",
         "11-29T11:00",
         "11-30T01:30",
@@ -145,11 +145,11 @@ def test_several_times_come_in_one_order() -> None:
     ]
 
 
-def test_an_hour_that_comes_twice_counts_once_and_one_that_never_comes_is_made_up() -> None:
-    found = schedules.read("daily at 02:30 Europe/Amsterdam")
-    autumn = found.after(datetime(2026, 10, 24, 12, tzinfo=UTC), 2)
-    spring = found.after(datetime(2026, 3, 28, 12, tzinfo=UTC), 2)
-    assert [f"{each:%m-%dT%H:%M}" for each in (*autumn, *spring)] == [
+def test_schedule_runs_once_on_daylight_saving_changes() -> None:
+    schedule = schedules.read("daily at 02:30 Europe/Amsterdam")
+    autumn = schedule.after(datetime(2026, 10, 24, 12, tzinfo=UTC), 2)
+    spring = schedule.after(datetime(2026, 3, 28, 12, tzinfo=UTC), 2)
+    assert [f"{run_at:%m-%dT%H:%M}" for run_at in (*autumn, *spring)] == [
         "10-25T00:30",
         "10-26T01:30",
         "03-29T01:30",
@@ -169,14 +169,14 @@ def test_an_hour_that_comes_twice_counts_once_and_one_that_never_comes_is_made_u
         ("PT0S", "PT0S is not a duration"),
     ],
 )
-def test_a_schedule_that_cannot_be_is_told(text: str, wrong: str) -> None:
-    assert [each for each, _ in schedules.read(text).problems] == [wrong]
+def test_impossible_schedule_is_reported(text: str, wrong: str) -> None:
+    assert [message for message, _ in schedules.read(text).problems] == [wrong]
 
 
 @pytest.mark.parametrize(
     "text", ["when the ledger is closed", "on demand", "nightly at 25:00", "every 0 minutes", "; ;"]
 )
-def test_other_words_stand_as_they_are(text: str) -> None:
+def test_free_text_schedule_is_not_interpreted(text: str) -> None:
     assert not schedules.read(text).is_understood
 
 
@@ -231,14 +231,14 @@ WORDS = [
 
 
 @given(st.lists(st.sampled_from(WORDS), max_size=9).map(" ".join) | st.text(max_size=60))
-def test_nothing_that_is_typed_stops_us(text: str) -> None:
-    found = schedules.read(text)
-    assert len(found.after(NOW)) <= 3
+def test_arbitrary_input_raises_no_error(text: str) -> None:
+    schedule = schedules.read(text)
+    assert len(schedule.after(NOW)) <= 3
     files.list_examples(text, NOW)
     files.has_matching_extension(
         Definition(file_pattern=text.replace("\n", " ")[:300].strip() or None) if text.isprintable() else Definition()
     )
     for kind, key in product(("direct", "topic", "fanout", "headers", None), (text[:300],)):
         definition = Definition.model_construct(exchange_type=kind, routing_key=key)  # type: ignore[arg-type]
-        assert all(len(each) == 3 for each in routing.find_problems(definition))
+        assert all(len(problem) == 3 for problem in routing.find_problems(definition))
         routing.list_examples(key)

@@ -11,12 +11,12 @@ from registry.record.contracts import Response
 from registry.record.events import Event
 
 
-def rows(schema: Any) -> tuple[Row, ...]:
+def build_rows(schema: Any) -> tuple[Row, ...]:
     return build_table(json.dumps(schema)).rows
 
 
 def test_properties_are_rows_with_type_range_and_meaning() -> None:
-    assert rows(
+    assert build_rows(
         {
             "type": "object",
             "required": ["id"],
@@ -39,10 +39,10 @@ def test_properties_are_rows_with_type_range_and_meaning() -> None:
     )
 
 
-def test_alternatives_are_told_apart() -> None:
+def test_alternatives_get_separate_rows() -> None:
     card = {"title": "Card", "type": "object", "properties": {"last4": {"type": "string"}}}
     way = {"oneOf": [card, {"$ref": "#/$defs/Cash"}]}
-    assert rows({"properties": {"way": way}, "$defs": {"Cash": {"type": "null"}}}) == (
+    assert build_rows({"properties": {"way": way}, "$defs": {"Cash": {"type": "null"}}}) == (
         Row("way", "object or null"),
         Row("one of: Card", "object", doc="Card", depth=1, is_way=True),
         Row("last4", "string", depth=2),
@@ -50,10 +50,10 @@ def test_alternatives_are_told_apart() -> None:
     )  # fmt: skip
 
 
-def test_a_type_that_holds_itself_ends() -> None:
-    assert rows({"$ref": "#/$defs/Tree", "$defs": {"Tree": {"properties": {"next": {"$ref": "#/$defs/Tree"}}}}}) == (
-        Row("next", "object, as above"),
-    )
+def test_recursive_type_is_listed_once() -> None:
+    assert build_rows(
+        {"$ref": "#/$defs/Tree", "$defs": {"Tree": {"properties": {"next": {"$ref": "#/$defs/Tree"}}}}}
+    ) == (Row("next", "object, as above"),)
 
 
 @pytest.mark.parametrize(
@@ -73,7 +73,7 @@ def test_a_type_that_holds_itself_ends() -> None:
     ],
 )  # fmt: skip
 def test_odd_schemas_are_shown_too(schema: Any, expected: tuple[Row, ...]) -> None:
-    assert (rows(schema) if schema != "{" else build_table("{").rows) == expected
+    assert (build_rows(schema) if schema != "{" else build_table("{").rows) == expected
 
 
 NESTED = {"$defs": {f"d{n}": {"allOf": [{"$ref": f"#/$defs/d{n + 1}"}] * 2} for n in range(40)} | {"d40": {}}}
@@ -95,10 +95,10 @@ HOSTILE = [
 
 @pytest.mark.parametrize("schema", HOSTILE, ids=range(len(HOSTILE)))
 @pytest.mark.large_input
-def test_a_hostile_schema_is_shown_and_exemplified_in_a_second(schema: Any) -> None:
-    assert len(rows(schema)) <= 150
-    made = examples.generate(Response(body_schema=json.dumps(schema)))
-    assert made is None or len(made) < 100_000
+def test_hostile_schema_gets_a_bounded_table_and_example(schema: Any) -> None:
+    assert len(build_rows(schema)) <= 150
+    example = examples.generate(Response(body_schema=json.dumps(schema)))
+    assert example is None or len(example) < 100_000
 
 
 @pytest.mark.parametrize(
@@ -117,19 +117,19 @@ def test_a_hostile_schema_is_shown_and_exemplified_in_a_second(schema: Any) -> N
         True,
     ],
 )  # fmt: skip
-def test_an_example_that_was_made_fits_its_schema(schema: Any) -> None:
+def test_generated_example_fits_its_schema(schema: Any) -> None:
     part = Response(body_schema=json.dumps(schema))
-    made = examples.generate(part)
-    assert made is not None
-    compared = bodies.validate_example(bodies.get_body(part.model_copy(update={"body_example": made})))
+    example = examples.generate(part)
+    assert example is not None
+    compared = bodies.validate_example(bodies.get_body(part.model_copy(update={"body_example": example})))
     assert compared is not None
-    assert compared.fits, (made, str(compared))
+    assert compared.fits, (example, str(compared))
 
 
-def test_an_events_example_is_a_whole_envelope_around_its_data() -> None:
+def test_event_example_is_a_full_envelope() -> None:
     event = Event(type="com.example.a.b", source="/orders", data_schema='{"properties": {"n": {"type": "integer"}}}')
-    made = json.loads(examples.generate(event) or "")
-    assert (made["specversion"], made["type"], made["source"], made["data"]) == (
+    envelope = json.loads(examples.generate(event) or "")
+    assert (envelope["specversion"], envelope["type"], envelope["source"], envelope["data"]) == (
         "1.0",
         "com.example.a.b",
         "/orders",
@@ -138,5 +138,5 @@ def test_an_events_example_is_a_whole_envelope_around_its_data() -> None:
 
 
 @pytest.mark.parametrize("text", [None, "{", '{"type": "nope"}'])
-def test_no_example_is_made_from_what_is_no_schema(text: str | None) -> None:
+def test_invalid_schema_yields_no_example(text: str | None) -> None:
     assert examples.generate(Response(body_schema=text)) is None

@@ -9,26 +9,30 @@ from hypothesis import strategies as st
 from registry.definitions import proto
 from registry.definitions.flaws import ParseError
 from registry.definitions.proto import Field, Message, Method, wellknown
-from tests.registry.importers.corpus import if_public, own, sample
+from tests.registry.importers.corpus import if_public, read_sample, sample
 
 from . import protoc
 
 
-def flaws(text: str) -> list[str]:
+def list_problems(text: str) -> list[str]:
     """Return the errors that the registry's parser finds, including missing imports, which protoc doesn't
     have either.
     """
-    found = proto.read(text)
-    absent = [f"imports {each.name}" for each in proto.list_missing_imports(found.file)] if found.file else []
-    return [*map(str, found.problems), *absent]
+    parsed = proto.read(text)
+    absent = (
+        [f"imports {missing_import.name}" for missing_import in proto.list_missing_imports(parsed.file)]
+        if parsed.file
+        else []
+    )
+    return [*map(str, parsed.problems), *absent]
 
 
-def test_we_agree_with_protoc_on_the_whole_corpus(tmp_path: Path) -> None:
-    judged = [(text, protoc.refusals(text, tmp_path), flaws(text)) for text in protoc.corpus()]
-    assert [each for each in judged if bool(each[1]) != bool(each[2])] == []
-    refused = sum(bool(theirs) for _, theirs, _ in judged)
-    assert refused > 300
-    assert len(judged) - refused > 140
+def test_parser_agrees_with_protoc_on_the_corpus(tmp_path: Path) -> None:
+    judged = [(text, protoc.list_errors(text, tmp_path), list_problems(text)) for text in protoc.read_corpus()]
+    assert [verdict for verdict in judged if bool(verdict[1]) != bool(verdict[2])] == []
+    refused_count = sum(bool(theirs) for _, theirs, _ in judged)
+    assert refused_count > 300
+    assert len(judged) - refused_count > 140
 
 
 @st.composite
@@ -38,98 +42,109 @@ def mutants(draw: st.DrawFn) -> str:
     """
     # The registry's parser skips the content of braces in options, because its meaning depends on the option's
     # declaration.
-    sources = [each for each in protoc.corpus() if "= {" not in each and "default = TYPE" not in each]
+    sources = [text for text in protoc.read_corpus() if "= {" not in text and "default = TYPE" not in text]
     words = protoc.WORD.findall(draw(st.sampled_from(sources)))
     for _ in range(draw(st.integers(1, 2)) if words else 0):
-        at, other = (draw(st.integers(0, len(words) - 1)) for _ in range(2))
+        index, other = (draw(st.integers(0, len(words) - 1)) for _ in range(2))
         match draw(st.sampled_from(("drop", "twice", "swap", "like", "like", "like"))):
             case "drop" if len(words) > 1:
-                del words[at]
+                del words[index]
             case "twice":
-                words.insert(at, words[other])
+                words.insert(index, words[other])
             case "swap":
-                words[at], words[other] = words[other], words[at]
+                words[index], words[other] = words[other], words[index]
             case _:
-                words[at] = draw(st.sampled_from([each for each in words if kind(each) == kind(words[at])]))
+                words[index] = draw(
+                    st.sampled_from([word for word in words if classify(word) == classify(words[index])])
+                )
     return "".join(words)
 
 
-def kind(word: str) -> str:
+def classify(word: str) -> str:
     return "name" if word[0].isalpha() else "number" if word[0].isdigit() else "text" if word[0] in "\"'" else word
 
 
 @given(text=mutants())
-def test_we_agree_with_protoc_on_mutants(text: str, tmp_path: Path) -> None:
-    theirs, ours = protoc.refusals(text, tmp_path), flaws(text)
+def test_parser_agrees_with_protoc_on_mutants(text: str, tmp_path: Path) -> None:
+    theirs, ours = protoc.list_errors(text, tmp_path), list_problems(text)
     assert bool(theirs) == bool(ours), (text, theirs, ours)
 
 
 @pytest.mark.parametrize("name", ["stock.proto", *if_public("proto-etcd-kv.proto", "proto-etcd-rpc.proto")])
-def test_public_sources_are_sound_but_for_files_that_are_not_here(name: str) -> None:
+def test_public_sources_are_valid_apart_from_missing_imports(name: str) -> None:
     assert proto.read(sample(name)).problems == ()
 
 
-def test_we_read_what_protoc_reads(tmp_path: Path) -> None:
-    sources = [each for each in protoc.corpus() if not protoc.refusals(each, tmp_path)]
+def test_parser_reads_the_same_content_as_protoc(tmp_path: Path) -> None:
+    sources = [source for source in protoc.read_corpus() if not protoc.list_errors(source, tmp_path)]
     sources.append(
-        own("stock.proto")
+        read_sample("stock.proto")
         .replace('import "other/money.proto";', "message Money {}")
         .replace("(custom).option = {a: [1, 2]}", "deprecated = true")
         .replace("deprecated = true, deprecated", "deprecated")
     )
     assert len(sources) > 140
     for text in sources:
-        ours, theirs = proto.parse(text), protoc.described(text, tmp_path)
+        ours, theirs = proto.parse(text), protoc.describe(text, tmp_path)
         assert ours.package == theirs.package
         assert [
-            (service.name, [(each.name, each.request_streams, each.response_streams) for each in service.methods])
+            (
+                service.name,
+                [(method.name, method.request_streams, method.response_streams) for method in service.methods],
+            )
             for service in ours.services
         ] == [
-            (service.name, [(each.name, each.client_streaming, each.server_streaming) for each in service.method])
+            (
+                service.name,
+                [(method.name, method.client_streaming, method.server_streaming) for method in service.method],
+            )
             for service in theirs.service
         ]
-        assert [(each.name, [(field.name, field.number) for field in each.fields]) for each in ours.messages] == [
-            (each.name, [(field.name, field.number) for field in each.field]) for each in theirs.parse_message_type
+        assert [
+            (message.name, [(field.name, field.number) for field in message.fields]) for message in ours.messages
+        ] == [
+            (message.name, [(field.name, field.number) for field in message.field])
+            for message in theirs.parse_message_type
         ]
-        assert [(each.name, [(value.name, value.number) for value in each.values]) for each in ours.enums] == [
-            (each.name, [(value.name, value.number) for value in each.value]) for each in theirs.enum_type
+        assert [(enum.name, [(value.name, value.number) for value in enum.values]) for enum in ours.enums] == [
+            (enum.name, [(value.name, value.number) for value in enum.value]) for enum in theirs.enum_type
         ]
 
 
-def test_we_know_every_file_that_protoc_brings() -> None:
-    brought = {}
+def test_well_known_files_match_those_of_protoc() -> None:
+    bundled = {}
     for path in (protoc.OWN_FILES / "google" / "protobuf").glob("*.proto"):
         file = proto.parse(path.read_text())
-        names = {(f"{file.package}.{each.name}", False) for each in file.walk()}
-        names |= {(f"{file.package}.{each.name}", True) for each in file.iter_enums()}
-        brought[f"google/protobuf/{path.name}"] = names
+        names = {(f"{file.package}.{message.name}", False) for message in file.walk()}
+        names |= {(f"{file.package}.{enum.name}", True) for enum in file.iter_enums()}
+        bundled[f"google/protobuf/{path.name}"] = names
         assert proto.read(path.read_text()).problems == (), path.name
     for name, declared in wellknown.FILES.items():
-        assert set(declared) == brought.pop(name), name
+        assert set(declared) == bundled.pop(name), name
     # The remaining files define features for single languages, and are only used with editions.
-    assert sorted(brought) == [f"google/protobuf/{each}_features.proto" for each in ("cpp", "go", "java")]
+    assert sorted(bundled) == [f"google/protobuf/{language}_features.proto" for language in ("cpp", "go", "java")]
 
 
-def test_services_and_their_streams() -> None:
-    [service] = proto.parse(own("stock.proto")).services
+def test_services_and_streams_are_parsed() -> None:
+    [service] = proto.parse(read_sample("stock.proto")).services
     assert (service.name, service.line, service.doc) == ("Stock", 10, "Reads and\nwatches stock.")
     assert service.methods == (
         Method("GetItem", "ItemRequest", "Item"),
         Method("WatchItems", "ItemRequest", "Item", request_streams=True, response_streams=True),
         Method("Price", "ItemRequest", "Money"),
     )
-    assert [(each.line, each.doc, each.kind) for each in service.methods] == [
+    assert [(method.line, method.doc, method.kind) for method in service.methods] == [
         (13, "Look one item up.", "one answer"),
         (14, "", "both stream"),
         (15, "", "one answer"),
     ]
 
 
-def test_messages_with_odd_names_maps_oneofs_and_nesting() -> None:
-    found = proto.parse(own("stock.proto"))
-    assert (found.syntax, found.package) == ("proto3", "stock.v1")
-    assert [each.name for each in found.iter_enums()] == ["State", "Item.Shelf.Side"]
-    item = found.message(".stock.v1.Item")
+def test_odd_names_maps_oneofs_and_nesting_are_parsed() -> None:
+    file = proto.parse(read_sample("stock.proto"))
+    assert (file.syntax, file.package) == ("proto3", "stock.v1")
+    assert [enum.name for enum in file.iter_enums()] == ["State", "Item.Shelf.Side"]
+    item = file.message(".stock.v1.Item")
     assert item is not None
     assert item.fields == (
         Field("id", "string", 1),
@@ -139,22 +154,22 @@ def test_messages_with_odd_names_maps_oneofs_and_nesting() -> None:
         Field("gate", "string", 9, oneof="place"),
         Field("changed_at", "google.protobuf.Timestamp", 10),
     )
-    assert [each.labeled_type for each in item.fields[1:3]] == ["repeated string", "map<string, int64>"]
+    assert [field.labeled_type for field in item.fields[1:3]] == ["repeated string", "map<string, int64>"]
 
 
-def test_proto2_with_groups_and_extensions() -> None:
+def test_proto2_groups_and_extensions_are_parsed() -> None:
     text = """
     message A { required string a = 1; optional group Inner = 2 { optional int32 b = 1; } extensions 100 to max; }
     extend A { optional int32 c = 100; }
     """
-    found = proto.parse(text)
-    assert [each.name for each in found.walk()] == ["A", "A.Inner"]
-    assert found.messages[0].fields[1] == Field("inner", "Inner", 2, "optional", is_group=True)
-    assert found.extends == (Field("c", "int32", 100, "optional", extends="A"),)
-    assert isinstance(found.messages[0], Message)
+    file = proto.parse(text)
+    assert [message.name for message in file.walk()] == ["A", "A.Inner"]
+    assert file.messages[0].fields[1] == Field("inner", "Inner", 2, "optional", is_group=True)
+    assert file.extends == (Field("c", "int32", 100, "optional", extends="A"),)
+    assert isinstance(file.messages[0], Message)
 
 
-def test_a_comment_before_a_field_or_behind_it_says_what_it_is() -> None:
+def test_leading_and_trailing_comments_document_a_field() -> None:
     text = """syntax = "proto3";
     message A {
       // Before.
@@ -165,7 +180,7 @@ def test_a_comment_before_a_field_or_behind_it_says_what_it_is() -> None:
 
       string c = 3;
     }"""
-    assert [each.doc for each in proto.parse(text).messages[0].fields] == ["Before.", "Behind.", ""]
+    assert [field.doc for field in proto.parse(text).messages[0].fields] == ["Before.", "Behind.", ""]
 
 
 @pytest.mark.parametrize(
@@ -182,7 +197,7 @@ def test_a_comment_before_a_field_or_behind_it_says_what_it_is() -> None:
         ("message A {" * 41, "line 1, column 342: is nested more than 31 levels deep"),
     ],
 )
-def test_what_is_no_proto_is_said_with_line_and_column(text: str, problem: str) -> None:
+def test_syntax_errors_have_line_and_column(text: str, problem: str) -> None:
     with pytest.raises(ParseError) as caught:
         proto.parse(text)
     assert str(caught.value) == problem
@@ -190,7 +205,7 @@ def test_what_is_no_proto_is_said_with_line_and_column(text: str, problem: str) 
 
 
 @pytest.mark.parametrize(
-    ("body", "said"),
+    ("body", "expected"),
     [
         ("message A {\n  Nope a = 1;\n}", "line 3, column 3: “Nope” is not declared"),
         (
@@ -207,15 +222,17 @@ def test_what_is_no_proto_is_said_with_line_and_column(text: str, problem: str) 
         ("enum E {\n  A = 1;\n}", "line 3, column 3: the first value of “E” is not 0"),
     ],
 )  # fmt: skip
-def test_what_protoc_would_refuse_is_said_with_line_and_column(body: str, said: str) -> None:
-    assert [str(each) for each in proto.read(f'syntax = "proto3";\n{body}').problems] == [said]
+def test_semantic_errors_have_line_and_column(body: str, expected: str) -> None:
+    assert [str(problem) for problem in proto.read(f'syntax = "proto3";\n{body}').problems] == [expected]
 
 
-def test_the_mend_names_a_free_number_and_the_import_that_is_missing() -> None:
-    taken = 'syntax = "proto3"; message A { string a = 1; string b = 2; string c = 1; reserved 3 to 5; }'
-    assert [each.fix for each in proto.read(taken).problems] == ["Give it a number of its own; 6 is free."]
+def test_fix_names_a_free_number_or_the_missing_import() -> None:
+    duplicate_number = 'syntax = "proto3"; message A { string a = 1; string b = 2; string c = 1; reserved 3 to 5; }'
+    assert [problem.fix for problem in proto.read(duplicate_number).problems] == [
+        "Give it a number of its own; 6 is free."
+    ]
     absent = 'syntax = "proto3"; message A { google.protobuf.Duration d = 1; }'
-    assert [each.fix for each in proto.read(absent).problems] == ['Add import "google/protobuf/duration.proto";.']
+    assert [problem.fix for problem in proto.read(absent).problems] == ['Add import "google/protobuf/duration.proto";.']
 
 
 HEAD = 'syntax = "proto3";'
@@ -245,9 +262,9 @@ HOSTILE = {
 
 @pytest.mark.parametrize("name", HOSTILE)
 @pytest.mark.large_input
-def test_a_hostile_source_is_done_with_in_a_second(name: str) -> None:
-    found = proto.read(HOSTILE[name])
-    assert all(len(str(each)) < 400 for each in found.problems)
+def test_hostile_source_is_parsed_within_limits(name: str) -> None:
+    parsed = proto.read(HOSTILE[name])
+    assert all(len(str(problem)) < 400 for problem in parsed.problems)
 
 
 def test_the_features_of_edition_2024_are_known() -> None:

@@ -11,24 +11,24 @@ from registry.definitions import schemas
 TOO_DEEP = "It is nested too deep, or a pattern repeats too often, to be checked."
 
 
-def mismatch(schema: Any, example: Any) -> str:
+def describe_mismatch(schema: Any, example: Any) -> str:
     return str(schemas.compare(json.dumps(schema), json.dumps(example)))
 
 
-def test_what_is_hidden_is_named_by_where_it_begins() -> None:
-    whole_numbers = {"additionalProperties": {"additionalProperties": {"type": "integer"}}}
-    told = partial(schemas.describe_without_value, hides=lambda steps: steps[-1] == "customers")
-    for value, said in (
+def test_problem_path_stops_at_the_masked_field() -> None:
+    integers_schema = {"additionalProperties": {"additionalProperties": {"type": "integer"}}}
+    describe = partial(schemas.describe_without_value, hides=lambda steps: steps[-1] == "customers")
+    for value, path in (
         ({"customers": {"ann@example.com": "x"}}, "$.customers"),
         ({"others": {"a": "x"}}, "$.others.a"),
         ({"customers": "x"}, ""),
     ):
-        found, _ = schemas.validate_value(json.dumps(whole_numbers), value, format_error=told)
-        assert str(found) == (f"{said}: does not match “type” of the schema" if said else "")
+        comparison, _ = schemas.validate_value(json.dumps(integers_schema), value, format_error=describe)
+        assert str(comparison) == (f"{path}: does not match “type” of the schema" if path else "")
 
 
 @pytest.mark.parametrize(
-    ("schema", "example", "said"),
+    ("schema", "example", "expected"),
     [
         ({"type": "string"}, 1, "$: 1 is not of type 'string'"),
         ({"properties": {"a": {"pattern": "^[0-9]+$"}}}, {"a": "x"}, "$.a: 'x' does not match '^[0-9]+$'"),
@@ -42,12 +42,12 @@ def test_what_is_hidden_is_named_by_where_it_begins() -> None:
         (True, 1, ""),
     ],
 )
-def test_an_example_is_compared_with_its_schema(schema: Any, example: Any, said: str) -> None:
-    assert mismatch(schema, example) == said
+def test_an_example_is_compared_with_its_schema(schema: Any, example: Any, expected: str) -> None:
+    assert describe_mismatch(schema, example) == expected
 
 
 @pytest.mark.parametrize(
-    ("schema", "said"),
+    ("schema", "expected"),
     [
         ('{"type": "object", "properties": {"a": {"$ref": "#/$defs/A"}}, "$defs": {"A": {}}}', ""),
         ('{"$ref": "#/$defs/none"}', "The reference #/$defs/none can't be resolved."),
@@ -63,8 +63,8 @@ def test_an_example_is_compared_with_its_schema(schema: Any, example: Any, said:
         ('{"minLength": -1}', "$.minLength: -1 is less than the minimum of 0"),
     ],
 )
-def test_a_flaw_of_a_schema_is_named(schema: str, said: str) -> None:
-    assert schemas.find_problem(schema) == said
+def test_invalid_schema_is_reported(schema: str, expected: str) -> None:
+    assert schemas.find_problem(schema) == expected
 
 
 @pytest.mark.parametrize(
@@ -77,7 +77,7 @@ def test_a_flaw_of_a_schema_is_named(schema: str, said: str) -> None:
         ({"const": {"$ref": "https://example.com/a.json"}}, []),
     ],
 )
-def test_references_to_other_documents_are_told(schema: Any, remote: list[str]) -> None:
+def test_remote_references_are_listed(schema: Any, remote: list[str]) -> None:
     assert schemas.list_remote_references(schema) == remote
 
 
@@ -94,7 +94,7 @@ def test_references_to_other_documents_are_told(schema: Any, remote: list[str]) 
         ("[(+)]+", False),
     ],
 )
-def test_a_repetition_in_a_repetition_is_risky(pattern: str, risky: bool) -> None:
+def test_nested_repetition_is_risky(pattern: str, risky: bool) -> None:
     assert schemas.is_risky(pattern) is risky
 
 
@@ -112,34 +112,34 @@ HOSTILE = {
 
 @pytest.mark.parametrize("name", HOSTILE)
 @pytest.mark.large_input
-def test_a_hostile_schema_is_done_with_in_a_second(name: str) -> None:
+def test_hostile_schema_is_checked_within_limits(name: str) -> None:
     schema, example = HOSTILE[name]
     text = json.dumps(schema)
     schemas.find_problem(text)
-    mismatch(schema, example)
+    describe_mismatch(schema, example)
 
 
-def unchecked(schema: str, example: str) -> bool:
+def is_unchecked(schema: str, example: str) -> bool:
     return schemas.compare(schema, example).is_unchecked
 
 
-def test_what_cannot_be_compared_is_told() -> None:
-    assert unchecked('{"$ref": "#"}', "1")
-    assert unchecked("{}", "[" * 50 + "]" * 50)
-    assert unchecked("{}", '"' + "a" * 60_000 + '"')
-    assert not unchecked("{}", "1")
+def test_example_beyond_the_limits_is_marked_unchecked() -> None:
+    assert is_unchecked('{"$ref": "#"}', "1")
+    assert is_unchecked("{}", "[" * 50 + "]" * 50)
+    assert is_unchecked("{}", '"' + "a" * 60_000 + '"')
+    assert not is_unchecked("{}", "1")
 
 
-def test_what_the_schemas_of_one_record_cost_together_is_bounded_and_does_not_depend_on_what_is_remembered() -> None:
-    choices = [{"properties": {"x": {"const": each}}, "required": [f"a{each}"]} for each in range(40)]
+def test_schema_budget_per_record_is_bounded_and_independent_of_the_cache() -> None:
+    choices = [{"properties": {"x": {"const": number}}, "required": [f"a{number}"]} for number in range(40)]
     schema = {"type": "array", "items": {"anyOf": choices}}
-    pairs = [(json.dumps(schema | {"title": str(each)}), json.dumps([{"x": 1}] * 40)) for each in range(60)]
+    pairs = [(json.dumps(schema | {"title": str(number)}), json.dumps([{"x": 1}] * 40)) for number in range(60)]
 
-    def compared() -> list[bool]:
+    def compare_all() -> list[bool]:
         with schemas.limit_validation(nodes=3_000, steps=5_000):
-            return [unchecked(*pair) for pair in pairs]
+            return [is_unchecked(*pair) for pair in pairs]
 
-    first = compared()
-    assert compared() == first
+    first = compare_all()
+    assert compare_all() == first
     assert 0 < first.count(False) < len(first)
     assert first == sorted(first)

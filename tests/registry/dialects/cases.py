@@ -7,7 +7,7 @@ from registry.live.document import compile_settings
 from registry.record import documents
 
 from . import flaky
-from .test_dialects import written
+from .test_dialects import render
 
 RETRY = {"max_retries": 2, "retry_on_statuses": [503], "strategy": "exponential", "base_delay_ms": 40, "jitter": "none"}
 BREAKER = {"failure_percent": 100, "minimum_calls": 3, "window_seconds": 60, "open_seconds": 60}
@@ -41,31 +41,31 @@ CASES = {
 
 
 @contextmanager
-def expected_of(dialect, more):
+def check_cases(dialect, extra_cases):
     """Yield the file, the calls to make, a list for their statuses, and the providers. Then check the results."""
-    cases = {name: CASES[name] for name in (*list(CASES)[:4], *more.split())}
+    cases = {name: CASES[name] for name in (*list(CASES)[:4], *extra_cases.split())}
     with ExitStack() as stack:
-        providers = {name: stack.enter_context(flaky.http(**each.provider)) for name, each in cases.items()}
-        urls = {name: f"http://127.0.0.1:{each.port}" for name, each in providers.items()}
+        providers = {name: stack.enter_context(flaky.serve_http(**case.provider)) for name, case in cases.items()}
+        urls = {name: f"http://127.0.0.1:{provider.port}" for name, provider in providers.items()}
         contracts = [
             {
                 "name": name,
                 "protocol": "rest",
                 "idempotent": name != "not-idempotent",
-                "policy": each.policy,
+                "policy": case.policy,
                 "base_urls": [{"environment": "production", "url": f"{urls[name]}/v1"}],
             }
-            for name, each in cases.items()
+            for name, case in cases.items()
         ]
         served = compile_settings(documents.parse({"contracts": contracts}), "production")
         if "forced" in cases:
             served["contracts"]["forced"]["circuit_breaker"]["forced"] = "open"
-        calls, statuses = [(name, urls[name]) for name, each in cases.items() for _ in each.successes], list[int]()
-        yield written(dialect, served).text, calls, statuses, providers
+        calls, statuses = [(name, urls[name]) for name, case in cases.items() for _ in case.successes], list[int]()
+        yield render(dialect, served).text, calls, statuses, providers
     results = iter(statuses)
-    found = {
-        name: ([next(results) == 200 for _ in each.successes], len(providers[name].asked_at))
-        for name, each in cases.items()
+    actual = {
+        name: ([next(results) == 200 for _ in case.successes], len(providers[name].asked_at))
+        for name, case in cases.items()
     }
-    wrong = {name: found[name] for name, each in cases.items() if found[name] != (each.successes, each.requests)}
+    wrong = {name: actual[name] for name, case in cases.items() if actual[name] != (case.successes, case.requests)}
     assert not wrong, (wrong, statuses)

@@ -17,39 +17,39 @@ class Authority:
         self.home, self.name = home, name
         self.key = ec.generate_private_key(ec.SECP256R1())
         self.file = home / f"{name}.pem"
-        self.file.write_bytes(_pem(_signed(name, self.key, name, self.key, is_authority=True)))
+        self.file.write_bytes(_to_pem(_sign_certificate(name, self.key, name, self.key, is_authority=True)))
 
-    def server(self, host: str) -> ssl.SSLContext:
+    def build_server_context(self, host: str) -> ssl.SSLContext:
         """Return the TLS context for a server with this name or IP address."""
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(self.certificate(host))
+        context.load_cert_chain(self.issue_certificate(host))
         return context
 
-    def certificate(self, host: str) -> Path:
+    def issue_certificate(self, host: str) -> Path:
         """Create a file with a private key and its certificate."""
         key = ec.generate_private_key(ec.SECP256R1())
         file = self.home / f"{self.name}-{host.replace(':', '-')}.pem"
         private = key.private_bytes(
             serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
         )
-        file.write_bytes(private + _pem(_signed(host, key, self.name, self.key, is_authority=False)))
+        file.write_bytes(private + _to_pem(_sign_certificate(host, key, self.name, self.key, is_authority=False)))
         return file
 
 
-def _signed(
+def _sign_certificate(
     subject: str,
     key: ec.EllipticCurvePrivateKey,
     issuer: str,
-    by: ec.EllipticCurvePrivateKey,
+    issuer_key: ec.EllipticCurvePrivateKey,
     *,
     is_authority: bool,
 ) -> x509.Certificate:
     now = datetime.datetime.now(datetime.UTC)
-    made = (
+    builder = (
         x509.CertificateBuilder()
         # If the alternative name is missing, clients may compare this name instead. So don't use the host's name here.
-        .subject_name(_name(subject if is_authority else "a server"))
-        .issuer_name(_name(issuer))
+        .subject_name(_build_name(subject if is_authority else "a server"))
+        .issuer_name(_build_name(issuer))
         .public_key(key.public_key())
         .serial_number(x509.random_serial_number())
         .not_valid_before(now - datetime.timedelta(hours=1))
@@ -57,26 +57,26 @@ def _signed(
         .add_extension(x509.BasicConstraints(ca=is_authority, path_length=None), critical=True)
         # Python 3.13 and later require these extensions.
         .add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False)
-        .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(by.public_key()), critical=False)
+        .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(issuer_key.public_key()), critical=False)
         .add_extension(
             x509.KeyUsage(True, False, False, False, False, is_authority, False, False, False), critical=True
         )
     )
     if not is_authority:
-        made = made.add_extension(x509.SubjectAlternativeName([_alternative(subject)]), critical=False)
-    return made.sign(by, hashes.SHA256())
+        builder = builder.add_extension(x509.SubjectAlternativeName([_build_alternative_name(subject)]), critical=False)
+    return builder.sign(issuer_key, hashes.SHA256())
 
 
-def _alternative(host: str) -> x509.GeneralName:
+def _build_alternative_name(host: str) -> x509.GeneralName:
     try:
         return x509.IPAddress(ipaddress.ip_address(host))
     except ValueError:
         return x509.DNSName(host)
 
 
-def _name(text: str) -> x509.Name:
+def _build_name(text: str) -> x509.Name:
     return x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, text)])
 
 
-def _pem(certificate: x509.Certificate) -> bytes:
+def _to_pem(certificate: x509.Certificate) -> bytes:
     return certificate.public_bytes(serialization.Encoding.PEM)

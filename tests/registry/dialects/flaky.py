@@ -42,7 +42,7 @@ class Server(ThreadingHTTPServer):
 
 
 @contextmanager
-def http(
+def serve_http(
     *,
     failures: int = 0,
     status: int = 503,
@@ -94,7 +94,7 @@ def http(
 
 
 @contextmanager
-def rpc(
+def serve_grpc(
     *, failures: int = 0, status: grpc.StatusCode = grpc.StatusCode.UNAVAILABLE, certificate: Path | None = None
 ) -> Iterator[Provider]:
     """Run a gRPC provider that fails this many times, and then returns the request."""
@@ -122,20 +122,20 @@ def rpc(
 
 
 @contextmanager
-def websocket() -> Iterator[Provider]:
+def serve_websocket() -> Iterator[Provider]:
     """Run a provider that switches to WebSocket and echoes all data."""
     provider = Provider(0, 0)
     server = socket.create_server(("127.0.0.1", 0))
     provider.port = server.getsockname()[1]
 
     def serve() -> None:
-        with suppress(OSError), server.accept()[0] as line:
-            line.settimeout(10)
+        with suppress(OSError), server.accept()[0] as connection:
+            connection.settimeout(10)
             provider.asked_at.append(time.perf_counter())
-            line.recv(4096)
-            line.sendall(b"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
-            while data := line.recv(4096):
-                line.sendall(data)
+            connection.recv(4096)
+            connection.sendall(b"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
+            while data := connection.recv(4096):
+                connection.sendall(data)
 
     thread = threading.Thread(target=serve, daemon=True)
     thread.start()

@@ -6,112 +6,129 @@ from http import HTTPStatus
 
 import yaml
 
-from .meanings import ERRORS, NAME, growing, ms, resilience4j
+from .meanings import ERRORS, NAME, list_backoff_delays, parse_ms, read_resilience4j
 
 
-def first(pattern, text, default=None):
+def find_first(pattern, text, default=None):
     return next(iter(re.findall(pattern, text)), default)
 
 
-def retrying(count, statuses, errors, delays="own", jitter="own"):
+def describe_retry(count, statuses, errors, delays="own", jitter="own"):
     names = ("max_retries", "retry_on_statuses", "retry_on_network_errors", "delays_ms", "jitter")
     values = (int(count), set(map(int, statuses)), errors, delays, jitter)
     return {f"retry.{name}": value for name, value in zip(names, values, strict=True)}
 
 
-def breaking(percent, minimum, window, opened, trials=None):
+def describe_breaker(percent, minimum, window, opened, trials=None):
     names = ("failure_percent", "minimum_calls", "window_seconds", "open_seconds", "half_open_calls")
     values = (percent, minimum, window, opened, trials)
     return {f"circuit_breaker.{name}": value for name, value in zip(names, values, strict=True)}
 
 
-def haproxy(text, asked):
-    reasons = first("retry-on (.*)", text, "conn-failure")
-    does = retrying(first(r"retries (\d+)", text, 3), re.findall(r"\d+", reasons), "conn-" in reasons, jitter="none")
-    return does | {"timeouts.connect_ms": ms(first("timeout connect (.*)", text)), "timeouts.read_ms": "pauses"}
+def read_haproxy(text, requested):
+    reasons = find_first("retry-on (.*)", text, "conn-failure")
+    behavior = describe_retry(
+        find_first(r"retries (\d+)", text, 3), re.findall(r"\d+", reasons), "conn-" in reasons, jitter="none"
+    )
+    return behavior | {
+        "timeouts.connect_ms": parse_ms(find_first("timeout connect (.*)", text)),
+        "timeouts.read_ms": "pauses",
+    }
 
 
-def traefik(text, asked):
+def read_traefik(text, requested):
     http = yaml.safe_load(text)["http"]
     used = {
-        kind: each
+        kind: config
         for name in http["routers"][NAME].get("middlewares", ())
-        for kind, each in http["middlewares"][name].items()
+        for kind, config in http["middlewares"][name].items()
     }
     retry, limits = used.get("retry", {}), http["serversTransports"][NAME]["forwardingTimeouts"]
-    does = retrying(retry.get("attempts", 1) - 1, retry.get("status", ()), not retry.get("disableRetryOnNetworkError"))
+    behavior = describe_retry(
+        retry.get("attempts", 1) - 1, retry.get("status", ()), not retry.get("disableRetryOnNetworkError")
+    )
     if breaker := used.get("circuitBreaker"):
-        percent = float(first(">= (.*)", breaker["expression"])) * 100
-        does |= breaking(percent, 1, 10, ms(breaker["fallbackDuration"]) / 1_000, "growing")
-    return does | {
-        "timeouts.connect_ms": ms(limits["dialTimeout"]),
-        "timeouts.read_ms": ms(limits.get("responseHeaderTimeout")),
+        percent = float(find_first(">= (.*)", breaker["expression"])) * 100
+        behavior |= describe_breaker(percent, 1, 10, parse_ms(breaker["fallbackDuration"]) / 1_000, "growing")
+    return behavior | {
+        "timeouts.connect_ms": parse_ms(limits["dialTimeout"]),
+        "timeouts.read_ms": parse_ms(limits.get("responseHeaderTimeout")),
     }
 
 
-def spring_cloud_gateway(text, asked):
+def read_spring_cloud_gateway(text, requested):
     [route] = yaml.safe_load(text)["spring"]["cloud"]["gateway"]["server"]["webflux"]["routes"]
-    filters, limits = {each["name"]: each["args"] for each in route["filters"]}, route.get("metadata", {})
-    does = {
+    filters, limits = {entry["name"]: entry["args"] for entry in route["filters"]}, route.get("metadata", {})
+    behavior = {
         "retry.max_retries": 0,
         "timeouts.connect_ms": limits.get("connect-timeout", 30_000),
         "timeouts.read_ms": limits.get("response-timeout"),
     }
     if retry := filters.get("Retry"):
         wait = retry.get("backoff", {})
-        delays = growing(ms(wait.get("firstBackoff"), 0), wait.get("factor", 2), ms(wait.get("maxBackoff"), 0), 10)
-        statuses = [HTTPStatus[each] for each in retry["statuses"].split(",") if each]
-        does |= retrying(retry["retries"], statuses, bool(retry["exceptions"]), delays, "none")
+        delays = list_backoff_delays(
+            parse_ms(wait.get("firstBackoff"), 0), wait.get("factor", 2), parse_ms(wait.get("maxBackoff"), 0), 10
+        )
+        statuses = [HTTPStatus[name] for name in retry["statuses"].split(",") if name]
+        behavior |= describe_retry(retry["retries"], statuses, bool(retry["exceptions"]), delays, "none")
     if "CircuitBreaker" in filters:
-        inner = resilience4j(text, asked)
-        does |= {path: each for path, each in inner.items() if path.startswith("circuit_breaker")}
-        does["timeouts.total_ms"] = inner["retry.attempt_timeout_ms"]
-    return does
+        inner = read_resilience4j(text, requested)
+        behavior |= {path: value for path, value in inner.items() if path.startswith("circuit_breaker")}
+        behavior["timeouts.total_ms"] = inner["retry.attempt_timeout_ms"]
+    return behavior
 
 
-def dapr(text, asked):
-    policies = {kind: each[NAME] for kind, each in yaml.safe_load(text)["spec"]["policies"].items()}
+def read_dapr(text, requested):
+    policies = {kind: by_name[NAME] for kind, by_name in yaml.safe_load(text)["spec"]["policies"].items()}
     retry = policies["retries"]
     statuses = retry["matching"]["httpStatusCodes"].split(",") if "matching" in retry else ERRORS
-    does = retrying(retry["maxRetries"], statuses, True, [ms(retry.get("duration"), 5_000)] * 10, "none")
+    behavior = describe_retry(
+        retry["maxRetries"], statuses, True, [parse_ms(retry.get("duration"), 5_000)] * 10, "none"
+    )
     if breaker := policies.get("circuitBreakers"):
         minimum, _, percent = map(int, re.findall(r"\d+", breaker["trip"]))
-        does |= breaking(percent, minimum, "fixed", ms(breaker["timeout"]) / 1_000, breaker["maxRequests"])
-    return does | {"retry.attempt_timeout_ms": ms(policies.get("timeouts"))}
+        behavior |= describe_breaker(
+            percent, minimum, "fixed", parse_ms(breaker["timeout"]) / 1_000, breaker["maxRequests"]
+        )
+    return behavior | {"retry.attempt_timeout_ms": parse_ms(policies.get("timeouts"))}
 
 
-def envoy_gateway(text, asked):
+def read_envoy_gateway(text, requested):
     spec = yaml.safe_load(text)["spec"]
-    does = {
+    behavior = {
         "retry.max_retries": 0,
-        "timeouts.connect_ms": ms(first("connectTimeout: (.*)", text), 10_000),
-        "timeouts.total_ms": ms(first("requestTimeout: (.*)", text), 15_000),
+        "timeouts.connect_ms": parse_ms(find_first("connectTimeout: (.*)", text), 10_000),
+        "timeouts.total_ms": parse_ms(find_first("requestTimeout: (.*)", text), 15_000),
     }
     if retry := spec.get("retry"):
         wait, reasons = retry["perRetry"].get("backOff", {}), retry["retryOn"]
-        delays = growing(ms(wait.get("baseInterval"), 25), 2, ms(wait.get("maxInterval"), 250), 10)
-        does |= retrying(
+        delays = list_backoff_delays(
+            parse_ms(wait.get("baseInterval"), 25), 2, parse_ms(wait.get("maxInterval"), 250), 10
+        )
+        behavior |= describe_retry(
             retry["numRetries"], reasons["httpStatusCodes"], "reset" in reasons["triggers"], delays, "full"
         )
-        does["retry.attempt_timeout_ms"] = ms(retry["perRetry"].get("timeout"))
-    return does | (breaking("in a row", None, None, "growing") if "healthCheck" in spec else {})
+        behavior["retry.attempt_timeout_ms"] = parse_ms(retry["perRetry"].get("timeout"))
+    return behavior | (describe_breaker("in a row", None, None, "growing") if "healthCheck" in spec else {})
 
 
-def azure(text, asked):
-    does = retrying(first(r'count="(\d+)"', text, 0), re.findall(r"StatusCode == (\d+)", text), False, jitter="none")
+def read_azure(text, requested):
+    behavior = describe_retry(
+        find_first(r'count="(\d+)"', text, 0), re.findall(r"StatusCode == (\d+)", text), False, jitter="none"
+    )
     if "circuitBreaker" in text:
-        does |= breaking("a count", None, *map(int, re.findall(r"'PT(\d+)S'", text)))
-    return does | {"timeouts.read_ms": int(first(r'timeout-ms="(\d+)"', text))}
+        behavior |= describe_breaker("a count", None, *map(int, re.findall(r"'PT(\d+)S'", text)))
+    return behavior | {"timeouts.read_ms": int(find_first(r'timeout-ms="(\d+)"', text))}
 
 
-def aws(text, asked):
+def read_aws(text, requested):
     [limit] = filter(
-        None, (each["Properties"].get("TimeoutInMillis") for each in json.loads(text)["Resources"].values())
+        None, (resource["Properties"].get("TimeoutInMillis") for resource in json.loads(text)["Resources"].values())
     )
     return {"retry.max_retries": 0, "timeouts.total_ms": limit}
 
 
 READERS = {
-    "haproxy": haproxy, "traefik": traefik, "spring-cloud-gateway": spring_cloud_gateway, "dapr": dapr,
-    "envoy-gateway": envoy_gateway, "azure-api-management": azure, "aws-api-gateway": aws,
+    "haproxy": read_haproxy, "traefik": read_traefik, "spring-cloud-gateway": read_spring_cloud_gateway, "dapr": read_dapr,
+    "envoy-gateway": read_envoy_gateway, "azure-api-management": read_azure, "aws-api-gateway": read_aws,
 }  # fmt: skip

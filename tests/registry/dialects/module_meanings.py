@@ -3,7 +3,7 @@
 import json
 import re
 
-from .meanings import NAME, growing
+from .meanings import NAME, list_backoff_delays
 
 PATHS = {
     "delaysMs": "retry.delays_ms", "statuses": "retry.retry_on_statuses",
@@ -16,7 +16,7 @@ PATHS = {
 }  # fmt: skip
 
 
-def module(text, asked):
+def read_module(text, requested):
     table, end = json.JSONDecoder().raw_decode(text, text.index("{"))
     used = {name: value for name, value in table[NAME].items() if re.search(name, text[end:], re.IGNORECASE)}
     jitter = {0: "none", 0.5: "equal", 1: "full"}[used["jitter"]]
@@ -26,16 +26,16 @@ def module(text, asked):
     }
 
 
-def p_retry(text, asked):
+def read_p_retry(text, requested):
     options = {"retries": 10, "minTimeout": 1_000, "factor": 2, "maxTimeout": 10**12} | json.loads(text)[NAME]
     first = options["minTimeout"] * (2 if options.get("randomize") else 1)
     return {
         "retry.max_retries": options["retries"],
-        "retry.delays_ms": growing(first, options["factor"], options["maxTimeout"], options["retries"]),
+        "retry.delays_ms": list_backoff_delays(first, options["factor"], options["maxTimeout"], options["retries"]),
         "retry.jitter": "own" if options.get("randomize") else "none",
         "retry.retry_on_network_errors": True,
     }
 
 
-READERS = dict.fromkeys(("got", "axios-retry", "cockatiel", "tenacity", "failsafe-go", "gobreaker"), module)
-READERS["p-retry"] = p_retry
+READERS = dict.fromkeys(("got", "axios-retry", "cockatiel", "tenacity", "failsafe-go", "gobreaker"), read_module)
+READERS["p-retry"] = read_p_retry

@@ -16,31 +16,31 @@ from registry.record import DesignRecord, documents
 from registry.record.findings import Severity
 from registry.record.policy import LIVE_PARTS
 from registry.rules import check
-from tests.registry.rules.sample import CATALOG, SAMPLE, spoiled
+from tests.registry.rules.sample import CATALOG, SAMPLE, edit_sample
 from tests.strategies import records
 
-NAMES = [each.name for each in DIALECTS]
+NAMES = [dialect.name for dialect in DIALECTS]
 FORCED = st.sampled_from([None, "open", "closed"])
 
 
-def said(name: str, changes: dict[str, Any] | None = None, environment: str = "production") -> Rendering:
+def render_sample(name: str, changes: dict[str, Any] | None = None, environment: str = "production") -> Rendering:
     """Convert the sample record with these changes to a dialect."""
-    return written(name, compile_settings(documents.parse(spoiled(changes or {})), environment))
+    return render(name, compile_settings(documents.parse(edit_sample(changes or {})), environment))
 
 
-def written(name: str, served: dict[str, Any]) -> Rendering:
+def render(name: str, served: dict[str, Any]) -> Rendering:
     dialect = find(name)
     assert dialect is not None
     return dialect.write(served)
 
 
-def tree(rendering: Rendering) -> Any:
+def parse_yaml(rendering: Rendering) -> Any:
     return yaml.safe_load(rendering.text)
 
 
-def losses(rendering: Rendering) -> dict[str, tuple[str, Severity]]:
+def get_losses(rendering: Rendering) -> dict[str, tuple[str, Severity]]:
     return {
-        each.path.removeprefix("contracts[payments-api]."): (each.instead, each.severity) for each in rendering.losses
+        loss.path.removeprefix("contracts[payments-api]."): (loss.instead, loss.severity) for loss in rendering.losses
     }
 
 
@@ -54,10 +54,10 @@ def test_any_record_is_written_in_every_dialect(record: DesignRecord, forced: st
     for dialect in DIALECTS:
         rendering = dialect.write(served)
         assert_readable(dialect, rendering)
-        assert all(each.said and each.instead.endswith(".") for each in rendering.losses)
-        assert len({(each.path, each.instead) for each in rendering.losses}) == len(rendering.losses)
-        gravities = [list(Severity).index(each.severity) for each in rendering.losses]
-        assert gravities == sorted(gravities)
+        assert all(loss.said and loss.instead.endswith(".") for loss in rendering.losses)
+        assert len({(loss.path, loss.instead) for loss in rendering.losses}) == len(rendering.losses)
+        ranks = [list(Severity).index(loss.severity) for loss in rendering.losses]
+        assert ranks == sorted(ranks)
     assert served == before
 
 
@@ -71,25 +71,25 @@ def assert_readable(dialect: Dialect, rendering: Rendering) -> None:
 
 @pytest.mark.parametrize("name", NAMES)
 @pytest.mark.parametrize("protocol", ["rest", "grpc"])
-def test_no_value_is_dropped_in_silence(name: str, protocol: str) -> None:
+def test_no_value_is_dropped_silently(name: str, protocol: str) -> None:
     """If a value is removed, either the file changes, or the value was reported as a difference."""
     # The read timeout differs from that of an attempt, which some dialects use in its absence.
     changes = {"contracts.0.protocol": protocol, "contracts.0.policy.timeouts.read_ms": 1_700}
-    whole = compile_settings(documents.parse(spoiled(changes)), "production")
-    with_it = written(name, whole)
-    contract = whole["contracts"]["payments-api"]
-    if any(each.path == "contracts[payments-api]" for each in with_it.losses):
+    full = compile_settings(documents.parse(edit_sample(changes)), "production")
+    rendering = render(name, full)
+    contract = full["contracts"]["payments-api"]
+    if any(loss.path == "contracts[payments-api]" for loss in rendering.losses):
         return  # The library doesn't support this protocol, and the differences say so.
     for part in LIVE_PARTS:
         for field in contract[part]:
             path = f"{part}.{field}"
             if path in NOT_FOR_LIBRARIES or field in WAIT_SETTINGS:
                 continue
-            without = copy.deepcopy(whole)
+            without = copy.deepcopy(full)
             del without["contracts"]["payments-api"][part][field]
-            changed = written(name, without).text != with_it.text
-            owned = any(each.path.endswith((f".{path}", f"].{part}")) for each in with_it.losses)
-            assert changed or owned or is_without_effect(path), path
+            changed = render(name, without).text != rendering.text
+            is_reported = any(loss.path.endswith((f".{path}", f"].{part}")) for loss in rendering.losses)
+            assert changed or is_reported or is_without_effect(path), path
 
 
 def is_without_effect(path: str) -> bool:
@@ -100,55 +100,60 @@ def is_without_effect(path: str) -> bool:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_what_no_library_does_is_said_in_each(name: str) -> None:
-    paths = {each.path for each in said(name).losses}
+def test_every_dialect_reports_topics_and_tracing_as_losses(name: str) -> None:
+    paths = {loss.path for loss in render_sample(name).losses}
     assert {"topics", "tracing"} <= paths
 
 
 @pytest.mark.parametrize("name", NAMES)
 def test_settings_without_contracts_are_an_empty_file(name: str) -> None:
-    assert written(name, {"contracts": {}, "topics": {}, "tracing": {}}).losses == ()
+    assert render(name, {"contracts": {}, "topics": {}, "tracing": {}}).losses == ()
 
 
 @pytest.mark.parametrize("dialect", DIALECTS, ids=NAMES)
-def test_every_dialect_says_how_it_is_taken_in(dialect: Dialect) -> None:
+def test_every_dialect_explains_how_to_apply_its_file(dialect: Dialect) -> None:
     assert dialect.applies in ("live", "restart")
     assert dialect.how.endswith(".")
     assert documents.parse({"contracts": [{"name": dialect.name}]})  # the name is part of a URL
 
 
-def test_an_attempt_is_not_a_retry() -> None:
+def test_retries_are_converted_to_attempts_where_needed() -> None:
     """If the first call counts as an attempt, two retries are three attempts."""
-    assert tree(said("resilience4j"))["resilience4j"]["retry"]["instances"]["payments-api"]["maxAttempts"] == 3
-    assert tree(said("dotnet"))["Resilience"]["payments-api"]["Retry"]["MaxRetryAttempts"] == 2
-    grpc = tree(said("grpc-service-config", {"contracts.0.protocol": "grpc"}))
+    assert (
+        parse_yaml(render_sample("resilience4j"))["resilience4j"]["retry"]["instances"]["payments-api"]["maxAttempts"]
+        == 3
+    )
+    assert parse_yaml(render_sample("dotnet"))["Resilience"]["payments-api"]["Retry"]["MaxRetryAttempts"] == 2
+    grpc = parse_yaml(render_sample("grpc-service-config", {"contracts.0.protocol": "grpc"}))
     assert grpc["methodConfig"][0]["retryPolicy"]["maxAttempts"] == 3
-    assert "proxy_next_upstream_tries 3;" in said("nginx").text
-    assert tree(said("kong"))["services"][0]["retries"] == 2
-    assert tree(said("urllib3"))["payments-api"]["retry"]["total"] == 2
+    assert "proxy_next_upstream_tries 3;" in render_sample("nginx").text
+    assert parse_yaml(render_sample("kong"))["services"][0]["retries"] == 2
+    assert parse_yaml(render_sample("urllib3"))["payments-api"]["retry"]["total"] == 2
 
 
-def test_grpc_makes_five_attempts_at_most_and_says_so() -> None:
-    rendering = said("grpc-service-config", {"contracts.0.protocol": "grpc", "contracts.0.policy.retry.max_retries": 7})
-    assert tree(rendering)["methodConfig"][0]["retryPolicy"]["maxAttempts"] == 5
-    assert losses(rendering)["retry.max_retries"] == (
+def test_grpc_limit_of_five_attempts_is_reported() -> None:
+    rendering = render_sample(
+        "grpc-service-config", {"contracts.0.protocol": "grpc", "contracts.0.policy.retry.max_retries": 7}
+    )
+    assert parse_yaml(rendering)["methodConfig"][0]["retryPolicy"]["maxAttempts"] == 5
+    assert get_losses(rendering)["retry.max_retries"] == (
         "Makes 5 attempts at most, including the first.",
         Severity.WARNING,
     )
 
 
-def test_waits_that_are_no_curve_are_told_as_the_library_waits() -> None:
+def test_explicit_delays_are_reported_as_the_library_approximates_them() -> None:
     changes = {"strategy": "explicit", "delays_ms": [100, 1_000, 1_500], "max_retries": 3, "multiplier": None}
-    rendering = said("grpc-service-config", {"contracts.0.protocol": "grpc", **of_retry(changes)})
-    assert losses(rendering)["retry.delays_ms"] == ("Waits 100, 387, 1,500 ms.", Severity.WARNING)
+    rendering = render_sample("grpc-service-config", {"contracts.0.protocol": "grpc", **retry_changes(changes)})
+    assert get_losses(rendering)["retry.delays_ms"] == ("Waits 100, 387, 1,500 ms.", Severity.WARNING)
 
 
-def test_exponential_waits_are_said_as_they_are() -> None:
-    assert "retry.delays_ms" not in losses(said("resilience4j"))
-    assert "retry.delays_ms" not in losses(said("envoy"))
-    capped = of_retry({"max_retries": 5, "max_delay_ms": 1_000})
-    assert "retry.delays_ms" not in losses(said("resilience4j", capped))
-    assert "retry.delays_ms" in losses(said("envoy", of_retry({"multiplier": "3"})))
+def test_exponential_delays_convert_without_loss() -> None:
+    assert "retry.delays_ms" not in get_losses(render_sample("resilience4j"))
+    assert "retry.delays_ms" not in get_losses(render_sample("envoy"))
+    capped = retry_changes({"max_retries": 5, "max_delay_ms": 1_000})
+    assert "retry.delays_ms" not in get_losses(render_sample("resilience4j", capped))
+    assert "retry.delays_ms" in get_losses(render_sample("envoy", retry_changes({"multiplier": "3"})))
 
 
 @pytest.mark.parametrize(
@@ -170,86 +175,88 @@ def test_exponential_waits_are_said_as_they_are() -> None:
     ],
     ids=["minimum", "no retry", "tiny attempt", "attempt above total", "short window"],
 )
-def test_what_dotnet_refuses_is_an_error_and_the_file_has_the_nearest_it_takes(
+def test_invalid_dotnet_value_is_an_error_and_replaced_by_the_nearest(
     changes: dict[str, Any], path: str, file: tuple[str, str, Any]
 ) -> None:
-    rendering = said("dotnet", {f"contracts.0.policy.{name}": value for name, value in changes.items()})
+    rendering = render_sample("dotnet", {f"contracts.0.policy.{name}": value for name, value in changes.items()})
     assert rendering.is_refused
-    assert losses(rendering)[path][1] == Severity.ERROR
-    section = tree(rendering)["Resilience"]["payments-api"]
+    assert get_losses(rendering)[path][1] == Severity.ERROR
+    section = parse_yaml(rendering)["Resilience"]["payments-api"]
     assert section[file[0]][file[1]] == file[2]
 
 
-def test_dotnet_keeps_sound_waits() -> None:
+def test_dotnet_keeps_valid_delays() -> None:
     waits = {"strategy": "explicit", "delays_ms": [1_000, 1_000, 5_000], "max_retries": 3, "attempt_timeout_ms": 100}
-    rendering = said("dotnet", of_retry(waits))
+    rendering = render_sample("dotnet", retry_changes(waits))
     assert not rendering.is_refused
-    assert tree(rendering)["Resilience"]["payments-api"]["Retry"]["Delay"] == "00:00:01"
+    assert parse_yaml(rendering)["Resilience"]["payments-api"]["Retry"]["Delay"] == "00:00:01"
 
 
-def test_dotnet_owns_up_that_it_sees_no_grpc_error() -> None:
-    told = losses(said("dotnet", {"contracts.0.protocol": "grpc"}))
-    assert told["circuit_breaker.failure_percent"][0] == "Counts no gRPC error as a failure."
-    assert "no gRPC error" in told["retry.retry_on_statuses"][0]
+def test_dotnet_reports_that_grpc_errors_are_not_counted() -> None:
+    reported = get_losses(render_sample("dotnet", {"contracts.0.protocol": "grpc"}))
+    assert reported["circuit_breaker.failure_percent"][0] == "Counts no gRPC error as a failure."
+    assert "no gRPC error" in reported["retry.retry_on_statuses"][0]
 
 
-def test_kong_is_not_given_a_limit_it_refuses() -> None:
+def test_kong_file_omits_limits_that_kong_refuses() -> None:
     """Kong refuses a limit that is higher than that of a longer period, which would be reached first anyway."""
     limits = {"burst_per_second": 20, "requests_per_minute": 10, "daily_quota": 5}
-    rendering = said("kong", {f"contracts.0.policy.rate_limit.{name}": value for name, value in limits.items()})
-    config = tree(rendering)["services"][0]["plugins"][0]["config"]
+    rendering = render_sample(
+        "kong", {f"contracts.0.policy.rate_limit.{name}": value for name, value in limits.items()}
+    )
+    config = parse_yaml(rendering)["services"][0]["plugins"][0]["config"]
     assert {name: config.get(name) for name in ("second", "minute", "day")} == {
         "second": None,
         "minute": None,
         "day": 5,
     }
     assert (
-        losses(rendering)["rate_limit.burst_per_second"][0]
+        get_losses(rendering)["rate_limit.burst_per_second"][0]
         == "Omitted: Kong refuses a limit above that of a longer period."
     )
 
 
 @given(st.data())
-def test_dotnet_takes_every_file_and_refuses_no_policy_that_can_be_approved(data: st.DataObject) -> None:
+def test_dotnet_accepts_the_file_of_every_approvable_policy(data: st.DataObject) -> None:
     """Applies the rules of .NET's own validators to files for any policy."""
     policy = {
         "retry": data.draw(
-            some({"max_retries": (0, 10), "base_delay_ms": (1, 60_000), "attempt_timeout_ms": (1, 90_000)})
+            optional_integers({"max_retries": (0, 10), "base_delay_ms": (1, 60_000), "attempt_timeout_ms": (1, 90_000)})
         ),
         "circuit_breaker": data.draw(
-            some({"minimum_calls": (1, 200), "window_seconds": (1, 120), "open_seconds": (1, 600)})
+            optional_integers({"minimum_calls": (1, 200), "window_seconds": (1, 120), "open_seconds": (1, 600)})
         ),
-        "timeouts": data.draw(some({"total_ms": (1, 300_000)})),
+        "timeouts": data.draw(optional_integers({"total_ms": (1, 300_000)})),
     }
-    document = spoiled({"contracts.0.policy": policy})
+    document = edit_sample({"contracts.0.policy": policy})
     record = documents.parse(document)
-    rendering = written("dotnet", compile_settings(record, "production"))
-    section = tree(rendering)["Resilience"]["payments-api"]
-    assert_dotnet_takes(section)
-    approvable = not [each for each in check(record, CATALOG) if each.severity == "error"]
-    refused = [each for each in rendering.losses if each.severity == Severity.ERROR]
-    never = [each for each in refused if each.path.endswith("retry.max_retries")]
-    assert not approvable or refused == never, refused
+    rendering = render("dotnet", compile_settings(record, "production"))
+    section = parse_yaml(rendering)["Resilience"]["payments-api"]
+    assert_dotnet_accepts(section)
+    approvable = not [finding for finding in check(record, CATALOG) if finding.severity == "error"]
+    errors = [loss for loss in rendering.losses if loss.severity == Severity.ERROR]
+    retry_errors = [loss for loss in errors if loss.path.endswith("retry.max_retries")]
+    assert not approvable or errors == retry_errors, errors
 
 
-def some(fields: dict[str, tuple[int, int]]) -> st.SearchStrategy[dict[str, int]]:
+def optional_integers(fields: dict[str, tuple[int, int]]) -> st.SearchStrategy[dict[str, int]]:
     return st.fixed_dictionaries({}, optional={name: st.integers(low, high) for name, (low, high) in fields.items()})
 
 
-def assert_dotnet_takes(section: dict[str, Any]) -> None:
-    attempt = ms(section.get("AttemptTimeout", {}).get("Timeout", "00:00:10"))
-    total = ms(section.get("TotalRequestTimeout", {}).get("Timeout", "00:00:30"))
+def assert_dotnet_accepts(section: dict[str, Any]) -> None:
+    attempt = parse_timespan_ms(section.get("AttemptTimeout", {}).get("Timeout", "00:00:10"))
+    total = parse_timespan_ms(section.get("TotalRequestTimeout", {}).get("Timeout", "00:00:30"))
     retry, breaker = section.get("Retry", {}), section.get("CircuitBreaker", {})
-    sampling = ms(breaker.get("SamplingDuration", "00:00:30"))
+    sampling = parse_timespan_ms(breaker.get("SamplingDuration", "00:00:30"))
     assert 10 <= attempt <= total <= 86_400_000
     assert 500 <= sampling <= 86_400_000 and sampling >= 2 * attempt
     assert breaker.get("MinimumThroughput", 100) >= 2
-    assert ms(breaker.get("BreakDuration", "00:00:05")) >= 500
+    assert parse_timespan_ms(breaker.get("BreakDuration", "00:00:05")) >= 500
     assert retry.get("MaxRetryAttempts", 3) >= 1
-    assert 0 <= ms(retry.get("Delay", "00:00:02")) <= 86_400_000
+    assert 0 <= parse_timespan_ms(retry.get("Delay", "00:00:02")) <= 86_400_000
 
 
-def ms(timespan: str) -> int:
+def parse_timespan_ms(timespan: str) -> int:
     days, _, clock = (
         timespan.rpartition(".") if timespan.count(".") and ":" in timespan.split(".")[1] else ("", "", timespan)
     )
@@ -257,19 +264,19 @@ def ms(timespan: str) -> int:
     return round(((int(days or 0) * 24 + int(hours)) * 60 + int(minutes)) * 60_000 + float(seconds) * 1_000)
 
 
-def test_a_minimum_nobody_states_is_told_with_the_librarys_own() -> None:
+def test_unset_minimum_is_reported_with_the_library_default() -> None:
     without = {"contracts.0.policy.circuit_breaker.minimum_calls": None}
     for name in ("resilience4j", "dotnet"):
-        assert "100 calls" in losses(said(name, without))["circuit_breaker.minimum_calls"][0]
+        assert "100 calls" in get_losses(render_sample(name, without))["circuit_breaker.minimum_calls"][0]
 
 
 def test_a_name_with_dots_is_one_level() -> None:
-    rendering = said("resilience4j", {"contracts.0.name": "payments.api"})
-    assert list(tree(rendering)["resilience4j"]["retry"]["instances"]) == ["[payments.api]"]
+    rendering = render_sample("resilience4j", {"contracts.0.name": "payments.api"})
+    assert list(parse_yaml(rendering)["resilience4j"]["retry"]["instances"]) == ["[payments.api]"]
 
 
 @pytest.mark.parametrize(
-    ("name", "there"),
+    ("name", "expected"),
     [
         ("envoy", "max_requests: 0"),
         ("nginx", "return 503;"),
@@ -278,24 +285,24 @@ def test_a_name_with_dots_is_one_level() -> None:
         ("resilience4j", "initialState: FORCED_OPEN"),
     ],
 )
-def test_a_breaker_forced_open_lets_nothing_through_where_that_can_be_said(name: str, there: str) -> None:
+def test_forced_open_breaker_is_written_where_supported(name: str, expected: str) -> None:
     served = compile_settings(documents.parse(SAMPLE), "production")
     served["contracts"]["payments-api"]["circuit_breaker"]["forced"] = "open"
-    assert there in written(name, served).text
-    assert there not in said(name).text
+    assert expected in render(name, served).text
+    assert expected not in render_sample(name).text
 
 
 @pytest.mark.parametrize("name", ["dotnet", "opossum", "smallrye"])
-def test_where_it_cannot_be_said_it_is_a_loss(name: str) -> None:
+def test_forced_open_breaker_is_a_loss_where_unsupported(name: str) -> None:
     served = compile_settings(documents.parse(SAMPLE), "production")
     served["contracts"]["payments-api"]["circuit_breaker"]["forced"] = "open"
-    assert "circuit_breaker.forced" in losses(written(name, served))
+    assert "circuit_breaker.forced" in get_losses(render(name, served))
 
 
-def test_a_contract_a_library_does_not_carry_is_told() -> None:
-    rendering = said("nginx", {"contracts.0.protocol": "amqp"})
+def test_unsupported_protocol_is_reported() -> None:
+    rendering = render_sample("nginx", {"contracts.0.protocol": "amqp"})
     assert rendering.losses[0] == Loss("contracts[payments-api]", "AMQP", "nginx doesn't send it.", Severity.WARNING)
 
 
-def of_retry(changes: dict[str, Any]) -> dict[str, Any]:
+def retry_changes(changes: dict[str, Any]) -> dict[str, Any]:
     return {f"contracts.0.policy.retry.{name}": value for name, value in changes.items()}

@@ -16,8 +16,8 @@ from tests.programs import find_program
 from tests.tools import jars
 
 from . import proxies
-from .cases import expected_of
-from .test_dialects import said
+from .cases import check_cases
+from .test_dialects import render_sample
 
 DEFINITIONS = {
     "dapr": (
@@ -36,38 +36,38 @@ DEFINITIONS = {
 
 
 @pytest.mark.parametrize(
-    ("dialect", "more"),
+    ("dialect", "extra_cases"),
     [
         ("haproxy", "slow-attempt forced limited"),
         ("traefik", "forced limited"),
         ("spring-cloud-gateway", "slow-attempt breaker"),
     ],
 )
-def test_the_gateway_follows_its_file(dialect, more, tmp_path):
+def test_the_gateway_follows_its_file(dialect, extra_cases, tmp_path):
     start = getattr(proxies, dialect.replace("-", "_"))
     with (
-        expected_of(dialect, f"not-idempotent slow-call {more}") as (text, calls, statuses, providers),
+        check_cases(dialect, f"not-idempotent slow-call {extra_cases}") as (text, calls, statuses, providers),
         start(text, tmp_path) as proxy,
     ):
-        statuses += [proxy.ask(contract, "POST", "/orders").status for contract, _ in calls]
+        statuses += [proxy.query(contract, "POST", "/orders").status for contract, _ in calls]
     assert providers["recovers"].paths == ["/v1/orders"] * 3
 
 
 def test_the_breaker_of_traefik_opens(tmp_path):
     with (
-        expected_of("traefik", "forced breaker-without-minimum") as (text, calls, statuses, _),
+        check_cases("traefik", "forced breaker-without-minimum") as (text, calls, statuses, _),
         proxies.traefik(text, tmp_path) as proxy,
     ):
-        statuses += [proxy.ask(contract).status for contract, _ in calls]
+        statuses += [proxy.query(contract).status for contract, _ in calls]
     assert statuses[-2:] == [500, 503]
 
 
-def closed(schema):
+def forbid_unknown_fields(schema):
     """Refuse unknown fields, as kubectl does."""
     if not isinstance(schema, dict):
         return schema
-    more = {"additionalProperties": False} if schema.get("type") == "object" and "properties" in schema else {}
-    return {name: closed(each) for name, each in schema.items()} | more
+    restriction = {"additionalProperties": False} if schema.get("type") == "object" and "properties" in schema else {}
+    return {name: forbid_unknown_fields(child) for name, child in schema.items()} | restriction
 
 
 @pytest.mark.parametrize("dialect", DEFINITIONS)
@@ -81,27 +81,27 @@ def test_the_resource_fits_its_definition(dialect):
         pytest.skip(f"no definition: {error}")
     with zipfile.ZipFile(source) as archive:
         definition = yaml.load(archive.read(f"{module}@{version}/{path}"), yaml.CSafeLoader)
-    validator = Draft4Validator(closed(definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"]))
-    resource = yaml.safe_load(said(dialect).text)
-    assert [each.message for each in validator.iter_errors(resource)] == []
+    validator = Draft4Validator(forbid_unknown_fields(definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"]))
+    resource = yaml.safe_load(render_sample(dialect).text)
+    assert [error.message for error in validator.iter_errors(resource)] == []
     assert not validator.is_valid(resource | {"spec": resource["spec"] | {"unknown": 1}})
 
 
 def test_cfn_lint_accepts_the_template(tmp_path):
-    (file := tmp_path / "template.json").write_text(said("aws-api-gateway").text)
-    done = subprocess.run([Path(sys.executable).with_name("cfn-lint"), file], capture_output=True, text=True)
-    assert done.returncode == 0, done.stdout + done.stderr
+    (file := tmp_path / "template.json").write_text(render_sample("aws-api-gateway").text)
+    process = subprocess.run([Path(sys.executable).with_name("cfn-lint"), file], capture_output=True, text=True)
+    assert process.returncode == 0, process.stdout + process.stderr
 
 
 def test_bicep_compiles_the_file_without_warnings(tmp_path):
-    (file := tmp_path / "main.bicep").write_text(said("azure-api-management").text)
+    (file := tmp_path / "main.bicep").write_text(render_sample("azure-api-management").text)
     command = [find_program("bicep"), "build", "--no-restore", "--stdout", file]
-    done = subprocess.run(
+    process = subprocess.run(
         command,
         capture_output=True,
         text=True,
         env=os.environ | {"DOTNET_SYSTEM_GLOBALIZATION_INVARIANT": "1", "DOTNET_ROLL_FORWARD": "Major"},
     )
-    assert (done.returncode, done.stderr) == (0, "")
-    fragment = ElementTree.fromstring(json.loads(done.stdout)["resources"][-1]["properties"]["value"])
+    assert (process.returncode, process.stderr) == (0, "")
+    fragment = ElementTree.fromstring(json.loads(process.stdout)["resources"][-1]["properties"]["value"])
     assert fragment.find("retry[@count='2']/forward-request") is not None

@@ -12,7 +12,7 @@ import tenacity
 from tests import tools
 from tests.programs import find_program
 
-from .cases import expected_of
+from .cases import check_cases
 
 
 def has_waited(providers):
@@ -21,7 +21,7 @@ def has_waited(providers):
 
 
 @pytest.mark.parametrize(
-    ("dialect", "more"),
+    ("dialect", "extra_cases"),
     [
         ("p-retry", ""),
         ("got", "not-idempotent slow-attempt slow-call"),
@@ -29,15 +29,15 @@ def has_waited(providers):
         ("cockatiel", "slow-attempt slow-call breaker forced"),
     ],
 )
-def test_node(dialect, more):
-    with expected_of(dialect, more) as (text, calls, statuses, providers):
-        statuses += tools.node_statuses(dialect, text, calls)
+def test_node_libraries_follow_their_files(dialect, extra_cases):
+    with check_cases(dialect, extra_cases) as (text, calls, statuses, providers):
+        statuses += tools.run_node_calls(dialect, text, calls)
     assert has_waited(providers)
 
 
-def test_tenacity():
+def test_tenacity_follows_its_file():
     with (
-        expected_of("tenacity", "slow-attempt") as (text, calls, statuses, providers),
+        check_cases("tenacity", "slow-attempt") as (text, calls, statuses, providers),
         httpx.Client(timeout=1.5) as http,
     ):
         exec(text, module := dict[str, Any]())
@@ -47,11 +47,16 @@ def test_tenacity():
     assert has_waited(providers)
 
 
-@pytest.mark.parametrize(("dialect", "more"), [("failsafe-go", "limited"), ("gobreaker", "")])
-def test_go(dialect, more, tmp_path):
+@pytest.mark.parametrize(("dialect", "extra_cases"), [("failsafe-go", "limited"), ("gobreaker", "")])
+def test_go_libraries_follow_their_files(dialect, extra_cases, tmp_path):
     go, folder = find_program("go"), shutil.copytree(tools.HERE / "go", tmp_path / "go")
     (folder / "resilience").mkdir()
-    with expected_of(dialect, f"slow-attempt slow-call breaker forced {more}") as (text, calls, statuses, providers):
+    with check_cases(dialect, f"slow-attempt slow-call breaker forced {extra_cases}") as (
+        text,
+        calls,
+        statuses,
+        providers,
+    ):
         (folder / "resilience" / "generated.go").write_text(text)
         command = [go, "run", "-gcflags=all=-N -l -dwarf=false", ".", *(part for call in calls for part in call)]
         statuses += map(

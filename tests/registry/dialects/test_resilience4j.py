@@ -8,10 +8,10 @@ import pytest
 
 from registry.live.document import compile_settings
 from registry.record import documents
-from tests.registry.rules.sample import spoiled
+from tests.registry.rules.sample import edit_sample
 from tests.tools import jars
 
-from .test_dialects import of_retry, written
+from .test_dialects import render, retry_changes
 
 PROGRAM = Path(__file__).with_name("Resilience4j.java")
 CASES: dict[str, tuple[dict[str, Any], str]] = {
@@ -31,15 +31,21 @@ def told(tmp_path_factory: pytest.TempPathFactory) -> dict[str, list[str]]:
     """
     home = tmp_path_factory.mktemp("resilience4j")
     for name, (retry, forced) in CASES.items():
-        served = compile_settings(documents.parse(spoiled(of_retry(retry))), "production")
+        served = compile_settings(documents.parse(edit_sample(retry_changes(retry))), "production")
         if forced:
             served["contracts"]["payments-api"]["circuit_breaker"]["forced"] = forced
-        (home / f"{name}.yml").write_text(written("resilience4j", served).text)
-    command = [jars.java(), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", jars.classpath("resilience4j")]
+        (home / f"{name}.yml").write_text(render("resilience4j", served).text)
+    command = [
+        jars.find_java(),
+        "-XX:TieredStopAtLevel=1",
+        "-XX:+UseSerialGC",
+        "-cp",
+        jars.build_classpath("resilience4j"),
+    ]
     files = [str(home / f"{name}.yml") for name in CASES]
-    done = subprocess.run([*command, str(PROGRAM), *files], capture_output=True, text=True, timeout=60, check=False)
-    assert done.returncode == 0, done.stderr
-    return {name: line.split() for name, line in zip(CASES, done.stdout.splitlines(), strict=True)}
+    process = subprocess.run([*command, str(PROGRAM), *files], capture_output=True, text=True, timeout=60, check=False)
+    assert process.returncode == 0, process.stderr
+    return {name: line.split() for name, line in zip(CASES, process.stdout.splitlines(), strict=True)}
 
 
 @pytest.mark.parametrize(
@@ -52,17 +58,17 @@ def told(tmp_path_factory: pytest.TempPathFactory) -> dict[str, list[str]]:
         ("fixed", [(200, 200), (200, 200)]),
     ],
 )
-def test_it_makes_the_attempts_and_waits_of_the_design(
+def test_attempts_and_delays_match_the_design(
     told: dict[str, list[str]], case: str, waits: list[tuple[int, int]]
 ) -> None:
-    attempts, _, _, *made = told[case]
+    attempts, _, _, *ranges = told[case]
     assert int(attempts) == len(waits) + 1
-    for (least, most), one in zip(waits, made, strict=True):
-        shortest, longest = map(int, one.split("-"))
-        assert least <= shortest <= least + most / 20
-        assert most - most / 20 <= longest <= most
+    for (minimum, maximum), observed in zip(waits, ranges, strict=True):
+        shortest, longest = map(int, observed.split("-"))
+        assert minimum <= shortest <= minimum + maximum / 20
+        assert maximum - maximum / 20 <= longest <= maximum
 
 
-def test_its_breaker_opens_after_the_least_number_of_calls(told: dict[str, list[str]]) -> None:
+def test_breaker_opens_after_the_minimum_calls(told: dict[str, list[str]]) -> None:
     assert told["full"][1:3] == ["20", "CLOSED"]
     assert told["forced"][1:3] == ["0", "FORCED_OPEN"]

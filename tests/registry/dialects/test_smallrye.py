@@ -11,7 +11,7 @@ from registry.record import documents
 from tests.registry.rules.sample import SAMPLE
 from tests.tools import jars
 
-from .test_dialects import written
+from .test_dialects import render
 
 PROGRAM = Path(__file__).with_name("SmallRye.java")
 RETRIES: dict[str, dict[str, Any]] = {
@@ -29,14 +29,14 @@ def test_guards_start_and_wait_as_the_design_says(tmp_path: Path) -> None:
         contract["policy"]["timeouts"]["total_ms"] = 500 if name == "equal" else 20_000
         contracts.append(contract)
     file = tmp_path / "application.properties"
-    file.write_text(written("smallrye", compile_settings(documents.parse({"contracts": contracts}), "production")).text)
-    command = [jars.java(), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", f"-Dsmallrye.config.locations={file}"]
-    command += ["-cp", jars.classpath("smallrye"), str(PROGRAM)]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
-    assert done.returncode == 0, done.stderr
-    growing, equal, never = map(json.loads, done.stdout.splitlines())
+    file.write_text(render("smallrye", compile_settings(documents.parse({"contracts": contracts}), "production")).text)
+    command = [jars.find_java(), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", f"-Dsmallrye.config.locations={file}"]
+    command += ["-cp", jars.build_classpath("smallrye"), str(PROGRAM)]
+    process = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+    assert process.returncode == 0, process.stderr
+    growing, equal, never = map(json.loads, process.stdout.splitlines())
     # On a busy machine, the delays can only be longer.
-    assert [made >= said - 1 for made, said in zip(growing, (50, 100, 200), strict=True)] == [True] * 3
+    assert [actual >= expected - 1 for actual, expected in zip(growing, (50, 100, 200), strict=True)] == [True] * 3
     # No attempt starts after 500 ms.
     assert 1 <= len(equal) <= 4 and min(equal) >= 149
     assert never == []

@@ -8,18 +8,18 @@ import pytest
 from registry.diff import Consequence, assess, compare, describe_consequences
 from registry.diff.consequence import format_ratio
 from registry.record import documents
-from tests.registry.rules.sample import SAMPLE, spoiled
+from tests.registry.rules.sample import SAMPLE, edit_sample
 
 POLICY = "contracts.0.policy"
 
 
-def weighed(before: dict[str, Any], changes: dict[str, Any]) -> list[Consequence]:
-    old, new = documents.parse(spoiled(before)), documents.parse(spoiled(changes))
+def weigh_changes(before: dict[str, Any], changes: dict[str, Any]) -> list[Consequence]:
+    old, new = documents.parse(edit_sample(before)), documents.parse(edit_sample(changes))
     return assess(old, new, compare(old, new))
 
 
-def told(changes: dict[str, Any], before: dict[str, Any] | None = None) -> list[str]:
-    return [f"{each.verdict}: {each}" for each in weighed(before or {}, changes)]
+def describe_changes(changes: dict[str, Any], before: dict[str, Any] | None = None) -> list[str]:
+    return [f"{consequence.verdict}: {consequence}" for consequence in weigh_changes(before or {}, changes)]
 
 
 CASES: list[tuple[dict[str, Any], list[str]]] = [
@@ -180,22 +180,27 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
 ]
 
 
-@pytest.mark.parametrize(("changes", "sentences"), CASES, ids=[" ".join(each) for each, _ in CASES])
-def test_each_change_comes_to_this(changes: dict[str, Any], sentences: list[str]) -> None:
-    assert told(changes) == sentences
+@pytest.mark.parametrize(("changes", "sentences"), CASES, ids=[" ".join(changes) for changes, _ in CASES])
+def test_each_change_has_the_expected_consequences(changes: dict[str, Any], sentences: list[str]) -> None:
+    assert describe_changes(changes) == sentences
 
 
-NUMBERS = [each for each, _ in CASES if all(".policy." in path or path.startswith(("sla", "topics")) for path in each)]
+NUMBERS = [
+    changes for changes, _ in CASES if all(".policy." in path or path.startswith(("sla", "topics")) for path in changes)
+]
 
 
 @pytest.mark.parametrize("changes", NUMBERS, ids=" ".join)
-def test_the_way_back_is_as_good_as_the_way_there_is_bad(changes: dict[str, Any]) -> None:
+def test_reverting_a_change_has_the_opposite_verdict(changes: dict[str, Any]) -> None:
     opposite = {"worse": "better", "better": "worse", "neutral": "neutral"}
-    there, back = ([each.partition(":")[0] for each in way] for way in (told(changes), told({}, changes)))
-    assert sorted(back) == sorted(opposite[each] for each in there)
+    forward, back = (
+        [sentence.partition(":")[0] for sentence in sentences]
+        for sentences in (describe_changes(changes), describe_changes({}, changes))
+    )
+    assert sorted(back) == sorted(opposite[verdict] for verdict in forward)
 
 
-def test_a_first_version_tells_what_weighs_most() -> None:
+def test_first_version_lists_its_main_figures() -> None:
     assert describe_consequences(None, documents.parse(SAMPLE)) == [
         "payments-api: worst-case time per call 6.6 s",
         "payments-api: calls to the provider at worst 3",
@@ -205,12 +210,12 @@ def test_a_first_version_tells_what_weighs_most() -> None:
 def test_every_consequence_leads_to_a_field() -> None:
     sections = set(documents.parse(SAMPLE).model_dump())
     for changes, _ in CASES:
-        for each in weighed({}, changes):
-            assert each.path.split(".")[0].split("[")[0] in sections, each
+        for consequence in weigh_changes({}, changes):
+            assert consequence.path.split(".")[0].split("[")[0] in sections, consequence
 
 
 @pytest.mark.parametrize(
-    ("was", "now", "said"),
+    ("old", "new", "expected"),
     [
         (2, 3, "+50 %"),
         (3, 2, "−33 %"),
@@ -223,25 +228,25 @@ def test_every_consequence_leads_to_a_field() -> None:
         (None, 5, ""),
     ],
 )
-def test_a_ratio_is_said_as_one_would(was: int | None, now: int | None, said: str) -> None:
-    assert format_ratio(was, now) == said
+def test_ratio_is_a_percentage_or_a_factor(old: int | None, new: int | None, expected: str) -> None:
+    assert format_ratio(old, new) == expected
 
 
-def test_many_operations_called_otherwise_are_told_at_once() -> None:
+def test_many_changed_operations_are_summarized() -> None:
     calls = [{"name": f"get-{number}", "method": "GET", "path": f"/{number}"} for number in range(8)]
-    moved = [each | {"path": f"/v2{each['path']}"} for each in calls]
+    moved = [call | {"path": f"/v2{call['path']}"} for call in calls]
     before = {"contracts.0.operations": calls}
-    assert told({"contracts.0.operations": moved}, before) == [
+    assert describe_changes({"contracts.0.operations": moved}, before) == [
         "worse: payments-api: 8 operations are called differently, such as GET /0 → GET /v2/0"
     ]
-    assert len(told({"contracts.0.operations": [*calls[:4], *moved[4:]]}, before)) == 4
+    assert len(describe_changes({"contracts.0.operations": [*calls[:4], *moved[4:]]}, before)) == 4
 
 
-def test_json_examples_change_nothing_of_weight() -> None:
-    assert told({"contracts.0.operations.0.request_example": json.dumps({"orderId": "ord_2"})}) == []
+def test_changed_json_example_has_no_consequence() -> None:
+    assert describe_changes({"contracts.0.operations.0.request_example": json.dumps({"orderId": "ord_2"})}) == []
 
 
-def test_what_never_happens_in_an_environment_is_told_as_such() -> None:
+def test_breaker_that_never_opens_in_an_environment_is_reported() -> None:
     """Staging requires a million calls per window, so its circuit breaker never opens, whatever its other
     settings are.
     """
@@ -251,7 +256,7 @@ def test_what_never_happens_in_an_environment_is_told_as_such() -> None:
     }
     before = {f"{POLICY}.environments": [staging]}
     after = before | {f"{POLICY}.circuit_breaker.window_seconds": 60}
-    assert told(after, before) == [
+    assert describe_changes(after, before) == [
         "neutral: payments-api: when every call fails, the breaker opens after 15 s → 30 s (× 2)",
         "neutral: payments-api in staging: when every call fails, the breaker opens after never as before",
     ]

@@ -11,8 +11,8 @@ COVER = Cover("Orders", "1.0", "2026-01-02", "Ann", "Approved", slug="orders")
 
 
 @cache
-def demo():
-    return {each.slug: documents.parse(each.steps[-1].document) for each in files.load_stories()}
+def load_demo():
+    return {story.slug: documents.parse(story.steps[-1].document) for story in files.load_stories()}
 
 
 def export(name, record, contract=""):
@@ -22,7 +22,7 @@ def export(name, record, contract=""):
     return exporters.File(exporter, contract).write(record, COVER)
 
 
-def of_demo(name):
-    found = {slug: text for slug, record in demo().items() if (text := export(name, record))}
-    assert found
-    return found
+def export_demo(name):
+    exports = {slug: text for slug, record in load_demo().items() if (text := export(name, record))}
+    assert exports
+    return exports

@@ -84,35 +84,37 @@ SEED: dict[str, Any] = {
 }
 
 
-def lines(document: dict[str, Any]) -> list[str]:
+def export_lines(document: dict[str, Any]) -> list[str]:
     return write_markdown(documents.parse(document), COVER).splitlines()
 
 
-def test_headings_are_the_templates_in_its_order() -> None:
-    assert [each for each in lines(SEED) if each.startswith("#")] == HEADINGS
+def test_headings_match_the_template() -> None:
+    assert [line for line in export_lines(SEED) if line.startswith("#")] == HEADINGS
 
 
 def test_an_empty_record_has_every_heading_too() -> None:
-    own = {"#### ", "### 3"}
-    assert [each for each in lines({}) if each.startswith("#")] == [each for each in HEADINGS if each[:5] not in own]
+    item_prefixes = {"#### ", "### 3"}
+    assert [line for line in export_lines({}) if line.startswith("#")] == [
+        heading for heading in HEADINGS if heading[:5] not in item_prefixes
+    ]
 
 
-def test_tables_are_the_templates_in_its_order() -> None:
-    found = lines(SEED)
-    assert [each for each, rule in itertools.pairwise(found) if rule.startswith("| ---")] == TABLES
+def test_tables_match_the_template() -> None:
+    exported = export_lines(SEED)
+    assert [line for line, rule in itertools.pairwise(exported) if rule.startswith("| ---")] == TABLES
 
 
-def test_what_goes_beyond_the_template_stands_in_further_columns() -> None:
+def test_fields_beyond_the_template_get_extra_columns() -> None:
     topics = [{"name": "orders", "dead_letter": "orders.dlq"}, {"name": "stock", "key": "tenantId"}]
-    found = lines({"topics": topics})
-    at = found.index("| Topic/Queue | Partitions | Retention | Consumers | Producer | Key | Dead letters |")
-    assert found[at + 2 : at + 4] == [
+    exported = export_lines({"topics": topics})
+    start = exported.index("| Topic/Queue | Partitions | Retention | Consumers | Producer | Key | Dead letters |")
+    assert exported[start + 2 : start + 4] == [
         "| orders | — | — | — | — | — | orders.dlq |",
         "| stock | — | — | — | — | tenantId | — |",
     ]
 
 
-def test_sentences_are_the_templates() -> None:
+def test_sentences_match_the_template() -> None:
     """The export uses the template's own sentences, with values."""
     policy: dict[str, Any] = {
         "retry": {"max_retries": 1, "retry_on_statuses": [500, 429], "retry_on_network_errors": True},
@@ -124,7 +126,7 @@ def test_sentences_are_the_templates() -> None:
         },
     }
     policy["retry"] |= {"strategy": "exponential", "jitter": "full", "base_delay_ms": 200, "attempt_timeout_ms": 900}
-    found = lines(
+    exported = export_lines(
         {
             "sla": {"rto": "PT15M", "rpo": "PT0S"},
             "contracts": [
@@ -159,7 +161,7 @@ def test_sentences_are_the_templates() -> None:
             },
         }
     )
-    assert [each for each in SENTENCES if each not in found] == []
+    assert [sentence for sentence in SENTENCES if sentence not in exported] == []
 
 
 SENTENCES = """\
@@ -188,51 +190,53 @@ X-Request-ID: a UUID
 | Breaker open | PagerDuty checkout | — |""".splitlines()
 
 
-def test_signatures_and_history_stand_in_their_tables() -> None:
-    found = lines({})
-    assert "| 0.1 | 2026-01-01 | Ann Archer | Initial draft |" in found
-    assert "| Author | Ann Archer | 2026-01-02 | ed25519:ab… |" in found
+def test_signatures_and_history_fill_their_tables() -> None:
+    exported = export_lines({})
+    assert "| 0.1 | 2026-01-01 | Ann Archer | Initial draft |" in exported
+    assert "| Author | Ann Archer | 2026-01-02 | ed25519:ab… |" in exported
 
 
 def test_text_cannot_become_markup() -> None:
-    found = lines({"overview": {"purpose": "a|b <script> **x**\n## 3. y `z`"}})
-    assert r"**Business Purpose:** a\|b \<script> \*\*x\*\*<br>## 3. y \`z\`" in found
+    exported = export_lines({"overview": {"purpose": "a|b <script> **x**\n## 3. y `z`"}})
+    assert r"**Business Purpose:** a\|b \<script> \*\*x\*\*<br>## 3. y \`z\`" in exported
 
 
 @given(records())
-def test_a_markdown_reader_shows_the_text_itself_and_no_other_markup(record: DesignRecord) -> None:
-    kept = documents.parse(documents.dump(record))
-    shown = "".join(as_shown(write_markdown(kept, COVER)).split())
-    wanted = {"overview", "parties", "topology", "events", "topics", "ordering", "saga", "testing"}
-    texts = [each for section in wanted for each in leaves(documents.dump(kept).get(section, {}))]
+def test_rendered_markdown_shows_user_text_unchanged(record: DesignRecord) -> None:
+    normalized = documents.parse(documents.dump(record))
+    rendered = "".join(render_text(write_markdown(normalized, COVER)).split())
+    sections = {"overview", "parties", "topology", "events", "topics", "ordering", "saga", "testing"}
+    texts = [leaf for section in sections for leaf in list_texts(documents.dump(normalized).get(section, {}))]
     choices = re.compile("[a-z_]+")
-    assert [each for each in texts if "".join(each.split()) not in shown and not choices.fullmatch(each)] == []
+    assert [text for text in texts if "".join(text.split()) not in rendered and not choices.fullmatch(text)] == []
 
 
 def test_a_code_block_is_fenced_by_more_backticks_than_it_holds() -> None:
     event = {"name": "e", "example": "````\n## 1. Integration Overview\n````"}
-    found = lines({"events": [event]})
-    at = found.index("`````json")
-    assert found[at : at + 5] == ["`````json", "````", "## 1. Integration Overview", "````", "`````"]
+    exported = export_lines({"events": [event]})
+    start = exported.index("`````json")
+    assert exported[start : start + 5] == ["`````json", "````", "## 1. Integration Overview", "````", "`````"]
 
 
 @pytest.mark.parametrize("path", sorted(DEMO.glob("*.yaml")), ids=lambda path: str(path.stem))
-def test_a_whole_integration_comes_back_as_it_was(path: Path) -> None:
+def test_demo_record_survives_a_round_trip(path: Path) -> None:
     record = documents.parse(yaml.safe_load(path.read_text())["document"])
-    found = read(write_markdown(record, COVER), "a.md")
-    assert found.document == documents.dump(record)
-    assert found.left_out == ()
+    imported = read(write_markdown(record, COVER), "a.md")
+    assert imported.document == documents.dump(record)
+    assert imported.left_out == ()
 
 
 @given(records())
-def test_nothing_of_any_record_is_lost_but_invisible_characters(record: DesignRecord) -> None:
-    kept = documents.parse(json.loads(characters.remove_hidden(json.dumps(documents.dump(record), ensure_ascii=False))))
-    found = read(write_markdown(kept, COVER), "a.md")
-    assert found.document == documents.dump(kept)
-    assert found.left_out == ()
+def test_round_trip_loses_only_invisible_characters(record: DesignRecord) -> None:
+    cleaned = documents.parse(
+        json.loads(characters.remove_hidden(json.dumps(documents.dump(record), ensure_ascii=False)))
+    )
+    imported = read(write_markdown(cleaned, COVER), "a.md")
+    assert imported.document == documents.dump(cleaned)
+    assert imported.left_out == ()
 
 
-def test_items_of_which_nothing_is_stated_and_the_order_of_scenarios_are_kept() -> None:
+def test_round_trip_keeps_empty_items_and_scenario_order() -> None:
     document = {
         "contracts": [{}, {"operations": [{}, {"responses": [{}]}], "policy": {"environments": [{}]}}],
         "topics": [{}],
@@ -242,21 +246,21 @@ def test_items_of_which_nothing_is_stated_and_the_order_of_scenarios_are_kept() 
     assert read(write_markdown(documents.parse(document), COVER), "a.md").document == document
 
 
-def as_shown(text: str) -> str:
+def render_text(text: str) -> str:
     """Return the text that a Markdown renderer shows. Fails on markup that the exporter doesn't use."""
-    shown = []
+    parts = []
     for token in MarkdownIt("commonmark").enable(["table", "strikethrough"]).parse(text):
         assert token.type not in ("html_block", "code_block", "hr", "blockquote_open", "lheading_open"), token.content
         if token.type == "fence":
-            shown.append(token.content)
-        for each in token.children or ():
-            assert each.type in ("text", "softbreak", "hardbreak", "strong_open", "strong_close", "html_inline")
-            assert each.type != "html_inline" or each.content == "<br>"
-            shown.append(each.content if each.type == "text" else "")
-    return "\n".join(shown)
+            parts.append(token.content)
+        for child in token.children or ():
+            assert child.type in ("text", "softbreak", "hardbreak", "strong_open", "strong_close", "html_inline")
+            assert child.type != "html_inline" or child.content == "<br>"
+            parts.append(child.content if child.type == "text" else "")
+    return "\n".join(parts)
 
 
-def leaves(value: Any) -> list[str]:
+def list_texts(value: Any) -> list[str]:
     if isinstance(value, dict | list):
-        return [leaf for each in (value.values() if isinstance(value, dict) else value) for leaf in leaves(each)]
+        return [leaf for child in (value.values() if isinstance(value, dict) else value) for leaf in list_texts(child)]
     return [value] if isinstance(value, str) else []

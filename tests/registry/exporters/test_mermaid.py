@@ -18,39 +18,39 @@ DEMO = Path(__file__).parents[3] / "registry" / "demo" / "integrations"
 MANY = settings(database=None, phases=[Phase.explicit, Phase.generate])
 
 
-def complaints(texts: dict[str, str]) -> dict[str, str]:
-    return {texts[name]: each.problem for name, each in tools.mermaid(texts).items() if each.problem}
+def list_problems(texts: dict[str, str]) -> dict[str, str]:
+    return {texts[name]: parsed.problem for name, parsed in tools.parse_mermaid(texts).items() if parsed.problem}
 
 
-def drawn(record: DesignRecord) -> list[str]:
+def draw_diagrams(record: DesignRecord) -> list[str]:
     return [text for text in (write_topology_mermaid(record), write_saga_mermaid(record)) if text]
 
 
-def collected(strategy: st.SearchStrategy[Any], wanted: settings = MANY) -> list[Any]:
+def collect_examples(strategy: st.SearchStrategy[Any], run_settings: settings = MANY) -> list[Any]:
     """Return all values that a strategy generates, so that one Node.js process can parse all of them."""
-    found: list[Any] = []
+    values: list[Any] = []
 
-    @wanted
+    @run_settings
     @given(strategy)
-    def collect(each: Any) -> None:
-        found.append(each)
+    def collect(value: Any) -> None:
+        values.append(value)
 
     collect()
-    return found
+    return values
 
 
 def test_every_demo_record_is_accepted() -> None:
     texts: dict[str, str] = {}
     for path in sorted(DEMO.glob("*.yaml")):
         record = documents.parse(yaml.safe_load(path.read_text())["document"])
-        texts |= {f"{path.stem} {place}": text for place, text in enumerate(drawn(record))}
+        texts |= {f"{path.stem} {place}": text for place, text in enumerate(draw_diagrams(record))}
     assert len(texts) > 11
-    assert complaints(texts) == {}
+    assert list_problems(texts) == {}
 
 
 def test_any_record_is_accepted() -> None:
-    texts = [text for record in collected(records()) for text in drawn(record)]
-    assert complaints({str(place): each for place, each in enumerate(texts)}) == {}
+    texts = [text for record in collect_examples(records()) for text in draw_diagrams(record)]
+    assert list_problems({str(place): text for place, text in enumerate(texts)}) == {}
 
 
 NAMES = st.lists(st.sampled_from(PIECES), min_size=1, max_size=4).map("".join) | st.text(
@@ -59,8 +59,8 @@ NAMES = st.lists(st.sampled_from(PIECES), min_size=1, max_size=4).map("".join) |
 NAMES = NAMES.map(str.strip).filter(str.strip)
 
 
-def test_hostile_names_arrive_as_they_were_written() -> None:
-    names = ["end", "%%{init: {}}%%", "style a:b #x;", "1. x", "a\nb", *collected(NAMES)]
+def test_hostile_names_are_parsed_unchanged() -> None:
+    names = ["end", "%%{init: {}}%%", "style a:b #x;", "1. x", "a\nb", *collect_examples(NAMES)]
     charts, sequences = {}, {}
     for place, name in enumerate(names):
         words = Mermaid.text(name)
@@ -68,13 +68,17 @@ def test_hostile_names_arrive_as_they_were_written() -> None:
         charts[str(place)] = charts[str(place)].replace("    S[", "    subgraph S[", 1)
         sequences[str(place)] = f"sequenceDiagram\n    participant O as {words}\n    O->>O: {words}"
     for texts, times in ((charts, 3), (sequences, 2)):
-        read = tools.mermaid(texts)
-        assert {texts[key]: each.problem for key, each in read.items() if each.problem} == {}
-        lost = {name: read[str(place)].texts for place, name in enumerate(names) if times != _said(name, read, place)}
+        read = tools.parse_mermaid(texts)
+        assert {texts[key]: parsed.problem for key, parsed in read.items() if parsed.problem} == {}
+        lost = {
+            name: read[str(place)].texts
+            for place, name in enumerate(names)
+            if times != _count_occurrences(name, read, place)
+        }
         assert lost == {}
 
 
-def _said(name: str, read: dict[str, tools.Parsed], place: int) -> int:
+def _count_occurrences(name: str, read: dict[str, tools.MermaidResult], place: int) -> int:
     """Return how often Mermaid read this name. Line breaks count as spaces, as in the diagram."""
-    wanted = " ".join(name.split())
-    return sum(" ".join(each.split()) == wanted for each in read[str(place)].texts)
+    expected = " ".join(name.split())
+    return sum(" ".join(text.split()) == expected for text in read[str(place)].texts)

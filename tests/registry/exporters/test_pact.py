@@ -92,11 +92,11 @@ def served(request: pytest.FixtureRequest) -> Iterator[tuple[str, Provider]]:
         server.shutdown()
 
 
-def written(folder: Path) -> dict[tuple[str, str], Path]:
+def write_pacts(folder: Path) -> dict[tuple[str, str], Path]:
     files = {}
-    for each in build_pacts(RECORD):
-        files[each.consumer, each.provider] = folder / f"{each.consumer}-{each.provider}.json"
-        files[each.consumer, each.provider].write_text(each.text(), encoding="utf-8")
+    for pact_file in build_pacts(RECORD):
+        files[pact_file.consumer, pact_file.provider] = folder / f"{pact_file.consumer}-{pact_file.provider}.json"
+        files[pact_file.consumer, pact_file.provider].write_text(pact_file.text(), encoding="utf-8")
     return files
 
 
@@ -108,7 +108,7 @@ def written(folder: Path) -> dict[tuple[str, str], Path]:
 )
 def test_a_provider_is_verified_by_pact_itself(served: tuple[str, Provider], is_faithful: bool, tmp_path: Path) -> None:
     url, provider = served
-    file = written(tmp_path)["Orders", "Payments"]
+    file = write_pacts(tmp_path)["Orders", "Payments"]
     verifier = Verifier("Payments", "127.0.0.1").add_source(file).add_transport(url=url)
     if is_faithful:
         verifier.verify()
@@ -123,7 +123,7 @@ def test_a_provider_is_verified_by_pact_itself(served: tuple[str, Provider], is_
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning", "ignore:unclosed:ResourceWarning")
 @pytest.mark.parametrize("order_id", ["o-999", 7], ids=["faithful", "another type"])
 def test_a_publisher_of_events_is_verified_too(order_id: Any, tmp_path: Path) -> None:
-    file = written(tmp_path)["mail-service", "Orders"]
+    file = write_pacts(tmp_path)["mail-service", "Orders"]
     message = json.dumps(EVENT | {"data": {"orderId": order_id}}).encode()
     published = Message(contents=message, content_type="application/cloudevents+json", metadata=None)
     verifier = Verifier("Orders").add_source(file).message_handler({"order.PLACED": lambda **_: published})
@@ -136,5 +136,5 @@ def test_a_publisher_of_events_is_verified_too(order_id: Any, tmp_path: Path) ->
 
 def test_results_are_reported_only_if_the_record_uses_pact() -> None:
     pairs = ("Orders with Payments", "Payments with Orders", "mail-service with Orders")
-    assert list_titles(RECORD) == [f"Pact of {each}" for each in pairs]
+    assert list_titles(RECORD) == [f"Pact of {pair}" for pair in pairs]
     assert list_titles(RECORD.model_copy(update={"testing": DesignRecord().testing})) == []

@@ -18,7 +18,7 @@ TAGS = (
 )
 
 
-class Reading(HTMLParser):
+class PageParser(HTMLParser):
     """Collects what a browser would find: tags, their attributes, and the text of headings."""
 
     def __init__(self, text: str) -> None:
@@ -45,12 +45,12 @@ class Reading(HTMLParser):
 
 
 def test_the_page_has_the_templates_headings_and_the_diagrams() -> None:
-    page = Reading(write_html(documents.parse(SEED), COVER))
+    page = PageParser(write_html(documents.parse(SEED), COVER))
     assert page.headings == HEADINGS
     assert page.tags.count("svg") == 2
 
 
-def test_the_page_needs_nothing_else_and_names_its_content() -> None:
+def test_page_is_self_contained_and_shows_the_content_hash() -> None:
     record = documents.parse(SEED)
     text = write_html(record, COVER)
     assert not re.search(r"<(script|link|img|iframe|object)|\bon\w+=|@import|url\(", text)
@@ -58,13 +58,15 @@ def test_the_page_needs_nothing_else_and_names_its_content() -> None:
 
 
 @given(records())
-def test_whatever_a_record_says_is_text(record: DesignRecord) -> None:
-    page = Reading(write_html(documents.parse(documents.dump(record)), COVER))
+def test_record_content_is_escaped(record: DesignRecord) -> None:
+    page = PageParser(write_html(documents.parse(documents.dump(record)), COVER))
     assert set(page.tags) <= set(TAGS.split())
-    assert not [each for each in page.attributes if each.startswith("on") or each in ("style", "src")]
+    assert not [
+        attribute for attribute in page.attributes if attribute.startswith("on") or attribute in ("style", "src")
+    ]
 
 
-def test_a_name_cannot_end_the_rules_of_paper() -> None:
+def test_name_cannot_escape_the_print_styles() -> None:
     rules = build_page_css('a"} </style>\n@import \\', "1.0", "ab")
     assert r'content: "a\22 \7d  \3c \2f style\3e \a \40 import \5c "' in rules
     assert rules.count("{") == rules.count("}") == 8

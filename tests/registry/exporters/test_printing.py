@@ -10,27 +10,27 @@ from hypothesis import given, settings
 from registry.exporters import CannotExport
 from registry.record import documents
 from tests.programs import find_program
-from tests.registry.exporters.samples import demo, export
+from tests.registry.exporters.samples import export, load_demo
 from tests.strategies import records
 
 MARKUP = '#read("x") *a* $b$ <w:p> @c Заказ'
 
 
-def text_of(name, content):
+def extract_text(name, content):
     if name == "pdf":
         return subprocess.check_output([find_program("pdftotext"), "-raw", "-", "-"], input=content).decode()
     import docx
 
     document = docx.Document(io.BytesIO(content))
     cells = [cell for table in document.tables for row in table.rows for cell in row.cells]
-    return "\n".join(each.text for each in (*document.paragraphs, *cells, *document.sections[0].footer.paragraphs))
+    return "\n".join(block.text for block in (*document.paragraphs, *cells, *document.sections[0].footer.paragraphs))
 
 
 @pytest.mark.parametrize("name", ["pdf", "docx"])
 def test_the_document_is_complete(name):
-    record = demo()["orders-to-payments"]
-    text = text_of(name, export(name, record))
-    wanted = (
+    record = load_demo()["orders-to-payments"]
+    text = extract_text(name, export(name, record))
+    expected = (
         "Integration Design Document",
         "payments-api",
         '"orderId"',
@@ -38,12 +38,12 @@ def test_the_document_is_complete(name):
         "Approval",
         documents.hash_content(record),
     )
-    assert [each for each in wanted if each not in text] == []
+    assert [phrase for phrase in expected if phrase not in text] == []
 
 
 @pytest.mark.parametrize("name", ["pdf", "docx"])
 def test_markup_stays_text_and_invisible_characters_are_shown(name):
-    text = text_of(name, export(name, {"overview": {"project": f"{MARKUP} \u202e1"}}))
+    text = extract_text(name, export(name, {"overview": {"project": f"{MARKUP} \u202e1"}}))
     assert MARKUP in text
     assert "U+202E" in text
 
@@ -51,7 +51,7 @@ def test_markup_stays_text_and_invisible_characters_are_shown(name):
 def test_the_files_do_not_depend_on_the_clock():
     assert b"(D:20260102" in export("pdf", {}) == export("pdf", {})
     with zipfile.ZipFile(io.BytesIO(export("docx", {}))) as parts:
-        assert {each.date_time[0] for each in parts.infolist()} == {1980}
+        assert {entry.date_time[0] for entry in parts.infolist()} == {1980}
         assert parts.read("docProps/core.xml").count(b"2026-01-02") == 2
 
 
@@ -68,4 +68,4 @@ def test_a_huge_document_is_refused():
 @settings(max_examples=3)
 @given(records())
 def test_any_record_opens_in_word(record):
-    assert "Approval" in text_of("docx", export("docx", record))
+    assert "Approval" in extract_text("docx", export("docx", record))

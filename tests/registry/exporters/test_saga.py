@@ -20,7 +20,7 @@ ORDER = documents.parse(
 )
 
 
-def test_what_was_done_is_undone_in_reverse_and_what_needs_no_undoing_is_left() -> None:
+def test_steps_with_compensations_are_undone_in_reverse() -> None:
     assert write_saga_mermaid(ORDER).splitlines() == [
         "sequenceDiagram",
         "    autonumber",
@@ -43,7 +43,7 @@ def test_what_was_done_is_undone_in_reverse_and_what_needs_no_undoing_is_left() 
     ]
 
 
-def test_the_picture_is_well_formed_and_says_in_words_what_it_shows() -> None:
+def test_diagram_is_well_formed_and_has_a_description() -> None:
     root = ElementTree.fromstring(render_saga_svg(ORDER))
     assert root[1].text == (
         "Steps: 1. Reserve by stock; 2. Count by stats; 3. Note by order-service; 4. Pay <now> by payments. "

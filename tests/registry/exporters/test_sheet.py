@@ -10,7 +10,7 @@ from registry.exporters import sheet
 
 
 @pytest.mark.parametrize("start", ["=", "+", "-", "@", "\t", "\r", "\n"])
-def test_what_a_spreadsheet_would_run_is_made_text(start: str) -> None:
+def test_formulas_are_escaped(start: str) -> None:
     [[cell]] = read(sheet.format_row([f"{start}HYPERLINK(1)"]))
     assert cell == f"'{start}HYPERLINK(1)"
 
@@ -23,11 +23,11 @@ def test_what_a_spreadsheet_would_run_is_made_text(start: str) -> None:
         ["'=already"],
     ],
 )
-def test_everything_else_is_read_back_as_it_was(cells: list[Any]) -> None:
-    assert read(sheet.format_row(cells)) == [["" if each is None else str(each) for each in cells]]
+def test_other_cells_survive_a_round_trip(cells: list[Any]) -> None:
+    assert read(sheet.format_row(cells)) == [["" if cell is None else str(cell) for cell in cells]]
 
 
-def test_lines_end_as_the_rfc_says() -> None:
+def test_lines_end_with_crlf() -> None:
     assert sheet.format_row(["a", "b"]) == "a,b\r\n"
 
 

@@ -99,26 +99,26 @@ records = st.fixed_dictionaries(
 )
 
 
-def overlap(one: Box, other: Box) -> bool:
-    return one.x < other.right and other.x < one.right and one.y < other.bottom and other.y < one.bottom
+def overlap(box: Box, other: Box) -> bool:
+    return box.x < other.right and other.x < box.right and box.y < other.bottom and other.y < box.bottom
 
 
 @given(records)
 def test_no_two_boxes_overlap_and_all_lie_in_the_picture(document: dict[str, Any]) -> None:
     record = documents.parse(document)
     boxes = list_topology_boxes(record)
-    assert [(one.node.key, other.node.key) for one, other in combinations(boxes, 2) if overlap(one, other)] == []
+    assert [(box.node.key, other.node.key) for box, other in combinations(boxes, 2) if overlap(box, other)] == []
     root = ElementTree.fromstring(render_topology_svg(record))
     width, height = float(root.get("width", 0)), float(root.get("height", 0))
     assert all(box.x >= 0 and box.right <= width and box.y >= 0 and box.bottom <= height for box in boxes)
     assert write_topology_mermaid(record).startswith("flowchart LR\n")
 
 
-def test_the_picture_is_the_one_somebody_looked_at() -> None:
+def test_diagram_matches_the_snapshot() -> None:
     assert render_topology_svg(documents.parse(PAYMENTS)) + "\n" == SNAPSHOT.read_text()
 
 
-def test_the_picture_says_in_words_what_it_shows() -> None:
+def test_diagram_has_a_text_description() -> None:
     root = ElementTree.fromstring(render_topology_svg(documents.parse(PAYMENTS)))
     assert root.get("role") == "img"
     assert [root[0].tag, root[1].tag] == [SVG + "title", SVG + "desc"]
@@ -130,17 +130,19 @@ def test_the_picture_says_in_words_what_it_shows() -> None:
     )
 
 
-def test_the_picture_holds_no_style_and_no_script_of_its_own() -> None:
+def test_diagram_has_no_styles_or_scripts() -> None:
     root = ElementTree.fromstring(render_topology_svg(documents.parse(PAYMENTS)))
-    assert [each for each in root.iter() if each.get("style") or each.tag in (SVG + "style", SVG + "script")] == []
+    assert [
+        element for element in root.iter() if element.get("style") or element.tag in (SVG + "style", SVG + "script")
+    ] == []
 
 
 @pytest.mark.parametrize("hostile", ["<script>alert(1)</script>", 'a" onload="x', "]]>&amp;", "a;b|c`d#quot;"])
 def test_hostile_names_stay_text(hostile: str) -> None:
     record = documents.parse(PAYMENTS | {"topology": {"gateway": hostile, "worker": hostile}})
     root = ElementTree.fromstring(render_topology_svg(record))
-    assert hostile in {text for each in root.iter() for text in [each.text or ""]}
-    assert {each.tag for each in root.iter()} <= {
+    assert hostile in {text for element in root.iter() for text in [element.text or ""]}
+    assert {element.tag for element in root.iter()} <= {
         SVG + tag for tag in ("svg", "title", "desc", "g", "rect", "path", "polygon", "text")
     }
     assert hostile not in write_topology_mermaid(record)
@@ -167,26 +169,28 @@ def test_the_mermaid_text_is_in_the_shape_of_the_template() -> None:
     assert write_topology_mermaid(documents.parse(PAYMENTS)) == SNAPSHOT.with_suffix(".mmd").read_text()
 
 
-def test_a_call_between_two_systems_of_one_side_says_its_contract() -> None:
+def test_call_within_one_side_is_labeled_with_its_contract() -> None:
     parties = [{"role": "consumer", "system": "a"}, {"role": "consumer", "system": "b"}]
     contract = {"name": "near", "protocol": "grpc", "consumer": "a", "provider": "b"}
-    assert "near · gRPC" in words(render_topology_svg(documents.parse({"parties": parties, "contracts": [contract]})))
+    assert "near · gRPC" in list_labels(
+        render_topology_svg(documents.parse({"parties": parties, "contracts": [contract]}))
+    )
 
 
-def test_a_line_that_joins_others_on_its_way_names_its_end() -> None:
-    parties = [{"role": "consumer", "system": each} for each in "ab"]
-    parties += [{"role": "provider", "system": each} for each in "xy"]
+def test_merging_line_is_labeled_with_its_target() -> None:
+    parties = [{"role": "consumer", "system": system} for system in "ab"]
+    parties += [{"role": "provider", "system": system} for system in "xy"]
     pairs = [("a", "x"), ("a", "y"), ("b", "x")]
     contracts = [{"name": f"{a}-{b}", "protocol": "rest", "consumer": a, "provider": b} for a, b in pairs]
-    shown = words(render_topology_svg(documents.parse({"parties": parties, "contracts": contracts})))
-    assert [each for each in shown if each.startswith("REST")] == ["REST/HTTPS", "REST/HTTPS", "REST/HTTPS · x"]
+    labels = list_labels(render_topology_svg(documents.parse({"parties": parties, "contracts": contracts})))
+    assert [label for label in labels if label.startswith("REST")] == ["REST/HTTPS", "REST/HTTPS", "REST/HTTPS · x"]
 
 
-def test_no_name_widens_a_saga_beyond_reading() -> None:
+def test_long_names_keep_the_saga_diagram_narrow() -> None:
     steps = [{"name": "s" * 290, "service": "b" * 290}, {"name": "own " + "x" * 280, "compensation": "undo"}]
     record = documents.parse({"saga": {"orchestrator": "a" * 290, "steps": steps}})
     assert float(ElementTree.fromstring(render_saga_svg(record)).attrib["width"]) < 1_000
 
 
-def words(svg: str) -> list[str]:
-    return [each.text or "" for each in ElementTree.fromstring(svg).iter(f"{SVG}text")]
+def list_labels(svg: str) -> list[str]:
+    return [element.text or "" for element in ElementTree.fromstring(svg).iter(f"{SVG}text")]

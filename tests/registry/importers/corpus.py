@@ -7,22 +7,22 @@ from typing import Any
 
 from registry.importers import ImportResult, read
 
-OWN = Path(__file__).parents[2] / "corpus" / "importers"
+SAMPLES_DIR = Path(__file__).parents[2] / "corpus" / "importers"
 LARGE_API = "large.openapi.json"
 PUBLIC = os.environ.get("PUBLIC_SAMPLES")
 """A folder with public API descriptions. If it is set, the tests read those too."""
 
 
-def own(name: str) -> str:
+def read_sample(name: str) -> str:
     """Return the text of a small document."""
-    return (OWN / name).read_text()
+    return (SAMPLES_DIR / name).read_text()
 
 
 def sample(name: str) -> str:
     """Return the text of one of our documents, or of a public one."""
     if name == LARGE_API:
         return build_large_api()
-    return own(name) if (OWN / name).is_file() else Path(PUBLIC or OWN, name).read_text()
+    return read_sample(name) if (SAMPLES_DIR / name).is_file() else Path(PUBLIC or SAMPLES_DIR, name).read_text()
 
 
 def if_public(*cases: Any) -> list[Any]:
@@ -40,11 +40,11 @@ def build_large_api() -> str:
     return json.dumps({"openapi": "3.1.0", "info": {"title": "Large"}, "paths": paths}, indent=1)
 
 
-def imported(name: str) -> ImportResult:
+def import_sample(name: str) -> ImportResult:
     """Import a small document."""
-    return read(own(name), name)
+    return read(read_sample(name), name)
 
 
-def left(found: ImportResult) -> list[tuple[int | None, str]]:
+def list_left_out(imported: ImportResult) -> list[tuple[int | None, str]]:
     """Return the content that was not imported, by line."""
-    return [(note.line, note.text) for note in found.left_out]
+    return [(note.line, note.text) for note in imported.left_out]

@@ -64,10 +64,10 @@ spec: {type: openapi, definition: {$text: ./api/openapi.yaml}}
 """
 
 
-def changed(old: str, new: str) -> dict[str, str]:
-    assert any(old in each for each in PAYMENTS.values())
+def edit_payments(old: str, new: str) -> dict[str, str]:
+    assert any(old in text for text in PAYMENTS.values())
     return {path: text.replace(old, new) for path, text in PAYMENTS.items()}
 
 
-def zipped(files: dict[str, str]) -> bytes:
+def build_zip(files: dict[str, str]) -> bytes:
     return archives.pack((path, text.encode()) for path, text in files.items())

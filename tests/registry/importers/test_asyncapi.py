@@ -4,11 +4,11 @@ import json
 
 from registry.importers import ImportOptions, Sides, read
 
-from .corpus import imported, left, own
+from .corpus import import_sample, list_left_out, read_sample
 
 
 def test_kafka_settings_become_those_of_the_topic() -> None:
-    events, payments, commands = imported("orders.asyncapi2.json").document["topics"]
+    events, payments, commands = import_sample("orders.asyncapi2.json").document["topics"]
     assert events == {
         "name": "orders.events",
         "kind": "topic",
@@ -23,8 +23,8 @@ def test_kafka_settings_become_those_of_the_topic() -> None:
     assert (commands["name"], commands["kind"]) == ("orders.q", "queue")
 
 
-def test_a_cloudevents_payload_is_told_apart_into_attributes_and_data() -> None:
-    placed = imported("orders.asyncapi2.json").document["events"][0]
+def test_cloudevents_payload_is_split_into_attributes_and_data() -> None:
+    placed = import_sample("orders.asyncapi2.json").document["events"][0]
     assert json.loads(placed.pop("data_schema")) == {"type": "object", "properties": {"id": {"type": "string"}}}
     assert json.loads(placed.pop("example"))["specversion"] == "1.0"
     assert placed == {
@@ -35,15 +35,15 @@ def test_a_cloudevents_payload_is_told_apart_into_attributes_and_data() -> None:
     }
 
 
-def test_an_avro_payload_is_shown_as_json_schema_and_one_of_another_kind_left_out() -> None:
-    found = imported("orders.asyncapi2.json")
-    old = found.document["events"][1]
+def test_avro_payload_is_converted_to_json_schema() -> None:
+    parsed = import_sample("orders.asyncapi2.json")
+    old = parsed.document["events"][1]
     assert (old["name"], json.loads(old["data_schema"])) == ("order.OLD", {"type": "object", "properties": {}})
-    assert "Converted from Avro to JSON Schema." in [each.text for each in found.understood]
+    assert "Converted from Avro to JSON Schema." in [note.text for note in parsed.understood]
 
 
 def test_an_amqp_binding_becomes_a_contract() -> None:
-    assert imported("orders.asyncapi2.json").document["contracts"] == [
+    assert import_sample("orders.asyncapi2.json").document["contracts"] == [
         {
             "name": "orders.commands",
             "protocol": "amqp",
@@ -54,29 +54,29 @@ def test_an_amqp_binding_becomes_a_contract() -> None:
 
 
 def test_a_websocket_becomes_a_contract_of_frames() -> None:
-    [found] = imported("positions.asyncapi3.yaml").document["contracts"]
-    update, watch = found["definition"]["frames"]
+    [contract] = import_sample("positions.asyncapi3.yaml").document["contracts"]
+    update, watch = contract["definition"]["frames"]
     assert (update["name"], update["sent_by"], json.loads(update["example"])) == ("update", "provider", {"van": "v-1"})
     assert (watch["name"], watch["sent_by"]) == ("watch", "consumer")
-    assert found["base_urls"] == [{"environment": "staging", "url": "https://positions.staging.example.com"}]
-    assert found["authentication"]["type"] == "bearer_jwt"
+    assert contract["base_urls"] == [{"environment": "staging", "url": "https://positions.staging.example.com"}]
+    assert contract["authentication"]["type"] == "bearer_jwt"
 
 
 def test_an_operation_without_its_channel_is_listed() -> None:
     missing = "#/channels/nowhere is not in this file: add it, or remove the reference."
-    assert (17, missing) in left(imported("positions.asyncapi3.yaml"))
+    assert (17, missing) in list_left_out(import_sample("positions.asyncapi3.yaml"))
 
 
-def test_a_realistic_file_gives_a_record_that_lacks_little() -> None:
-    found = imported("van-positions.asyncapi3.yaml")
-    moved, arrived, changed = found.document["events"]
+def test_realistic_file_gives_a_nearly_complete_record() -> None:
+    parsed = import_sample("van-positions.asyncapi3.yaml")
+    moved, arrived, changed = parsed.document["events"]
     assert moved["type"] == "example.groenmarkt.van-tracker-events.van.moved"
     assert moved["source"] == "urn:example:groenmarkt:van-tracker"
     assert json.loads(moved["example"])["data"]["vanId"] == "van-17"
     assert json.loads(arrived["example"])["data"]["vanId"] == "van-17", "made from the schema's own example"
     assert json.loads(changed["data_schema"])["properties"]["reason"] == {"type": ["string", "null"]}
     assert "source" not in changed, "somebody else publishes it, and nobody said who"
-    assert found.document["topics"][0] == {
+    assert parsed.document["topics"][0] == {
         "name": "vans.positions",
         "kind": "topic",
         "broker": "kafka.groenmarkt.example",
@@ -89,38 +89,40 @@ def test_a_realistic_file_gives_a_record_that_lacks_little() -> None:
     }
 
 
-def test_what_the_file_does_not_say_outright_is_marked_as_guessed() -> None:
+def test_inferred_values_are_marked_as_guessed() -> None:
     guesses = {
-        each.target_pointer for each in imported("van-positions.asyncapi3.yaml").understood if each.kind == "guessed"
+        note.target_pointer
+        for note in import_sample("van-positions.asyncapi3.yaml").understood
+        if note.kind == "guessed"
     }
     assert {"parties[van-tracker-events]", "overview.purpose", "topics[vans.doors].broker"} <= guesses
     assert "events[van.ARRIVED].example" in guesses
     assert "events[van.MOVED].example" not in guesses
 
 
-def test_whoever_is_named_at_the_other_end_publishes_what_is_received() -> None:
-    asked = ImportOptions(sides=Sides("van-tracker", "planner", "provider"), domain="com.example")
-    changed = read(own("van-positions.asyncapi3.yaml"), options=asked).document["events"][2]
+def test_other_party_publishes_the_received_events() -> None:
+    options = ImportOptions(sides=Sides("van-tracker", "planner", "provider"), domain="com.example")
+    changed = read(read_sample("van-positions.asyncapi3.yaml"), options=options).document["events"][2]
     assert (changed["type"], changed["source"]) == ("com.example.planner.round.changed", "/planner")
     assert json.loads(changed["example"])["source"] == "/planner"
 
 
-def test_channels_are_chosen_by_their_address_or_by_how_it_begins() -> None:
-    def names(*only: str) -> list[str]:
-        document = read(own("van-positions.asyncapi3.yaml"), options=ImportOptions(only=only)).document
-        return [each["name"] for each in document.get("topics", [])]
+def test_channels_are_selected_by_address_or_prefix() -> None:
+    def list_topics(*only: str) -> list[str]:
+        document = read(read_sample("van-positions.asyncapi3.yaml"), options=ImportOptions(only=only)).document
+        return [topic["name"] for topic in document.get("topics", [])]
 
-    assert names("vans.doors") == ["vans.doors"]
-    assert names("vans.") == ["vans.positions", "vans.doors"]
-    assert names("nothing") == []
+    assert list_topics("vans.doors") == ["vans.doors"]
+    assert list_topics("vans.") == ["vans.positions", "vans.doors"]
+    assert list_topics("nothing") == []
 
 
-def test_an_example_that_does_not_fit_its_schema_is_left_out_with_the_reason() -> None:
-    found = read(
+def test_example_that_fails_its_schema_is_left_out_with_a_reason() -> None:
+    imported = read(
         "asyncapi: 3.0.0\ninfo: {title: A, contact: {email: a@example.com}}\n"
         "channels:\n  c:\n    address: c\n    messages:\n      m:\n        payload: {type: object, required: [id]}\n"
         "        examples: [{payload: {}}]\n"
         "operations: {s: {action: send, channel: {$ref: '#/channels/c'}}}\n"
     )
-    assert "id" in json.loads(found.document["events"][0]["example"])["data"], "one is made in its place"
-    assert left(found) == [(9, "Example does not match its schema: $: 'id' is a required property.")]
+    assert "id" in json.loads(imported.document["events"][0]["example"])["data"], "one is made in its place"
+    assert list_left_out(imported) == [(9, "Example does not match its schema: $: 'id' is a required property.")]

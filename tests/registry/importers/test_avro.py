@@ -8,14 +8,14 @@ from jsonschema import Draft202012Validator
 from registry.importers.avro import to_json_schema
 
 
-def record(*fields: dict[str, Any]) -> dict[str, Any]:
+def build_record(*fields: dict[str, Any]) -> dict[str, Any]:
     return {"type": "record", "name": "example.Order", "doc": "An order.", "fields": list(fields)}
 
 
-def test_a_record_keeps_its_fields_their_sense_and_what_may_be_left_out() -> None:
+def test_record_keeps_fields_descriptions_and_optionality() -> None:
     line = {"type": "record", "name": "Line", "fields": [{"name": "article", "type": "string"}]}
     schema = to_json_schema(
-        record(
+        build_record(
             {"name": "id", "type": {"type": "string", "logicalType": "uuid"}, "doc": "Its id."},
             {"name": "state", "type": {"type": "enum", "name": "State", "symbols": ["OPEN", "DONE"]}},
             {"name": "note", "type": ["null", "string"], "default": None},
@@ -38,8 +38,8 @@ def test_a_record_keeps_its_fields_their_sense_and_what_may_be_left_out() -> Non
     assert not validator.is_valid(good | {"first": {}})
 
 
-def test_a_record_that_holds_itself_refers_to_itself() -> None:
-    schema = to_json_schema(record({"name": "parent", "type": ["null", "Order"], "default": None}))
+def test_recursive_record_refers_to_itself() -> None:
+    schema = to_json_schema(build_record({"name": "parent", "type": ["null", "Order"], "default": None}))
     assert schema is not None
     assert list(schema["$defs"]) == ["Order"]
     assert Draft202012Validator(schema).is_valid({"parent": {"parent": None}})
@@ -53,31 +53,31 @@ def test_a_record_that_holds_itself_refers_to_itself() -> None:
         {"type": "enum", "name": "A", "symbols": []},
         {"type": "record", "name": "A"},
         {"type": "record", "fields": []},
-        record({"name": "a", "type": "Nowhere"}),
-        record({"type": "string"}),
-        record({"name": "a", "type": {"type": "array"}}),
+        build_record({"name": "a", "type": "Nowhere"}),
+        build_record({"type": "string"}),
+        build_record({"name": "a", "type": {"type": "array"}}),
     ],
 )
-def test_what_is_no_whole_record_is_not_shown(schema: Any) -> None:
+def test_incomplete_record_is_not_converted(schema: Any) -> None:
     assert to_json_schema(schema) is None
 
 
-def test_depth_and_size_end_it() -> None:
+def test_too_deep_or_large_record_is_not_converted() -> None:
     deep: Any = "string"
     for _ in range(200):
         deep = {"type": "array", "items": deep}
-    assert to_json_schema(record({"name": "a", "type": deep})) is None
-    assert to_json_schema(record(*({"name": f"a{n}", "type": "int"} for n in range(3_000)))) is None
+    assert to_json_schema(build_record({"name": "a", "type": deep})) is None
+    assert to_json_schema(build_record(*({"name": f"a{n}", "type": "int"} for n in range(3_000)))) is None
 
 
-def test_two_types_of_one_short_name_are_told_apart() -> None:
+def test_types_with_the_same_short_name_stay_distinct() -> None:
     address = {"type": "record", "name": "Address", "fields": [{"name": "street", "type": "string"}]}
     box = {"type": "record", "name": "Address", "namespace": "b", "fields": [{"name": "box", "type": "int"}]}
     fields = [("from", address), ("to", box), ("again", "Address"), ("other", "b.Address"), ("same", "a.Address")]
     order = {"type": "record", "name": "Order", "namespace": "a"}
-    made = to_json_schema(order | {"fields": [{"name": name, "type": kind} for name, kind in fields]})
-    assert made is not None
-    assert list(made["$defs"]["Address"]["properties"]) == ["street"]
-    assert list(made["$defs"]["b.Address"]["properties"]) == ["box"]
-    referred = [made["properties"][name]["$ref"].rpartition("/")[2] for name in ("again", "other", "same")]
+    schema = to_json_schema(order | {"fields": [{"name": name, "type": kind} for name, kind in fields]})
+    assert schema is not None
+    assert list(schema["$defs"]["Address"]["properties"]) == ["street"]
+    assert list(schema["$defs"]["b.Address"]["properties"]) == ["box"]
+    referred = [schema["properties"][name]["$ref"].rpartition("/")[2] for name in ("again", "other", "same")]
     assert referred == ["Address", "b.Address", "Address"]

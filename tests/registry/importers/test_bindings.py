@@ -45,18 +45,18 @@ CASES: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
 }
 
 
-def stated(bindings: dict[str, Any], channel: dict[str, Any]) -> dict[str, Any]:
+def read_topic_fields(bindings: dict[str, Any], channel: dict[str, Any]) -> dict[str, Any]:
     facts = read_channel_facts(bindings, channel)
-    return {each.field: each.value for each in facts if each.field and each.value is not None}
+    return {fact.field: fact.value for fact in facts if fact.field and fact.value is not None}
 
 
 @pytest.mark.parametrize("name", CASES)
 def test_settings_become_those_of_the_topic(name: str) -> None:
     bindings, expected = CASES[name]
-    assert stated(bindings, {}) == expected
+    assert read_topic_fields(bindings, {}) == expected
 
 
-def test_usual_extensions_are_understood() -> None:
+def test_common_extensions_are_understood() -> None:
     channel = {
         "x-dead-letter-queue": "d",
         "x-retention": "3 days",
@@ -64,12 +64,12 @@ def test_usual_extensions_are_understood() -> None:
         "x-partitions": 4,
         "x-y": 1,
     }
-    assert stated({}, channel) == {"dead_letter": "d", "retention": "P3D", "key": "id", "partitions": 4}
+    assert read_topic_fields({}, channel) == {"dead_letter": "d", "retention": "P3D", "key": "id", "partitions": 4}
 
 
-def test_what_has_no_field_says_why() -> None:
+def test_unsupported_binding_is_reported_with_a_reason() -> None:
     bindings = {"solace": {}, "kafka": {"topicConfiguration": {"retention.ms": -1, "cleanup.policy": ["compact"]}}}
-    assert [(each.place, each.value) for each in read_channel_facts(bindings, {}) if not each.field] == [
+    assert [(fact.place, fact.value) for fact in read_channel_facts(bindings, {}) if not fact.field] == [
         (("bindings", "solace"), "Bindings for solace are not part of a design record."),
         (
             ("bindings", "kafka", "topicConfiguration", "retention.ms"),
@@ -92,5 +92,5 @@ def test_what_has_no_field_says_why() -> None:
         ({}, None),
     ],
 )
-def test_the_group_that_reads(bindings: dict[str, Any], group: str | None) -> None:
+def test_consumer_group_is_read_from_the_bindings(bindings: dict[str, Any], group: str | None) -> None:
     assert get_consumer_group(bindings) == group

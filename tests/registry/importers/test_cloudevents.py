@@ -18,7 +18,7 @@ from registry.importers.cloudevents import build_event_source, build_event_type,
         ({"a": 1}, [], ""),
     ],
 )
-def test_whose_events_they_are(mail: Any, hosts: list[str], domain: str) -> None:
+def test_owner_domain_comes_from_the_email_or_hosts(mail: Any, hosts: list[str], domain: str) -> None:
     assert guess_domain(mail, hosts) == domain
 
 
@@ -52,5 +52,5 @@ def test_a_source_is_the_applications_identifier_or_its_name(identifier: Any, sy
         (7, None),
     ],
 )
-def test_payloads_of_examples_as_files_write_them(example: Any, payload: Any) -> None:
+def test_example_payloads_are_read_in_all_common_forms(example: Any, payload: Any) -> None:
     assert extract_payload(example) == payload

@@ -43,7 +43,7 @@ def test_a_description_comes_before_the_address() -> None:
         ("http://[::1]:8080", "local"),
     ],
 )
-def test_without_a_description_the_address_names_it(address: str, environment: str) -> None:
+def test_address_names_the_environment_without_a_description(address: str, environment: str) -> None:
     assert guess_environment(address, "") == (environment, True)
 
 
@@ -58,11 +58,11 @@ def test_without_a_description_the_address_names_it(address: str, environment: s
         "https://payments.svc.cluster.local",
     ],
 )
-def test_a_part_of_a_word_or_a_registered_domain_names_none(address: str) -> None:
+def test_partial_word_or_registered_domain_names_no_environment(address: str) -> None:
     assert guess_environment(address, "For everybody") == ("production", False)
 
 
-def test_servers_of_asyncapi_are_told_apart_alike() -> None:
+def test_asyncapi_servers_are_mapped_to_environments() -> None:
     text = """
 asyncapi: 3.0.0
 info: {title: Stage plans}
@@ -74,4 +74,4 @@ channels: {plans: {address: /plans, messages: {plan: {payload: {type: object}}}}
 operations: {send: {action: send, channel: {$ref: '#/channels/plans'}}}
 """
     [contract] = read(text).document["contracts"]
-    assert [each["environment"] for each in contract["base_urls"]] == ["production", "staging", "development"]
+    assert [base_url["environment"] for base_url in contract["base_urls"]] == ["production", "staging", "development"]

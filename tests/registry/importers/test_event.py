@@ -24,8 +24,8 @@ EVENT = {
 
 
 def test_an_avro_record_is_an_event_with_the_same_fields() -> None:
-    found = read(json.dumps(AVRO), "return.avsc")
-    [event] = found.document["events"]
+    imported = read(json.dumps(AVRO), "return.avsc")
+    [event] = imported.document["events"]
     assert (event["name"], event["published_by"], event["source"]) == ("ReturnBooked", "returns", "/returns")
     assert event["type"] == "com.example.returns.return-booked"
     assert json.loads(event["data_schema"])["properties"] == {"id": {"type": "string"}}
@@ -34,9 +34,9 @@ def test_an_avro_record_is_an_event_with_the_same_fields() -> None:
 
 def test_several_avro_records_are_several_events() -> None:
     needing = {"type": "record", "name": "Closed", "fields": [{"name": "by", "type": "com.example.Other"}]}
-    found = read(json.dumps([AVRO, needing, {**AVRO, "name": "ReturnSent"}]))
-    assert [each["name"] for each in found.document["events"]] == ["ReturnBooked", "ReturnSent"]
-    assert [note.path_in_source for note in found.left_out if note.kind == "left"] == ["/1"]
+    imported = read(json.dumps([AVRO, needing, {**AVRO, "name": "ReturnSent"}]))
+    assert [event["name"] for event in imported.document["events"]] == ["ReturnBooked", "ReturnSent"]
+    assert [note.path_in_source for note in imported.left_out if note.kind == "left"] == ["/1"]
 
 
 def test_a_json_schema_is_the_data_of_an_event() -> None:
@@ -45,21 +45,21 @@ def test_a_json_schema_is_the_data_of_an_event() -> None:
     assert json.loads(event["data_schema"])["type"] == "object"
 
 
-def test_cloud_events_are_examples_one_of_each_type() -> None:
+def test_cloudevents_give_one_example_per_type() -> None:
     other = {**EVENT, "type": "com.example.returns.return.closed"}
     events = read(json.dumps([EVENT, {**EVENT, "id": "2"}, other])).document["events"]
-    assert [each["name"] for each in events] == ["return.booked", "return.closed"]
+    assert [event["name"] for event in events] == ["return.booked", "return.closed"]
     assert json.loads(events[0]["example"]) == EVENT
-    assert {each["published_by"] for each in events} == {"returns"}
+    assert {event["published_by"] for event in events} == {"returns"}
 
 
 @pytest.mark.parametrize("text", [json.dumps(SCHEMA), json.dumps(AVRO)])
-def test_who_publishes_and_who_reads_is_as_somebody_says(text: str) -> None:
+def test_chosen_sides_set_publisher_and_consumer(text: str) -> None:
     for sides in (Sides("desk", "stock", "provider"), Sides("desk", "stock", "consumer")):
-        found = read(text, options=ImportOptions(sides=sides))
-        guessed = guess_sides(found)
+        imported = read(text, options=ImportOptions(sides=sides))
+        guessed = guess_sides(imported)
         assert guessed is not None
-        [event] = apply_sides(found.document, guessed, sides, {})["events"]
+        [event] = apply_sides(imported.document, guessed, sides, {})["events"]
         assert (event["published_by"], event["consumed_by"]) == ("desk", ["stock"])
 
 
@@ -70,6 +70,6 @@ def test_who_publishes_and_who_reads_is_as_somebody_says(text: str) -> None:
         '{"$schema": "https://example.com/settings.json", "colour": "blue"}',
     ],
 )
-def test_what_cannot_be_an_event_is_refused(text: str) -> None:
+def test_unusable_schema_is_refused(text: str) -> None:
     with pytest.raises(InvalidRecord):
         read(text)

@@ -10,14 +10,14 @@ from registry.importers import MAX_FILE_SIZE, decode_text
 from registry.record.findings import InvalidRecord
 
 
-def zipped(size: int) -> bytes:
-    held = io.BytesIO()
-    with zipfile.ZipFile(held, "w", zipfile.ZIP_DEFLATED) as archive:
+def build_zip(size: int) -> bytes:
+    buffer = io.BytesIO()
+    with zipfile.ZipFile(buffer, "w", zipfile.ZIP_DEFLATED) as archive:
         archive.writestr("openapi.yaml", b"a" * size)
-    return held.getvalue()
+    return buffer.getvalue()
 
 
-def refusal(content: bytes) -> str:
+def get_error_message(content: bytes) -> str:
     with pytest.raises(InvalidRecord) as caught:
         decode_text(content)
     [problem] = caught.value.problems
@@ -26,12 +26,12 @@ def refusal(content: bytes) -> str:
 
 
 @pytest.mark.parametrize(
-    ("content", "said"),
+    ("content", "expected"),
     [
         (b"", "is empty"),
         (b" \n\t", "is empty"),
         (gzip.compress(b"openapi: 3.1.0", mtime=0), "is a gzip archive, not text"),
-        (zipped(100), "is a zip archive, or an Office document, which is one, not text"),
+        (build_zip(100), "is a zip archive, or an Office document, which is one, not text"),
         (b"%PDF-1.7\n%\xe2\xe3\xcf\xd3", "is a PDF, not text"),
         (b"\x89PNG\r\n\x1a\n\x00\x00", "is a picture, not text"),
         (b"\x7fELF\x02\x01\x01\x00", "is a program, not text"),
@@ -41,17 +41,17 @@ def refusal(content: bytes) -> str:
         (b"a" * (MAX_FILE_SIZE + 1), "is 25,000,001 bytes long; the limit is 25,000,000"),
     ],
 )
-def test_what_is_no_text_is_named(content: bytes, said: str) -> None:
-    assert refusal(content) == said
+def test_refusal_names_the_kind_of_binary_file(content: bytes, expected: str) -> None:
+    assert get_error_message(content) == expected
 
 
 @pytest.mark.large_input
-def test_an_archive_is_never_unpacked_however_much_it_would_grow() -> None:
-    bomb = zipped(200_000_000)
-    assert "zip archive" in refusal(bomb)
-    assert "gzip" in refusal(gzip.compress(b"a" * 50_000_000, mtime=0)[:1_000])
+def test_archive_is_never_unpacked() -> None:
+    bomb = build_zip(200_000_000)
+    assert "zip archive" in get_error_message(bomb)
+    assert "gzip" in get_error_message(gzip.compress(b"a" * 50_000_000, mtime=0)[:1_000])
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
-def test_text_is_read_in_the_encodings_it_names(encoding: str) -> None:
+def test_utf8_and_utf16_text_is_decoded(encoding: str) -> None:
     assert decode_text("title: Größe\r\nb: 1\rc: 2".encode(encoding)) == "title: Größe\nb: 1\nc: 2"

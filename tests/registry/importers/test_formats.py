@@ -16,7 +16,7 @@ API: dict[str, Any] = {
 }
 
 
-def refused(text: str, name: str = "") -> str:
+def get_error_message(text: str, name: str = "") -> str:
     with pytest.raises(InvalidRecord) as caught:
         read(text, name)
     [problem] = caught.value.problems
@@ -25,11 +25,11 @@ def refused(text: str, name: str = "") -> str:
 
 
 @pytest.mark.parametrize("indent", [None, 1])
-def test_sorted_json_is_known_wherever_its_version_stands(indent: int | None) -> None:
+def test_json_format_is_detected_in_any_key_order(indent: int | None) -> None:
     assert read(json.dumps(API, sort_keys=True, indent=indent)).format == "openapi"
 
 
-def test_sorted_yaml_is_known_by_its_top_level_names_alone() -> None:
+def test_yaml_format_is_detected_by_top_level_keys() -> None:
     long = "".join(f"    s{n}: {{description: {'long ' * 30}}}\n" for n in range(200))
     assert read(f"components:\n  schemas:\n{long}openapi: 3.1.0\npaths: {{}}\n").format == "openapi"
     assert read("overview:\n  purpose: |\n    openapi: no\n").format == "record"
@@ -37,40 +37,40 @@ def test_sorted_yaml_is_known_by_its_top_level_names_alone() -> None:
 
 
 def test_code_copied_with_its_fences_is_read_and_keeps_its_lines() -> None:
-    found = read("```yaml\nopenapi: 3.1.0\npaths: {/a: {get: {}}}\n```\n")
-    assert found.format == "openapi"
-    assert {note.line for note in found.understood if note.path_in_source == "/openapi"} == {2}
-    assert refused("Here it is:\n\n```yaml\nopenapi: 3.1.0\n```\nGood luck!").startswith("line 3,")
+    imported = read("```yaml\nopenapi: 3.1.0\npaths: {/a: {get: {}}}\n```\n")
+    assert imported.format == "openapi"
+    assert {note.line for note in imported.understood if note.path_in_source == "/openapi"} == {2}
+    assert get_error_message("Here it is:\n\n```yaml\nopenapi: 3.1.0\n```\nGood luck!").startswith("line 3,")
 
 
 def test_yaml_in_braces_is_read() -> None:
     assert read("{openapi: 3.1.0, paths: {/a: {get: {}}}}").document["contracts"][0]["operations"]
-    assert "double quotes" in refused("{openapi: 3.1.0, paths: {/a: {get: {}}")
+    assert "double quotes" in get_error_message("{openapi: 3.1.0, paths: {/a: {get: {}}")
 
 
-def test_json_with_comments_and_last_commas_is_read() -> None:
+def test_json_with_comments_and_trailing_commas_is_read() -> None:
     text = """// made by hand
 {
   /* version */ "openapi": "3.1.0", // "asyncapi"
   "paths": {"/a//b": {"get": {},},}, // end
 }"""
-    found = read(text)
-    assert found.document["contracts"][0]["operations"][0]["path"] == "/a//b"
-    assert {note.line for note in found.understood if note.path_in_source == "/paths/~1a~1~1b/get"} == {4}
+    imported = read(text)
+    assert imported.document["contracts"][0]["operations"][0]["path"] == "/a//b"
+    assert {note.line for note in imported.understood if note.path_in_source == "/paths/~1a~1~1b/get"} == {4}
 
 
 def test_invisible_characters_are_taken_out_and_listed() -> None:
-    found = read(
+    imported = read(
         "openapi: 3.1.0\ninfo: {title: Pay\u200bments, description: 'up to \u202e0005\u202c euro'}\npaths: {}\n"
     )
-    assert found.title == "Payments"
-    assert found.document["overview"]["purpose"] == "up to 0005 euro"
-    [note] = [each for each in found.left_out if "U+200B" in each.text]
+    assert imported.title == "Payments"
+    assert imported.document["overview"]["purpose"] == "up to 0005 euro"
+    [note] = [entry for entry in imported.left_out if "U+200B" in entry.text]
     assert (note.line, note.kind) == (2, "left")
 
 
 @pytest.mark.parametrize(
-    ("text", "named"),
+    ("text", "expected"),
     [
         ("<!DOCTYPE html><html><body>openapi: 3.1.0", "web page"),
         ('<?xml version="1.0"?><definitions/>', "XML"),
@@ -79,5 +79,5 @@ def test_invisible_characters_are_taken_out_and_listed() -> None:
         ("apiVersion: v1\nkind: Service\n", "Kubernetes"),
     ],
 )
-def test_a_file_of_another_kind_is_named(text: str, named: str) -> None:
-    assert named in refused(text)
+def test_refusal_names_the_unsupported_format(text: str, expected: str) -> None:
+    assert expected in get_error_message(text)

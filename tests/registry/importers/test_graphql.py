@@ -5,32 +5,32 @@ import pytest
 from registry.importers import read
 from registry.record.findings import InvalidRecord
 
-from .corpus import imported, left, own
+from .corpus import import_sample, list_left_out, read_sample
 
 
 def test_queries_and_mutations_of_a_schema_are_operations() -> None:
-    found = imported("shop.graphql")
-    [contract] = found.document["contracts"]
-    assert contract["definition"]["graphql"] == own("shop.graphql").strip()
-    assert [(each["name"], each["summary"]) for each in contract["operations"]] == [
+    parsed = import_sample("shop.graphql")
+    [contract] = parsed.document["contracts"]
+    assert contract["definition"]["graphql"] == read_sample("shop.graphql").strip()
+    assert [(operation["name"], operation["summary"]) for operation in contract["operations"]] == [
         ("products", "Find products."),
         ("product", "query product(id: ID!): Product"),
         ("put-in-basket", "mutation putInBasket(id: ID!): Basket!"),
         ("basket", "query basket: Basket"),
     ]
-    assert left(found) == [(9, "The type Money is not declared in this file.")]
+    assert list_left_out(parsed) == [(9, "The type Money is not declared in this file.")]
 
 
 def test_a_document_of_operations_gives_their_names() -> None:
     [contract] = read("query FindOrder($id: ID!) {\n  order(id: $id) { id }\n}").document["contracts"]
-    assert [each["name"] for each in contract["operations"]] == ["find-order"]
+    assert [operation["name"] for operation in contract["operations"]] == ["find-order"]
 
 
-def test_of_203_root_fields_200_are_kept_and_three_named_as_left_out() -> None:
+def test_root_fields_beyond_200_are_left_out() -> None:
     fields = "\n".join(f"  field{number}: Int" for number in range(203))
-    found = read(f"type Query {{\n{fields}\n}}")
-    assert len(found.document["contracts"][0]["operations"]) == 200
-    [note] = found.left_out
+    imported = read(f"type Query {{\n{fields}\n}}")
+    assert len(imported.document["contracts"][0]["operations"]) == 200
+    [note] = imported.left_out
     assert note.text.endswith("the first 200 are kept, left out: field200, field201, field202")
 
 
@@ -41,7 +41,7 @@ def test_of_203_root_fields_200_are_kept_and_three_named_as_left_out() -> None:
         ("type Query { a: " + "[" * 61 + "Int", "line 1, column 76: is nested more than 60 levels deep"),
     ],
 )
-def test_what_is_wrong_is_said_with_line_and_column(text: str, problem: str) -> None:
+def test_syntax_errors_have_line_and_column(text: str, problem: str) -> None:
     with pytest.raises(InvalidRecord) as caught:
         read(text, "a.graphql")
-    assert [each.message for each in caught.value.problems] == [problem]
+    assert [actual.message for actual in caught.value.problems] == [problem]

@@ -52,24 +52,24 @@ CASES: dict[str, tuple[str, Any, dict[str, Any]]] = {
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_a_hint_is_read_as_its_tool_means_it(name: str) -> None:
+def test_extension_is_read_with_its_tools_meaning(name: str) -> None:
     extension, value, expected = CASES[name]
-    [(found, hints)] = find_policy_hints({extension: value, "x-logo": "a", "retry": 9})
-    assert found == extension
+    [(extension_name, hints)] = find_policy_hints({extension: value, "x-logo": "a", "retry": 9})
+    assert extension_name == extension
     assert {field: value for _, field, value in hints} == expected
 
 
-def test_hints_become_the_policy_and_one_not_understood_is_listed() -> None:
-    found = read(
+def test_hints_become_the_policy_and_unknown_hints_are_listed() -> None:
+    imported = read(
         "openapi: 3.1.0\ninfo: {title: A}\nx-rate-limit: 600/minute\nx-retry: {colour: blue}\n"
         "paths:\n  /a:\n    get: {x-timeout: 2s, responses: {}}\n    put: {x-timeout: 9s, responses: {}}\n"
     )
-    assert found.document["contracts"][0]["policy"] == {
+    assert imported.document["contracts"][0]["policy"] == {
         "rate_limit": {"provider_requests_per_minute": 600},
         "timeouts": {"total_ms": 2_000},
     }
-    said = [(each.line, each.text) for each in found.left_out if "x-" in each.text]
-    assert said == [
+    notes = [(note.line, note.text) for note in imported.left_out if "x-" in note.text]
+    assert notes == [
         (4, "x-retry looks like a setting, but was not recognized."),
         (8, "x-timeout: not imported, a contract has one policy for all operations."),
     ]

@@ -13,12 +13,12 @@ from registry.importers.source import read_source
 from registry.record import documents
 from registry.record.findings import InvalidRecord
 
-from .corpus import own
+from .corpus import read_sample
 
-NAMES = [each.name for each in IMPORTERS]
+NAMES = [importer.name for importer in IMPORTERS]
 
 
-def refs(count: int, width: int) -> str:
+def build_reference_bomb(count: int, width: int) -> str:
     """Return schemas that each refer to the next one several times. Expanded, they would have 10¹² parts."""
     schemas = {
         f"s{n}": {"properties": {f"p{k}": {"$ref": f"#/components/schemas/s{n + 1}"} for k in range(width)}}
@@ -36,8 +36,8 @@ HOSTILE = {
     "alias bomb": "openapi: 3.1.0\na: &a [x, x]\nb: &b [*a, *a]\nc: [*b, *b]",
     "a huge number": '{"openapi": "3.1.0", "paths": {}, "x": 1' + "0" * 400 + "}",
     "a reference to itself": LOOP,
-    "references that multiply": refs(12, 10),
-    "a long chain of references": refs(400, 2),
+    "references that multiply": build_reference_bomb(12, 10),
+    "a long chain of references": build_reference_bomb(400, 2),
     "comments in JSON": "{" + "/*" * 900_000,
     "comments before JSON": "/**/" * 450_000 + "{",
     "commas": "[" + ", //\n" * 300_000,
@@ -77,7 +77,7 @@ HOSTILE = {
 
 @pytest.mark.parametrize("name", HOSTILE)
 @pytest.mark.large_input
-def test_hostile_text_is_done_with_in_a_second(name: str) -> None:
+def test_hostile_text_is_handled_within_limits(name: str) -> None:
     with contextlib.suppress(InvalidRecord):
         documents.parse(read(HOSTILE[name]).document)
 
@@ -97,25 +97,25 @@ VALUES = (
 )
 
 
-def places(value: Any, path: tuple[Any, ...] = ()) -> list[tuple[Any, ...]]:
+def list_paths(value: Any, path: tuple[Any, ...] = ()) -> list[tuple[Any, ...]]:
     inside = value.items() if isinstance(value, dict) else enumerate(value) if isinstance(value, list) else ()
-    return [path, *(place for step, each in inside for place in places(each, (*path, step)))]
+    return [path, *(place for step, child in inside for place in list_paths(child, (*path, step)))]
 
 
-def replaced(value: Any, path: tuple[Any, ...], new: Any) -> Any:
+def replace_at(value: Any, path: tuple[Any, ...], new: Any) -> Any:
     if not path:
         return new
     copy = dict(value) if isinstance(value, dict) else list(value)
-    copy[path[0]] = replaced(value[path[0]], path[1:], new)
+    copy[path[0]] = replace_at(value[path[0]], path[1:], new)
     return copy
 
 
 @pytest.mark.parametrize("name", ["orders.openapi.yaml", "orders.asyncapi2.json", "positions.asyncapi3.yaml"])
 @given(data=st.data())
 def test_a_document_with_a_wrong_value_anywhere_is_read_or_refused(name: str, data: st.DataObject) -> None:
-    value = read_source(own(name)).value
+    value = read_source(read_sample(name)).value
     for _ in range(data.draw(st.integers(1, 3))):
-        value = replaced(value, data.draw(st.sampled_from(places(value)[1:])), data.draw(VALUES))
+        value = replace_at(value, data.draw(st.sampled_from(list_paths(value)[1:])), data.draw(VALUES))
     with contextlib.suppress(InvalidRecord):
         documents.parse(read(json.dumps(value), format=name.split(".")[1].rstrip("23")).document)
 
@@ -123,7 +123,7 @@ def test_a_document_with_a_wrong_value_anywhere_is_read_or_refused(name: str, da
 @pytest.mark.parametrize("name", ["stock.proto", "shop.graphql", "filled.md"])
 @given(data=st.data())
 def test_a_document_with_a_piece_missing_is_read_or_refused(name: str, data: st.DataObject) -> None:
-    text = own(name)
+    text = read_sample(name)
     start = data.draw(st.integers(0, len(text)))
     with contextlib.suppress(InvalidRecord):
         documents.parse(read(text[:start] + text[start + data.draw(st.integers(1, 200)) :], name).document)
@@ -140,11 +140,11 @@ def test_a_document_with_a_piece_missing_is_read_or_refused(name: str, data: st.
         ("filled.md", "markdown"),
     ],
 )
-def test_a_format_is_known_by_its_text_alone(name: str, format: str) -> None:  # noqa: A002
-    assert read(own(name)).format == format
+def test_format_is_detected_from_the_text(name: str, format: str) -> None:  # noqa: A002
+    assert read(read_sample(name)).format == format
 
 
-def test_text_of_no_format_is_refused_with_what_to_do() -> None:
+def test_unknown_format_is_refused_with_advice() -> None:
     with pytest.raises(InvalidRecord) as caught:
         read("Dear all,\nplease find attached")
     [problem] = caught.value.problems
@@ -152,18 +152,18 @@ def test_text_of_no_format_is_refused_with_what_to_do() -> None:
     assert problem.fix.startswith("Choose one of: Integration Design Document (Markdown), OpenAPI")
 
 
-def test_our_own_document_comes_back_with_unknown_fields_listed() -> None:
-    found = read(
+def test_record_import_lists_unknown_fields() -> None:
+    imported = read(
         "overview:\n  purpose: Sell\n  colour: blue\nnonsense: 1\ncontracts:\n- name: Not A Slug\n  protocol: rest\n"
     )
-    assert found.document == {"overview": {"purpose": "Sell"}, "contracts": [{"protocol": "rest"}]}
-    assert [(note.line, note.path_in_source) for note in found.left_out] == [
+    assert imported.document == {"overview": {"purpose": "Sell"}, "contracts": [{"protocol": "rest"}]}
+    assert [(note.line, note.path_in_source) for note in imported.left_out] == [
         (3, "/overview/colour"),
         (4, "/nonsense"),
         (6, "/contracts/0/name"),
     ]
 
 
-def test_importers_have_names_of_their_own() -> None:
+def test_importer_names_are_unique() -> None:
     assert len(set(NAMES)) == len(IMPORTERS) == 8
-    assert all(isinstance(each, Importer) and each.label for each in IMPORTERS)
+    assert all(isinstance(importer, Importer) and importer.label for importer in IMPORTERS)

@@ -10,7 +10,7 @@ import yaml
 from registry.importers import landscape
 from registry.record.findings import InvalidRecord
 
-from .samples import CATALOG, PAYMENTS, SHEET, zipped
+from .samples import CATALOG, PAYMENTS, SHEET, build_zip
 
 ROWS = list(csv.reader(SHEET.splitlines()))
 
@@ -21,15 +21,15 @@ def read(content, name="list.csv"):
     )
 
 
-def result(found):
+def summarize(imported):
     return (
-        found.teams,
-        found.systems,
-        {slug: (each.parties, each.document) for slug, each in found.integrations.items()},
+        imported.teams,
+        imported.systems,
+        {slug: (integration.parties, integration.document) for slug, integration in imported.integrations.items()},
     )
 
 
-def workbook(*sheets, merged=""):
+def build_workbook(*sheets, merged=""):
     import openpyxl
 
     book, file = openpyxl.Workbook(), io.BytesIO()
@@ -44,13 +44,13 @@ def workbook(*sheets, merged=""):
 
 
 def test_a_row_becomes_an_integration_between_known_and_new_systems():
-    found = read(SHEET)
-    assert list(found.integrations) == ["web-shop-to-pay", "buro-koln-to-ledger"]
-    assert found.integrations["web-shop-to-pay"].document == {
+    imported = read(SHEET)
+    assert list(imported.integrations) == ["web-shop-to-pay", "buro-koln-to-ledger"]
+    assert imported.integrations["web-shop-to-pay"].document == {
         "overview": {"type": "synchronous", "criticality": "high", "purpose": "Pay, once"},
         "contracts": [{"name": "pay-rest", "protocol": "rest", "consumer": "web-shop", "provider": "pay"}],
     }
-    assert (found.systems["ledger"], found.notes) == ({"name": "Ledger", "team": "finance"}, {})
+    assert (imported.systems["ledger"], imported.notes) == ({"name": "Ledger", "team": "finance"}, {})
 
 
 @pytest.mark.parametrize(
@@ -67,25 +67,31 @@ def test_a_row_becomes_an_integration_between_known_and_new_systems():
     ids=["windows", "unicode text", "semicolons", "title and total", "spellings"],
 )
 def test_other_forms_of_a_sheet_give_the_same_result(content):
-    assert result(read(content)) == result(read(SHEET))
+    assert summarize(read(content)) == summarize(read(SHEET))
 
 
 def test_workbooks_have_titles_several_sheets_and_merged_cells():
-    assert result(read(workbook([["Interfaces"], [], *ROWS]), "a.xlsx")) == result(read(SHEET))
+    assert summarize(read(build_workbook([["Interfaces"], [], *ROWS]), "a.xlsx")) == summarize(read(SHEET))
     systems = [["ID", "Application", "Owner"], ["crm", "Customers", "Sales"], [7, "Offers", None]]
-    found = read(workbook([["Client", "Server"], ["customers", 7]], systems, merged="C2:C3"), "a.xlsx")
-    assert (list(found.integrations), found.systems["offers"]["team"]) == (["crm-to-offers"], "sales")
+    imported = read(build_workbook([["Client", "Server"], ["customers", 7]], systems, merged="C2:C3"), "a.xlsx")
+    assert (list(imported.integrations), imported.systems["offers"]["team"]) == (["crm-to-offers"], "sales")
     with pytest.raises(InvalidRecord, match="A2 has a formula without a result"):
-        read(workbook([["System"], ["=B2"]]), "a.xlsx")
+        read(build_workbook([["System"], ["=B2"]]), "a.xlsx")
 
 
 def test_guesses_and_losses_are_noted_with_their_lines():
-    found = read("From,To,Type,Priority,Cost\nA,B,REST,not critical\nA,C;D,Kafka\nA,n/a,REST\n")
-    assert [each.parties for each in found.integrations.values()] == [
+    imported = read("From,To,Type,Priority,Cost\nA,B,REST,not critical\nA,C;D,Kafka\nA,n/a,REST\n")
+    assert [integration.parties for integration in imported.integrations.values()] == [
         {"a": "consumer", "b": "provider"},
         {"c": "consumer", "d": "consumer", "a": "provider"},
     ]
-    assert [places[0].position for places in found.notes.values()] == ["line 1", "line 1", "line 2", "line 3", "line 4"]
+    assert [places[0].position for places in imported.notes.values()] == [
+        "line 1",
+        "line 1",
+        "line 2",
+        "line 3",
+        "line 4",
+    ]
 
 
 @pytest.mark.parametrize(
@@ -101,10 +107,10 @@ def test_guesses_and_losses_are_noted_with_their_lines():
         ("System\n注文", "line 2: no short name"),
         ("From,To\n" + "".join(f"a,b{n}\n" for n in range(1_001)), "line 1002: there are more than 1,000"),
         (b"\xd0\xcf\x11\xe0", "is an .xls workbook"),
-        (zipped({"[Content_Types].xml": "<"}), "is not an Excel workbook"),
+        (build_zip({"[Content_Types].xml": "<"}), "is not an Excel workbook"),
         (CATALOG.replace("kind: Resource", "\tkind: Resource"), "line 12, column 2: a tab"),
     ],
-    ids=lambda each: repr(each[:24]),
+    ids=lambda value: repr(value[:24]),
 )
 def test_a_refusal_names_file_line_and_cause(content, message):
     with pytest.raises(InvalidRecord, match=f"^list.csv: {message}"):
@@ -112,15 +118,17 @@ def test_a_refusal_names_file_line_and_cause(content, message):
 
 
 def test_backstage_relations_become_integrations_with_their_definitions():
-    found = read(zipped(PAYMENTS | {"catalog-info.yaml": CATALOG}), "repository.zip")
-    assert found.teams == {"web": {"name": "Web team", "contact": "web@example.com"}}
-    assert list(found.integrations) == ["shop-to-bank-till", "shop-to-shop-resource"]
-    [contract] = found.integrations["shop-to-bank-till"].document["contracts"]
+    imported = read(build_zip(PAYMENTS | {"catalog-info.yaml": CATALOG}), "repository.zip")
+    assert imported.teams == {"web": {"name": "Web team", "contact": "web@example.com"}}
+    assert list(imported.integrations) == ["shop-to-bank-till", "shop-to-shop-resource"]
+    [contract] = imported.integrations["shop-to-bank-till"].document["contracts"]
     assert (contract["name"], contract["consumer"], contract["operations"][0]["path"]) == ("pay", "shop", "/payments")
-    assert found.notes["No other component provides gone, so it is not imported."] == [("catalog-info.yaml", "line 7")]
+    assert imported.notes["No other component provides gone, so it is not imported."] == [
+        ("catalog-info.yaml", "line 7")
+    ]
 
 
 def test_the_response_of_the_catalog_api_reads_like_its_files():
     entities = list(yaml.safe_load_all(CATALOG))
-    for listed in (entities, {"items": entities}):
-        assert result(read(json.dumps(listed), "entities.json")) == result(read(CATALOG, "catalog-info.yaml"))
+    for response in (entities, {"items": entities}):
+        assert summarize(read(json.dumps(response), "entities.json")) == summarize(read(CATALOG, "catalog-info.yaml"))

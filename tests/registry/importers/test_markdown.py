@@ -4,15 +4,15 @@ import pytest
 
 from registry.importers import ImportResult, read
 
-from .corpus import imported, left, own
+from .corpus import import_sample, list_left_out, read_sample
 
 
-def filled() -> ImportResult:
-    return imported("filled.md")
+def import_filled() -> ImportResult:
+    return import_sample("filled.md")
 
 
 def test_the_templates_own_words_are_understood() -> None:
-    document = filled().document
+    document = import_filled().document
     [contract] = document["contracts"]
     assert document["sla"] == {"rto": "PT15M"}
     assert document["topology"] == {
@@ -21,7 +21,7 @@ def test_the_templates_own_words_are_understood() -> None:
         "provider_store": "payments-db",
         "alert_system": "PagerDuty",
     }
-    assert [each.get("action") for each in contract["errors"]] == [
+    assert [error.get("action") for error in contract["errors"]] == [
         "fix_request",
         "refresh_credentials_and_retry_once",
         "alert_and_stop",
@@ -76,7 +76,7 @@ def test_the_templates_own_words_are_understood() -> None:
 
 
 def test_alerts_and_tracing_are_read_from_their_sentences() -> None:
-    monitoring = filled().document["monitoring"]
+    monitoring = import_filled().document["monitoring"]
     assert monitoring["metrics"][1:] == [
         {
             "name": "error_rate",
@@ -90,14 +90,14 @@ def test_alerts_and_tracing_are_read_from_their_sentences() -> None:
         {"name": "circuit_open", "type": "gauge", "condition": "equals", "threshold": "1", "severity": "critical"},
     ]
     assert monitoring["tracing"]["headers"] == ["X-Request-ID", "traceparent"]
-    assert [(each["channel"], each["target"]) for each in monitoring["alert_routes"]] == [
+    assert [(route["channel"], route["target"]) for route in monitoring["alert_routes"]] == [
         ("pagerduty", "checkout"),
         ("slack", "#checkout"),
     ]
 
 
-def test_what_is_not_understood_is_listed_line_by_line() -> None:
-    assert left(filled()) == [
+def test_unrecognized_content_is_listed_by_line() -> None:
+    assert list_left_out(import_filled()) == [
         (18, "Criticality was not recognized: Critical | High | Medium | Low"),
         (21, "Max data loss still has a placeholder: {{RPO}}"),
         (40, "Not recognized: The gateway is shared with the other teams."),
@@ -113,11 +113,11 @@ def test_what_is_not_understood_is_listed_line_by_line() -> None:
     ]
 
 
-def test_no_line_is_passed_over_in_silence() -> None:
-    found = filled()
-    noted = {note.line for note in (*found.understood, *found.left_out)}
+def test_no_line_is_skipped_silently() -> None:
+    imported = import_filled()
+    noted = {note.line for note in (*imported.understood, *imported.left_out)}
     inside, silent = False, []
-    for number, line in enumerate(own("filled.md").split("\n"), 1):
+    for number, line in enumerate(read_sample("filled.md").split("\n"), 1):
         fence = line.startswith("```")
         if line.strip() and not inside and not fence and not line.startswith("|--") and number not in noted:
             silent.append((number, line))
@@ -125,25 +125,25 @@ def test_no_line_is_passed_over_in_silence() -> None:
     assert silent == []
 
 
-def test_numbered_headings_are_known_without_their_signs() -> None:
+def test_numbered_headings_are_recognized_without_hash_marks() -> None:
     bare = "\n".join(
-        line.lstrip("# ") if line[:4] in ("## 1", "### ") else line for line in own("filled.md").split("\n")
+        line.lstrip("# ") if line[:4] in ("## 1", "### ") else line for line in read_sample("filled.md").split("\n")
     )
-    assert read(bare, "a.md").document["topics"] == filled().document["topics"]
+    assert read(bare, "a.md").document["topics"] == import_filled().document["topics"]
 
 
 @pytest.mark.parametrize("end", ["\r\n", "\r"])
 def test_other_line_ends_make_no_difference(end: str) -> None:
-    assert read(own("filled.md").replace("\n", end), "a.md").document == filled().document
+    assert read(read_sample("filled.md").replace("\n", end), "a.md").document == import_filled().document
 
 
-def test_a_contract_whose_name_is_still_a_placeholder_has_none() -> None:
-    found = read("## 3. Service Contracts\n\n### 3.1 Integration: {{NAME}}\n\n**Protocol:** gRPC", "a.md")
-    assert found.document == {"contracts": [{"protocol": "grpc"}]}
-    assert left(found) == [(3, "Integration still has a placeholder: {{NAME}}")]
+def test_placeholder_contract_name_is_not_imported() -> None:
+    imported = read("## 3. Service Contracts\n\n### 3.1 Integration: {{NAME}}\n\n**Protocol:** gRPC", "a.md")
+    assert imported.document == {"contracts": [{"protocol": "grpc"}]}
+    assert list_left_out(imported) == [(3, "Integration still has a placeholder: {{NAME}}")]
 
 
 def test_the_templates_own_steps_name_the_strategy() -> None:
     step = "1. Check processed_events table: SELECT 1 WHERE event_id = $1"
-    found = read(f"### 4.4 Idempotency Strategy\n\nFor each consumed event:\n{step}\n5. ACK message", "a.md")
-    assert (found.document, left(found)) == ({"deduplication": {"strategy": "processed_events"}}, [])
+    imported = read(f"### 4.4 Idempotency Strategy\n\nFor each consumed event:\n{step}\n5. ACK message", "a.md")
+    assert (imported.document, list_left_out(imported)) == ({"deduplication": {"strategy": "processed_events"}}, [])

@@ -11,21 +11,21 @@ from registry.importers.template import PAIRS, ROWS, TABLES
 from registry.quantities import UnclearQuantity
 from registry.record import documents
 
-from .corpus import left
+from .corpus import list_left_out
 
 RETRY, BREAKER = "#### Retry Policy", "#### Circuit Breaker Configuration"
 TIMEOUTS = "#### Timeout Configuration\n\n| Timeout Type | Value | Notes |\n|---|---|---|"
 LIMITS = "#### Rate Limiting\n\n| Limit | Value | Window | Action when exceeded |\n|---|---|---|---|"
 
 
-def contract(*lines: str) -> ImportResult:
+def import_contract(*lines: str) -> ImportResult:
     """Import a contract with these lines of text."""
     return read("\n\n".join(["## 3. Service Contracts", "### 3.1 Integration: stock-api", *lines]), "a.md")
 
 
-def policy(*lines: str) -> dict[str, Any]:
+def import_policy(*lines: str) -> dict[str, Any]:
     """Return the single part of the imported contract's policy."""
-    [part] = contract(*lines).document["contracts"][0]["policy"].values()
+    [part] = import_contract(*lines).document["contracts"][0]["policy"].values()
     return dict(part)
 
 
@@ -50,7 +50,7 @@ def policy(*lines: str) -> dict[str, Any]:
     ],
 )
 def test_a_setting_is_read_with_its_unit(heading: str, line: str, values: dict[str, Any]) -> None:
-    assert policy(*([f"{heading}\n{line}"] if line.startswith("|") else [heading, line])) == values
+    assert import_policy(*([f"{heading}\n{line}"] if line.startswith("|") else [heading, line])) == values
 
 
 @pytest.mark.parametrize(
@@ -63,30 +63,32 @@ def test_a_setting_is_read_with_its_unit(heading: str, line: str, values: dict[s
         (LIMITS, "| Requests per minute | 100 | 10 s | |", ("100 in 60 s", "100 in 10 s")),
     ],
 )
-def test_what_can_mean_two_is_left_out_and_asked(heading: str, line: str, readings: tuple[str, str]) -> None:
-    found = contract(*([f"{heading}\n{line}"] if heading == LIMITS else [heading, line]))
-    assert found.document == {"contracts": [{"name": "stock-api"}]}
-    [(_, text)] = left(found)
-    assert all(each in text for each in readings)
+def test_ambiguous_value_is_left_out_with_both_readings(heading: str, line: str, readings: tuple[str, str]) -> None:
+    imported = import_contract(*([f"{heading}\n{line}"] if heading == LIMITS else [heading, line]))
+    assert imported.document == {"contracts": [{"name": "stock-api"}]}
+    [(_, text)] = list_left_out(imported)
+    assert all(reading in text for reading in readings)
 
 
-def test_what_a_value_does_not_keep_of_its_text_is_told() -> None:
-    found = contract(RETRY, "Max retries: 3 (never on 400)", "Timeout per attempt: 2s (end to end)")
-    told = left(found)
-    assert [line for line, _ in told] == [7, 9]
-    assert "never on 400" in told[0][1]
-    assert "end to end" in told[1][1]
+def test_text_dropped_from_a_value_is_reported() -> None:
+    imported = import_contract(RETRY, "Max retries: 3 (never on 400)", "Timeout per attempt: 2s (end to end)")
+    notes = list_left_out(imported)
+    assert [line for line, _ in notes] == [7, 9]
+    assert "never on 400" in notes[0][1]
+    assert "end to end" in notes[1][1]
 
 
 def test_a_range_of_statuses_is_marked_as_a_guess() -> None:
     guessed = [
-        each.line for each in contract(RETRY, "Max retries: 3 (only on 5xx)").understood if each.kind == "guessed"
+        note.line
+        for note in import_contract(RETRY, "Max retries: 3 (only on 5xx)").understood
+        if note.kind == "guessed"
     ]
     assert guessed == [7]
 
 
 @pytest.mark.parametrize(
-    ("written", "metric"),
+    ("condition", "metric"),
     [
         ("> 1,000", {"condition": "above", "threshold": "1000"}),
         ("> 2,5%", {"condition": "above", "threshold": "2.5", "unit": "%"}),
@@ -98,14 +100,14 @@ def test_a_range_of_statuses_is_marked_as_a_guess() -> None:
         ("when it is slow", {}),
     ],
 )
-def test_an_alerts_threshold_is_read_whole(written: str, metric: dict[str, Any]) -> None:
-    table = f"## 7. Monitoring\n\n| Metric | Alert Condition |\n|---|---|\n| lag | {written} |"
-    found = read(table, "a.md")
-    assert found.document["monitoring"]["metrics"] == [{"name": "lag", **metric}]
-    assert bool(left(found)) is (metric == {})
+def test_alert_threshold_is_read_completely_or_left_out(condition: str, metric: dict[str, Any]) -> None:
+    table = f"## 7. Monitoring\n\n| Metric | Alert Condition |\n|---|---|\n| lag | {condition} |"
+    imported = read(table, "a.md")
+    assert imported.document["monitoring"]["metrics"] == [{"name": "lag", **metric}]
+    assert bool(list_left_out(imported)) is (metric == {})
 
 
-def test_thresholds_and_units_that_would_read_as_others_come_back() -> None:
+def test_ambiguous_thresholds_and_units_survive_a_round_trip() -> None:
     metrics = [
         {"name": "a", "threshold": "1.125", "unit": "s", "condition": "above"},
         {"name": "b", "threshold": "5", "unit": "k"},
@@ -132,7 +134,7 @@ HOSTILE = {
 
 @pytest.mark.parametrize("kind", HOSTILE)
 @pytest.mark.large_input
-def test_a_value_without_end_takes_no_time(kind: str) -> None:
+def test_very_long_values_are_handled_within_limits(kind: str) -> None:
     readers = [reads for place in (*PAIRS.values(), *ROWS.values()) for _, reads in place.values()]
     for reads in (*readers, *(reads for _, columns in TABLES.values() for reads in columns.values())):
         with contextlib.suppress(UnclearQuantity):

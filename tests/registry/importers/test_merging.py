@@ -6,11 +6,11 @@ from registry.importers import MergeResult, merge
 from registry.record import DesignRecord, documents
 from tests.strategies import records
 
-STATED = {
+DRAFT = {
     "overview": {"purpose": "Ours"},
     "contracts": [{"name": "a", "protocol": "rest", "operations": [{"name": "get", "method": "GET"}]}],
 }
-FOUND = {
+IMPORTED = {
     "overview": {"purpose": "Theirs", "type": "synchronous"},
     "contracts": [
         {"name": "b", "protocol": "grpc"},
@@ -19,8 +19,8 @@ FOUND = {
 }
 
 
-def test_items_meet_by_their_key_and_what_is_stated_stays() -> None:
-    assert merge(STATED, FOUND).document == {
+def test_items_are_merged_by_key_and_draft_values_stay() -> None:
+    assert merge(DRAFT, IMPORTED).document == {
         "overview": {"purpose": "Ours", "type": "synchronous"},
         "contracts": [
             {
@@ -33,9 +33,9 @@ def test_items_meet_by_their_key_and_what_is_stated_stays() -> None:
     }
 
 
-def test_where_both_say_something_else_the_stated_value_stays_unless_the_imported_one_is_taken() -> None:
-    merged = merge(STATED, FOUND, take={"contracts[a].protocol": "theirs"})
-    assert [(each.path, each.label, each.mine, each.theirs) for each in merged.conflicts] == [
+def test_draft_wins_a_conflict_unless_the_import_is_chosen() -> None:
+    merged = merge(DRAFT, IMPORTED, take={"contracts[a].protocol": "theirs"})
+    assert [(conflict.path, conflict.label, conflict.mine, conflict.theirs) for conflict in merged.conflicts] == [
         ("overview.purpose", "Overview › Purpose", "Ours", "Theirs"),
         ("contracts[a].protocol", "Contracts › a › Protocol", "rest", "graphql"),
     ]

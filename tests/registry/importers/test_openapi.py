@@ -8,22 +8,22 @@ import pytest
 from registry.importers import ImportOptions, read
 from registry.record.findings import InvalidRecord
 
-from .corpus import imported, left, own
+from .corpus import import_sample, list_left_out, read_sample
 
 
-def contract() -> dict[str, Any]:
-    [found] = imported("orders.openapi.yaml").document["contracts"]
-    return dict(found)
+def import_contract() -> dict[str, Any]:
+    [contract] = import_sample("orders.openapi.yaml").document["contracts"]
+    return dict(contract)
 
 
 def test_addresses_and_authentication_are_those_of_the_file() -> None:
-    found = contract()
-    assert found["base_urls"] == [
+    contract = import_contract()
+    assert contract["base_urls"] == [
         {"environment": "production", "url": "https://orders.example.com/v1"},
         {"environment": "staging", "url": "https://orders.staging.example.com/v1"},
         {"environment": "local", "url": "http://localhost:8080/v1"},
     ]
-    assert found["authentication"] == {
+    assert contract["authentication"] == {
         "type": "oauth2_client_credentials",
         "header": "Authorization: Bearer <access token>",
         "scopes": ["orders.write"],
@@ -31,8 +31,8 @@ def test_addresses_and_authentication_are_those_of_the_file() -> None:
     }
 
 
-def test_each_failure_gets_the_usual_action_for_its_status() -> None:
-    assert contract()["errors"] == [
+def test_each_error_status_gets_its_default_action() -> None:
+    assert import_contract()["errors"] == [
         {"status": "409", "action": "skip_as_duplicate", "notes": "Placed before"},
         {"status": "4xx", "action": "fix_request", "notes": "Wrong"},
         {"status": "503", "action": "fail_fast", "notes": "Overloaded"},
@@ -41,30 +41,30 @@ def test_each_failure_gets_the_usual_action_for_its_status() -> None:
 
 
 def test_operations_have_names_headers_bodies_and_answers() -> None:
-    place, read_all, _ = contract()["operations"]
+    place, read_all, _ = import_contract()["operations"]
     assert (place["name"], place["method"], place["path"]) == ("place-order", "POST", "/orders")
     assert place["headers"] == [{"name": "X-Request-ID", "value": "a UUID", "required": True}]
     assert json.loads(place["request_example"]) == {"id": "o-1"}
-    assert [each["status"] for each in place["responses"]] == [201]
+    assert [response["status"] for response in place["responses"]] == [201]
     assert read_all["name"] == "get-orders"
     assert json.loads(read_all["responses"][0]["body_schema"])["items"]["properties"]["id"]["type"] == "string"
 
 
 def test_schemas_become_json_schema_2020_12() -> None:
-    properties = json.loads(contract()["operations"][0]["request_schema"])["properties"]
+    properties = json.loads(import_contract()["operations"][0]["request_schema"])["properties"]
     assert properties["note"] == {"type": ["string", "null"]}
     assert properties["amount"] == {"type": "integer", "exclusiveMinimum": 0}
     assert properties["id"] == {"type": "string", "examples": ["o-1"]}
 
 
-def test_a_schema_that_holds_itself_keeps_a_reference_to_its_definitions() -> None:
-    schema = json.loads(contract()["operations"][2]["responses"][0]["body_schema"])
+def test_recursive_schema_keeps_a_reference_to_its_definitions() -> None:
+    schema = json.loads(import_contract()["operations"][2]["responses"][0]["body_schema"])
     assert schema["properties"]["parts"]["items"] == {"$ref": "#/$defs/Part"}
     assert schema["$defs"]["Part"]["properties"]["parts"]["items"] == {"$ref": "#/$defs/Part"}
 
 
-def test_what_has_no_place_is_listed_with_its_line() -> None:
-    assert left(imported("orders.openapi.yaml"))[:6] == [
+def test_unsupported_content_is_listed_with_its_line() -> None:
+    assert list_left_out(import_sample("orders.openapi.yaml"))[:6] == [
         (4, "The version of an API is not part of a design record."),
         (11, "This server has no complete URL (https://…): enter the base URLs yourself."),
         (25, "#/components/schemas/Nowhere is not in this file: add it, or remove the reference."),
@@ -74,14 +74,14 @@ def test_what_has_no_place_is_listed_with_its_line() -> None:
     ]
 
 
-def test_a_selection_takes_a_tag_or_the_beginning_of_a_path() -> None:
-    def names(*only: str) -> list[str]:
-        [found] = read(own("orders.openapi.yaml"), options=ImportOptions(only=only)).document["contracts"]
-        return [each["name"] for each in found.get("operations", [])]
+def test_operations_are_selected_by_tag_or_path_prefix() -> None:
+    def list_operations(*only: str) -> list[str]:
+        [contract] = read(read_sample("orders.openapi.yaml"), options=ImportOptions(only=only)).document["contracts"]
+        return [operation["name"] for operation in contract.get("operations", [])]
 
-    assert names("reading") == ["get-orders"]
-    assert names("/orders/{id}") == ["get-orders-id-parts"]
-    assert names("nothing") == []
+    assert list_operations("reading") == ["get-orders"]
+    assert list_operations("/orders/{id}") == ["get-orders-id-parts"]
+    assert list_operations("nothing") == []
 
 
 @pytest.mark.parametrize(
@@ -97,9 +97,9 @@ def test_a_selection_takes_a_tag_or_the_beginning_of_a_path() -> None:
 def test_a_broken_file_is_refused_with_line_and_column(text: str, problem: str) -> None:
     with pytest.raises(InvalidRecord) as caught:
         read(text)
-    [found] = caught.value.problems
-    assert found.message == problem
-    assert found.fix
+    [actual] = caught.value.problems
+    assert actual.message == problem
+    assert actual.fix
 
 
 RICH = """
@@ -131,12 +131,12 @@ paths:
 """
 
 
-def test_idempotency_tracing_error_codes_and_patience_are_understood() -> None:
-    found = read(RICH)
-    [api] = found.document["contracts"]
+def test_idempotency_tracing_error_codes_and_retry_after_are_imported() -> None:
+    imported = read(RICH)
+    [api] = imported.document["contracts"]
     assert (api["name"], api["idempotent"], api["idempotency_header"]) == ("payments-api", True, "Idempotency-Key")
     assert api["authentication"] == {"type": "none"}
-    assert found.document["monitoring"]["tracing"]["headers"] == ["traceparent"]
+    assert imported.document["monitoring"]["tracing"]["headers"] == ["traceparent"]
     assert api["errors"] == [
         {"status": "401", "action": "alert_and_stop", "notes": "Who are you"},
         {"status": "409", "code": "ALREADY_PAID", "action": "skip_as_duplicate", "notes": "Paid before"},
@@ -147,19 +147,19 @@ def test_idempotency_tracing_error_codes_and_patience_are_understood() -> None:
     ]
 
 
-def test_an_example_that_does_not_fit_and_what_is_deprecated_are_said() -> None:
-    assert left(read(RICH)) == [
+def test_invalid_example_and_deprecation_are_reported() -> None:
+    assert list_left_out(read(RICH)) == [
         (12, "Example does not match its schema: $: 'id' is a required property."),
         (26, "get-payments-id is marked as deprecated. Consider using another operation."),
     ]
 
 
-def test_what_can_be_chosen_is_told_with_how_many_operations_it_has() -> None:
-    assert [(each.name, each.count) for each in read(RICH).groups] == [("pay", 1), ("read", 1)]
+def test_selectable_groups_have_operation_counts() -> None:
+    assert [(group.name, group.count) for group in read(RICH).groups] == [("pay", 1), ("read", 1)]
     untagged = "openapi: 3.1.0\npaths:\n" + "".join(
-        f"  /v1/{each}/{{id}}: {{get: {{}}, put: {{}}}}\n" for each in ("a", "b", "c", "d")
+        f"  /v1/{area}/{{id}}: {{get: {{}}, put: {{}}}}\n" for area in ("a", "b", "c", "d")
     )
-    assert [(each.name, each.count) for each in read(untagged).groups] == [
+    assert [(group.name, group.count) for group in read(untagged).groups] == [
         ("/v1/a", 2),
         ("/v1/b", 2),
         ("/v1/c", 2),
@@ -168,23 +168,23 @@ def test_what_can_be_chosen_is_told_with_how_many_operations_it_has() -> None:
     assert read("openapi: 3.1.0\npaths: {/a: {get: {}}}").groups == ()
 
 
-def test_an_api_that_only_reads_may_be_asked_twice() -> None:
-    found = read("openapi: 3.1.0\npaths: {/a: {get: {responses: {}}}}")
-    assert found.document["contracts"][0]["idempotent"] is True
+def test_read_only_api_is_idempotent() -> None:
+    imported = read("openapi: 3.1.0\npaths: {/a: {get: {responses: {}}}}")
+    assert imported.document["contracts"][0]["idempotent"] is True
 
 
-def test_a_discriminator_tells_the_choices_apart() -> None:
+def test_discriminator_values_become_enums() -> None:
     parts = [{"type": "object", "properties": {"kind": {"type": "string"}}}, {"required": ["iban"]}]
     schemas = {"Card": parts[0], "Sepa": {"allOf": parts}, "Cash": parts[0]}
     refs = [f"#/components/schemas/{name}" for name in schemas]
     choice = {
-        "oneOf": [{"$ref": each} for each in refs],
+        "oneOf": [{"$ref": ref} for ref in refs],
         "discriminator": {"propertyName": "kind", "mapping": {"card": refs[0], "credit": refs[0], "sepa": "Sepa"}},
     }
     body = {"content": {"application/json": {"schema": choice, "example": {"kind": "sepa", "iban": "DE00"}}}}
     paths = {"/pay": {"post": {"requestBody": body}}}
-    found = read(json.dumps({"openapi": "3.1.0", "paths": paths, "components": {"schemas": schemas}}))
-    [operation] = found.document["contracts"][0]["operations"]
-    made = json.loads(operation["request_schema"])["oneOf"]
-    assert [each["properties"]["kind"]["enum"] for each in made] == [["card", "credit"], ["sepa"], ["Cash"]]
+    imported = read(json.dumps({"openapi": "3.1.0", "paths": paths, "components": {"schemas": schemas}}))
+    [operation] = imported.document["contracts"][0]["operations"]
+    variants = json.loads(operation["request_schema"])["oneOf"]
+    assert [variant["properties"]["kind"]["enum"] for variant in variants] == [["card", "credit"], ["sepa"], ["Cash"]]
     assert json.loads(operation["request_example"])["kind"] == "sepa"

@@ -9,16 +9,16 @@ import pytest
 
 from registry.importers import ImportOptions, ImportResult, read
 
-from .corpus import left
+from .corpus import list_left_out
 
 
-def operations(text: str | dict[str, Any], *only: str) -> dict[str, dict[str, Any]]:
-    found = read(text if isinstance(text, str) else json.dumps(text), options=ImportOptions(only=only))
-    return {each["name"]: each for each in found.document["contracts"][0].get("operations", [])}
+def import_operations(text: str | dict[str, Any], *only: str) -> dict[str, dict[str, Any]]:
+    imported = read(text if isinstance(text, str) else json.dumps(text), options=ImportOptions(only=only))
+    return {operation["name"]: operation for operation in imported.document["contracts"][0].get("operations", [])}
 
 
-def noted(found: ImportResult, word: str) -> list[int | None]:
-    return [line for line, text in left(found) if word in text]
+def find_note_lines(imported: ImportResult, word: str) -> list[int | None]:
+    return [line for line, text in list_left_out(imported) if word in text]
 
 
 SPLIT = """openapi: 3.1.0
@@ -46,22 +46,22 @@ components:
 
 
 def test_references_to_path_items_and_operations_are_followed() -> None:
-    found = operations(SPLIT)
-    assert {name: (each["method"], each["path"]) for name, each in found.items()} == {
+    by_name = import_operations(SPLIT)
+    assert {name: (operation["method"], operation["path"]) for name, operation in by_name.items()} == {
         "print-label": ("POST", "/labels"),
         "print-label-2": ("POST", "/stickers"),
         "get-vans": ("GET", "/vans"),
         "add-van": ("POST", "/vans"),
     }
-    assert found["print-label"]["headers"] == [{"name": "X-Printer", "required": True}]
-    assert found["add-van"]["summary"] == "Add a van"
+    assert by_name["print-label"]["headers"] == [{"name": "X-Printer", "required": True}]
+    assert by_name["add-van"]["summary"] == "Add a van"
 
 
-def test_what_stands_in_another_file_is_named_with_its_line() -> None:
-    found = read(SPLIT)
-    assert noted(found, "paths/parcels.yaml") == [8]
-    assert noted(found, "vans/list.yaml") == [10]
-    assert noted(found, "is circular") == [12]
+def test_references_to_other_files_are_reported_by_line() -> None:
+    imported = read(SPLIT)
+    assert find_note_lines(imported, "paths/parcels.yaml") == [8]
+    assert find_note_lines(imported, "vans/list.yaml") == [10]
+    assert find_note_lines(imported, "is circular") == [12]
 
 
 @pytest.mark.large_input
@@ -69,19 +69,23 @@ def test_references_that_repeat_much_are_bounded() -> None:
     item = {"get": {"tags": [f"t{n}" for n in range(2_000)], "parameters": [{"name": "a", "in": "query"}] * 500}}
     many = {f"/p{n}": {"$ref": "#/components/pathItems/Big"} for n in range(20_000)}
     text = json.dumps({"openapi": "3.1.0", "paths": many, "components": {"pathItems": {"Big": item}}})
-    found = read(text)
-    assert noted(found, "repeat too much")
+    imported = read(text)
+    assert find_note_lines(imported, "repeat too much")
 
 
-def test_servers_that_all_operations_have_are_the_contracts() -> None:
-    own = {"servers": [{"url": "https://slow.example.com"}], "get": {}}
-    file: dict[str, Any] = {"openapi": "3.1.0", "servers": [{"url": "https://api.example.com"}], "paths": {"/a": own}}
+def test_servers_shared_by_all_operations_become_base_urls() -> None:
+    path_item = {"servers": [{"url": "https://slow.example.com"}], "get": {}}
+    file: dict[str, Any] = {
+        "openapi": "3.1.0",
+        "servers": [{"url": "https://api.example.com"}],
+        "paths": {"/a": path_item},
+    }
     [contract] = read(json.dumps(file)).document["contracts"]
     assert contract["base_urls"] == [{"environment": "production", "url": "https://slow.example.com"}]
     file["paths"]["/b"] = {"get": {}}
-    found = read(json.dumps(file, indent=1))
-    assert found.document["contracts"][0]["base_urls"][0]["url"] == "https://api.example.com"
-    assert noted(found, "https://slow.example.com") == [11]
+    imported = read(json.dumps(file, indent=1))
+    assert imported.document["contracts"][0]["base_urls"][0]["url"] == "https://api.example.com"
+    assert find_note_lines(imported, "https://slow.example.com") == [11]
 
 
 def test_openapi_3_2_is_read_or_noted() -> None:
@@ -95,59 +99,59 @@ paths:
       COPY: {}
       PATCH: {operationId: changeShelf}
 """
-    found = operations(text)
-    assert json.loads(found["get-shelves"]["responses"][0]["body_schema"]) == {
+    by_name = import_operations(text)
+    assert json.loads(by_name["get-shelves"]["responses"][0]["body_schema"]) == {
         "type": "array",
         "items": {"type": "object"},
     }
-    assert found["change-shelf"]["method"] == "PATCH"
-    assert noted(read(text), "COPY") == [8]
-    assert noted(read(text), "querystring q") == [5]
+    assert by_name["change-shelf"]["method"] == "PATCH"
+    assert find_note_lines(read(text), "COPY") == [8]
+    assert find_note_lines(read(text), "querystring q") == [5]
 
 
-def test_a_file_of_webhooks_alone_is_a_contract_of_calls_to_the_other_side() -> None:
-    found = read("openapi: 3.1.0\ninfo: {title: Tills}\nwebhooks: {sale: {post: {responses: {'204': {}}}}}")
-    [contract] = found.document["contracts"]
+def test_webhooks_only_file_is_a_contract_in_the_other_direction() -> None:
+    imported = read("openapi: 3.1.0\ninfo: {title: Tills}\nwebhooks: {sale: {post: {responses: {'204': {}}}}}")
+    [contract] = imported.document["contracts"]
     assert (contract["consumer"], contract.get("provider")) == ("tills", None)
-    assert found.document["parties"][0]["role"] == "consumer"
-    assert [(each["name"], each.get("path")) for each in contract["operations"]] == [("post-sale", None)]
+    assert imported.document["parties"][0]["role"] == "consumer"
+    assert [(operation["name"], operation.get("path")) for operation in contract["operations"]] == [("post-sale", None)]
 
 
-def versioned(count: int, prefix: str = "/v2") -> dict[str, Any]:
+def build_versioned_api(count: int, prefix: str = "/v2") -> dict[str, Any]:
     paths: dict[str, Any] = {
         f"{prefix}/{area}/{n}": {"get": {}} for area in ("vans", "rounds", "depots") for n in range(count)
     }
     return {"openapi": "3.1.0", "paths": {"/health": {"get": {}}, "/a": {"get": {}}, "/b": {"get": {}}, **paths}}
 
 
-def test_a_group_that_no_contract_holds_is_divided_by_further_steps() -> None:
-    file = versioned(90)
+def test_oversized_group_is_split_by_path_segments() -> None:
+    file = build_versioned_api(90)
     file["paths"]["/v2"] = {"get": {}, "post": {}}
-    listed = {each.name: each.count for each in read(json.dumps(file)).groups}
+    counts = {group.name: group.count for group in read(json.dumps(file)).groups}
     beginnings = {"/a": 1, "/b": 1, "/health": 1}
-    assert listed == {**beginnings, "GET /v2": 1, "POST /v2": 1, "/v2/vans": 90, "/v2/rounds": 90, "/v2/depots": 90}
-    for name, count in listed.items():
-        assert len(operations(file, name)) == count
+    assert counts == {**beginnings, "GET /v2": 1, "POST /v2": 1, "/v2/vans": 90, "/v2/rounds": 90, "/v2/depots": 90}
+    for name, count in counts.items():
+        assert len(import_operations(file, name)) == count
 
 
-def test_parameters_and_tags_do_not_keep_a_large_api_whole() -> None:
-    file = versioned(90, "/{tenant}")
+def test_large_api_is_split_despite_path_parameters_and_a_shared_tag() -> None:
+    file = build_versioned_api(90, "/{tenant}")
     for item in file["paths"].values():
         item["get"]["tags"] = ["everything"]
-    assert max(each.count for each in read(json.dumps(file)).groups) == 90
+    assert max(group.count for group in read(json.dumps(file)).groups) == 90
 
 
-def test_a_parameter_that_is_written_carelessly_is_read() -> None:
+def test_parameter_location_ignores_case_and_spaces() -> None:
     parameters = [{"name": "X-Printer", "in": "Header "}, {"name": "size", "in": "Query"}]
     file = {"openapi": "3.1.0", "paths": {"/labels": {"get": {"parameters": parameters}}}}
-    assert [each["name"] for each in operations(file)["get-labels"]["headers"]] == ["X-Printer"]
-    assert noted(read(json.dumps(file)), "query size") == [1]
+    assert [header["name"] for header in import_operations(file)["get-labels"]["headers"]] == ["X-Printer"]
+    assert find_note_lines(read(json.dumps(file)), "query size") == [1]
 
 
-def test_a_path_stands_for_whole_steps() -> None:
+def test_path_selection_matches_whole_segments() -> None:
     file = {
         "openapi": "3.1.0",
         "paths": {"/orders": {"get": {}}, "/orders/{id}": {"get": {}}, "/orders-old": {"get": {}}},
     }
-    assert list(operations(file, "/orders")) == ["get-orders", "get-orders-id"]
-    assert list(operations(file, "/orders-")) == ["get-orders-old"]
+    assert list(import_operations(file, "/orders")) == ["get-orders", "get-orders-id"]
+    assert list(import_operations(file, "/orders-")) == ["get-orders-old"]

@@ -93,7 +93,7 @@ def list_fields(value):
         ),
     ],
 )
-def test_phrase_that_is_not_understood_as_a_whole_is_quoted_and_not_stored(text, phrase, field):
+def test_partly_understood_phrase_is_quoted_and_not_stored(text, phrase, field):
     imported = read(text.format(phrase), "design.md")
     assert field not in list_fields(imported.document)
     assert [note for note in imported.left_out if phrase in note.text]

@@ -5,13 +5,13 @@ import pytest
 from registry.importers import read
 from registry.record.findings import InvalidRecord
 
-from .corpus import imported, left, own
+from .corpus import import_sample, list_left_out, read_sample
 
 
 def test_a_contract_has_one_operation_for_each_rpc() -> None:
-    found = imported("stock.proto")
-    [contract] = found.document["contracts"]
-    assert contract["definition"]["proto"] == own("stock.proto").strip()
+    parsed = import_sample("stock.proto")
+    [contract] = parsed.document["contracts"]
+    assert contract["definition"]["proto"] == read_sample("stock.proto").strip()
     assert contract["operations"] == [
         {"name": "get-item", "path": "/stock.v1.Stock/GetItem", "summary": "Look one item up."},
         {
@@ -21,15 +21,15 @@ def test_a_contract_has_one_operation_for_each_rpc() -> None:
         },
         {"name": "price", "path": "/stock.v1.Stock/Price", "summary": "Price(ItemRequest) → Money"},
     ]
-    assert left(found) == [
+    assert list_left_out(parsed) == [
         (5, "Refers to another file, which is not imported."),
         (15, "Money is not declared in this file."),
     ]
 
 
-def test_what_is_wrong_is_said_with_line_and_column() -> None:
+def test_syntax_errors_have_line_and_column() -> None:
     with pytest.raises(InvalidRecord) as caught:
         read("service A {\n  rpc B (C) return (D);\n}", "a.proto")
-    [found] = caught.value.problems
-    assert found.message == "line 2, column 13: expected returns, found “return”"
-    assert found.fix == "Write returns there."
+    [problem] = caught.value.problems
+    assert problem.message == "line 2, column 13: expected returns, found “return”"
+    assert problem.fix == "Write returns there."

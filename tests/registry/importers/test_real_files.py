@@ -7,7 +7,7 @@ import pytest
 from registry.importers import ImportOptions, ImportResult, read
 from registry.record import documents
 
-from .corpus import LARGE_API, PUBLIC, if_public, left, sample
+from .corpus import LARGE_API, PUBLIC, if_public, list_left_out, sample
 
 Counts = tuple[str, int, int, int, int]
 """The format, and the numbers of operations, frames, events and topics."""
@@ -43,46 +43,46 @@ EXPECTED = OWN_COUNTS | (PUBLIC_COUNTS if PUBLIC else {})
 @pytest.mark.parametrize("name", EXPECTED)
 def test_document_is_imported_with_all_its_parts(name: str) -> None:
     found = read(sample(name), name)
-    assert counts(found) == EXPECTED[name]
+    assert count_parts(found) == EXPECTED[name]
     documents.parse(found.document)
 
 
-def counts(found: ImportResult) -> Counts:
-    contracts = found.document.get("contracts", [])
-    operations = sum(len(each.get("operations", [])) for each in contracts)
-    frames = sum(len(each.get("definition", {}).get("frames", [])) for each in contracts)
+def count_parts(imported: ImportResult) -> Counts:
+    contracts = imported.document.get("contracts", [])
+    operations = sum(len(contract.get("operations", [])) for contract in contracts)
+    frames = sum(len(contract.get("definition", {}).get("frames", [])) for contract in contracts)
     return (
-        found.format,
+        imported.format,
         operations,
         frames,
-        len(found.document.get("events", [])),
-        len(found.document.get("topics", [])),
+        len(imported.document.get("events", [])),
+        len(imported.document.get("topics", [])),
     )
 
 
 @pytest.mark.parametrize("name", [LARGE_API, *if_public(FLAGSMITH)])
-def test_of_604_operations_the_first_200_are_taken_and_404_listed_as_left_out(name: str) -> None:
-    found = read(sample(name))
-    beyond = [note for note in found.left_out if "A contract has at most 200 operations" in note.text]
+def test_operations_beyond_200_are_listed_as_left_out(name: str) -> None:
+    imported = read(sample(name))
+    beyond = [note for note in imported.left_out if "A contract has at most 200 operations" in note.text]
     assert len(beyond) == 404
     assert beyond[0].path_in_source.startswith("/paths/")
 
 
 @pytest.mark.parametrize(("name", "count"), [(LARGE_API, 104), *if_public((FLAGSMITH, 158))])
-def test_a_selection_by_path_takes_only_what_begins_so(name: str, count: int) -> None:
-    found = read(sample(name), options=ImportOptions(only=("/api/v1/organisations/",)))
-    paths = [each["path"] for each in found.document["contracts"][0]["operations"]]
+def test_selection_by_path_imports_only_that_prefix(name: str, count: int) -> None:
+    imported = read(sample(name), options=ImportOptions(only=("/api/v1/organisations/",)))
+    paths = [operation["path"] for operation in imported.document["contracts"][0]["operations"]]
     assert len(paths) == count
-    assert all(each.startswith("/api/v1/organisations/") for each in paths)
+    assert all(path.startswith("/api/v1/organisations/") for path in paths)
 
 
 @pytest.mark.parametrize(
     ("name", "line"), [("lockers.openapi.yaml", 13), *if_public(("openapi-invalid-single-error.json", 17))]
 )
-def test_the_invalid_document_says_which_reference_leads_nowhere_and_on_which_line(name: str, line: int) -> None:
-    found = read(sample(name))
+def test_broken_reference_is_reported_with_its_line(name: str, line: int) -> None:
+    imported = read(sample(name))
     broken = "#/components/schemas/Widget is not in this file: add it, or remove the reference."
-    assert (line, broken) in left(found)
+    assert (line, broken) in list_left_out(imported)
 
 
 OPEN: dict[str, list[tuple[int, str]]] = {
@@ -111,33 +111,33 @@ OPEN: dict[str, list[tuple[int, str]]] = {
 
 
 @pytest.mark.parametrize("name", [name for name in OPEN if name in EXPECTED])
-def test_what_somebody_must_look_at_is_said_by_line(name: str) -> None:
-    found = [(each.line, each.text) for each in read(sample(name), name).left_out if each.kind == "left"]
-    assert [line for line, _ in found] == [line for line, _ in OPEN[name]]
-    assert all(said.startswith(begins) for (_, said), (_, begins) in zip(found, OPEN[name], strict=True))
+def test_notes_that_need_review_are_listed_by_line(name: str) -> None:
+    notes = [(note.line, note.text) for note in read(sample(name), name).left_out if note.kind == "left"]
+    assert [line for line, _ in notes] == [line for line, _ in OPEN[name]]
+    assert all(text.startswith(prefix) for (_, text), (_, prefix) in zip(notes, OPEN[name], strict=True))
 
 
 @pytest.mark.parametrize(
     ("name", "full_name"),
     [("members.asyncapi.yaml", "Mia Marsh"), *if_public(("asyncapi2-user-signedup-avro.yaml", "Laurent Broudoux"))],
 )
-def test_an_avro_payload_gives_a_schema_and_the_examples_of_old_files_are_found(name: str, full_name: str) -> None:
+def test_avro_payload_and_legacy_examples_are_imported(name: str, full_name: str) -> None:
     [event] = read(sample(name), name, options=ImportOptions(domain="com.example")).document["events"]
     assert list(json.loads(event["data_schema"])["properties"]) == ["fullName", "email", "age"]
     assert json.loads(event["example"])["data"]["fullName"] == full_name
 
 
 @pytest.mark.parametrize("name", ["lockers.openapi.yaml", *if_public("openapi31-ofrep.yaml")])
-def test_an_answer_that_says_when_to_come_back_says_so_in_the_error_table(name: str) -> None:
+def test_retry_after_header_appears_in_the_error_table(name: str) -> None:
     [contract] = read(sample(name)).document["contracts"]
-    rows = {each["status"]: (each["action"], each.get("notes", "")) for each in contract["errors"]}
+    rows = {error["status"]: (error["action"], error.get("notes", "")) for error in contract["errors"]}
     assert rows["401"][0] == "alert_and_stop"
     assert rows["429"][0] == "back_off_retry_after"
     assert rows["429"][1].endswith("Retry-After says how long to wait.")
 
 
 @pytest.mark.parametrize("name", [LARGE_API, *if_public(FLAGSMITH)])
-def test_the_tags_of_a_large_api_can_be_chosen_among(name: str) -> None:
-    groups = {each.name: each.count for each in read(sample(name)).groups}
+def test_tags_of_a_large_api_are_selectable(name: str) -> None:
+    groups = {group.name: group.count for group in read(sample(name)).groups}
     assert len(groups) == 22
     assert groups["Organisations"] == 104

@@ -9,12 +9,12 @@ from registry.exporters.markdown import Cover, write_markdown
 from registry.importers import read
 from registry.record import documents
 
-from .corpus import left, own
+from .corpus import list_left_out, read_sample
 
 OVERVIEW = "## 1. Integration Overview & Context\n\n"
 
 
-def overview(text: str) -> Any:
+def import_overview(text: str) -> Any:
     return read(OVERVIEW + text, "a.md").document.get("overview", {})
 
 
@@ -30,14 +30,14 @@ def overview(text: str) -> Any:
     ],
 )
 def test_the_marked_option_is_the_choice(options: str) -> None:
-    assert overview(f"**Criticality:** {options}") == {"criticality": "high"}
+    assert import_overview(f"**Criticality:** {options}") == {"criticality": "high"}
 
 
 @pytest.mark.parametrize("options", ["**Critical** | **High** | Low", "☐ Critical ☐ High", "~~Low~~ | High | Medium"])
-def test_options_that_are_still_open_are_asked(options: str) -> None:
-    found = read(f"{OVERVIEW}**Criticality:** {options}\n**Type:** **Asynchronous** | Synchronous", "a.md")
-    assert found.document == {"overview": {"type": "asynchronous"}}
-    assert [line for line, _ in left(found)] == [3]
+def test_unmarked_options_are_reported(options: str) -> None:
+    imported = read(f"{OVERVIEW}**Criticality:** {options}\n**Type:** **Asynchronous** | Synchronous", "a.md")
+    assert imported.document == {"overview": {"type": "asynchronous"}}
+    assert [line for line, _ in list_left_out(imported)] == [3]
 
 
 @pytest.mark.parametrize(
@@ -53,24 +53,24 @@ def test_options_that_are_still_open_are_asked(options: str) -> None:
         "## 1. What this is about",
     ],
 )
-def test_a_heading_is_known_in_whatever_way_it_is_written(heading: str) -> None:
+def test_heading_is_recognized_in_any_style(heading: str) -> None:
     assert read(f"{heading}\n\n**Criticality:** High", "a.md").document == {"overview": {"criticality": "high"}}
 
 
-def test_numbers_say_nothing_where_a_document_counts_its_sections_in_another_way() -> None:
-    found = read("## 1. Overview\n\n## 2. Words used\n\nGateway: a door\n\n## 3. Topology\n\nGateway: kong", "a.md")
-    assert found.document == {"topology": {"gateway": "kong"}}
+def test_section_numbers_are_ignored_if_numbering_differs() -> None:
+    imported = read("## 1. Overview\n\n## 2. Words used\n\nGateway: a door\n\n## 3. Topology\n\nGateway: kong", "a.md")
+    assert imported.document == {"topology": {"gateway": "kong"}}
 
 
-def test_other_words_for_columns_and_labels_are_known() -> None:
-    found = read(
+def test_synonyms_of_columns_and_labels_are_recognized() -> None:
+    imported = read(
         "### 4.2 Queues\n\n| Topic / Queue | Consumer groups |\n|---|---|\n| levels | shop; pricing<br>mail |\n\n"
         "## 3. Contracts\n\n### 3.1 Stock query\n\n#### Errors\n\n| Status | Code | Action |\n|---|---|---|\n"
         "| 500, 502, 503 | DOWN | Fail fast |\n",
         "a.md",
     )
-    errors = [{"status": each, "code": "DOWN", "action": "fail_fast"} for each in ("500", "502", "503")]
-    assert (found.document, left(found)) == (
+    errors = [{"status": status, "code": "DOWN", "action": "fail_fast"} for status in ("500", "502", "503")]
+    assert (imported.document, list_left_out(imported)) == (
         {
             "topics": [{"name": "levels", "consumer_groups": ["shop", "pricing", "mail"]}],
             "contracts": [{"name": "stock-query", "errors": errors}],
@@ -79,32 +79,35 @@ def test_other_words_for_columns_and_labels_are_known() -> None:
     )
 
 
-def test_two_channels_in_one_cell_are_two_routes_and_a_target_that_names_one_is_none() -> None:
+def test_cell_with_two_channels_gives_two_routes_unless_they_are_a_target() -> None:
     rows = "| Condition | Alert Channel |\n|---|---|\n| Slow | Slack #a, PagerDuty b |"
-    found = read(f"### 7.3 Alert Routing\n\n{rows}", "a.md").document["monitoring"]["alert_routes"]
-    assert [(each["channel"], each["target"]) for each in found] == [("slack", "#a"), ("pagerduty", "b")]
+    routes = read(f"### 7.3 Alert Routing\n\n{rows}", "a.md").document["monitoring"]["alert_routes"]
+    assert [(route["channel"], route["target"]) for route in routes] == [("slack", "#a"), ("pagerduty", "b")]
     document = {"monitoring": {"alert_routes": [{"channel": "slack", "target": "#a, Slack + PagerDuty"}]}}
     text = write_markdown(documents.parse(document), Cover("A", "1.0", "2026-01-02", "Ann", "Draft"))
     assert read(text, "a.md").document == document
 
 
-def test_a_value_goes_on_in_the_lines_below_its_label() -> None:
+def test_value_continues_below_its_label() -> None:
     text = "**Business Purpose:**\n\nSell what is there.\nNothing else.\n\n**Criticality:** High\n\nA remark."
-    found = read(OVERVIEW + text, "a.md")
-    assert found.document == {"overview": {"purpose": "Sell what is there.\nNothing else.", "criticality": "high"}}
-    assert [line for line, _ in left(found)] == [10]
+    imported = read(OVERVIEW + text, "a.md")
+    assert imported.document == {"overview": {"purpose": "Sell what is there.\nNothing else.", "criticality": "high"}}
+    assert [line for line, _ in list_left_out(imported)] == [10]
 
 
 def test_a_line_break_is_no_part_of_a_value() -> None:
-    assert overview("**Project:** Shelves\\\n**Criticality:** High\\") == {"project": "Shelves", "criticality": "high"}
+    assert import_overview("**Project:** Shelves\\\n**Criticality:** High\\") == {
+        "project": "Shelves",
+        "criticality": "high",
+    }
 
 
-def with_hard_breaks(text: str) -> str:
+def add_hard_breaks(text: str) -> str:
     """End each line within a paragraph with a backslash, which some tools use instead of two spaces."""
     return text.replace("  \n", "\\\n")
 
 
-def test_a_record_comes_back_after_its_line_breaks_were_written_anew() -> None:
+def test_record_survives_rewritten_line_breaks() -> None:
     document = {
         "overview": {"project": "ends in \\", "purpose": "a; b\\", "criticality": "high"},
         "topics": [{"name": "a", "consumer_groups": ["x;y", "&amp;", "a, b", "–"]}],
@@ -112,12 +115,12 @@ def test_a_record_comes_back_after_its_line_breaks_were_written_anew() -> None:
         "contracts": [{"operations": [{"method": "GET", "path": "https://a.example/b"}]}],
     }
     text = write_markdown(documents.parse(document), Cover("A", "1.0", "2026-01-02", "Ann", "Draft"))
-    assert with_hard_breaks(text) != text
-    assert read(text, "a.md").document == read(with_hard_breaks(text), "a.md").document == document
+    assert add_hard_breaks(text) != text
+    assert read(text, "a.md").document == read(add_hard_breaks(text), "a.md").document == document
 
 
 def test_a_filled_document_reads_the_same_with_the_marks_of_google_docs() -> None:
-    text = own("filled.md")
+    text = read_sample("filled.md")
     marked = re.sub(r"^(#+) (?:([\d.]+?)\.? )?(.+)$", r"\1 **\2\\. \3** {#a-1}", text, flags=re.MULTILINE)
     assert marked.count("{#") > 20
     assert read(marked.replace("**\\. ", "**"), "a.md").document == read(text, "a.md").document
@@ -196,10 +199,10 @@ Breaker open PagerDuty stock + Slack #stock On-call engineer
 """
 
 
-def test_a_page_copied_as_text_is_read_without_its_marks() -> None:
-    found = read(COPIED, "")
-    assert left(found) == []
-    assert found.document == {
+def test_page_copied_as_plain_text_is_imported() -> None:
+    imported = read(COPIED, "")
+    assert list_left_out(imported) == []
+    assert imported.document == {
         "overview": {"project": "Shelves", "type": "synchronous", "criticality": "high"},
         "parties": [
             {"role": "consumer", "system": "web-shop", "team": "storefront", "contact": "shop@example.com"},
@@ -240,8 +243,8 @@ def test_a_page_copied_as_text_is_read_without_its_marks() -> None:
                 }
             ],
             "alert_routes": [
-                {"condition": "Breaker open", "channel": each, "target": target, "escalation": "On-call engineer"}
-                for each, target in (("pagerduty", "stock"), ("slack", "#stock"))
+                {"condition": "Breaker open", "channel": channel, "target": target, "escalation": "On-call engineer"}
+                for channel, target in (("pagerduty", "stock"), ("slack", "#stock"))
             ],
         },
     }

@@ -69,7 +69,7 @@ def test_settings_are_those_of_the_environment() -> None:
     }
 
 
-def test_an_environment_without_retries_is_served_no_waits() -> None:
+def test_environment_without_retries_has_no_delays() -> None:
     contract = compile_settings(RECORD, "staging")["contracts"]["payments-api"]
     assert (contract["retry"]["max_retries"], contract["retry"]["delays_ms"]) == (0, [])
     assert "endpoint" not in contract

@@ -14,47 +14,49 @@ from registry.live.snapshot import Change, Snapshot
 from registry.models import Integration, Person, Release, ReleaseCounter, Token
 from registry.services.accounts import tokens
 from registry.services.live import releases
-from tests.api.conftest import Issue
+from tests.api.conftest import TokenFactory
 from tests.api.conftest import issue as issue
 from tests.database import database_url
 
 
-class Followed:
-    """A feed that only reads when the test calls `look`, and the snapshot it produces."""
+class ManualFeed:
+    """A feed that only reads when the test calls `poll`, and the snapshot it produces."""
 
     def __init__(self, file: Path) -> None:
-        self.feed = Feed(database_url(), self.take, file=file)
+        self.feed = Feed(database_url(), self.apply, file=file)
         self.snapshot = Snapshot()
         self.changes: list[Change] = []
         self.database = psycopg.connect(self.feed.url, autocommit=True)
 
-    def take(self, change: Change) -> None:
+    def apply(self, change: Change) -> None:
         self.changes.append(change)
         self.snapshot.apply(change)
 
-    def look(self) -> Change:
-        self.take(self.feed._poll(self.database))
+    def poll(self) -> Change:
+        self.apply(self.feed._poll(self.database))
         return self.changes[-1]
 
 
 @pytest.fixture
-def followed(transactional_db: None, tmp_path: Path) -> Iterator[Followed]:
-    made = Followed(tmp_path / "snapshot")
-    yield made
-    made.database.close()
+def followed(transactional_db: None, tmp_path: Path) -> Iterator[ManualFeed]:
+    manual_feed = ManualFeed(tmp_path / "snapshot")
+    yield manual_feed
+    manual_feed.database.close()
 
 
-def numbers(change: Change) -> list[tuple[str, int]]:
+def list_releases(change: Change) -> list[tuple[str, int]]:
     return [(release.environment, release.number) for release, _ in change.put]
 
 
-def test_everything_first_then_only_what_is_newer(followed: Followed, approved: Integration, zoe: Person) -> None:
-    assert sorted(numbers(followed.look())) == [("local", 1), ("production", 1), ("staging", 1)]
-    assert followed.look().put == ()
+def test_feed_reads_everything_first_then_only_new_releases(
+    followed: ManualFeed, approved: Integration, zoe: Person
+) -> None:
+    assert sorted(list_releases(followed.poll())) == [("local", 1), ("production", 1), ("staging", 1)]
+    assert followed.poll().put == ()
     production = Release.objects.get(environment__slug="production")
     for _ in range(2):
         releases.publish(production.revision, production.environment, by=zoe)
-    assert numbers(followed.look()) == [("production", 2), ("production", 3)]
+    assert list_releases(followed.poll()) == [("production", 2), ("production", 3)]
     newest = Release.objects.get(environment__slug="production", number=3)
     scope = followed.snapshot.scope("order-service", "production")
     ready = scope.responses[b"/api/v1/settings/orders-to-payments"]
@@ -62,88 +64,86 @@ def test_everything_first_then_only_what_is_newer(followed: Followed, approved: 
     assert followed.snapshot.numbers == {"local": 1, "staging": 1, "production": 3}
 
 
-def test_a_release_that_is_not_committed_is_not_seen_and_none_behind_it_is_missed(
-    followed: Followed, approved: Integration, zoe: Person
+def test_uncommitted_release_is_invisible_and_later_releases_are_not_missed(
+    followed: ManualFeed, approved: Integration, zoe: Person
 ) -> None:
     """Numbers come from a row that is locked until the commit, so no later release can be committed first."""
-    followed.look()
+    followed.poll()
     with psycopg.connect(followed.feed.url) as slow:
         slow.execute(
             "UPDATE registry_releasecounter SET number = number + 1 WHERE environment_id ="
             " (SELECT id FROM registry_environment WHERE slug = 'production')"
         )
-        assert followed.look().put == ()
+        assert followed.poll().put == ()
         slow.rollback()
     production = Release.objects.get(environment__slug="production")
     releases.publish(production.revision, production.environment, by=zoe)
-    assert numbers(followed.look()) == [("production", 2)]
+    assert list_releases(followed.poll()) == [("production", 2)]
 
 
-def test_tokens_are_read_when_one_changed_and_not_when_one_was_used(
-    followed: Followed, issue: Issue, ada: Person
+def test_tokens_are_reread_after_a_change_but_not_after_use(
+    followed: ManualFeed, issue: TokenFactory, ada: Person
 ) -> None:
-    followed.look()
+    followed.poll()
     token, _ = issue("order-service", "production")
-    change = followed.look()
+    change = followed.poll()
     assert change.tokens is not None
-    assert [(each.system, each.ends_at) for each in change.tokens] == [("order-service", float("inf"))]
+    assert [(row.system, row.ends_at) for row in change.tokens] == [("order-service", float("inf"))]
     reading.note_use(followed.database, [token.pk])
-    assert followed.look().tokens is None
+    assert followed.poll().tokens is None
     token.refresh_from_db()
     assert token.last_used_at is not None
     tokens.revoke(token, by=ada)
-    change = followed.look()
+    change = followed.poll()
     assert change.tokens is not None
-    assert [each.ends_at for each in change.tokens] == [0.0]
+    assert [row.ends_at for row in change.tokens] == [0.0]
     Token.objects.all().delete()
-    assert followed.look().tokens == ()
+    assert followed.poll().tokens == ()
 
 
 def test_an_older_database_is_refused_until_its_epoch_is_raised(
-    followed: Followed, approved: Integration, zoe: Person, without_triggers: Callable[[str], None]
+    followed: ManualFeed, approved: Integration, zoe: Person, without_triggers: Callable[[str], None]
 ) -> None:
     production = Release.objects.get(environment__slug="production")
     releases.publish(production.revision, production.environment, by=zoe)
-    followed.look()
+    followed.poll()
     with transaction.atomic():
         without_triggers("UPDATE registry_releasecounter SET number = 1")
         without_triggers("DELETE FROM registry_release WHERE number = 2")
     with pytest.raises(reading.DatabaseBehindError, match="production is at 1, and was at 2"):
-        followed.look()
+        followed.poll()
     assert followed.snapshot.numbers["production"] == 2
     ReleaseCounter.objects.filter(environment=production.environment).update(epoch=2)
-    assert numbers(followed.look()) == [("production", 1)]
+    assert list_releases(followed.poll()) == [("production", 1)]
     assert followed.snapshot.numbers["production"] == 1
 
 
-def test_a_database_that_went_another_way_is_refused_even_when_it_is_ahead(
-    followed: Followed, approved: Integration, zoe: Person, without_triggers: Callable[[str], None]
+def test_diverged_database_is_refused_even_if_ahead(
+    followed: ManualFeed, approved: Integration, zoe: Person, without_triggers: Callable[[str], None]
 ) -> None:
-    followed.look()
+    followed.poll()
     with transaction.atomic():
         without_triggers("UPDATE registry_release SET body = '{}', sha256 = encode(sha256('{}'), 'hex')")
     production = Release.objects.get(environment__slug="production")
     releases.publish(production.revision, production.environment, by=zoe)
     followed.feed.reload_due_at = 0.0
     with pytest.raises(reading.DatabaseBehindError, match="another one than was served"):
-        followed.look()
+        followed.poll()
 
 
-def test_a_renamed_integration_is_found_by_looking_at_everything_again(
-    followed: Followed, approved: Integration
-) -> None:
-    followed.look()
+def test_renamed_integration_is_found_by_a_full_read(followed: ManualFeed, approved: Integration) -> None:
+    followed.poll()
     Integration.objects.filter(pk=approved.pk).update(slug="renamed")
     followed.feed.reload_due_at = 0.0
-    followed.look()
+    followed.poll()
     assert list(followed.snapshot.scope("order-service", "production").responses) == [b"/api/v1/settings/renamed"]
 
 
-def test_what_was_read_is_kept_and_recalled(followed: Followed, approved: Integration, issue: Issue) -> None:
+def test_feed_state_is_saved_and_restored(followed: ManualFeed, approved: Integration, issue: TokenFactory) -> None:
     issue("order-service", "production")
-    followed.look()
+    followed.poll()
     followed.feed._save()
-    recalled = Feed("postgresql:///nowhere", followed.take, file=followed.feed.file)
+    recalled = Feed("postgresql:///nowhere", followed.apply, file=followed.feed.file)
     change = recalled.load_from_disk()
     assert change is not None
     assert recalled.state == followed.feed.state
@@ -155,23 +155,23 @@ def test_what_was_read_is_kept_and_recalled(followed: Followed, approved: Integr
     )
 
 
-def test_a_folder_that_cannot_be_written_costs_only_the_file(followed: Followed, tmp_path: Path) -> None:
+def test_unwritable_folder_only_disables_the_snapshot_file(followed: ManualFeed, tmp_path: Path) -> None:
     followed.feed.file = tmp_path / "nowhere" / "snapshot"
-    followed.look()
+    followed.poll()
     followed.feed._save()
     assert followed.feed.is_unsaved
     assert snapshot_file.load(followed.feed.file) is None
 
 
-def test_a_database_that_is_away_is_asked_again(transactional_db: None, tmp_path: Path) -> None:
-    heard: list[Change] = []
-    feed = Feed("postgresql:///registry?host=/nowhere", heard.append, file=tmp_path / "snapshot")
+def test_unreachable_database_is_retried(transactional_db: None, tmp_path: Path) -> None:
+    changes: list[Change] = []
+    feed = Feed("postgresql:///registry?host=/nowhere", changes.append, file=tmp_path / "snapshot")
     feed.start()
     feed.stop_event.wait(0.2)
     assert not feed.is_up
     feed.url = database_url()
     assert feeds.POLL_EVERY_S < 1
-    while not heard:
+    while not changes:
         feed.stop_event.wait(0.05)
     feed.stop()
     feed.join(10)

@@ -14,8 +14,8 @@ from registry.record.policy import LIVE_PARTS, Policy
 from registry.rules import check
 from tests import landscape
 
-RECORD = parse(landscape.document())
-PLAIN = st.one_of(
+RECORD = parse(landscape.build_document())
+VALUES = st.one_of(
     st.none(),
     st.booleans(),
     st.integers(-(2**70), 2**70),
@@ -33,7 +33,7 @@ PATCHES = st.dictionaries(
     st.sampled_from(["payments-api", "payments-api", "other", "forced"]),
     st.dictionaries(
         st.sampled_from([*LIVE_PARTS, "errors", "endpoint"]),
-        st.dictionaries(st.sampled_from(NAMES), PLAIN, min_size=1, max_size=4),
+        st.dictionaries(st.sampled_from(NAMES), VALUES, min_size=1, max_size=4),
         min_size=1,
         max_size=3,
     ),
@@ -42,39 +42,40 @@ PATCHES = st.dictionaries(
 )
 
 
-def errors(record: Any) -> set[str]:
-    return {each.key for each in check(record) if each.severity == Severity.ERROR}
+def list_errors(record: Any) -> set[str]:
+    return {finding.key for finding in check(record) if finding.severity == Severity.ERROR}
 
 
-def laid_over(contracts: dict[str, Any]) -> OverriddenRecord | InvalidRecord:
+def try_override(contracts: dict[str, Any]) -> OverriddenRecord | InvalidRecord:
     try:
         return apply_override(RECORD, "production", {"contracts": contracts})
-    except InvalidRecord as refused:
-        return refused
+    except InvalidRecord as error:
+        return error
 
 
 @given(contracts=PATCHES)
-def test_whatever_is_asked_what_is_served_is_within_the_bounds(contracts: dict[str, Any]) -> None:
-    laid = laid_over(contracts)
-    if isinstance(laid, InvalidRecord):
-        assert laid.problems
-        assert all(each.path and each.message for each in laid.problems)
+def test_any_override_is_refused_or_within_bounds(contracts: dict[str, Any]) -> None:
+    outcome = try_override(contracts)
+    if isinstance(outcome, InvalidRecord):
+        assert outcome.problems
+        assert all(problem.path and problem.message for problem in outcome.problems)
         return
-    served = compile_settings(laid.record, "production", forced=laid.forced)["contracts"]["payments-api"]
+    served = compile_settings(outcome.record, "production", forced=outcome.forced)["contracts"]["payments-api"]
     for part in LIVE_PARTS:
         values = {name: value for name, value in served[part].items() if name != "forced"}
         type(getattr(Policy(), part)).model_validate(values)
     assert served["circuit_breaker"].get("forced") in (None, "open", "closed")
-    assert errors(laid.record) <= errors(narrow_to_environment(RECORD, "production"))
+    assert list_errors(outcome.record) <= list_errors(narrow_to_environment(RECORD, "production"))
     before = RECORD.contracts[0].policy.rate_limit
     assert all(
-        getattr(laid.record.contracts[0].policy.rate_limit, name) == getattr(before, name) for name in PROVIDER_FIELDS
+        getattr(outcome.record.contracts[0].policy.rate_limit, name) == getattr(before, name)
+        for name in PROVIDER_FIELDS
     )
     # Only the policy has changed, and the stored patch has the same effect and can be hashed.
     untouched = {"policy": Policy()}
-    assert laid.record.contracts[0].model_copy(update=untouched) == RECORD.contracts[0].model_copy(update=untouched)
-    assert apply_override(RECORD, "production", laid.patch) == laid
-    to_canonical_bytes(laid.patch)
+    assert outcome.record.contracts[0].model_copy(update=untouched) == RECORD.contracts[0].model_copy(update=untouched)
+    assert apply_override(RECORD, "production", outcome.patch) == outcome
+    to_canonical_bytes(outcome.patch)
 
 
 @pytest.mark.parametrize(
@@ -115,38 +116,38 @@ def test_whatever_is_asked_what_is_served_is_within_the_bounds(contracts: dict[s
     ],
 )
 def test_a_refusal_names_the_field(part: str, values: dict[str, Any], problem: tuple[str, str]) -> None:
-    with pytest.raises(InvalidRecord) as refused:
+    with pytest.raises(InvalidRecord) as raised:
         apply_override(RECORD, "production", {"contracts": {"payments-api": {part: values}}})
-    first = refused.value.problems[0]
+    first = raised.value.problems[0]
     assert (first.path, first.message) == problem
     assert first.fix
 
 
 @pytest.mark.parametrize("patch", [{}, {"contracts": {}}, {"contracts": []}, {"topics": {}}, {"contracts": {"x": {}}}])
-def test_a_patch_of_nothing_is_refused(patch: dict[str, Any]) -> None:
+def test_empty_patch_is_refused(patch: dict[str, Any]) -> None:
     with pytest.raises(InvalidRecord):
         apply_override(RECORD, "production", patch)
 
 
-def test_values_that_are_there_already_change_nothing() -> None:
+def test_override_without_changes_is_refused() -> None:
     with pytest.raises(InvalidRecord, match="are unchanged"):
         apply_override(RECORD, "production", {"contracts": {"payments-api": {"retry": {"max_retries": 2}}}})
 
 
 def test_a_forced_breaker_is_served_beside_its_values() -> None:
-    laid = apply_override(
+    override = apply_override(
         RECORD, "production", {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}}
     )
-    served = compile_settings(laid.record, "production", forced=laid.forced)
-    plain = compile_settings(RECORD, "production")
+    served = compile_settings(override.record, "production", forced=override.forced)
+    original = compile_settings(RECORD, "production")
     assert served["contracts"]["payments-api"].pop("circuit_breaker") == {
-        **plain["contracts"]["payments-api"].pop("circuit_breaker"),
+        **original["contracts"]["payments-api"].pop("circuit_breaker"),
         "forced": "open",
     }
-    assert served == plain
+    assert served == original
 
 
-def test_what_releases_differ_by_is_all_that_is_compiled() -> None:
+def test_served_part_compiles_to_the_same_settings() -> None:
     part = extract_served_part(RECORD, "staging")
     assert compile_settings(part, "staging") == compile_settings(RECORD, "staging")
     assert part.contracts[0].operations == ()

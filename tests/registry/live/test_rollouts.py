@@ -21,6 +21,8 @@ def test_a_share_is_rounded_up_and_leaves_an_instance_to_compare_with() -> None:
         pytest.param(Calls(100, 50), Calls(0, 0), False, True, id="the others have not reported"),
     ],
 )
-def test_when_errors_count_against_a_version(new: Calls, old: Calls, early: bool, at_the_end: bool) -> None:
-    found = [bool(find_objection(new, old, tolerance_percent=5, is_over=is_over)) for is_over in (False, True)]
-    assert found == [early, at_the_end]
+def test_errors_count_against_a_version_when_clearly_worse(
+    new: Calls, old: Calls, early: bool, at_the_end: bool
+) -> None:
+    objections = [bool(find_objection(new, old, tolerance_percent=5, is_over=is_over)) for is_over in (False, True)]
+    assert objections == [early, at_the_end]

@@ -7,48 +7,54 @@ import pytest
 from registry.live import snapshot_file
 from registry.live.reading import FeedState, Mark, Marks
 from registry.live.snapshot import TokenRow
-from tests.registry.live.test_snapshot import release
+from tests.registry.live.test_snapshot import build_release
 
-RELEASES = [release("orders", 4, "shop", "bank"), release("stock", 7, "shop", epoch=2, environment="staging")]
-HELD = FeedState(
+RELEASES = [
+    build_release("orders", 4, "shop", "bank"),
+    build_release("stock", 7, "shop", epoch=2, environment="staging"),
+]
+STATE = FeedState(
     Marks(12, {"production": Mark(4, 1), "staging": Mark(7, 2)}),
-    {(each.environment, each.integration): each for each in RELEASES},
+    {(entry.environment, entry.integration): entry for entry in RELEASES},
     (TokenRow(1, "a" * 64, "shop", "production", float("inf")), TokenRow(2, "b" * 64, "", "", 0.0)),
 )
 
 
-def test_what_is_kept_is_what_is_read(tmp_path: Path) -> None:
+def test_snapshot_survives_a_round_trip(tmp_path: Path) -> None:
     file = tmp_path / "snapshot"
-    snapshot_file.save(file, HELD)
-    found = snapshot_file.load(file)
-    assert found is not None
-    assert found[0] == HELD
-    assert found[1] == pytest.approx(file.stat().st_mtime)
+    snapshot_file.save(file, STATE)
+    loaded = snapshot_file.load(file)
+    assert loaded is not None
+    assert loaded[0] == STATE
+    assert loaded[1] == pytest.approx(file.stat().st_mtime)
     assert file.stat().st_mode & 0o077 == 0
-    assert [each.name for each in tmp_path.iterdir()] == ["snapshot"]
+    assert [path.name for path in tmp_path.iterdir()] == ["snapshot"]
 
 
-def test_a_file_that_is_not_there_is_no_snapshot(tmp_path: Path) -> None:
+def test_missing_file_gives_no_snapshot(tmp_path: Path) -> None:
     assert snapshot_file.load(tmp_path / "snapshot") is None
 
 
-def test_a_torn_or_altered_file_is_never_believed(tmp_path: Path) -> None:
+def test_truncated_or_altered_file_is_refused(tmp_path: Path) -> None:
     file = tmp_path / "snapshot"
-    snapshot_file.save(file, HELD)
-    whole = file.read_bytes()
-    altered = [whole[:at] for at in range(0, len(whole), 37)]
-    altered += [whole[:at] + bytes([whole[at] ^ 1]) + whole[at + 1 :] for at in range(0, len(whole), 23)]
-    altered += [whole + b"\n", whole + whole, b"\n", whole.replace(b"settings 1", b"settings 2")]
+    snapshot_file.save(file, STATE)
+    original = file.read_bytes()
+    altered = [original[:offset] for offset in range(0, len(original), 37)]
+    altered += [
+        original[:offset] + bytes([original[offset] ^ 1]) + original[offset + 1 :]
+        for offset in range(0, len(original), 23)
+    ]
+    altered += [original + b"\n", original + original, b"\n", original.replace(b"settings 1", b"settings 2")]
     for content in altered:
         file.write_bytes(content)
         assert snapshot_file.load(file) is None
 
 
-def test_a_release_that_is_not_what_its_hash_says_is_never_believed(tmp_path: Path) -> None:
+def test_release_with_a_wrong_hash_is_refused(tmp_path: Path) -> None:
     file = tmp_path / "snapshot"
-    forged = dict(HELD.releases)
+    forged = dict(STATE.releases)
     key = ("production", "orders")
-    other = release("orders", 5)
+    other = build_release("orders", 5)
     forged[key] = type(other)(**{name: getattr(forged[key], name) for name in other.__slots__} | {"body": b"{}"})
-    snapshot_file.save(file, FeedState(HELD.marks, forged, HELD.tokens))
+    snapshot_file.save(file, FeedState(STATE.marks, forged, STATE.tokens))
     assert snapshot_file.load(file) is None

@@ -8,7 +8,7 @@ SERVED = ServedRelease(17, ("aa", "bb"))
 
 
 @pytest.mark.parametrize(
-    ("said", "expected"),
+    ("report", "expected"),
     [
         (LastReport(17), "on"),
         (LastReport(17, "aa"), "on"),
@@ -27,10 +27,10 @@ SERVED = ServedRelease(17, ("aa", "bb"))
         (LastReport(16, refused=17, is_silent=True), "silent"),
     ],
 )
-def test_an_instance_stands_where_it_can_be_seen_to_stand(said: LastReport, expected: State) -> None:
-    assert classify(SERVED, said) == expected
+def test_instance_state_follows_its_report(report: LastReport, expected: State) -> None:
+    assert classify(SERVED, report) == expected
     assert expected in ORDER
 
 
-def test_nothing_is_known_where_nothing_is_served() -> None:
+def test_state_is_unknown_if_nothing_is_served() -> None:
     assert classify(None, LastReport(1)) == "unknown"

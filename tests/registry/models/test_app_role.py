@@ -41,21 +41,21 @@ TAMPERING = [
 
 
 @pytest.mark.parametrize("statement", TAMPERING)
-def test_the_past_cannot_be_changed(approved: Integration, statement: str) -> None:
+def test_app_role_cannot_change_history(approved: Integration, statement: str) -> None:
     with connection.cursor() as cursor, pytest.raises(DatabaseError), transaction.atomic():
         cursor.execute(statement)
     assert events.verify().is_whole
 
 
-def test_the_registry_goes_on_working(approved: Integration, ann: Person) -> None:
+def test_registry_works_with_the_app_role(approved: Integration, ann: Person) -> None:
     before = Event.objects.count()
-    made = integrations.create(name="Another", slug="another", document=landscape.document(), by=ann)
-    assert Integration.objects.get(slug="another") == made
+    created = integrations.create(name="Another", slug="another", document=landscape.build_document(), by=ann)
+    assert Integration.objects.get(slug="another") == created
     assert (Event.objects.count(), events.verify().faults) == (before + 1, [])
     assert [restore_detection.pause_if_restored(), restore_detection.pause_if_restored()] == [False, False]
 
 
-def test_a_superuser_or_the_owner_is_no_such_role(as_owner: None) -> None:
+def test_superuser_and_owner_are_refused_as_app_role(as_owner: None) -> None:
     with connection.cursor() as cursor:
         cursor.execute("SELECT current_user")
         [owner] = cursor.fetchone()
@@ -68,6 +68,6 @@ def test_a_superuser_or_the_owner_is_no_such_role(as_owner: None) -> None:
             transaction.set_rollback(True)
 
 
-def test_without_a_role_the_command_says_what_to_set(as_owner: None) -> None:
+def test_command_without_a_role_names_the_setting(as_owner: None) -> None:
     with pytest.raises(CommandError, match="Set APP_DATABASE_URL"):
         call_command("grant_app_role")

@@ -27,7 +27,7 @@ def make(catalog: landscape.Catalog, ann: Person) -> Make:
     it uses an event.
     """
 
-    def made(consumer: str, provider: str, *, events: bool = False, **overview: Any) -> Integration:
+    def create_integration(consumer: str, provider: str, *, events: bool = False, **overview: Any) -> Integration:
         document: dict[str, Any] = {
             "overview": overview,
             "parties": [
@@ -43,36 +43,40 @@ def make(catalog: landscape.Catalog, ann: Person) -> Make:
         slug = f"{consumer}-to-{provider}"
         return integrations.create(name=slug.capitalize(), slug=slug, document=document, by=ann)
 
-    return made
+    return create_integration
 
 
-def slugs(found: list[Any]) -> list[str]:
-    return [each.slug for each in found]
+def list_slugs(rows: list[Any]) -> list[str]:
+    return [row.slug for row in rows]
 
 
-def test_each_integration_comes_with_all_it_names(make: Make) -> None:
+def test_integration_includes_parties_topics_and_events(make: Make) -> None:
     make("shop", "stock", events=True, criticality="high")
-    [found] = list_agreements(MapFilters(), 10)
-    assert (found.state, found.criticality) == ("proposed", "high")
-    assert [(each.role, each.system, each.team) for each in found.parties] == [
+    [agreement] = list_agreements(MapFilters(), 10)
+    assert (agreement.state, agreement.criticality) == ("proposed", "high")
+    assert [(party.role, party.system, party.team) for party in agreement.parties] == [
         ("consumer", "shop", "team-shop"),
         ("provider", "stock", "team-stock"),
     ]
-    assert [(each.name, each.producer) for each in found.topics] == [("stock.events", "stock")]
-    assert [(each.name, each.publisher, each.consumers) for each in found.events] == [("x.DONE", "stock", ("shop",))]
+    assert [(topic.name, topic.producer) for topic in agreement.topics] == [("stock.events", "stock")]
+    assert [(event.name, event.publisher, event.consumers) for event in agreement.events] == [
+        ("x.DONE", "stock", ("shop",))
+    ]
 
 
-def test_what_is_in_force_is_drawn_rather_than_the_draft_after_it(approved: Integration, ann: Person) -> None:
+def test_map_shows_the_version_in_force_over_a_draft(approved: Integration, ann: Person) -> None:
     from registry.services.authoring import revisions
 
     draft = revisions.start_draft(approved, by=ann)
     revisions.save_section(draft, "contracts", [], by=ann, if_match=draft.etag)
-    [found] = list_agreements(MapFilters(), 10)
-    assert [(each.consumer, each.provider) for each in found.contracts] == [("order-service", "payment-service")]
+    [agreement] = list_agreements(MapFilters(), 10)
+    assert [(contract.consumer, contract.provider) for contract in agreement.contracts] == [
+        ("order-service", "payment-service")
+    ]
 
 
 @pytest.mark.parametrize(
-    ("wanted", "expected"),
+    ("filters", "expected"),
     [
         ({}, ["a-to-b", "b-to-c"]),
         ({"team": "team-a"}, ["a-to-b"]),
@@ -84,47 +88,47 @@ def test_what_is_in_force_is_drawn_rather_than_the_draft_after_it(approved: Inte
         ({"state": "no such state"}, []),
     ],
 )
-def test_only_what_is_wanted_is_on_the_map(make: Make, wanted: dict[str, str], expected: list[str]) -> None:
+def test_map_is_filtered(make: Make, filters: dict[str, str], expected: list[str]) -> None:
     make("a", "b", type="synchronous", criticality="low")
     make("b", "c", criticality="high")
-    assert sorted(slugs(list_agreements(MapFilters(**wanted), 10))) == expected
+    assert sorted(list_slugs(list_agreements(MapFilters(**filters), 10))) == expected
 
 
-def test_what_is_served_somewhere_can_be_asked_for(approved: Integration) -> None:
-    assert slugs(list_agreements(MapFilters(environment="production"), 10)) == ["orders-to-payments"]
+def test_map_is_filtered_by_environment(approved: Integration) -> None:
+    assert list_slugs(list_agreements(MapFilters(environment="production"), 10)) == ["orders-to-payments"]
 
 
-def test_more_than_can_be_drawn_is_not_read(make: Make) -> None:
+def test_nothing_is_loaded_above_the_limit(make: Make) -> None:
     make("a", "b")
     make("b", "c")
     assert list_agreements(MapFilters(), 1) == []
 
 
-def test_around_a_system_come_those_that_need_it_step_by_step_and_what_it_needs(make: Make) -> None:
+def test_neighborhood_includes_transitive_dependents_and_dependencies(make: Make) -> None:
     for pair in ("ab", "bc", "cd", "xy"):
         make(*pair)
     make("e", "b", events=True)
-    found, is_whole = list_agreements_near("c", MapFilters())
-    assert (sorted(slugs(found)), is_whole) == (["a-to-b", "b-to-c", "c-to-d", "e-to-b"], True)
+    nearby, is_complete = list_agreements_near("c", MapFilters())
+    assert (sorted(list_slugs(nearby)), is_complete) == (["a-to-b", "b-to-c", "c-to-d", "e-to-b"], True)
 
 
-def test_where_no_events_are_told_a_topics_readers_are_the_consumers(make: Make, ann: Person) -> None:
+def test_consumers_read_the_topic_if_no_events_are_defined(make: Make, ann: Person) -> None:
     document = {
         "parties": [{"role": "consumer", "system": "mail"}, {"role": "provider", "system": "shop"}],
         "topics": [{"name": "orders", "producer": "shop"}],
     }
     integrations.create(name="Told", slug="told", document=document, by=ann)
     make("app", "mail")
-    assert sorted(slugs(list_agreements_near("shop", MapFilters())[0])) == ["app-to-mail", "told"]
+    assert sorted(list_slugs(list_agreements_near("shop", MapFilters())[0])) == ["app-to-mail", "told"]
 
 
-def test_a_circle_ends(make: Make) -> None:
+def test_cycles_terminate(make: Make) -> None:
     for pair in ("ab", "bc", "ca"):
         make(*pair)
-    assert sorted(slugs(list_agreements_near("a", MapFilters())[0])) == ["a-to-b", "b-to-c", "c-to-a"]
+    assert sorted(list_slugs(list_agreements_near("a", MapFilters())[0])) == ["a-to-b", "b-to-c", "c-to-a"]
 
 
-def test_the_number_of_statements_depends_on_steps_and_not_on_how_many_there_are(
+def test_query_count_is_independent_of_the_number_of_integrations(
     make: Make, django_assert_num_queries: Callable[[int], Any]
 ) -> None:
     make("a", "b")
@@ -140,21 +144,21 @@ def test_the_number_of_statements_depends_on_steps_and_not_on_how_many_there_are
         list_agreements_near("b", MapFilters())
 
 
-def test_so_much_is_looked_at_and_no_more(make: Make, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_neighborhood_is_limited_in_size(make: Make, monkeypatch: pytest.MonkeyPatch) -> None:
     assert MAX_NEAR == 400
     monkeypatch.setattr("registry.models.landscape.MAX_NEAR", 2)
-    for each in "abcd":
-        make(each, "hub")
-    found, is_whole = list_agreements_near("hub", MapFilters())
-    assert (len(found), is_whole) == (2, False)
+    for consumer in "abcd":
+        make(consumer, "hub")
+    nearby, is_complete = list_agreements_near("hub", MapFilters())
+    assert (len(nearby), is_complete) == (2, False)
 
 
-def test_the_catalog_says_names_and_teams(catalog: landscape.Catalog) -> None:
-    found = list_catalog_systems({"order-service", "unknown"})
-    assert found == [System("order-service", "Order Service", "checkout", catalog.teams["checkout"].name)]
+def test_catalog_supplies_names_and_teams(catalog: landscape.Catalog) -> None:
+    systems = list_catalog_systems({"order-service", "unknown"})
+    assert systems == [System("order-service", "Order Service", "checkout", catalog.teams["checkout"].name)]
 
 
-def test_uses_are_counted_between_teams_by_the_catalog_else_by_the_record(make: Make, integration: Integration) -> None:
+def test_team_uses_are_counted_by_catalog_then_by_record(make: Make, integration: Integration) -> None:
     make("a", "b")
     make("a", "c", events=True)
     make("order-service", "b")

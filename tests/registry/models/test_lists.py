@@ -28,7 +28,7 @@ def many(ann: Person) -> list[Integration]:
     )
 
 
-def walk(order: str, size: int) -> list[list[str]]:
+def list_pages(order: str, size: int) -> list[list[str]]:
     pages, cursor = [], ""
     while True:
         page = paginate(Integration.objects.all(), order=order, cursor=cursor, size=size)
@@ -43,21 +43,21 @@ def walk(order: str, size: int) -> list[list[str]]:
 def test_pages_show_every_row_once_in_order(many: list[Integration], order: str, size: int) -> None:
     tie = "-id" if order.startswith("-") else "id"
     expected = list(Integration.objects.order_by(*dict.fromkeys((order, tie))).values_list("slug", flat=True))
-    pages = walk(order, size)
+    pages = list_pages(order, size)
     assert [slug for page in pages for slug in page] == expected
     assert all(len(page) == size for page in pages[:-1])
 
 
 @pytest.mark.parametrize("order", ["name", "-updated_at", "-id"])
-def test_going_back_shows_the_page_one_came_from(many: list[Integration], order: str) -> None:
-    first = _page(order, "")
-    second = _page(order, first.next)
-    third = _page(order, second.next)
+def test_going_back_shows_the_previous_page(many: list[Integration], order: str) -> None:
+    first = _get_page(order, "")
+    second = _get_page(order, first.next)
+    third = _get_page(order, second.next)
     assert (first.previous, third.next) == ("", "")
-    assert _page(order, third.previous).rows == second.rows
-    assert _page(order, _page(order, third.previous).previous).rows == first.rows
-    assert _page(order, _page(order, third.previous).previous).previous == ""
-    assert _page(order, _page(order, second.previous).next).rows == second.rows
+    assert _get_page(order, third.previous).rows == second.rows
+    assert _get_page(order, _get_page(order, third.previous).previous).rows == first.rows
+    assert _get_page(order, _get_page(order, third.previous).previous).previous == ""
+    assert _get_page(order, _get_page(order, second.previous).next).rows == second.rows
 
 
 @pytest.mark.parametrize(
@@ -71,7 +71,7 @@ def test_a_made_up_cursor_is_refused(cursor: str) -> None:
 
 def test_a_cursor_of_another_order_is_refused(many: list[Integration]) -> None:
     with pytest.raises(Invalid):
-        paginate(Integration.objects.all(), order="-id", cursor=_page("name", "").next)
+        paginate(Integration.objects.all(), order="-id", cursor=_get_page("name", "").next)
 
 
 @pytest.mark.django_db
@@ -80,7 +80,7 @@ def test_an_empty_list_has_one_empty_page() -> None:
 
 
 @pytest.mark.parametrize(
-    ("words", "found"),
+    ("words", "matches"),
     [
         ("", True),
         ("ORDERS", True),
@@ -96,12 +96,12 @@ def test_an_empty_list_has_one_empty_page() -> None:
         ("x" * 5_000, False),
     ],
 )
-def test_a_list_is_searched_by_every_word(integration: Integration, words: str, found: bool) -> None:
-    assert list(Integration.objects.listing(search=words)) == [integration] * found
+def test_a_list_is_searched_by_every_word(integration: Integration, words: str, matches: bool) -> None:
+    assert list(Integration.objects.listing(search=words)) == [integration] * matches
 
 
 @pytest.mark.parametrize(
-    ("asked", "found"),
+    ("filters", "matches"),
     [
         ({"state": "proposed"}, True),
         ({"state": "active"}, False),
@@ -116,8 +116,8 @@ def test_a_list_is_searched_by_every_word(integration: Integration, words: str, 
         ({"state": "no such state"}, False),
     ],
 )
-def test_a_list_is_filtered(integration: Integration, asked: dict[str, str], found: bool) -> None:
-    assert list(Integration.objects.listing(**asked)) == [integration] * found
+def test_a_list_is_filtered(integration: Integration, filters: dict[str, str], matches: bool) -> None:
+    assert list(Integration.objects.listing(**filters)) == [integration] * matches
 
 
 def test_a_search_reads_the_index_of_words(many: list[Integration]) -> None:
@@ -131,35 +131,35 @@ def test_a_list_takes_one_query_and_brings_both_revisions(
     approved: Integration, django_assert_num_queries: Any
 ) -> None:
     with django_assert_num_queries(1):
-        [(current, in_force)] = [(each.current, each.in_force) for each in Integration.objects.listing(search="orders")]
+        [(current, in_force)] = [(row.current, row.in_force) for row in Integration.objects.listing(search="orders")]
     assert current == in_force == approved.in_force
 
 
-def test_my_drafts_are_those_i_began_or_wrote_in(
+def test_inbox_lists_drafts_that_a_person_started_or_edited(
     draft: Any, ann: Person, ada: Person, mallory: Person, django_assert_num_queries: Any
 ) -> None:
-    ada.groups.add(landscape.group_of("lead-architects"))
+    ada.groups.add(landscape.get_group("lead-architects"))
     with django_assert_num_queries(1):
-        assert [each.version for each in inbox.list_drafts(ann, limit=9)] == ["0.1"]
+        assert [row.version for row in inbox.list_drafts(ann, limit=9)] == ["0.1"]
     assert inbox.list_drafts(ada, limit=9) == []
     draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ada, if_match=draft.etag)
-    assert [each.slug for each in inbox.list_drafts(ada, limit=9)] == [draft.integration.slug]
+    assert [row.slug for row in inbox.list_drafts(ada, limit=9)] == [draft.integration.slug]
     assert inbox.list_drafts(mallory, limit=9) == []
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x")
     assert inbox.list_drafts(ann, limit=9) == []
 
 
-def test_the_trail_is_filtered(integration: Integration, ann: Person) -> None:
+def test_audit_log_is_filtered(integration: Integration, ann: Person) -> None:
     integrations.create(name="Other", slug="other", by=ann)
-    kinds = [each.kind for each in Event.objects.listing(actor="ann")]
+    kinds = [event.kind for event in Event.objects.listing(actor="ann")]
     assert kinds == ["integration.created", "integration.created"]
-    assert [each.chain for each in Event.objects.listing(chain="other")] == ["other"]
+    assert [event.chain for event in Event.objects.listing(chain="other")] == ["other"]
     assert Event.objects.listing(kind="team").count() == 3
     assert Event.objects.listing(subject="integration/other").count() == 1
     assert Contribution.objects.count() == 1
 
 
-def _page(order: str, cursor: str) -> Page[Integration]:
+def _get_page(order: str, cursor: str) -> Page[Integration]:
     return paginate(Integration.objects.all(), order=order, cursor=cursor, size=4)
 
 
@@ -174,42 +174,42 @@ def _page(order: str, cursor: str) -> Page[Integration]:
         ("id", float("inf")),
     ],
 )
-def test_a_cursor_with_a_value_no_row_has_is_refused(many: list[Integration], order: str, value: Any) -> None:
+def test_cursor_with_an_impossible_value_is_refused(many: list[Integration], order: str, value: Any) -> None:
     with pytest.raises(Invalid):
-        list(paginate(Integration.objects.all(), order=order, cursor=cursor_of(order, value)).rows)
+        list(paginate(Integration.objects.all(), order=order, cursor=encode_cursor(order, value)).rows)
 
 
 @pytest.mark.parametrize("value", ["0001-01-01T00:00:00+23:59", "9999-12-31T23:59:59-23:59", "2020-01-01T00:00:00"])
-def test_a_cursor_with_any_moment_breaks_nothing(many: list[Integration], value: str) -> None:
+def test_cursor_with_an_extreme_timestamp_does_not_crash(many: list[Integration], value: str) -> None:
     with contextlib.suppress(Invalid):
-        paginate(Integration.objects.all(), order="updated_at", cursor=cursor_of("updated_at", value))
+        paginate(Integration.objects.all(), order="updated_at", cursor=encode_cursor("updated_at", value))
 
 
-def cursor_of(order: str, value: Any) -> str:
+def encode_cursor(order: str, value: Any) -> str:
     return base64.urlsafe_b64encode(json.dumps([order, False, value, 5]).encode()).decode().rstrip("=")
 
 
 def test_lists_do_not_read_documents(approved: Integration, ann: Person, cora: Person) -> None:
-    listed = Integration.objects.listing().get()
-    assert listed.current is not None
-    assert listed.current.get_deferred_fields() == {"document"}
+    row = Integration.objects.listing().get()
+    assert row.current is not None
+    assert row.current.get_deferred_fields() == {"document"}
 
 
-def told(*acts: tuple[str, Person, str]) -> None:
-    for kind, by, subject in acts:
+def create_events(*entries: tuple[str, Person, str]) -> None:
+    for kind, by, subject in entries:
         Event.objects.create(chain="c", actor=by, actor_name=by.name, kind=kind, subject=subject)
 
 
-def folded() -> list[tuple[str, str, int]]:
+def list_folded() -> list[tuple[str, str, int]]:
     rows = paginate(Event.objects.listing().collapse_saves(), order="-id").rows
     return [(row.kind, row.actor_name, getattr(row, "saves", 0)) for row in rows]
 
 
-def test_saves_of_one_person_in_a_row_are_told_as_one(ann: Person, zoe: Person) -> None:
+def test_consecutive_saves_by_one_person_are_folded(ann: Person, zoe: Person) -> None:
     save, submit = "revision.saved", "revision.submitted"
-    told((save, ann, "0.1"), (save, ann, "0.1"), (save, ann, "0.1"), (save, zoe, "0.1"), (save, ann, "0.1"))
-    told((submit, ann, "0.1"), (submit, ann, "0.1"), (save, ann, "0.2"), (save, ann, "0.2"))
-    assert folded() == [
+    create_events((save, ann, "0.1"), (save, ann, "0.1"), (save, ann, "0.1"), (save, zoe, "0.1"), (save, ann, "0.1"))
+    create_events((submit, ann, "0.1"), (submit, ann, "0.1"), (save, ann, "0.2"), (save, ann, "0.2"))
+    assert list_folded() == [
         (save, ann.name, 2),
         (submit, ann.name, 1),
         (submit, ann.name, 1),
@@ -219,10 +219,10 @@ def test_saves_of_one_person_in_a_row_are_told_as_one(ann: Person, zoe: Person) 
     ]
 
 
-def test_folded_pages_lead_on_without_gaps_or_repeats(ann: Person, zoe: Person) -> None:
+def test_folded_pages_have_no_gaps_or_repeats(ann: Person, zoe: Person) -> None:
     for turn in range(30):
-        told(*[("revision.saved", (ann, zoe)[turn % 2], "0.1")] * (turn % 4 + 1))
-    whole = [row.pk for row in Event.objects.listing().collapse_saves()]
+        create_events(*[("revision.saved", (ann, zoe)[turn % 2], "0.1")] * (turn % 4 + 1))
+    all_ids = [row.pk for row in Event.objects.listing().collapse_saves()]
     pages, cursor = [], ""
     while True:
         page = paginate(Event.objects.listing().collapse_saves(), order="-id", cursor=cursor, size=7)
@@ -230,5 +230,5 @@ def test_folded_pages_lead_on_without_gaps_or_repeats(ann: Person, zoe: Person) 
         cursor = page.next
         if not cursor:
             break
-    assert (pages, len(whole)) == (whole, 30)
+    assert (pages, len(all_ids)) == (all_ids, 30)
     assert sum(getattr(row, "saves", 0) for row in Event.objects.listing().collapse_saves()) == Event.objects.count()

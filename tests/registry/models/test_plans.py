@@ -64,40 +64,44 @@ def many(ann: Person) -> None:
         cursor.execute("ANALYZE registry_integration; SET LOCAL enable_seqscan = off; SET LOCAL jit = off")
 
 
-def read_whole(found: Any) -> set[str]:
+def list_scanned_tables(queryset: Any) -> set[str]:
     """Return the long tables that a query reads completely."""
-    return set(re.findall(rf"Seq Scan on (registry_(?:{LONG}))\b", found.explain()))
+    return set(re.findall(rf"Seq Scan on (registry_(?:{LONG}))\b", queryset.explain()))
 
 
 @pytest.mark.parametrize("name", FILTERS)
 def test_a_filter_has_an_index(many: None, name: str) -> None:
-    asked, index = FILTERS[name]
-    found = Integration.objects.listing(**asked)
-    assert read_whole(found.with_tags().order_by("name", "id")[:51]) == set()
-    assert index in found.order_by().values("pk").explain()
+    filters, index = FILTERS[name]
+    queryset = Integration.objects.listing(**filters)
+    assert list_scanned_tables(queryset.with_tags().order_by("name", "id")[:51]) == set()
+    assert index in queryset.order_by().values("pk").explain()
 
 
 @pytest.mark.parametrize("order", ORDERS)
 @pytest.mark.parametrize("sign", ["", "-"])
 def test_an_order_has_an_index_and_nothing_is_sorted(many: None, order: str, sign: str) -> None:
-    found = Integration.objects.listing().order_by(f"{sign}{order}", f"{sign}id")[:51]
-    assert read_whole(found) == set()
-    assert not re.search(r"Sort Key: registry_integration", found.explain())
+    queryset = Integration.objects.listing().order_by(f"{sign}{order}", f"{sign}id")[:51]
+    assert list_scanned_tables(queryset) == set()
+    assert not re.search(r"Sort Key: registry_integration", queryset.explain())
 
 
 @pytest.mark.parametrize(
-    "asked", [{}, {"q": "orders"}, {"producer": "order-service"}, {"kind": "queue", "broker": "x"}], ids=str
+    "filters", [{}, {"q": "orders"}, {"producer": "order-service"}, {"kind": "queue", "broker": "x"}], ids=str
 )
-def test_topics_are_found_by_index(many: None, asked: dict[str, str]) -> None:
-    assert read_whole(described.filter_topics(**asked).order_by("name").values("name").distinct()[:51]) == set()
+def test_topics_are_found_by_index(many: None, filters: dict[str, str]) -> None:
+    assert (
+        list_scanned_tables(described.filter_topics(**filters).order_by("name").values("name").distinct()[:51]) == set()
+    )
 
 
-@pytest.mark.parametrize("asked", [{}, {"q": "orders"}, {"publisher": "x"}, {"consumer": "x"}], ids=str)
-def test_events_are_found_by_index(many: None, asked: dict[str, str]) -> None:
-    assert read_whole(described.filter_events(**asked).order_by("type").values("type").distinct()[:51]) == set()
+@pytest.mark.parametrize("filters", [{}, {"q": "orders"}, {"publisher": "x"}, {"consumer": "x"}], ids=str)
+def test_events_are_found_by_index(many: None, filters: dict[str, str]) -> None:
+    assert (
+        list_scanned_tables(described.filter_events(**filters).order_by("type").values("type").distinct()[:51]) == set()
+    )
 
 
-def test_pages_of_names_that_are_none_are_empty(db: None) -> None:
+def test_unknown_names_give_empty_pages(db: None) -> None:
     assert paginate_values(described.filter_topics(), field="name").rows == []
     assert list_declarations("x") == []
     assert list_event_declarations("x") == []

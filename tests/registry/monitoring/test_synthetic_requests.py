@@ -19,7 +19,7 @@ BASE = [{"environment": "production", "url": "https://api.example.com/v1/"}]
 NOON = datetime(2026, 3, 1, 12, 0, 30, tzinfo=UTC)
 
 
-def record(**contract: Any) -> DesignRecord:
+def build_record(**contract: Any) -> DesignRecord:
     contracts = [{"name": "orders", "protocol": "rest", "base_urls": BASE, **contract}]
     tested = [
         {"name": "production", "trigger": "Every 5 minutes"},
@@ -38,14 +38,16 @@ def record(**contract: Any) -> DesignRecord:
     ],
     ids=["health first", "without parameters", "none"],
 )
-def test_the_usual_path_needs_no_values(operations: list[tuple[str, str]], path: str) -> None:
-    made = record(operations=[{"name": f"o{at}", "method": m, "path": p} for at, (m, p) in enumerate(operations)])
-    assert find_default_path(made.contracts[0]) == path
+def test_default_path_has_no_parameters(operations: list[tuple[str, str]], path: str) -> None:
+    design = build_record(
+        operations=[{"name": f"o{index}", "method": m, "path": p} for index, (m, p) in enumerate(operations)]
+    )
+    assert find_default_path(design.contracts[0]) == path
 
 
-def test_a_request_expects_what_the_called_operation_promises() -> None:
+def test_request_expects_the_operations_responses() -> None:
     responses = [{"status": 200, "body_schema": '{"type": "object"}'}, {"status": 206}]
-    made = record(
+    design = build_record(
         operations=[
             {"name": "create", "method": "POST", "path": "/orders/{id}", "responses": [{"status": 201}]},
             {"name": "read", "method": "GET", "path": "/orders/{id}", "responses": responses},
@@ -56,11 +58,11 @@ def test_a_request_expects_what_the_called_operation_promises() -> None:
             "environments": [{"environment": "production", "timeouts": {"read_ms": 900}}],
         },
     )
-    found = build_synthetic_request(made, "orders", "production", "orders/ord_1?full=1")
-    assert (found.method, found.url) == ("GET", "https://api.example.com/v1/orders/ord_1?full=1")
-    assert (found.statuses, found.body_schema, found.limit_ms) == ((200, 206), '{"type": "object"}', 900)
-    assert (found.header, found.scheme) == ("X-API-Key", "")
-    unknown = build_synthetic_request(made, "orders", "production", "/health")
+    request = build_synthetic_request(design, "orders", "production", "orders/ord_1?full=1")
+    assert (request.method, request.url) == ("GET", "https://api.example.com/v1/orders/ord_1?full=1")
+    assert (request.statuses, request.body_schema, request.limit_ms) == ((200, 206), '{"type": "object"}', 900)
+    assert (request.header, request.scheme) == ("X-API-Key", "")
+    unknown = build_synthetic_request(design, "orders", "production", "/health")
     assert (unknown.method, unknown.statuses, unknown.body_schema) == ("GET", (), "")
 
 
@@ -77,18 +79,18 @@ def test_a_request_expects_what_the_called_operation_promises() -> None:
     ids=str,
 )
 def test_the_credential_is_sent_as_the_contract_says(authentication: dict[str, str], header: str, scheme: str) -> None:
-    found = build_synthetic_request(record(authentication=authentication), "orders", "production", "/health")
-    assert (found.header, found.scheme) == (header, scheme)
+    request = build_synthetic_request(build_record(authentication=authentication), "orders", "production", "/health")
+    assert (request.header, request.scheme) == (header, scheme)
 
 
-def test_graphql_is_asked_what_every_server_answers() -> None:
-    found = build_synthetic_request(record(protocol="graphql"), "orders", "production", "")
-    assert (found.method, found.url, found.statuses) == ("POST", BASE[0]["url"], (200,))
-    assert b"__typename" in found.body
+def test_graphql_check_queries_typename() -> None:
+    request = build_synthetic_request(build_record(protocol="graphql"), "orders", "production", "")
+    assert (request.method, request.url, request.statuses) == ("POST", BASE[0]["url"], (200,))
+    assert b"__typename" in request.body
 
 
 @pytest.mark.parametrize(
-    ("contract", "environment", "path", "why"),
+    ("contract", "environment", "path", "reason"),
     [
         ({"name": "other"}, "production", "/", "The approved version has no contract orders."),
         (
@@ -108,9 +110,9 @@ def test_graphql_is_asked_what_every_server_answers() -> None:
     ],
     ids=["contract", "broker", "location", "environment", "path"],
 )
-def test_what_cannot_be_checked_says_why(contract: dict[str, str], environment: str, path: str, why: str) -> None:
-    with pytest.raises(CannotCheck, match=re.escape(why)):
-        build_synthetic_request(record(**contract), "orders", environment, path)
+def test_impossible_check_gives_a_reason(contract: dict[str, str], environment: str, path: str, reason: str) -> None:
+    with pytest.raises(CannotCheck, match=re.escape(reason)):
+        build_synthetic_request(build_record(**contract), "orders", environment, path)
 
 
 @pytest.mark.parametrize(
@@ -123,7 +125,7 @@ def test_what_cannot_be_checked_says_why(contract: dict[str, str], environment: 
 )
 def test_checks_run_as_often_as_the_record_says(environment: str, first: timedelta, second: timedelta) -> None:
     """Half of the time between two runs has passed at half past, unless the record states a time of day."""
-    trigger = get_trigger(record(), environment)
+    trigger = get_trigger(build_record(), environment)
     due = compute_next_run(trigger, NOON, 0.5)
     assert due - NOON == first
     # A run that starts late doesn't skip the next one.
@@ -134,22 +136,22 @@ def test_no_check_runs_more_than_once_a_minute() -> None:
     assert compute_next_run("every minute", NOON, 0) - NOON >= timedelta(minutes=1)
 
 
-def test_a_schedule_that_has_ended_is_replaced_by_the_usual_one() -> None:
+def test_ended_schedule_falls_back_to_the_default() -> None:
     assert compute_next_run("R2/2020-01-01T00:00:00Z/P1D", NOON, 0) - NOON == timedelta(minutes=4, seconds=30)
 
 
 def test_one_of_several_brokers_must_be_named() -> None:
-    made, brokers = record(protocol="amqp"), (("east", "amqp://east.example"), ("west", "amqp://west.example"))
-    assert build_synthetic_request(made, "orders", "production", "west", brokers).url == "amqp://west.example"
+    design, brokers = build_record(protocol="amqp"), (("east", "amqp://east.example"), ("west", "amqp://west.example"))
+    assert build_synthetic_request(design, "orders", "production", "west", brokers).url == "amqp://west.example"
     for name in ("", "north"):
         with pytest.raises(CannotCheck, match="east, west"):
-            build_synthetic_request(made, "orders", "production", name, brokers)
+            build_synthetic_request(design, "orders", "production", name, brokers)
 
 
-def test_another_folder_is_on_the_same_server() -> None:
-    made = record(protocol="file", definition={"location": "sftp://me:secret@files.example/out"})
-    assert build_synthetic_request(made, "orders", "staging", "").url == "sftp://files.example/out"
+def test_folder_path_cannot_change_the_server() -> None:
+    design = build_record(protocol="file", definition={"location": "sftp://me:secret@files.example/out"})
+    assert build_synthetic_request(design, "orders", "staging", "").url == "sftp://files.example/out"
     assert (
-        build_synthetic_request(made, "orders", "staging", "@other.example").url
+        build_synthetic_request(design, "orders", "staging", "@other.example").url
         == "sftp://files.example/@other.example"
     )

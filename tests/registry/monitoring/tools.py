@@ -18,26 +18,26 @@ URL = "https://registry.example.com"
 
 def write(subjects: Sequence[Subject], folder: Path) -> dict[str, str]:
     """Write all files for these integrations, and return their text by name."""
-    written = {each.name: "".join(each.write(subjects)) for each in RENDERINGS}
-    for each in RENDERINGS:
-        (folder / f"{each.name}{each.ending}").write_text(written[each.name], encoding="utf-8")
-    return written
+    texts = {rendering.name: "".join(rendering.write(subjects)) for rendering in RENDERINGS}
+    for rendering in RENDERINGS:
+        (folder / f"{rendering.name}{rendering.ending}").write_text(texts[rendering.name], encoding="utf-8")
+    return texts
 
 
-def accept(folder: Path, *, test: bool = True) -> None:
+def assert_tools_accept(folder: Path, *, test: bool = True) -> None:
     """Fail the test unless Prometheus and Alertmanager accept the files, and the alerts are raised as expected."""
     checked = promtool("check", "rules", "--lint=all", "--lint-fatal", "prometheus-rules.yml", cwd=folder)
     assert "SUCCESS" in checked
     if test:
         assert "FAILED" not in promtool("test", "rules", "prometheus-rule-tests.yml", cwd=folder)
-    amtool(folder / "alertmanager.yml")
+    run_amtool(folder / "alertmanager.yml")
 
 
-def amtool(file: Path) -> None:
+def run_amtool(file: Path) -> None:
     """Run `amtool check-config`. Skip the test if it isn't installed."""
     binary = find_program("amtool")
     # Debian 12 has Alertmanager 0.25, which doesn't support `url_file` for webhooks yet.
     text = file.read_text(encoding="utf-8")
     file.write_text(text.replace(' url_file: "/', ' url: "https://example.com/'), encoding="utf-8")
-    done = subprocess.run([binary, "check-config", file], capture_output=True, text=True, timeout=60, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
+    process = subprocess.run([binary, "check-config", file], capture_output=True, text=True, timeout=60, check=False)
+    assert process.returncode == 0, process.stdout + process.stderr

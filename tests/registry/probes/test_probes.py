@@ -75,12 +75,12 @@ def test_internal_addresses_are_refused_and_silent_servers_fail(check: Check, pr
         assert ("DEADLINE" if protocol == "grpc" else "50 ms") in check(protocol, url, secret="a:b", read_ms=50)
 
 
-def test_grpc_with_mutual_tls(check: Check, authority: Authority) -> None:
+def test_grpc_check_works_with_mutual_tls(check: Check, authority: Authority) -> None:
     import grpc
     from grpc_health.v1 import health, health_pb2_grpc
 
     def listen(name: str) -> str:
-        pair = authority.certificate(name).read_bytes()
+        pair = authority.issue_certificate(name).read_bytes()
         tls = grpc.ssl_server_credentials([(pair, pair)], authority.file.read_bytes(), require_client_auth=True)
         return f"https://127.0.0.1:{server.add_secure_port('127.0.0.1:0', tls)}"
 
@@ -88,20 +88,24 @@ def test_grpc_with_mutual_tls(check: Check, authority: Authority) -> None:
         server, states = grpc.server(pool), health.HealthServicer()
         states.set("stock.Stock", "NOT_SERVING")
         health_pb2_grpc.add_HealthServicer_to_server(states, server)
-        url, misnamed, own = listen("127.0.0.1"), listen("other.example"), authority.certificate("registry").read_text()
-        plain = f"http://127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}"
+        url, misnamed, client_certificate = (
+            listen("127.0.0.1"),
+            listen("other.example"),
+            authority.issue_certificate("registry").read_text(),
+        )
+        plain_url = f"http://127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}"
         server.start()
         try:
-            assert check("grpc", url, secret=own) == check("grpc", plain, secret="abc") == ""
-            assert "NOT_SERVING" in check("grpc", plain, "stock.Stock")
-            assert "NOT_FOUND" in check("grpc", plain, "stock.Other")
+            assert check("grpc", url, secret=client_certificate) == check("grpc", plain_url, secret="abc") == ""
+            assert "NOT_SERVING" in check("grpc", plain_url, "stock.Stock")
+            assert "NOT_FOUND" in check("grpc", plain_url, "stock.Other")
             assert "UNAVAILABLE" in check("grpc", url)
-            assert "UNAVAILABLE" in check("grpc", misnamed, secret=own)
+            assert "UNAVAILABLE" in check("grpc", misnamed, secret=client_certificate)
         finally:
             server.stop(None).wait()
 
 
-def test_websocket(check: Check, authority: Authority) -> None:
+def test_websocket_check_verifies_handshake_and_frames(check: Check, authority: Authority) -> None:
     from websockets.asyncio.server import serve
 
     paths = []
@@ -123,7 +127,7 @@ def test_websocket(check: Check, authority: Authority) -> None:
             connection.protocol.receive_data = lambda data: None
         await connection.wait_closed()
 
-    def checks(url: str) -> None:
+    def run_checks(url: str) -> None:
         number = {"name": "a", "body_schema": '{"properties": {"state": {"type": "integer"}}}'}
         anything = {"name": "b", "body_schema": '{"type": "object"}'}
         assert check("websocket", url, secret="abc", frames=[number]) == ""
@@ -139,16 +143,18 @@ def test_websocket(check: Check, authority: Authority) -> None:
         authority.file.unlink()
         assert "CERTIFICATE_VERIFY_FAILED" in check("websocket", url, secret="abc")
 
-    async def serving() -> None:
-        async with serve(greet, "127.0.0.1", 0, process_request=admit, ssl=authority.server("127.0.0.1")) as server:
-            await asyncio.to_thread(checks, f"https://127.0.0.1:{next(iter(server.sockets)).getsockname()[1]}")
+    async def serve_and_check() -> None:
+        async with serve(
+            greet, "127.0.0.1", 0, process_request=admit, ssl=authority.build_server_context("127.0.0.1")
+        ) as server:
+            await asyncio.to_thread(run_checks, f"https://127.0.0.1:{next(iter(server.sockets)).getsockname()[1]}")
 
-    in_own_loop(serving)
+    run_in_thread(serve_and_check)
 
 
 @pytest.mark.brokers
-def test_amqp(check: Check, tmp_path: Path) -> None:
-    with servers.rabbitmq(tmp_path / "rabbitmq") as address:
+def test_amqp_check_verifies_login_and_exchange(check: Check, tmp_path: Path) -> None:
+    with servers.run_rabbitmq(tmp_path / "rabbitmq") as address:
         login, _, host = urlsplit(address).netloc.partition("@")
         url = f"amqp://{host}/%2F"
         assert check("amqp", url, secret=login, exchange="amq.topic") == ""
@@ -158,10 +164,10 @@ def test_amqp(check: Check, tmp_path: Path) -> None:
         assert "user:password" in check("amqp", url)
 
 
-def test_sftp(check: Check, folder: Path, tmp_path: Path) -> None:
+def test_sftp_check_verifies_host_key_and_files(check: Check, folder: Path, tmp_path: Path) -> None:
     import asyncssh
 
-    host, own = (asyncssh.generate_private_key("ssh-ed25519") for _ in range(2))
+    host_key, client_key = (asyncssh.generate_private_key("ssh-ed25519") for _ in range(2))
 
     class Passwords(asyncssh.SSHServer):
         def password_auth_supported(self) -> bool:
@@ -170,26 +176,26 @@ def test_sftp(check: Check, folder: Path, tmp_path: Path) -> None:
         def validate_password(self, username: str, password: str) -> bool:
             return (username, password) == ("reader", "right")
 
-    def checks(port: int) -> None:
+    def run_checks(port: int) -> None:
         url = f"sftp://127.0.0.1:{port}/out"
         assert "known_hosts" in check("file", url, secret="reader:right")
-        (tmp_path / "known_hosts").write_text(f"[127.0.0.1]:{port} {host.export_public_key().decode()}")
-        assert check("file", url, secret=f"reader:\n{own.export_private_key().decode()}") == ""
-        checks_folder(check, url, folder)
+        (tmp_path / "known_hosts").write_text(f"[127.0.0.1]:{port} {host_key.export_public_key().decode()}")
+        assert check("file", url, secret=f"reader:\n{client_key.export_private_key().decode()}") == ""
+        assert_folder_checks(check, url, folder)
 
-    async def serving() -> None:
+    async def serve_and_check() -> None:
         async with asyncssh.listen(
             "127.0.0.1",
             0,
             server_factory=Passwords,
-            server_host_keys=[host],
-            authorized_client_keys=asyncssh.import_authorized_keys(own.export_public_key().decode()),
+            server_host_keys=[host_key],
+            authorized_client_keys=asyncssh.import_authorized_keys(client_key.export_public_key().decode()),
             sftp_factory=lambda channel: asyncssh.SFTPServer(channel, chroot=bytes(folder.parent)),
             gss_host=None,
         ) as server:
-            await asyncio.to_thread(checks, server.get_port())
+            await asyncio.to_thread(run_checks, server.get_port())
 
-    in_own_loop(serving)
+    run_in_thread(serve_and_check)
 
 
 FTP_SERVER = """
@@ -203,19 +209,19 @@ FTPServer(("127.0.0.1", int(port)), handler).serve_forever()
 """
 
 
-def test_ftps(check: Check, folder: Path, authority: Authority, tmp_path: Path) -> None:
-    port, certificate = find_free_port(), authority.certificate("127.0.0.1")
+def test_ftps_check_verifies_files_over_tls(check: Check, folder: Path, authority: Authority, tmp_path: Path) -> None:
+    port, certificate = find_free_port(), authority.issue_certificate("127.0.0.1")
     command = [sys.executable, "-c", FTP_SERVER, str(port), str(folder.parent), str(certificate)]
-    with servers.running(command, tmp_path / "ftp.log", answers=servers.listens(port)):
-        checks_folder(check, f"ftps://127.0.0.1:{port}/out", folder)
+    with servers.run_server(command, tmp_path / "ftp.log", is_ready=servers.make_port_check(port)):
+        assert_folder_checks(check, f"ftps://127.0.0.1:{port}/out", folder)
         assert "TLS required" in check("file", f"ftp://127.0.0.1:{port}/out", secret="reader:right")
 
 
 @pytest.mark.brokers
-def test_s3(check: Check, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_s3_check_verifies_bucket_and_files(check: Check, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     import boto3
 
-    with servers.sqs(tmp_path) as address:
+    with servers.run_sqs(tmp_path) as address:
         monkeypatch.setenv("AWS_ENDPOINT_URL_S3", f"http://127.0.0.1:{urlsplit(address).port}")
         with closing(boto3.Session("a", "b", region_name="us-east-1").client("s3")) as client:
             client.create_bucket(Bucket="prices")
@@ -225,7 +231,7 @@ def test_s3(check: Check, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> No
         assert "CHECK_NETWORKS" in check("file", "s3://prices/out", secret="a:b", networks=())
 
 
-def checks_folder(check: Check, url: str, folder: Path) -> None:
+def assert_folder_checks(check: Check, url: str, folder: Path) -> None:
     assert "2001-09-09" in check("file", url, secret="reader:right", **DAILY)
     (folder / "prices-new.csv").touch()
     assert check("file", url, secret="reader:right", **DAILY) == ""
@@ -233,7 +239,7 @@ def checks_folder(check: Check, url: str, folder: Path) -> None:
     assert check("file", url, secret="reader:wrong")
 
 
-def in_own_loop(serving: Callable[[], Any]) -> None:
+def run_in_thread(main: Callable[[], Any]) -> None:
     """Run a coroutine in another thread, because the browser's event loop may be running in this one."""
     with ThreadPoolExecutor(1) as pool:
-        pool.submit(asyncio.run, serving()).result()
+        pool.submit(asyncio.run, main()).result()

@@ -20,9 +20,9 @@ PARTS = (CircuitBreaker, RateLimit, Retry, Timeouts, ServiceLevels, Topic, Metri
 
 def measure(field: str) -> Quantity:
     info = next(part.model_fields[field] for part in PARTS if field in part.model_fields)
-    found = get_quantity(field, info)
-    assert found is not None
-    return found
+    quantity = get_quantity(field, info)
+    assert quantity is not None
+    return quantity
 
 
 READ: list[tuple[str, str, Any]] = [
@@ -74,13 +74,13 @@ READ: list[tuple[str, str, Any]] = [
 ]
 
 
-@pytest.mark.parametrize(("field", "written", "value"), READ)
-def test_a_number_is_read_with_its_unit_or_not_at_all(field: str, written: str, value: Any) -> None:
-    assert measure(field).read(written) == value
+@pytest.mark.parametrize(("field", "text", "value"), READ)
+def test_number_is_read_with_its_unit(field: str, text: str, value: Any) -> None:
+    assert measure(field).read(text) == value
 
 
 @pytest.mark.parametrize(
-    ("field", "written", "readings"),
+    ("field", "text", "readings"),
     [
         ("total_ms", "1.500 ms", ("1.5 ms", "1500 ms")),
         ("total_ms", "1,250 s", ("1250 s", "1.25 s")),
@@ -94,14 +94,14 @@ def test_a_number_is_read_with_its_unit_or_not_at_all(field: str, written: str, 
         ("rto", "15", ("15 minutes", "15 hours")),
     ],
 )
-def test_what_can_mean_two_is_asked_with_both(field: str, written: str, readings: tuple[str, str]) -> None:
-    with pytest.raises(UnclearQuantity) as asked:
-        measure(field).read(written)
-    assert all(each in f"{asked.value.message} {asked.value.fix}" for each in readings)
+def test_ambiguous_value_is_refused_with_both_readings(field: str, text: str, readings: tuple[str, str]) -> None:
+    with pytest.raises(UnclearQuantity) as raised:
+        measure(field).read(text)
+    assert all(reading in f"{raised.value.message} {raised.value.fix}" for reading in readings)
 
 
 @pytest.mark.parametrize(
-    ("field", "written", "values"),
+    ("field", "text", "values"),
     [
         ("delays_ms", "[0,2s, 0,4s]", [200, 400]),
         ("delays_ms", "0,2s,0,4s", [200, 400]),
@@ -115,11 +115,11 @@ def test_what_can_mean_two_is_asked_with_both(field: str, written: str, readings
         ("retry_on_statuses", "500, many", None),
     ],
 )
-def test_a_list_is_cut_where_its_numbers_end(field: str, written: str, values: list[int] | None) -> None:
-    assert measure(field).read_list(written) == values
+def test_list_is_split_between_numbers(field: str, text: str, values: list[int] | None) -> None:
+    assert measure(field).read_list(text) == values
 
 
-def test_a_list_that_could_be_one_number_is_asked() -> None:
+def test_list_that_could_be_a_single_number_is_ambiguous() -> None:
     with pytest.raises(UnclearQuantity, match="200400 ms or 200, 400 ms"):
         measure("delays_ms").read_list("200,400")
 
@@ -132,10 +132,10 @@ UNITS = {
 }
 
 
-def spelled(value: Fraction, sign: str, group: str) -> str:
+def format_number(value: Fraction, sign: str, group: str) -> str:
     """Format a number with `sign` as the decimal separator and `group` as the thousands separator."""
-    whole, _, rest = f"{float(value):.9f}".rstrip("0").partition(".")
-    return f"{int(whole):,}".replace(",", group) + (sign + rest if rest else "")
+    integer, _, decimals = f"{float(value):.9f}".rstrip("0").partition(".")
+    return f"{int(integer):,}".replace(",", group) + (sign + decimals if decimals else "")
 
 
 @given(
@@ -145,19 +145,19 @@ def spelled(value: Fraction, sign: str, group: str) -> str:
     gap=st.sampled_from(("", " ", "\u00a0")),
     data=st.data(),
 )
-def test_a_length_of_time_in_any_spelling_comes_back_or_is_asked(
+def test_duration_in_any_spelling_is_read_or_reported_as_ambiguous(
     total: int, unit: str, marks: tuple[str, str], gap: str, data: st.DataObject
 ) -> None:
     """The values are rounded so that two decimal places are exact in each unit."""
     step = max(int(SECONDS[unit] * 1_000) // 100, 1)
     total = max(total // step, 1) * step
-    number = spelled(total / (SECONDS[unit] * 1_000), *marks)
-    written = f"{number}{gap}{data.draw(st.sampled_from(UNITS[unit]))}"
+    number = format_number(total / (SECONDS[unit] * 1_000), *marks)
+    text = f"{number}{gap}{data.draw(st.sampled_from(UNITS[unit]))}"
     try:
-        assert measure("total_ms").read(written) == total
+        assert measure("total_ms").read(text) == total
     except UnclearQuantity:
         # Only a single separator before three digits is ambiguous.
-        assert sum(not each.isdecimal() for each in number) == 1
+        assert sum(not character.isdecimal() for character in number) == 1
         assert number[-4] in ".,"
 
 
@@ -168,22 +168,22 @@ def test_a_length_of_time_in_any_spelling_comes_back_or_is_asked(
     ),
     group=st.sampled_from(("", ",", ".", " ", "'")),
 )
-def test_a_rate_in_any_spelling_comes_back(count: int, per: tuple[str, int], group: str) -> None:
-    written = f"{count:,}".replace(",", group) + per[0]
-    assert measure("requests_per_minute").read(written) == count * per[1]
+def test_rate_in_any_spelling_is_read(count: int, per: tuple[str, int], group: str) -> None:
+    text = f"{count:,}".replace(",", group) + per[0]
+    assert measure("requests_per_minute").read(text) == count * per[1]
 
 
 @given(st.text(st.sampled_from("0123456789.,-–'’ \u00a0kMms%/hminPTS()<>~ad"), max_size=40))
-def test_whatever_is_written_is_a_value_nothing_or_a_question(written: str) -> None:
+def test_any_text_gives_a_value_none_or_unclear(text: str) -> None:
     for field, kind in (("total_ms", int), ("requests_per_minute", int), ("partitions", int), ("threshold", str)):
         with contextlib.suppress(UnclearQuantity):
-            assert isinstance(measure(field).read(written), kind | None)
+            assert isinstance(measure(field).read(text), kind | None)
     with contextlib.suppress(UnclearQuantity):
-        assert isinstance(measure("delays_ms").read_list(written), list | None)
+        assert isinstance(measure("delays_ms").read_list(text), list | None)
     with contextlib.suppress(UnclearQuantity):
-        assert ServiceLevels(rto=measure("rto").read(written))
+        assert ServiceLevels(rto=measure("rto").read(text))
 
 
-def test_a_long_text_is_no_quantity_and_takes_no_time() -> None:
+def test_very_long_text_is_not_a_quantity() -> None:
     for text in (" " * 200_000 + "5 s x", "1," * 50_000, "5 " * 50_000, "1 s " * 50_000, "(" * 100_000):
         assert measure("total_ms").read(text) is None

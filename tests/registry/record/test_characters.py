@@ -11,13 +11,13 @@ from registry.record import documents
 from registry.record.characters import describe_hidden, escape_hidden, reveal_hidden
 from registry.rules import check
 
-TURNED = "up to \u202e0005\u202c euro"
+REVERSED_TEXT = "up to \u202e0005\u202c euro"
 
 
 @pytest.mark.parametrize(
     ("text", "number"),
     [
-        (TURNED, "U+202E"),
+        (REVERSED_TEXT, "U+202E"),
         ("a\u2066b", "U+2066"),
         ("a\u200f", "U+200F"),
         ("a\u061cb", "U+061C"),
@@ -56,33 +56,33 @@ def test_text_of_any_script_and_emoji_are_left_alone(text: str) -> None:
     assert reveal_hidden(text) == escape_hidden(text) == text
 
 
-def test_a_place_is_told_by_line_and_character() -> None:
+def test_position_is_reported_by_line_and_character() -> None:
     assert describe_hidden("one\ntw\u200bo").endswith("line 2, character 3")
     assert describe_hidden("tw\u200bo").endswith("at character 3")
 
 
 RECORD = documents.parse(
     {
-        "overview": {"purpose": TURNED},
+        "overview": {"purpose": REVERSED_TEXT},
         "contracts": [{"name": "a", "authentication": {"scopes": ["read", "wri\u200bte"]}}],
         "events": [{"name": "or\u200bder", "consumed_by": ["stock"]}],
     }
 )
 
 
-def test_a_record_that_holds_them_is_read_and_cannot_be_submitted() -> None:
-    found = [each for each in check(RECORD) if each.code == "invisible-characters"]
-    assert [each.path for each in found] == [
+def test_record_with_invisible_characters_has_errors() -> None:
+    findings = [finding for finding in check(RECORD) if finding.code == "invisible-characters"]
+    assert [finding.path for finding in findings] == [
         "overview.purpose",
         "contracts[a].authentication.scopes",
         "events[or\u200bder].name",
     ]
-    assert {each.severity for each in found} == {"error"}
-    assert "U+202E" in found[0].message
+    assert {finding.severity for finding in findings} == {"error"}
+    assert "U+202E" in findings[0].message
 
 
-@pytest.mark.parametrize("exporter", [*EVIDENCE, *FOR_TOOLS], ids=lambda each: each.name)
-def test_no_export_hides_them(exporter: Exporter) -> None:
+@pytest.mark.parametrize("exporter", [*EVIDENCE, *FOR_TOOLS], ids=lambda exporter: exporter.name)
+def test_every_export_reveals_invisible_characters(exporter: Exporter) -> None:
     text = exporter.write(RECORD, Cover("A", "0.1", "", "", ""))
     assert isinstance(text, str)
     assert reveal_hidden(text) == text

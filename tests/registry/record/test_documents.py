@@ -11,7 +11,7 @@ from registry.record.documents import get_part_type
 from registry.record.findings import InvalidRecord, Problem
 
 
-def problems_of(document: object) -> list[Problem]:
+def list_problems(document: object) -> list[Problem]:
     with pytest.raises(InvalidRecord) as caught:
         documents.parse(document)  # type: ignore[arg-type]
     return caught.value.problems
@@ -21,9 +21,9 @@ def test_an_empty_document_is_a_record_with_everything_unstated() -> None:
     assert documents.dump(documents.parse({})) == {}
 
 
-def test_what_is_empty_is_as_what_is_left_out() -> None:
-    stated = documents.parse({"overview": {"project": "", "type": None, "purpose": " \n"}, "parties": []})
-    assert documents.hash_content(stated) == documents.hash_content(DesignRecord())
+def test_empty_values_hash_like_missing_values() -> None:
+    record = documents.parse({"overview": {"project": "", "type": None, "purpose": " \n"}, "parties": []})
+    assert documents.hash_content(record) == documents.hash_content(DesignRecord())
 
 
 def test_canonical_bytes_are_sorted_dense_utf8() -> None:
@@ -35,12 +35,14 @@ def test_canonical_bytes_refuse_floats() -> None:
         documents.to_canonical_bytes({"a": [1.5]})
 
 
-def test_a_changed_section_changes_its_own_hash_and_the_whole() -> None:
-    one = documents.parse({"overview": {"project": "A"}, "sla": {"rto": "PT1H"}})
-    two = documents.parse({"overview": {"project": "B"}, "sla": {"rto": "PT1H"}})
-    differing = {name for name in SECTIONS if documents.hash_sections(one)[name] != documents.hash_sections(two)[name]}
+def test_changed_section_changes_its_hash_and_the_content_hash() -> None:
+    first = documents.parse({"overview": {"project": "A"}, "sla": {"rto": "PT1H"}})
+    second = documents.parse({"overview": {"project": "B"}, "sla": {"rto": "PT1H"}})
+    differing = {
+        name for name in SECTIONS if documents.hash_sections(first)[name] != documents.hash_sections(second)[name]
+    }
     assert differing == {"overview"}
-    assert documents.hash_content(one) != documents.hash_content(two)
+    assert documents.hash_content(first) != documents.hash_content(second)
 
 
 def test_numbers_in_yaml_become_decimal_text() -> None:
@@ -111,21 +113,21 @@ def test_numbers_in_yaml_become_decimal_text() -> None:
         ),
     ],
 )
-def test_a_value_that_cannot_be_kept_names_its_field_and_the_mend(document: object, problem: Problem) -> None:
-    assert problems_of(document) == [problem]
+def test_invalid_value_is_reported_with_field_and_fix(document: object, problem: Problem) -> None:
+    assert list_problems(document) == [problem]
 
 
-def test_something_else_than_a_mapping_is_refused() -> None:
-    assert problems_of(["overview"])[0].message == "is not a design record"
+def test_non_mapping_is_refused() -> None:
+    assert list_problems(["overview"])[0].message == "is not a design record"
 
 
 def test_a_document_of_many_megabytes_is_refused() -> None:
     example = "x" * 190_000
     document = {"events": [{"name": f"order.N{number}", "example": example} for number in range(12)]}
-    assert "the limit is 2,000,000" in problems_of(document)[0].message
+    assert "the limit is 2,000,000" in list_problems(document)[0].message
 
 
-def test_lines_of_pasted_text_end_as_on_unix() -> None:
+def test_line_endings_are_normalized() -> None:
     assert documents.parse({"overview": {"purpose": "a\r\nb\rc"}}).overview.purpose == "a\nb\nc"
 
 
@@ -136,18 +138,18 @@ def test_the_published_schema_accepts_what_the_types_accept() -> None:
     assert [error.json_path for error in validator.iter_errors({"overview": {"type": "post"}})] == ["$.overview.type"]
 
 
-def every_part() -> list[type]:
-    found: list[type] = []
+def list_part_types() -> list[type]:
+    part_types: list[type] = []
     waiting: list[type] = [DesignRecord]
     while waiting:
         part = waiting.pop()
-        found.append(part)
+        part_types.append(part)
         inner = (get_part_type(info.annotation) for info in part.model_fields.values())  # type: ignore[attr-defined]
-        waiting += [each for each in inner if each and each not in found]
-    return found
+        waiting += [child for child in inner if child and child not in part_types]
+    return part_types
 
 
-@pytest.mark.parametrize("part", every_part(), ids=lambda part: part.__name__)
+@pytest.mark.parametrize("part", list_part_types(), ids=lambda part: part.__name__)
 def test_every_field_has_a_sentence_of_help_and_an_example(part: type) -> None:
     for name, info in part.model_fields.items():  # type: ignore[attr-defined]
         assert info.description and info.description.endswith("."), f"{part.__name__}.{name} has no help"
@@ -155,7 +157,7 @@ def test_every_field_has_a_sentence_of_help_and_an_example(part: type) -> None:
             assert info.examples, f"{part.__name__}.{name} has no example"
 
 
-@pytest.mark.parametrize("part", every_part(), ids=lambda part: part.__name__)
+@pytest.mark.parametrize("part", list_part_types(), ids=lambda part: part.__name__)
 def test_every_example_is_a_value_its_own_field_accepts(part: type) -> None:
     for name, info in part.model_fields.items():  # type: ignore[attr-defined]
         for example in info.examples or []:
@@ -164,7 +166,7 @@ def test_every_example_is_a_value_its_own_field_accepts(part: type) -> None:
 
 def test_units_come_from_names() -> None:
     fields = {"read_ms": "ms", "window_seconds": "s", "failure_percent": "%", "requests_per_minute": "per minute"}
-    parts = {name: info for part in every_part() for name, info in part.model_fields.items()}  # type: ignore[attr-defined]
+    parts = {name: info for part in list_part_types() for name, info in part.model_fields.items()}  # type: ignore[attr-defined]
     assert {name: get_unit(name, parts[name]) for name in fields} == fields
 
 
@@ -184,7 +186,7 @@ def test_durations_have_a_length_and_words(duration: str, length: int, words: st
 
 @pytest.mark.parametrize("wrong", ["", "P", "PT", "P1M", "PT1.5S", "1h", "P1DT", "-PT1S"])
 def test_other_durations_are_refused(wrong: str) -> None:
-    assert wrong == "" or problems_of({"sla": {"rto": wrong}})
+    assert wrong == "" or list_problems({"sla": {"rto": wrong}})
 
 
 def test_a_float_in_a_record_never_reaches_its_hash() -> None:

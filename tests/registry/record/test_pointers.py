@@ -21,7 +21,7 @@ def test_every_part_is_found_again_by_its_pointer() -> None:
         assert pointers.resolve(RECORD, pointer) is part
 
 
-def test_items_are_named_by_key_and_where_that_fails_by_place() -> None:
+def test_items_are_named_by_key_or_else_by_position() -> None:
     assert pointers.list_item_steps(RECORD.contracts) == ["[payments-api]", "[#2]", "[#3]"]
     assert pointers.list_item_steps(RECORD.testing.scenarios) == ["[odd \\] title \\\\]", "[\\#2]"]
 

@@ -37,7 +37,7 @@ def test_the_longest_call_is_every_attempt_and_every_wait() -> None:
     assert retry.compute_longest_ms() == 3_400
 
 
-def test_an_environment_overrides_only_what_it_states() -> None:
+def test_environment_overrides_only_its_own_values() -> None:
     policy = Policy(
         retry=Retry(max_retries=3, base_delay_ms=200),
         timeouts=Timeouts(total_ms=5_000),
@@ -51,7 +51,7 @@ def test_an_environment_overrides_only_what_it_states() -> None:
     )
 
 
-def test_an_environment_may_state_what_is_not_stated_in_common() -> None:
+def test_environment_can_add_values_missing_from_the_common_policy() -> None:
     policy = Policy(
         environments=(EnvironmentPolicy(environment="local", circuit_breaker=CircuitBreaker(failure_percent=90)),)
     )

@@ -258,7 +258,7 @@ SAMPLE: dict[str, Any] = {
 }
 
 
-def spoiled(changes: dict[str, Any]) -> dict[str, Any]:
+def edit_sample(changes: dict[str, Any]) -> dict[str, Any]:
     """Return the sample with some values changed. `contracts.0.name` is a path, and None removes the value."""
     document = copy.deepcopy(SAMPLE)
     for path, value in changes.items():
@@ -270,6 +270,6 @@ def spoiled(changes: dict[str, Any]) -> dict[str, Any]:
     return document
 
 
-def findings_of(code: str, changes: dict[str, Any]) -> list[Finding]:
+def list_findings(code: str, changes: dict[str, Any]) -> list[Finding]:
     """Return the findings of one rule for the changed sample."""
-    return [each for each in check(documents.parse(spoiled(changes)), CATALOG) if each.code == code]
+    return [finding for finding in check(documents.parse(edit_sample(changes)), CATALOG) if finding.code == code]

@@ -16,10 +16,10 @@ from registry.rules.across import MAX_OTHERS, MIRRORS
 from tests.strategies import records
 
 W, H = Severity.WARNING, Severity.HINT
-Said = tuple[str, Severity, str, str, str, list[str]]
+FindingRow = tuple[str, Severity, str, str, str, list[str]]
 
 
-def calls(
+def build_contract(
     consumer: str,
     provider: str,
     *,
@@ -46,37 +46,37 @@ def calls(
     return {"name": name, "protocol": protocol, "consumer": consumer, "provider": provider, "policy": policy}
 
 
-def record(*contracts: dict[str, Any], criticality: str = "", **sections: Any) -> DesignRecord:
+def build_record(*contracts: dict[str, Any], criticality: str = "", **sections: Any) -> DesignRecord:
     return documents.parse({"contracts": list(contracts), "overview": {"criticality": criticality}, **sections})
 
 
-def topic(**said: Any) -> DesignRecord:
-    return record(topics=[{"name": "orders.events", **said}])
+def build_topic_record(**fields: Any) -> DesignRecord:
+    return build_record(topics=[{"name": "orders.events", **fields}])
 
 
-def event(schema: str, kind: str = "com.example.order.placed.v1") -> DesignRecord:
-    return record(events=[{"name": "order.PLACED", "type": kind, "data_schema": schema}])
+def build_event_record(schema: str, kind: str = "com.example.order.placed.v1") -> DesignRecord:
+    return build_record(events=[{"name": "order.PLACED", "type": kind, "data_schema": schema}])
 
 
-def said(**told: DesignRecord) -> list[Said]:
+def check_first(**told: DesignRecord) -> list[FindingRow]:
     """Return the findings of the first record. The others are in force, except for slugs that begin with `draft`."""
-    known = [_facts(slug, each) for slug, each in told.items()]
-    found = check_across(Landscape.from_facts(known), known[0], next(iter(told.values())))
-    return [(f.code, f.severity, f.path, f.message, f.fix, [each.title for each in f.others]) for f in found]
+    all_facts = [_extract_facts(slug, design) for slug, design in told.items()]
+    findings = check_across(Landscape.from_facts(all_facts), all_facts[0], next(iter(told.values())))
+    return [(f.code, f.severity, f.path, f.message, f.fix, [other.title for other in f.others]) for f in findings]
 
 
-def _facts(slug: str, told: DesignRecord) -> Facts:
+def _extract_facts(slug: str, design: DesignRecord) -> Facts:
     return collect_facts(
-        told, Owner(slug.replace("_", "-"), "1.0", "draft" if slug.startswith("draft") else "approved")
+        design, Owner(slug.replace("_", "-"), "1.0", "draft" if slug.startswith("draft") else "approved")
     )
 
 
-CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
+CASES: list[tuple[dict[str, DesignRecord], list[FindingRow]]] = [
     (
         {
-            "own": record(calls("orders", "payments", retries=2)),
-            "above": record(calls("shop", "orders", retries=3)),
-            "draft_below": record(calls("payments", "ledger", retries=3)),
+            "own": build_record(build_contract("orders", "payments", retries=2)),
+            "above": build_record(build_contract("shop", "orders", retries=3)),
+            "draft_below": build_record(build_contract("payments", "ledger", retries=3)),
         },
         [
             (
@@ -91,12 +91,12 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
     ),
     (
         {
-            "own": record(
-                calls(
+            "own": build_record(
+                build_contract(
                     "orders", "payments", retries=1, environments=[{"environment": "eu", "retry": {"max_retries": 3}}]
                 )
             ),
-            "below": record(calls("payments", "ledger", retries=4)),
+            "below": build_record(build_contract("payments", "ledger", retries=4)),
         },
         [
             (
@@ -111,8 +111,8 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
     ),
     (
         {
-            "own": record(calls("shop", "orders", total=2_000)),
-            "below": record(calls("orders", "payments", total=7_500)),
+            "own": build_record(build_contract("shop", "orders", total=2_000)),
+            "below": build_record(build_contract("orders", "payments", total=7_500)),
         },
         [
             (
@@ -128,10 +128,10 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
     ),
     (
         {
-            "own": record(calls("payments", "ledger", total=7_500)),
-            "draft_open": record(calls("orders", "payments")),
-            "above": record(calls("shop", "orders", total=2_000)),
-            "app": record(calls("app", "orders", total=3_000)),
+            "own": build_record(build_contract("payments", "ledger", total=7_500)),
+            "draft_open": build_record(build_contract("orders", "payments")),
+            "above": build_record(build_contract("shop", "orders", total=2_000)),
+            "app": build_record(build_contract("app", "orders", total=3_000)),
         },
         [
             (
@@ -147,9 +147,9 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
     ),
     (
         {
-            "own": record(calls("orders", "stock")),
-            "one": record(calls("stock", "prices")),
-            "two": record(calls("prices", "orders")),
+            "own": build_record(build_contract("orders", "stock")),
+            "one": build_record(build_contract("stock", "prices")),
+            "two": build_record(build_contract("prices", "orders")),
         },
         [
             (
@@ -163,7 +163,7 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
         ],
     ),
     (
-        {"own": record(calls("orders", "stock"), calls("stock", "orders"))},
+        {"own": build_record(build_contract("orders", "stock"), build_contract("stock", "orders"))},
         [
             (
                 "chain-circle",
@@ -177,9 +177,9 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
     ),
     (
         {
-            "own": record(calls("shop", "orders"), criticality="critical"),
-            "middle": record(calls("orders", "payments"), criticality="high"),
-            "weak": record(calls("payments", "fraud"), criticality="low"),
+            "own": build_record(build_contract("shop", "orders"), criticality="critical"),
+            "middle": build_record(build_contract("orders", "payments"), criticality="high"),
+            "weak": build_record(build_contract("payments", "fraud"), criticality="low"),
         },
         [
             (
@@ -194,8 +194,8 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
     ),
     (
         {
-            "own": record(calls("orders", "fraud"), criticality="low"),
-            "strong": record(calls("shop", "orders"), criticality="high"),
+            "own": build_record(build_contract("orders", "fraud"), criticality="low"),
+            "strong": build_record(build_contract("shop", "orders"), criticality="high"),
         },
         [
             (
@@ -210,10 +210,10 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
     ),
     (
         {
-            "own": record(calls("orders", "payments", limit=600, accepts=1_200, shared=True)),
-            "app": record(calls("app", "payments", limit=500, accepts=9_000)),
-            "desk": record(calls("desk", "payments", limit=200)),
-            "apart": record(calls("batch", "payments", limit=5_000, shared=False)),
+            "own": build_record(build_contract("orders", "payments", limit=600, accepts=1_200, shared=True)),
+            "app": build_record(build_contract("app", "payments", limit=500, accepts=9_000)),
+            "desk": build_record(build_contract("desk", "payments", limit=200)),
+            "apart": build_record(build_contract("batch", "payments", limit=5_000, shared=False)),
         },
         [
             (
@@ -228,8 +228,8 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
     ),
     (
         {
-            "own": record(calls("orders", "payments", limit=600)),
-            "app": record(calls("app", "payments", limit=700, accepts=1_200)),
+            "own": build_record(build_contract("orders", "payments", limit=600)),
+            "app": build_record(build_contract("app", "payments", limit=700, accepts=1_200)),
         },
         [
             (
@@ -244,11 +244,11 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
     ),
     (
         {
-            "own": topic(broker="kafka", kind="topic", partitions=12, key="orderId", retention="P7D"),
-            "two": topic(broker="kafka", kind="queue", partitions=6, key="customerId", retention="PT168H"),
-            "three": topic(partitions=24, retention="P1D"),
-            "four": topic(broker="kafka", partitions=6),
-            "elsewhere": topic(broker="rabbit", partitions=1),
+            "own": build_topic_record(broker="kafka", kind="topic", partitions=12, key="orderId", retention="P7D"),
+            "two": build_topic_record(broker="kafka", kind="queue", partitions=6, key="customerId", retention="PT168H"),
+            "three": build_topic_record(partitions=24, retention="P1D"),
+            "four": build_topic_record(broker="kafka", partitions=6),
+            "elsewhere": build_topic_record(broker="rabbit", partitions=1),
         },
         [
             (
@@ -273,11 +273,11 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
     ),
     (
         {
-            "own": event('{"type": "object", "required": ["id"]}'),
-            "same": event('{"required":["id"],  "type":"object"}'),
-            "other": event('{"type": "object"}'),
-            "unread": event("{"),
-            "another": event('{"type": "array"}', "com.example.order.placed.v2"),
+            "own": build_event_record('{"type": "object", "required": ["id"]}'),
+            "same": build_event_record('{"required":["id"],  "type":"object"}'),
+            "other": build_event_record('{"type": "object"}'),
+            "unread": build_event_record("{"),
+            "another": build_event_record('{"type": "array"}', "com.example.order.placed.v2"),
         },
         [
             (
@@ -293,95 +293,114 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
 ]
 
 
-@pytest.mark.parametrize(("told", "expected"), CASES, ids=[expected[0][0] for _, expected in CASES])
-def test_a_rule_says_what_is_wrong_where_with_whom_and_how_to_mend_it(
-    told: dict[str, DesignRecord], expected: list[Said]
+@pytest.mark.parametrize(("by_slug", "expected"), CASES, ids=[expected[0][0] for _, expected in CASES])
+def test_rule_reports_message_path_fix_and_other_integrations(
+    by_slug: dict[str, DesignRecord], expected: list[FindingRow]
 ) -> None:
-    assert said(**told) == expected
+    assert check_first(**by_slug) == expected
 
 
-def test_every_rule_across_integrations_has_its_case_and_never_stops_a_submission() -> None:
+def test_every_cross_rule_has_a_case_and_is_a_warning() -> None:
     assert {expected[0][0] for _, expected in CASES} == {rule.code for rule in CROSS_RULES}
     assert {rule.severity for rule in CROSS_RULES} == {W}
     assert all(RULES[rule.code] is rule for rule in CROSS_RULES)
 
 
 SILENT = {
-    "two places that retry twice": (calls("a", "b", retries=2), calls("b", "c", retries=2)),
-    "the one that does not retry": (calls("a", "b", retries=0), calls("b", "c", retries=9)),
-    "a queue in between": (calls("a", "b", retries=9, protocol="amqp"), calls("b", "c", retries=9)),
-    "time enough": (calls("a", "b", total=9_000), calls("b", "c", total=9_000)),
-    "nothing bounds either": (calls("a", "b"), calls("b", "c")),
-    "a limit for each": (calls("a", "b", limit=9, accepts=10, shared=False), calls("c", "b", limit=9, shared=False)),
-    "a limit that is not stated": (calls("a", "b", accepts=1, shared=True), calls("c", "b", limit=9)),
+    "two places that retry twice": (build_contract("a", "b", retries=2), build_contract("b", "c", retries=2)),
+    "the one that does not retry": (build_contract("a", "b", retries=0), build_contract("b", "c", retries=9)),
+    "a queue in between": (build_contract("a", "b", retries=9, protocol="amqp"), build_contract("b", "c", retries=9)),
+    "time enough": (build_contract("a", "b", total=9_000), build_contract("b", "c", total=9_000)),
+    "nothing bounds either": (build_contract("a", "b"), build_contract("b", "c")),
+    "a limit for each": (
+        build_contract("a", "b", limit=9, accepts=10, shared=False),
+        build_contract("c", "b", limit=9, shared=False),
+    ),
+    "a limit that is not stated": (build_contract("a", "b", accepts=1, shared=True), build_contract("c", "b", limit=9)),
 }
 
 
 @pytest.mark.parametrize("pair", SILENT.values(), ids=list(SILENT))
-def test_what_is_in_order_is_not_mentioned(pair: tuple[dict[str, Any], dict[str, Any]]) -> None:
+def test_compatible_contracts_have_no_findings(pair: tuple[dict[str, Any], dict[str, Any]]) -> None:
     first, second = pair
-    assert said(own=record(first), other=record(second)) == []
+    assert check_first(own=build_record(first), other=build_record(second)) == []
 
 
-def test_one_step_between_criticalities_is_no_news() -> None:
+def test_adjacent_criticalities_have_no_finding() -> None:
     assert (
-        said(own=record(calls("a", "b"), criticality="critical"), other=record(calls("b", "c"), criticality="high"))
+        check_first(
+            own=build_record(build_contract("a", "b"), criticality="critical"),
+            other=build_record(build_contract("b", "c"), criticality="high"),
+        )
         == []
     )
-    assert said(own=record(calls("a", "b"), criticality="low"), other=record(calls("b", "c"))) == []
+    assert (
+        check_first(
+            own=build_record(build_contract("a", "b"), criticality="low"), other=build_record(build_contract("b", "c"))
+        )
+        == []
+    )
 
 
-def test_numbers_are_said_to_be_the_least_where_not_all_was_looked_at() -> None:
-    told = {"own": record(calls("a", "b", retries=4)), "below": record(calls("b", "c", retries=4))}
-    known = [_facts(slug, each) for slug, each in told.items()]
-    [found] = check_across(Landscape.from_facts(known, is_complete=False), known[0], told["own"])
-    assert found.message == "5 attempts × 5 = at least 25 calls reach c at worst: a → b → c."
+def test_numbers_are_lower_bounds_if_the_landscape_is_incomplete() -> None:
+    by_slug = {
+        "own": build_record(build_contract("a", "b", retries=4)),
+        "below": build_record(build_contract("b", "c", retries=4)),
+    }
+    all_facts = [_extract_facts(slug, design) for slug, design in by_slug.items()]
+    [finding] = check_across(Landscape.from_facts(all_facts, is_complete=False), all_facts[0], by_slug["own"])
+    assert finding.message == "5 attempts × 5 = at least 25 calls reach c at worst: a → b → c."
 
 
-def test_only_so_many_others_are_named() -> None:
-    own = topic(partitions=12)
-    known = [_facts("own", own), *(_facts(f"other-{n}", topic(partitions=6)) for n in range(30))]
-    [found] = check_across(Landscape.from_facts(known), known[0], own)
-    assert found.message == "orders.events has 12 partitions here, 6 in other-0, other-1, other-2 and 27 others."
-    assert len(found.others) == MAX_OTHERS
-
-
-def test_a_survey_tells_each_thing_once() -> None:
-    known = [
-        _facts("shop", record(calls("shop", "orders", retries=3, total=1_000))),
-        _facts("orders", record(calls("orders", "payments", retries=3, total=5_000), criticality="critical")),
-        _facts("ledger", record(calls("payments", "ledger", retries=3), criticality="low")),
-        _facts("here", topic(partitions=12)),
-        _facts("there", topic(partitions=6)),
-        _facts("yonder", topic(partitions=6)),
+def test_number_of_named_integrations_is_limited() -> None:
+    design = build_topic_record(partitions=12)
+    all_facts = [
+        _extract_facts("own", design),
+        *(_extract_facts(f"other-{n}", build_topic_record(partitions=6)) for n in range(30)),
     ]
-    seen = survey(known)
-    assert [(each.finding.code, each.slug, [o.integration for o in each.finding.others]) for each in seen] == [
+    [finding] = check_across(Landscape.from_facts(all_facts), all_facts[0], design)
+    assert finding.message == "orders.events has 12 partitions here, 6 in other-0, other-1, other-2 and 27 others."
+    assert len(finding.others) == MAX_OTHERS
+
+
+def test_survey_reports_each_problem_once() -> None:
+    all_facts = [
+        _extract_facts("shop", build_record(build_contract("shop", "orders", retries=3, total=1_000))),
+        _extract_facts(
+            "orders", build_record(build_contract("orders", "payments", retries=3, total=5_000), criticality="critical")
+        ),
+        _extract_facts("ledger", build_record(build_contract("payments", "ledger", retries=3), criticality="low")),
+        _extract_facts("here", build_topic_record(partitions=12)),
+        _extract_facts("there", build_topic_record(partitions=6)),
+        _extract_facts("yonder", build_topic_record(partitions=6)),
+    ]
+    entries = survey(all_facts)
+    assert [(entry.finding.code, entry.slug, [o.integration for o in entry.finding.others]) for entry in entries] == [
         ("chain-budget", "shop", ["orders"]),
         ("chain-retries", "shop", ["orders", "ledger"]),
         ("critical-on-low", "orders", ["ledger"]),
         ("topic-differs", "here", ["there", "yonder"]),
     ]
-    assert {each.finding.code for each in seen}.isdisjoint(MIRRORS)
+    assert {entry.finding.code for entry in entries}.isdisjoint(MIRRORS)
 
 
 @given(st.lists(records(), min_size=1, max_size=4))
-def test_any_records_can_be_compared_and_every_finding_points_at_a_field(drawn: list[DesignRecord]) -> None:
-    known = [collect_facts(each, Owner(f"i-{place}", "0.1", "draft")) for place, each in enumerate(drawn)]
-    landscape = Landscape.from_facts(known)
-    for own, each in zip(known, drawn, strict=True):
-        for finding in check_across(landscape, own, each):
-            pointers.resolve(each, finding.path)
+def test_findings_of_any_records_point_at_fields(designs: list[DesignRecord]) -> None:
+    all_facts = [collect_facts(design, Owner(f"i-{place}", "0.1", "draft")) for place, design in enumerate(designs)]
+    landscape = Landscape.from_facts(all_facts)
+    for design_facts, design in zip(all_facts, designs, strict=True):
+        for finding in check_across(landscape, design_facts, design):
+            pointers.resolve(design, finding.path)
             assert finding.severity != Severity.ERROR
             assert finding.message
             assert finding.fix
             for other in finding.others:
-                assert other.integration != own.owner.slug
-                pointers.resolve(drawn[int(other.integration.removeprefix("i-"))], other.path)
-    survey(known)
+                assert other.integration != design_facts.owner.slug
+                pointers.resolve(designs[int(other.integration.removeprefix("i-"))], other.path)
+    survey(all_facts)
 
 
-def test_a_finding_without_others_is_what_it_was() -> None:
+def test_finding_has_no_others_by_default_and_others_have_titles() -> None:
     assert Finding("a", W, "", "", "").others == ()
     assert RelatedPlace("orders-to-stock", "0.2", "in_review", "").title == "in review, 0.2 of orders-to-stock"
     assert copy.copy(RelatedPlace("a", "1.2", "approved", "")).title == "1.2 of a"

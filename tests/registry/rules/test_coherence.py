@@ -8,13 +8,13 @@ from registry.record.findings import Finding
 from registry.rules import CROSS_RULES, RULES
 from registry.rules.completeness import REQUIREMENTS
 
-from .sample import findings_of
+from .sample import list_findings
 
 WITHOUT_DATA = (
     '{"specversion": "1.0", "id": "1", "source": "https://payments.example.com/payments", '
     '"type": "com.example.payments.payment.captured"}'
 )
-SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
+CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
     (
         {"overview.purpose": "Take\u200b money."},
         [
@@ -1989,18 +1989,16 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
 ]
 
 
-@pytest.mark.parametrize(("changes", "said"), SPOILED, ids=[said[0][0] for _, said in SPOILED])
-def test_a_rule_says_what_is_wrong_where_and_how_to_mend_it(
-    changes: dict[str, Any], said: list[tuple[str, str, str, str]]
-) -> None:
-    code = said[0][0]
+@pytest.mark.parametrize(("changes", "expected"), CASES, ids=[expected[0][0] for _, expected in CASES])
+def test_rule_reports_message_path_and_fix(changes: dict[str, Any], expected: list[tuple[str, str, str, str]]) -> None:
+    code = expected[0][0]
     severity = RULES[code].severity
-    assert findings_of(code, changes) == [
-        Finding(code, severity, path, message, fix) for code, path, message, fix in said
+    assert list_findings(code, changes) == [
+        Finding(code, severity, path, message, fix) for code, path, message, fix in expected
     ]
-    assert findings_of(code, {}) == []
+    assert list_findings(code, {}) == []
 
 
 def test_every_rule_has_its_case() -> None:
     of_one_record = set(RULES) - {rule.code for rule in CROSS_RULES}
-    assert {said[0][0] for _, said in SPOILED} | {needed.code for needed in REQUIREMENTS} == of_one_record
+    assert {expected[0][0] for _, expected in CASES} | {needed.code for needed in REQUIREMENTS} == of_one_record

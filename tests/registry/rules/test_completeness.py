@@ -9,7 +9,7 @@ from registry.record.findings import Finding, Severity
 from registry.rules import RULES, check
 from registry.rules.completeness import CRITICALITIES, REQUIREMENTS, Requirement
 
-from .sample import SAMPLE, findings_of, spoiled
+from .sample import SAMPLE, edit_sample, list_findings
 
 EMPTY: dict[str, dict[str, Any]] = {
     "grpc": {"contracts.0.protocol": "grpc"},
@@ -56,25 +56,25 @@ WHERE = {
 LETTERS = {Severity.ERROR: "E", Severity.WARNING: "W", Severity.HINT: "H"}
 
 
-def severities(needed: Requirement, criticality: str) -> str:
+def list_severities(needed: Requirement, criticality: str) -> str:
     """Return the severities as letters, if all fields of a table row are missing at this criticality."""
     where = WHERE[needed.part.__name__]
     changes = {"overview.criticality": criticality} | EMPTY[WITH_PROTOCOL.get(needed.code, "rest")]
     changes |= {f"{where}.{name}" if where else name: None for name in needed.fields}
-    return "".join(LETTERS[finding.severity] for finding in findings_of(needed.code, changes))
+    return "".join(LETTERS[finding.severity] for finding in list_findings(needed.code, changes))
 
 
 @pytest.mark.parametrize("needed", REQUIREMENTS, ids=lambda needed: needed.code)
-def test_what_is_left_out_is_found_as_severe_as_the_table_says(needed: Requirement) -> None:
+def test_missing_field_has_the_severity_in_the_table(needed: Requirement) -> None:
     if needed.code == "criticality-missing":
-        assert severities(needed, "low") == "E"
+        assert list_severities(needed, "low") == "E"
         return
     for criticality, letter in zip(CRITICALITIES, needed.levels, strict=True):
-        assert severities(needed, criticality) == letter.replace("-", "") * len(needed.fields)
+        assert list_severities(needed, criticality) == letter.replace("-", "") * len(needed.fields)
 
 
 def test_the_finding_names_the_field_and_shows_an_example() -> None:
-    assert findings_of("rto-missing", {"sla.rto": None}) == [
+    assert list_findings("rto-missing", {"sla.rto": None}) == [
         Finding(
             "rto-missing",
             Severity.ERROR,
@@ -83,7 +83,7 @@ def test_the_finding_names_the_field_and_shows_an_example() -> None:
             "Recovery time objective: the maximum time until service is restored. For example: PT15M.",
         )
     ]
-    assert findings_of("topics-missing", {"topics": []}) == [
+    assert list_findings("topics-missing", {"topics": []}) == [
         Finding(
             "topics-missing",
             Severity.ERROR,
@@ -94,12 +94,12 @@ def test_the_finding_names_the_field_and_shows_an_example() -> None:
     ]
 
 
-def codes(document: dict[str, Any], severity: Severity) -> set[str]:
+def list_codes(document: dict[str, Any], severity: Severity) -> set[str]:
     return {finding.code for finding in check(documents.parse(document)) if finding.severity == severity}
 
 
-def test_an_empty_record_is_asked_only_for_what_every_record_needs() -> None:
-    assert codes({}, Severity.ERROR) == {"type-missing", "criticality-missing", "purpose-missing", "side-missing"}
+def test_empty_record_needs_only_the_common_fields() -> None:
+    assert list_codes({}, Severity.ERROR) == {"type-missing", "criticality-missing", "purpose-missing", "side-missing"}
 
 
 @pytest.mark.parametrize(
@@ -117,11 +117,11 @@ def test_an_empty_record_is_asked_only_for_what_every_record_needs() -> None:
 def test_each_type_needs_its_own_sections(kind: str, sections: set[str]) -> None:
     bare = {"overview": SAMPLE["overview"] | {"type": kind, "criticality": "high"}, "parties": SAMPLE["parties"]}
     by_criticality = {"rto-missing", "rpo-missing", "scenarios-missing", "metrics-missing", "alert-routes-missing"}
-    assert codes(bare, Severity.ERROR) - by_criticality == sections
+    assert list_codes(bare, Severity.ERROR) - by_criticality == sections
 
 
 def test_a_call_needs_all_four_policies() -> None:
-    assert codes(spoiled({"contracts.0.policy": None}), Severity.ERROR) == {
+    assert list_codes(edit_sample({"contracts.0.policy": None}), Severity.ERROR) == {
         "retry-missing",
         "breaker-missing",
         "breaker-alert-missing",
@@ -131,13 +131,13 @@ def test_a_call_needs_all_four_policies() -> None:
 
 
 def test_a_dead_letter_queue_needs_no_dead_letters_of_its_own() -> None:
-    assert findings_of("dead-letter-missing", {}) == []
-    assert [finding.path for finding in findings_of("dead-letter-missing", {"topics.0.dead_letter": None})] == [
+    assert list_findings("dead-letter-missing", {}) == []
+    assert [finding.path for finding in list_findings("dead-letter-missing", {"topics.0.dead_letter": None})] == [
         "topics[payments.events].dead_letter"
     ]
 
 
-def test_a_completeness_rule_explains_when_it_is_asked_for() -> None:
+def test_completeness_rule_explains_when_it_applies() -> None:
     assert RULES["topics-missing"].severity == Severity.ERROR
     assert (
         "Applies to integrations that are asynchronous or bidirectional, only for integrations that use more than"
@@ -147,9 +147,9 @@ def test_a_completeness_rule_explains_when_it_is_asked_for() -> None:
     assert "a warning for medium, a suggestion for low integrations." in RULES["rto-missing"].help
 
 
-def test_a_websocket_alone_needs_no_topics_for_its_frames_are_its_events() -> None:
+def test_websocket_only_integration_needs_no_topics() -> None:
     socket = {"overview": {"type": "bidirectional"}, "contracts": [{"name": "a", "protocol": "websocket"}]}
-    wanted = {"events-missing", "topics-missing", "ordering-missing"}
-    assert not {each.code for each in check(documents.parse(socket))} & wanted
+    event_codes = {"events-missing", "topics-missing", "ordering-missing"}
+    assert not {finding.code for finding in check(documents.parse(socket))} & event_codes
     with_calls = socket | {"contracts": [*socket["contracts"], {"name": "b", "protocol": "rest"}]}
-    assert {each.code for each in check(documents.parse(with_calls))} >= wanted
+    assert {finding.code for finding in check(documents.parse(with_calls))} >= event_codes

@@ -16,5 +16,5 @@ from registry.rules.retry import _may_repeat_completed_call
         ({"max_retries": 0, "retry_on_statuses": (500,)}, False),
     ],
 )
-def test_only_a_plain_refusal_leaves_no_doubt(retry: dict[str, object], doubtful: bool) -> None:
+def test_only_retries_on_429_cannot_repeat_a_call(retry: dict[str, object], doubtful: bool) -> None:
     assert _may_repeat_completed_call(Retry.model_validate(retry)) is doubtful

@@ -8,11 +8,11 @@ from registry.record.findings import InvalidRecord
 from registry.rules import house
 from tests import landscape
 
-RECORD = documents.parse(landscape.document(sla={"rto": "PT1H"}))
+RECORD = documents.parse(landscape.build_document(sla={"rto": "PT1H"}))
 API = "contracts[payments-api]"
 
 
-def rules(rule):
+def parse_rule(rule):
     return read_house_rules(f"rules:\n- {{id: ours, {rule}}}")
 
 
@@ -36,7 +36,7 @@ def rules(rule):
     ],
 )
 def test_a_rule_names_the_fields_that_break_it(rule, paths):
-    assert [each.path for each in house.check(RECORD, rules(rule))] == paths
+    assert [finding.path for finding in house.check(RECORD, parse_rule(rule))] == paths
 
 
 @pytest.mark.parametrize(
@@ -50,4 +50,4 @@ def test_a_rule_names_the_fields_that_break_it(rule, paths):
 )
 def test_a_mistyped_rule_is_refused_instead_of_never_applying(rule, message):
     with pytest.raises(InvalidRecord, match=f"line 2: .*{message}"):
-        rules(rule)
+        parse_rule(rule)

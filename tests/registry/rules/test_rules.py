@@ -24,18 +24,18 @@ def test_any_record_can_be_checked_and_every_finding_points_at_a_field(record: D
     assert len(set(findings)) == len(findings)
 
 
-def test_a_sound_record_has_no_findings() -> None:
+def test_valid_record_has_no_findings() -> None:
     assert check(documents.parse(SAMPLE), CATALOG) == []
 
 
 @pytest.mark.parametrize("rule", RULES.values(), ids=list(RULES))
 def test_every_rule_is_explained(rule: object) -> None:
-    [found] = [each for each in RULES.values() if each is rule]
-    assert documents.parse({"contracts": [{"name": found.code}]})  # a code must be a slug, because it is part of a URL
-    assert 40 < len(found.help) < 1_500
-    assert "\n\n" in found.help
-    assert "\n" not in found.help.replace("\n\n", "")
-    assert 5 < len(found.title) < 90
+    [entry] = [candidate for candidate in RULES.values() if candidate is rule]
+    assert documents.parse({"contracts": [{"name": entry.code}]})  # a code must be a slug, because it is part of a URL
+    assert 40 < len(entry.help) < 1_500
+    assert "\n\n" in entry.help
+    assert "\n" not in entry.help.replace("\n\n", "")
+    assert 5 < len(entry.title) < 90
 
 
 def test_findings_are_counted_by_severity() -> None:
@@ -43,14 +43,14 @@ def test_findings_are_counted_by_severity() -> None:
     assert count_by_severity(errors) == {Severity.ERROR: 2, Severity.WARNING: 0, Severity.HINT: 0}
 
 
-def test_the_catalog_is_asked_only_where_there_is_one() -> None:
+def test_catalog_rules_run_only_with_a_catalog() -> None:
     assert check(documents.parse(SAMPLE)) == []
     codes = {finding.code for finding in check(documents.parse(SAMPLE), Catalog())}
     assert codes == {"system-unknown", "team-unknown", "environment-unknown"}
 
 
 @pytest.mark.large_input
-def test_a_big_record_is_checked_at_once() -> None:
+def test_large_record_is_checked_within_limits() -> None:
     contract, topic, event = SAMPLE["contracts"][0], SAMPLE["topics"][0], SAMPLE["events"][0]
     big = documents.parse(
         SAMPLE

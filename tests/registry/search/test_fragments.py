@@ -5,13 +5,13 @@ import pytest
 from registry.search import fragments, question
 
 
-def shown(text: str, asked: str, width: int = 0) -> str:
-    found = fragments.match(text, question.parse(asked).terms)
-    return "".join(f"[{part}]" if hit else part for part, hit in fragments.highlight(text, found.spans, width=width))
+def highlight(text: str, query: str, width: int = 0) -> str:
+    match = fragments.match(text, question.parse(query).terms)
+    return "".join(f"[{part}]" if hit else part for part, hit in fragments.highlight(text, match.spans, width=width))
 
 
 @pytest.mark.parametrize(
-    ("text", "asked", "expected"),
+    ("text", "query", "expected"),
     [
         ("POST /payments/{paymentId}", "payment", "POST /[payments]/{[payment]Id}"),
         ("VALIDATION_ERROR", "error validation", "[VALIDATION]_[ERROR]"),
@@ -24,18 +24,18 @@ def shown(text: str, asked: str, width: int = 0) -> str:
         ("nothing", "payment", "nothing"),
     ],
 )
-def test_what_was_found_is_marked(text: str, asked: str, expected: str) -> None:
-    assert shown(text, asked) == expected
+def test_matches_are_highlighted(text: str, query: str, expected: str) -> None:
+    assert highlight(text, query) == expected
 
 
-def test_a_long_text_is_cut_around_what_was_found() -> None:
+def test_long_text_is_cut_around_the_match() -> None:
     text = "word " * 200 + "refund the customer " + "word " * 200
-    cut = shown(text, "refund", width=80)
+    cut = highlight(text, "refund", width=80)
     assert cut.startswith("…word")
     assert "[refund] the customer" in cut
     assert cut.endswith("word…")
     assert len(cut) < 90
 
 
-def test_a_text_without_spaces_is_cut_all_the_same() -> None:
-    assert len(shown("x" * 10_000, "payment", width=80)) < 90
+def test_text_without_spaces_is_also_cut() -> None:
+    assert len(highlight("x" * 10_000, "payment", width=80)) < 90

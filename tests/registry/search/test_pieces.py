@@ -17,13 +17,13 @@ SCHEMA = """
 """
 
 
-def of(**sections: object) -> dict[str, pieces.Piece]:
-    record = documents.parse(landscape.document(**sections))
-    return {each.pointer: each for each in pieces.iter_pieces("Orders to payments", "orders-to-payments", record)}
+def extract_pieces(**sections: object) -> dict[str, pieces.Piece]:
+    record = documents.parse(landscape.build_document(**sections))
+    return {piece.pointer: piece for piece in pieces.iter_pieces("Orders to payments", "orders-to-payments", record)}
 
 
-def test_each_kind_is_found_where_it_stands() -> None:
-    found = of(
+def test_each_piece_has_its_kind_title_and_anchor() -> None:
+    by_pointer = extract_pieces(
         events=[{"name": "order.PLACED", "type": "com.example.order.placed.v1"}],
         topics=[{"name": "orders.events"}],
         saga={"steps": [{"name": "Reserve", "compensation": "Release it"}]},
@@ -33,7 +33,7 @@ def test_each_kind_is_found_where_it_stands() -> None:
             "alert_routes": [{"condition": "Breaker open", "channel": "slack"}],
         },
     )
-    assert {pointer: (each.kind, each.title, each.anchor) for pointer, each in found.items()} == {
+    assert {pointer: (piece.kind, piece.title, piece.anchor) for pointer, piece in by_pointer.items()} == {
         "": ("integration", "Orders to payments", ""),
         "contracts[payments-api]": ("contract", "payments-api", "contract-1"),
         "contracts[payments-api].operations[create-payment]": (
@@ -53,11 +53,11 @@ def test_each_kind_is_found_where_it_stands() -> None:
         "monitoring.metrics[orders_error_rate]": ("alert", "orders_error_rate", "metric-1"),
         "monitoring.alert_routes[Breaker open by slack]": ("alert", "Breaker open", "alert-route-1"),
     }
-    assert [(each.label, each.anchor, each.text) for each in found["saga"].lines] == [
+    assert [(line.label, line.anchor, line.text) for line in by_pointer["saga"].lines] == [
         ("Name", "saga-step-1", "Reserve"),
         ("Compensation", "saga-step-1", "Release it"),
     ]
-    assert [(each.label, each.anchor, each.text) for each in found[""].lines] == [
+    assert [(line.label, line.anchor, line.text) for line in by_pointer[""].lines] == [
         ("Project", "overview", "Checkout renewal"),
         ("Type", "overview", "Synchronous"),
         ("Criticality", "overview", "Low"),
@@ -73,7 +73,7 @@ def test_each_kind_is_found_where_it_stands() -> None:
     ]
 
 
-def test_a_schema_is_found_by_what_it_names_not_by_its_grammar() -> None:
+def test_schema_is_indexed_by_names_not_keywords() -> None:
     assert (
         pieces.extract_json_words(SCHEMA, is_schema=True)
         == "A payment · amount · In cents. · method · ideal · card · lines · sku"
@@ -84,22 +84,22 @@ def test_a_schema_is_found_by_what_it_names_not_by_its_grammar() -> None:
 
 
 @pytest.mark.parametrize("text", ["", "{", "[" * 5_000, '{"a": 1e999}', "\ud800", "null", "[]", '"x"', "{}" * 3])
-def test_a_schema_that_is_none_breaks_nothing(text: str) -> None:
+def test_invalid_schema_does_not_break_indexing(text: str) -> None:
     assert isinstance(pieces.extract_json_words(text, is_schema=True), str)
 
 
 def test_every_text_of_a_real_record_is_found() -> None:
     for story in files.load_stories():
         record = documents.parse(story.steps[-1].document)
-        held = set(" ".join(each.vector for each in pieces.build_rows(story.name, story.slug, record)).split())
-        plain = {each.strip("'").partition("'")[0] for each in held}
+        lexemes = set(" ".join(row.vector for row in pieces.build_rows(story.name, story.slug, record)).split())
+        indexed_words = {lexeme.strip("'").partition("'")[0] for lexeme in lexemes}
         for pointer, part in walk(record):
-            for name in texts(part) if "policy" not in pointer else ():
+            for name in list_text_fields(part) if "policy" not in pointer else ():
                 for word in words.tokenize(getattr(part, name)):
-                    assert word in plain, (story.slug, pointer, name, word)
+                    assert word in indexed_words, (story.slug, pointer, name, word)
 
 
-def texts(part: Part) -> list[str]:
+def list_text_fields(part: Part) -> list[str]:
     """Return the names of plain text fields."""
     return [
         name
@@ -108,22 +108,22 @@ def texts(part: Part) -> list[str]:
     ]
 
 
-def test_a_piece_is_where_its_pointer_says() -> None:
+def test_every_piece_pointer_resolves() -> None:
     for story in files.load_stories():
         record = documents.parse(story.steps[-1].document)
-        for each in pieces.iter_pieces(story.name, story.slug, record):
-            if each.pointer:
-                assert resolve(record, each.pointer) is not None
+        for piece in pieces.iter_pieces(story.name, story.slug, record):
+            if piece.pointer:
+                assert resolve(record, piece.pointer) is not None
 
 
-def test_an_endless_record_gives_a_bounded_number_of_pieces() -> None:
+def test_huge_record_gives_a_bounded_number_of_pieces() -> None:
     errors = [{"status": str(status)} for status in range(400, 600)]
     contracts = [{"name": f"c-{n}", "errors": errors} for n in range(50)]
     assert len(pieces.build_rows("x", "x", documents.parse({"contracts": contracts}))) == pieces.MAX_PIECES
 
 
 def test_the_same_record_gives_the_same_rows() -> None:
-    record = documents.parse(landscape.document())
+    record = documents.parse(landscape.build_document())
     assert pieces.build_rows("x", "x", record) == pieces.build_rows("x", "x", record)
     assert (
         pieces.build_rows("x", "x", DesignRecord())[0].digest != pieces.build_rows("y", "x", DesignRecord())[0].digest

@@ -8,12 +8,12 @@ from registry.search import question
 from registry.search.question import Term
 
 
-def terms(text: str) -> list[str]:
-    return [" ".join(each.words) + ("" if each.is_whole else "*") for each in question.parse(text).terms]
+def parse_terms(text: str) -> list[str]:
+    return [" ".join(term.words) + ("" if term.is_whole else "*") for term in question.parse(text).terms]
 
 
 @pytest.mark.parametrize(
-    ("text", "found"),
+    ("text", "expected"),
     [
         ("payment", ["payment*"]),
         ("orders  retry", ["orders*", "retry*"]),
@@ -32,43 +32,43 @@ def terms(text: str) -> list[str]:
         (" ".join("abcdefghijklmnop"), list("abcdefghij")),
     ],
 )
-def test_words_and_phrases(text: str, found: list[str]) -> None:
-    assert terms(text) == found
+def test_words_and_phrases_are_parsed(text: str, expected: list[str]) -> None:
+    assert parse_terms(text) == expected
 
 
-def test_what_must_not_be_there_is_meant_word_for_word() -> None:
-    asked = question.parse('orders -staging -"dead letter" -in-depth')
-    assert [each.text for each in asked.terms] == ["orders"]
-    assert asked.without == (
+def test_excluded_terms_match_whole_words() -> None:
+    query = question.parse('orders -staging -"dead letter" -in-depth')
+    assert [term.text for term in query.terms] == ["orders"]
+    assert query.without == (
         Term("staging", (("staging",),), is_whole=True),
         Term("dead letter", (("dead", "letter"),), is_whole=True),
         Term("in-depth", (("in", "depth"),), is_whole=True),
     )
 
 
-def test_filters_narrow() -> None:
-    asked = question.parse(
+def test_filters_are_parsed() -> None:
+    query = question.parse(
         "in:contracts in:topic type:file-based -criticality:low team:checkout system:order-service x"
     )
-    assert asked.kinds == ("contract", "topic")
-    assert asked.marks == ("@type=file_based", "@team=checkout", "@system=order-service")
-    assert asked.without_marks == ("@criticality=low",)
-    assert asked.problems == ()
+    assert query.kinds == ("contract", "topic")
+    assert query.marks == ("@type=file_based", "@team=checkout", "@system=order-service")
+    assert query.without_marks == ("@criticality=low",)
+    assert query.problems == ()
 
 
 @pytest.mark.parametrize(
     "text",
     ["in:nothing", "type:magic", "criticality:", "team:it's", 'team:"a b"', "-in:contracts", f"team:{'x' * 200}"],
 )
-def test_a_filter_that_is_none_is_told_and_left_out(text: str) -> None:
-    asked = question.parse(f"{text} orders")
-    assert (asked.kinds, asked.marks, asked.without_marks) == ((), (), ())
-    assert len(asked.problems) == (0 if text == "criticality:" else 1)
-    assert "orders" in [each.text for each in asked.terms]
+def test_invalid_filter_is_reported_and_ignored(text: str) -> None:
+    query = question.parse(f"{text} orders")
+    assert (query.kinds, query.marks, query.without_marks) == ((), (), ())
+    assert len(query.problems) == (0 if text == "criticality:" else 1)
+    assert "orders" in [term.text for term in query.terms]
 
 
 @given(st.text())
-def test_any_text_is_a_question(text: str) -> None:
-    asked = question.parse(text)
-    for each in (*asked.terms, *asked.without):
-        assert all(word.isalnum() for word in each.words)
+def test_any_text_can_be_parsed(text: str) -> None:
+    query = question.parse(text)
+    for term in (*query.terms, *query.without):
+        assert all(word.isalnum() for word in term.words)

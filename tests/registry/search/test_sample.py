@@ -8,14 +8,14 @@ from registry.search import finder, question
 
 
 def test_the_results_do_not_depend_on_the_sample(approved, ann, as_owner):
-    def results():
+    def run_searches():
         return [
-            finder.find(question.parse(each), by=ann).groups
-            for each in ("payment", f"criticality:{approved.criticality}", "order -team")
+            finder.find(question.parse(text), by=ann).groups
+            for text in ("payment", f"criticality:{approved.criticality}", "order -team")
         ]
 
     SearchEntry.objects.update(id=(F("id") + 10**6) * SAMPLE_STEP)
-    all_in_sample = results()
+    all_in_sample = run_searches()
     SearchEntry.objects.update(id=F("id") + 1)
     assert list(map(bool, all_in_sample)) == [True] * 3
-    assert results() == all_in_sample
+    assert run_searches() == all_in_sample

@@ -8,7 +8,7 @@ from registry.search import words
 
 
 @pytest.mark.parametrize(
-    ("text", "found"),
+    ("text", "expected"),
     [
         ("payments-api", "payments api"),
         ("createPayment", "create payment"),
@@ -25,11 +25,11 @@ from registry.search import words
         ("x" * 500, "x" * 60),
     ],
 )
-def test_words_are_small_bare_and_taken_apart(text: str, found: str) -> None:
-    assert " ".join(words.tokenize(text)) == found
+def test_words_are_lowercased_unaccented_and_split(text: str, expected: str) -> None:
+    assert " ".join(words.tokenize(text)) == expected
 
 
-def test_a_vector_tells_where_each_word_stands() -> None:
+def test_vector_records_word_positions() -> None:
     assert words.build_vector("POST /payments", ["createPayment"], context="Orders", marks=["@in=operation"]) == (
         "'post':1A '^post':1A 'payments':2A '^payments':2A 'create':13 'payment':14 '+createpayment':13 '~orders':25"
         " '=post payments' '@in=operation'"
@@ -37,7 +37,7 @@ def test_a_vector_tells_where_each_word_stands() -> None:
 
 
 @given(st.text(), st.lists(st.text()))
-def test_no_text_makes_a_sign_of_a_vector(title: str, texts: list[str]) -> None:
+def test_text_cannot_inject_vector_syntax(title: str, texts: list[str]) -> None:
     vector = words.build_vector(title, texts, context=title)
     assert "@" not in vector
     assert "\\" not in vector
@@ -50,7 +50,7 @@ def test_a_long_text_is_found_by_its_beginning_only() -> None:
     assert "'w9000':" not in vector
 
 
-def test_words_worth_knowing_are_of_letters_alone() -> None:
+def test_known_words_contain_only_letters() -> None:
     assert words.extract_dictionary_words(
         words.build_vector("POST /payments pay_1", ["a1b2c3d4 reconciliation"], context="Orders")
     ) == [

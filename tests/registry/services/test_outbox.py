@@ -21,7 +21,7 @@ LETTER = {"to": "ann@example.com", "subject": "Hello", "text": "Text"}
 
 
 @pytest.mark.django_db
-def test_mail_is_delivered_once_to_each() -> None:
+def test_mail_is_delivered_once_per_recipient() -> None:
     outbox.put("mail", LETTER, {**LETTER, "to": "zoe@example.com"})
     assert outbox.deliver() == 2
     assert [message.to for message in mail.outbox] == [["ann@example.com"], ["zoe@example.com"]]
@@ -30,19 +30,19 @@ def test_mail_is_delivered_once_to_each() -> None:
 
 
 @pytest.mark.django_db
-def test_a_release_is_hinted_at_to_whoever_listens() -> None:
+def test_release_hint_is_published_to_subscribers() -> None:
     with redis.Redis.from_url(settings.REDIS_URL) as client, client.pubsub() as listening:
         listening.subscribe(CHANNEL)
         listening.get_message(timeout=5)
         outbox.put("release.published", {"environment": "staging", "integration": "orders", "number": 7})
         deliver_outbox()
-        told = listening.get_message(timeout=5)
-    assert told is not None
-    assert json.loads(told["data"]) == {"environment": "staging", "integration": "orders", "number": 7}
+        message = listening.get_message(timeout=5)
+    assert message is not None
+    assert json.loads(message["data"]) == {"environment": "staging", "integration": "orders", "number": 7}
 
 
 @pytest.mark.django_db
-def test_what_could_not_be_delivered_is_tried_again_later_and_longer(settings: Any) -> None:
+def test_failed_delivery_is_retried_with_backoff(settings: Any) -> None:
     settings.REDIS_URL = "unix:///nowhere.sock"
     outbox.put("release.published", {"number": 1})
     outbox.put("mail", LETTER)
@@ -61,26 +61,26 @@ def test_what_could_not_be_delivered_is_tried_again_later_and_longer(settings: A
 
 
 @pytest.mark.django_db
-def test_waits_end_at_an_hour() -> None:
+def test_backoff_is_capped() -> None:
     now = timezone.now()
     assert outbox._compute_next_attempt(now, 10_000) == now + timedelta(hours=1)
 
 
 @pytest.mark.django_db
-def test_what_was_decided_in_vain_never_leaves() -> None:
+def test_message_of_a_rolled_back_transaction_is_not_sent() -> None:
     with pytest.raises(ZeroDivisionError):
         _decide_and_fail()
     assert not OutboxMessage.objects.exists()
 
 
 @pytest.mark.django_db
-def test_nobody_carries_an_unknown_kind() -> None:
+def test_unknown_kind_is_refused() -> None:
     with pytest.raises(ValueError, match="no one carries pigeon"):
         outbox.put("pigeon", {})
 
 
 @pytest.mark.django_db
-def test_a_bell_that_cannot_be_rung_stops_nothing(
+def test_unreachable_task_broker_does_not_block_a_commit(
     settings: Any, django_capture_on_commit_callbacks: Callable[..., Any]
 ) -> None:
     settings.CELERY_BROKER_URL = "redis+socket:///nowhere.sock"
@@ -100,7 +100,7 @@ def _decide_and_fail() -> None:
 
 
 @pytest.mark.django_db
-def test_what_arrived_long_ago_is_forgotten_and_nothing_else() -> None:
+def test_only_old_delivered_messages_are_pruned() -> None:
     outbox.put("mail", *[LETTER] * 5)
     old = timezone.now() - timedelta(days=31)
     keys = list(OutboxMessage.objects.order_by("id").values_list("pk", flat=True))

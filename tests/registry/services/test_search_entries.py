@@ -15,28 +15,28 @@ from registry.services.catalogue import entries as catalogs
 from tests import landscape
 
 
-def kept() -> dict[tuple[int | None, str], tuple[int, str]]:
+def get_entries() -> dict[tuple[int | None, str], tuple[int, str]]:
     rows = SearchEntry.objects.values_list("integration", "pointer", "pk", "digest")
     return {(integration, pointer): (key, digest) for integration, pointer, key, digest in rows}
 
 
-def words() -> set[str]:
+def get_words() -> set[str]:
     return set(SearchWord.objects.values_list("text", flat=True))
 
 
 @pytest.fixture
 def changed(draft: Revision, ann: Person) -> Revision:
     """The draft, with another summary of one operation and without one row of the error table."""
-    document = landscape.document()
+    document = landscape.build_document()
     document["contracts"][0]["operations"][0]["summary"] = "Reserve the amount."
     del document["contracts"][0]["errors"][0]
     return revisions.save(draft, document, by=ann, if_match=draft.etag)
 
 
-def test_a_save_writes_only_the_entries_it_changed(draft: Revision, ann: Person, request: Any) -> None:
-    before = kept()
+def test_save_writes_only_changed_entries(draft: Revision, ann: Person, request: Any) -> None:
+    before = get_entries()
     request.getfixturevalue("changed")
-    after = kept()
+    after = get_entries()
     different = {pointer for (_, pointer), row in after.items() if before.get((draft.integration_id, pointer)) != row}
     api = "contracts[payments-api]"
     moved = {f"{api}.errors[{status}]" for status in ("401", "429", "500", "502/503")}
@@ -52,21 +52,21 @@ def test_entries_cost_one_query_where_nothing_changed_and_at_most_four(
     integration, record = draft.integration, draft.record
     with django_assert_num_queries(1):
         search_entries.rewrite(integration, record)
-    changed = documents.parse(landscape.document(contracts=[], consistency={"notes": "Zebras lag."}))
+    changed = documents.parse(landscape.build_document(contracts=[], consistency={"notes": "Zebras lag."}))
     # Read the existing entries, delete old ones, insert new ones, and insert new words.
     with django_assert_num_queries(4):
         search_entries.rewrite(integration, changed)
 
 
-def test_words_are_learnt_once(draft: Revision, ann: Person) -> None:
-    assert {"payments", "validation", "checkout", "order"} <= words()
+def test_words_are_indexed_once(draft: Revision, ann: Person) -> None:
+    assert {"payments", "validation", "checkout", "order"} <= get_words()
     count = SearchWord.objects.count()
     revisions.save_section(draft, "consistency", {"notes": "Payments and zebras."}, by=ann, if_match=draft.etag)
     assert SearchWord.objects.count() == count + 2
-    assert {"zebras", "consistency", "notes", "and"} & words() == {"zebras", "consistency", "and"}
+    assert {"zebras", "consistency", "notes", "and"} & get_words() == {"zebras", "consistency", "and"}
 
 
-def test_the_catalog_is_found_as_it_is_now(catalog: landscape.Catalog, ada: Person) -> None:
+def test_catalog_changes_update_the_index(catalog: landscape.Catalog, ada: Person) -> None:
     catalogs.save_system(slug="order-service", name="Orders", description="Keeps orders.", by=ada)
     entry = SearchEntry.objects.get(pointer="system/order-service")
     assert (entry.title, entry.lines) == (
@@ -76,34 +76,33 @@ def test_the_catalog_is_found_as_it_is_now(catalog: landscape.Catalog, ada: Pers
 
 
 def test_reindexing_brings_everything_back(approved: Integration, catalog: landscape.Catalog) -> None:
-    def content() -> set[tuple[Any, ...]]:
+    def read_index() -> set[tuple[Any, ...]]:
         return {
-            (each.integration_id, each.pointer, each.digest, str(each.vector)) for each in SearchEntry.objects.all()
+            (entry.integration_id, entry.pointer, entry.digest, str(entry.vector))
+            for entry in SearchEntry.objects.all()
         }
 
-    before, known = content(), words()
+    before, known_words = read_index(), get_words()
     SearchEntry.objects.filter(kind="error").delete()
     SearchEntry.objects.filter(kind="contract").update(digest="", title="Wrong")
     SearchEntry.objects.create(kind="system", pointer="system/gone", title="Gone", lines=[], vector="", digest="")
     SearchWord.objects.all().delete()
-    told = io.StringIO()
-    call_command("reindex", stdout=told)
-    assert content() == before
-    assert told.getvalue().startswith(f"1 integration: {len(before)} entries, ")
+    output = io.StringIO()
+    call_command("reindex", stdout=output)
+    assert read_index() == before
+    assert output.getvalue().startswith(f"1 integration: {len(before)} entries, ")
     SearchEntry.objects.all().delete()
-    call_command("reindex", "orders-to-payments", stdout=told)
-    assert content() == {each for each in before if each[0] is not None}
-    assert known
+    call_command("reindex", "orders-to-payments", stdout=output)
+    assert read_index() == {row for row in before if row[0] is not None}
+    assert known_words
 
 
-def test_a_registry_from_before_is_filled_when_it_is_migrated(
-    approved: Integration, catalog: landscape.Catalog
-) -> None:
+def test_migration_fills_the_search_index(approved: Integration, catalog: landscape.Catalog) -> None:
     from importlib import import_module
 
-    before, known = {key: digest for key, (_, digest) in kept().items()}, words()
+    before, known_words = {key: digest for key, (_, digest) in get_entries().items()}, get_words()
     SearchEntry.objects.all().delete()
     SearchWord.objects.all().delete()
     import_module("registry.migrations.0008_search_filled").fill(apps, None)
-    assert {key: digest for key, (_, digest) in kept().items()} == before
-    assert words() == known
+    assert {key: digest for key, (_, digest) in get_entries().items()} == before
+    assert get_words() == known_words

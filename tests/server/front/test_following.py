@@ -15,9 +15,9 @@ from registry.models import Integration, Person, Release, Token
 from registry.services.accounts import tokens
 from registry.services.live import releases
 from server.front.shared_state import build_bookmark
-from tests.api.conftest import Issue
+from tests.api.conftest import TokenFactory
 from tests.api.conftest import foreign as foreign
-from tests.server.front.conftest import Front, Reader, get, until
+from tests.server.front.conftest import Front, Reader, build_request, wait_until
 
 ADDRESS = "/api/v1/settings/orders-to-payments"
 STREAM = "/api/v1/settings/stream"
@@ -29,219 +29,221 @@ def release(approved: Integration) -> Release:
 
 
 def follow(connection: socket.socket, token: str, **headers: str) -> Reader:
-    connection.sendall(get(STREAM, token, **headers))
+    connection.sendall(build_request(STREAM, token, **headers))
     reader = Reader(connection)
-    status, given = reader.head()
-    assert (status, given["content-type"], given["cache-control"]) == (200, "text/event-stream", "no-store")
+    status, response_headers = reader.read_head()
+    assert (status, response_headers["content-type"], response_headers["cache-control"]) == (
+        200,
+        "text/event-stream",
+        "no-store",
+    )
     return reader
 
 
-def hint(release: Release) -> dict[str, Any]:
+def build_hint(release: Release) -> dict[str, Any]:
     return {"integration": "orders-to-payments", "release": release.number, "etag": release.etag}
 
 
 def test_a_long_poll_is_answered_by_the_next_release(
     front: Front, release: Release, token: tuple[Token, str], zoe: Person
 ) -> None:
-    front.settled()
+    front.wait_for_sync()
     with front.connect() as connection:
-        connection.sendall(get(f"{ADDRESS}?after={release.number}&wait=30", token[1]))
-        assert until(lambda: front.desk.waiting == 1)
+        connection.sendall(build_request(f"{ADDRESS}?after={release.number}&wait=30", token[1]))
+        assert wait_until(lambda: front.state.waiting == 1)
         newer = releases.publish(release.revision, release.environment, by=zoe)
         began = time.monotonic()
         status, headers, body = Reader(connection).answer()
         assert (status, headers["etag"], body) == (200, newer.etag, bytes(newer.body))
         assert time.monotonic() - began < 1
-    assert front.desk.waiting == 0
+    assert front.state.waiting == 0
 
 
 def test_a_long_poll_of_all_settings_is_answered_by_any_release(
     front: Front, release: Release, token: tuple[Token, str], zoe: Person
 ) -> None:
-    front.settled()
+    front.wait_for_sync()
     with front.connect() as connection:
-        connection.sendall(get(f"/api/v1/settings?after={release.number}&wait=30", token[1]))
-        assert until(lambda: front.desk.waiting == 1)
+        connection.sendall(build_request(f"/api/v1/settings?after={release.number}&wait=30", token[1]))
+        assert wait_until(lambda: front.state.waiting == 1)
         newer = releases.publish(release.revision, release.environment, by=zoe)
         assert bytes(newer.body) in Reader(connection).answer()[2]
 
 
-def test_a_long_poll_ends_with_go_on(front: Front, release: Release, token: tuple[Token, str]) -> None:
-    front.settled()
+def test_long_poll_times_out_with_304(front: Front, release: Release, token: tuple[Token, str]) -> None:
+    front.wait_for_sync()
     began = time.monotonic()
-    status, headers, _ = front.ask(get(f"{ADDRESS}?after={release.number}&wait=1", token[1]))
+    status, headers, _ = front.query(build_request(f"{ADDRESS}?after={release.number}&wait=1", token[1]))
     assert (status, headers["etag"]) == (304, release.etag)
     assert 0.9 < time.monotonic() - began < 3
 
 
-def test_a_long_poll_says_at_once_what_is_known_already(
+def test_long_poll_returns_immediately_if_the_answer_is_known(
     front: Front, release: Release, token: tuple[Token, str]
 ) -> None:
-    front.settled()
+    front.wait_for_sync()
     for after in (release.number - 1, release.number + 5):
-        assert front.ask(get(f"{ADDRESS}?after={after}&wait=30", token[1]))[0] == 200
-    assert front.ask(get("/api/v1/settings/unknown?after=1&wait=30", token[1]))[0] == 404
+        assert front.query(build_request(f"{ADDRESS}?after={after}&wait=30", token[1]))[0] == 200
+    assert front.query(build_request("/api/v1/settings/unknown?after=1&wait=30", token[1]))[0] == 404
 
 
-def test_who_goes_away_while_waiting_is_forgotten(front: Front, release: Release, token: tuple[Token, str]) -> None:
-    front.settled()
+def test_disconnected_long_poll_is_removed(front: Front, release: Release, token: tuple[Token, str]) -> None:
+    front.wait_for_sync()
     with front.connect() as connection:
-        connection.sendall(get(f"{ADDRESS}?after={release.number}&wait=30", token[1]))
-        assert until(lambda: front.desk.waiting == 1)
-    assert until(lambda: front.desk.waiting == 0)
+        connection.sendall(build_request(f"{ADDRESS}?after={release.number}&wait=30", token[1]))
+        assert wait_until(lambda: front.state.waiting == 1)
+    assert wait_until(lambda: front.state.waiting == 0)
 
 
-def test_what_is_asked_behind_a_wait_is_asked_again_on_another_connection(
+def test_request_pipelined_behind_a_long_poll_closes_the_connection(
     front: Front, release: Release, token: tuple[Token, str]
 ) -> None:
-    front.settled()
+    front.wait_for_sync()
     with front.connect() as connection:
-        connection.sendall(get(f"{ADDRESS}?after={release.number}&wait=1", token[1]) + get(ADDRESS, token[1]))
+        connection.sendall(
+            build_request(f"{ADDRESS}?after={release.number}&wait=1", token[1]) + build_request(ADDRESS, token[1])
+        )
         reader = Reader(connection)
         assert reader.answer()[0] == 304
         with pytest.raises(EOFError):
-            reader.head()
+            reader.read_head()
 
 
-def test_a_follower_is_told_of_each_release_in_order(
+def test_follower_receives_each_release_in_order(
     front: Front, release: Release, token: tuple[Token, str], zoe: Person
 ) -> None:
-    front.settled()
+    front.wait_for_sync()
     with front.connect() as connection:
         reader = follow(connection, token[1])
-        assert reader.event() == {"event": "bookmark", "id": str(release.number), "data": "{}"}
+        assert reader.read_event() == {"event": "bookmark", "id": str(release.number), "data": "{}"}
         for _ in range(3):
             newer = releases.publish(release.revision, release.environment, by=zoe)
-            told = reader.event()
-            assert (told["event"], told["id"]) == ("release", str(newer.number))
-            assert json.loads(told["data"]) == hint(newer)
-            assert front.ask(get(ADDRESS, token[1]))[1]["etag"] == newer.etag
+            event = reader.read_event()
+            assert (event["event"], event["id"]) == ("release", str(newer.number))
+            assert json.loads(event["data"]) == build_hint(newer)
+            assert front.query(build_request(ADDRESS, token[1]))[1]["etag"] == newer.etag
 
 
 @pytest.mark.parametrize(
-    ("seen", "told"), [("1", [3]), ("0", [3]), ("3", []), ("99", [3]), ("x", [3]), ("", []), ("9" * 30, [3])]
+    ("last_id", "expected"), [("1", [3]), ("0", [3]), ("3", []), ("99", [3]), ("x", [3]), ("", []), ("9" * 30, [3])]
 )
 def test_a_follower_resumes_after_the_last_id_it_saw(
-    front: Front, release: Release, token: tuple[Token, str], zoe: Person, seen: str, told: list[int]
+    front: Front, release: Release, token: tuple[Token, str], zoe: Person, last_id: str, expected: list[int]
 ) -> None:
     for _ in range(2):
         newest = releases.publish(release.revision, release.environment, by=zoe)
-    front.settled()
+    front.wait_for_sync()
     with front.connect() as connection:
-        reader = follow(connection, token[1], **({"Last_Event_ID": seen} if seen else {}))
-        events = [reader.event() for _ in range(len(told) + 1)]
-    assert [int(each["id"]) for each in events] == [*told, newest.number]
-    assert [each["event"] for each in events] == ["release"] * len(told) + ["bookmark"]
+        reader = follow(connection, token[1], **({"Last_Event_ID": last_id} if last_id else {}))
+        events = [reader.read_event() for _ in range(len(expected) + 1)]
+    assert [int(event["id"]) for event in events] == [*expected, newest.number]
+    assert [event["event"] for event in events] == ["release"] * len(expected) + ["bookmark"]
 
 
-def test_a_front_that_cannot_read_as_far_as_its_follower_says_so(
+def test_front_that_is_behind_its_follower_answers_503(
     front: Front, release: Release, token: tuple[Token, str]
 ) -> None:
     """The front may have started with an older snapshot. In that case, a higher number doesn't mean that the database
     was restored.
     """
-    front.settled()
-    front.desk.feed.stop()
-    front.desk.feed.join(10)
+    front.wait_for_sync()
+    front.state.feed.stop()
+    front.state.feed.join(10)
     ahead = str(release.number + 1)
-    assert front.ask(get(STREAM, token[1], Last_Event_ID=ahead))[0] == 503
-    assert front.ask(get(f"{ADDRESS}?after={ahead}&wait=0", token[1]))[0] == 304
+    assert front.query(build_request(STREAM, token[1], Last_Event_ID=ahead))[0] == 503
+    assert front.query(build_request(f"{ADDRESS}?after={ahead}&wait=0", token[1]))[0] == 304
     with front.connect() as connection:
-        assert follow(connection, token[1], Last_Event_ID=str(release.number)).event()["event"] == "bookmark"
+        assert follow(connection, token[1], Last_Event_ID=str(release.number)).read_event()["event"] == "bookmark"
 
 
-def test_who_is_no_party_and_who_is_elsewhere_is_told_nothing_but_how_far_things_are(
-    front: Front, release: Release, issue: Issue, foreign: str, zoe: Person
+def test_unrelated_followers_only_receive_bookmarks(
+    front: Front, release: Release, issue: TokenFactory, foreign: str, zoe: Person
 ) -> None:
-    front.settled()
+    front.wait_for_sync()
     with front.connect() as stranger, front.connect() as elsewhere:
         readers = [follow(stranger, foreign), follow(elsewhere, issue("order-service", "staging")[1])]
         for reader in readers:
-            assert reader.event()["event"] == "bookmark"
+            assert reader.read_event()["event"] == "bookmark"
         newer = releases.publish(release.revision, release.environment, by=zoe)
-        front.settled()
-        beat(front)
-        assert readers[0].event() == {
+        front.wait_for_sync()
+        send_heartbeat(front)
+        assert readers[0].read_event() == {
             "event": "bookmark",
             "id": str(newer.number),
             "data": "{}",
         }
 
 
-def test_a_heartbeat_is_a_comment_when_nothing_moved(front: Front, release: Release, token: tuple[Token, str]) -> None:
-    front.settled()
+def test_heartbeat_is_a_comment_without_changes(front: Front, release: Release, token: tuple[Token, str]) -> None:
+    front.wait_for_sync()
     with front.connect() as connection:
         reader = follow(connection, token[1])
-        reader.event()
-        beat(front)
-        assert reader.chunk() == build_bookmark(release.number).split(b"\r\n", 1)[1].removesuffix(b"\r\n")
-        beat(front)
-        assert reader.chunk() == b":\n\n"
+        reader.read_event()
+        send_heartbeat(front)
+        assert reader.read_chunk() == build_bookmark(release.number).split(b"\r\n", 1)[1].removesuffix(b"\r\n")
+        send_heartbeat(front)
+        assert reader.read_chunk() == b":\n\n"
 
 
-def test_followers_are_told_to_return_at_different_moments(
-    front: Front, release: Release, token: tuple[Token, str]
-) -> None:
+def test_followers_get_spread_reconnection_delays(front: Front, release: Release, token: tuple[Token, str]) -> None:
     """The delay grows with the number of followers. They get a new one when their number changes significantly."""
-    front.settled()
+    front.wait_for_sync()
     with contextlib.ExitStack() as stack:
         readers = [follow(stack.enter_context(front.connect()), token[1]) for _ in range(40)]
-        assert all(500 <= retry(reader) < 500 + 40 * 60 for reader in readers)
+        assert all(500 <= read_retry(reader) < 500 + 40 * 60 for reader in readers)
         for reader in readers:
-            reader.event()
-        assert until(lambda: front.desk.spread_s == pytest.approx(2.4))
-        beat(front)
-        told = [retry(reader) for reader in readers]
-        assert len(set(told)) > 20 and max(told) - min(told) > 1_000
+            reader.read_event()
+        assert wait_until(lambda: front.state.spread_s == pytest.approx(2.4))
+        send_heartbeat(front)
+        delays = [read_retry(reader) for reader in readers]
+        assert len(set(delays)) > 20 and max(delays) - min(delays) > 1_000
         for reader in readers:
-            reader.event()
-        beat(front)
-        assert readers[0].chunk() == b":\n\n", "nothing to tell while as many follow"
+            reader.read_event()
+        send_heartbeat(front)
+        assert readers[0].read_chunk() == b":\n\n", "nothing to tell while as many follow"
 
 
-def retry(reader: Reader) -> int:
-    return int(reader.chunk().removeprefix(b"retry: "))
+def read_retry(reader: Reader) -> int:
+    return int(reader.read_chunk().removeprefix(b"retry: "))
 
 
-def test_a_revoked_token_ends_its_streams_within_a_second(
-    front: Front, release: Release, token: tuple[Token, str], ada: Person
-) -> None:
-    front.settled()
+def test_revoked_token_ends_its_streams(front: Front, release: Release, token: tuple[Token, str], ada: Person) -> None:
+    front.wait_for_sync()
     with front.connect() as connection:
         reader = follow(connection, token[1])
-        reader.event()
+        reader.read_event()
         began = time.monotonic()
         tokens.revoke(token[0], by=ada)
         assert reader.file.readline() == b""
         assert time.monotonic() - began < 1
-    assert until(lambda: front.desk.followers == 0)
+    assert wait_until(lambda: front.state.followers == 0)
 
 
 def test_a_follower_that_does_not_read_is_dropped(front: Front, release: Release, token: tuple[Token, str]) -> None:
-    front.settled()
+    front.wait_for_sync()
     with front.connect() as connection:
         follow(connection, token[1])
-        assert until(lambda: front.desk.followers == 1)
-        [grant] = [each for each in front.desk.snapshot.grants.values() if each.followers]
+        assert wait_until(lambda: front.state.followers == 1)
+        [grant] = [candidate for candidate in front.state.snapshot.grants.values() if candidate.followers]
         [transport] = grant.followers
         loop = front.server.servers[0].get_loop()
         for _ in range(200):
             loop.call_soon_threadsafe(transport.write, build_bookmark(1) * 2_000)
-        assert until(lambda: front.desk.followers == 0)
-    assert front.desk.counts["dropped"] == 1
+        assert wait_until(lambda: front.state.followers == 0)
+    assert front.state.counts["dropped"] == 1
 
 
-@pytest.mark.parametrize("given", ["", "Bearer nothing"])
-def test_the_stream_needs_a_token_that_opens_something(front: Front, given: str) -> None:
-    assert front.ask(get(STREAM, **({"Authorization": given} if given else {})))[0] == 401
+@pytest.mark.parametrize("authorization", ["", "Bearer nothing"])
+def test_stream_needs_a_valid_token(front: Front, authorization: str) -> None:
+    assert front.query(build_request(STREAM, **({"Authorization": authorization} if authorization else {})))[0] == 401
 
 
-def beat(front: Front) -> None:
+def send_heartbeat(front: Front) -> None:
     loop = front.server.servers[0].get_loop()
-    asyncio.run_coroutine_threadsafe(front.desk._send_heartbeats(), loop).result(10)
+    asyncio.run_coroutine_threadsafe(front.state._send_heartbeats(), loop).result(10)
 
 
 @pytest.mark.long
 def test_a_request_that_announces_an_empty_body_gets_the_stream(front: Front, token: tuple[Token, str]) -> None:
     with front.connect() as connection:
-        assert follow(connection, token[1], Content_Length="0").event()["event"] == "bookmark"
+        assert follow(connection, token[1], Content_Length="0").read_event()["event"] == "bookmark"

@@ -10,7 +10,7 @@ import uvloop
 from registry.live.wire import prepare_document
 from registry.models import Integration, Token
 from server.front.large_responses import FOLDER, MIN_READS, LargeResponses
-from tests.server.front.conftest import Front, Reader, get
+from tests.server.front.conftest import Front, Reader, build_request
 
 pytestmark = pytest.mark.long
 
@@ -22,7 +22,7 @@ def test_a_slow_reader_gets_every_byte_even_after_the_file_was_replaced() -> Non
 
     async def exchange() -> None:
         near, far = socket.socketpair()
-        (_, writer), (reader, other) = [await asyncio.open_connection(sock=each) for each in (near, far)]
+        (_, writer), (reader, other) = [await asyncio.open_connection(sock=sock) for sock in (near, far)]
         responses.reset(b"first")
         for lead, count in ((b"first", MIN_READS), (b"first", 20), (b"second", 1)):
             for _ in range(count):
@@ -45,8 +45,8 @@ def test_the_front_sends_the_same_response_from_a_file(
 ) -> None:
     monkeypatch.setattr("server.front.protocol.MIN_SIZE", 1)
     release = approved.releases.get(environment__slug="production")
-    front.settled()
+    front.wait_for_sync()
     with front.connect() as connection:
-        connection.sendall(get(f"/api/v1/settings/{approved.slug}", token[1]) * 2 * MIN_READS)
+        connection.sendall(build_request(f"/api/v1/settings/{approved.slug}", token[1]) * 2 * MIN_READS)
         reader = Reader(connection)
         assert {reader.answer()[::2] for _ in range(2 * MIN_READS)} == {(200, bytes(release.body))}

@@ -4,14 +4,14 @@ import asyncio
 import threading
 
 from server.front.web_processes import WebProcesses
-from tests.server.front.conftest import Behind, Web
+from tests.server.front.conftest import EchoHandler, Web
 
 
-def test_simultaneous_requests_find_the_remaining_process_after_several_have_stopped(tmp_path):
-    servers = [Web(str(tmp_path / f"web-{name}.sock"), Behind) for name in "abc"]
+def test_concurrent_requests_find_the_remaining_web_process(tmp_path):
+    servers = [Web(str(tmp_path / f"web-{name}.sock"), EchoHandler) for name in "abc"]
     webs = WebProcesses(tmp_path / "web.sock")
 
-    async def after_two_have_stopped():
+    async def stop_two_and_select():
         for web in await webs.list_round_robin():
             await web.pool.request("GET", "http://web/")
         for name in "ab":
@@ -24,5 +24,5 @@ def test_simultaneous_requests_find_the_remaining_process_after_several_have_sto
     for server in servers:
         threading.Thread(target=server.handle_request, daemon=True).start()
     with servers[0], servers[1], servers[2]:
-        offered = asyncio.run(after_two_have_stopped())
+        offered = asyncio.run(stop_two_and_select())
     assert offered == [[webs.known[tmp_path / "web-c.sock"]]] * 2

@@ -39,7 +39,7 @@ def a_new_token_in_the_file_ends_the_wait_after_a_refusal(bench: Bench) -> None:
     bench.start(token_file=str(file), clock=True, wait_s=PATIENCE_S)
     assert bench.state()["release"] is None
     file.write_text(f"{TOKEN}\n")
-    bench.harness.ask("skip", seconds=11)
+    bench.harness.query("skip", seconds=11)
     bench.wait_for_release(1)
 
 

@@ -7,18 +7,18 @@ from ..bench import Bench, case
 def an_event_takes_effect_once(bench: Bench) -> None:
     bench.obey()
     outcomes = [
-        bench.harness.ask("process", event_id=event, group="payers")["result"] for event in ("e-1", "e-1", "e-2")
+        bench.harness.query("process", event_id=event, group="payers")["result"] for event in ("e-1", "e-1", "e-2")
     ]
     assert outcomes == ["done", "duplicate", "done"]
-    assert bench.harness.ask("process", event_id="e-3", group="payers", fail=True)["result"] == "failed"
-    assert bench.harness.ask("process", event_id="e-3", group="payers")["result"] == "done"
+    assert bench.harness.query("process", event_id="e-3", group="payers", fail=True)["result"] == "failed"
+    assert bench.harness.query("process", event_id="e-3", group="payers")["result"] == "done"
 
 
 @case("events", "events")
 def an_effect_that_rolls_back_is_not_done(bench: Bench) -> None:
     bench.obey()
-    assert bench.harness.ask("process", event_id="e-4", group="payers", roll_back=True)["result"] == "failed"
-    outcomes = [bench.harness.ask("process", event_id="e-4", group="payers")["result"] for _ in range(2)]
+    assert bench.harness.query("process", event_id="e-4", group="payers", roll_back=True)["result"] == "failed"
+    outcomes = [bench.harness.query("process", event_id="e-4", group="payers")["result"] for _ in range(2)]
     assert outcomes == ["done", "duplicate"], "it is done once it is delivered again"
 
 
@@ -26,7 +26,7 @@ def an_effect_that_rolls_back_is_not_done(bench: Bench) -> None:
 def an_event_is_forgotten_after_the_window(bench: Bench) -> None:
     bench.obey()
     outcomes = [
-        bench.harness.ask("process", event_id="e-5", group="payers", window_s=s)["result"] for s in (600, 600, 0)
+        bench.harness.query("process", event_id="e-5", group="payers", window_s=s)["result"] for s in (600, 600, 0)
     ]
     assert outcomes == ["done", "duplicate", "done"]
 
@@ -58,4 +58,4 @@ def a_consumer_that_passes_no_source_sees_events_that_had_one(bench: Bench) -> N
 
 
 def _process(bench: Bench, event_id: str, group: str = "payers", **details: object) -> object:
-    return bench.harness.ask("process", event_id=event_id, group=group, **details)["result"]
+    return bench.harness.query("process", event_id=event_id, group=group, **details)["result"]

@@ -57,7 +57,7 @@ def it_reports_a_breaker_that_is_forced_open(bench: Bench) -> None:
 def it_reports_a_redriven_message_as_resolved(bench: Bench) -> None:
     bench.obey()
     for attempt in (None, "not a number", "17"):
-        bench.harness.ask("resolved", attempt=attempt)
+        bench.harness.query("resolved", attempt=attempt)
     bench.wait_until(PATIENCE_S, lambda: bench.registry.resolved, "a report of the message")
     assert bench.registry.resolved == [{"integration": INTEGRATION, "attempts": [17]}]
 
@@ -104,7 +104,7 @@ def stopping_sends_a_last_report(bench: Bench) -> None:
     bench.obey()
     bench.wait_until(PATIENCE_S, bench.get_last_report, "the first report")
     bench.call()
-    bench.harness.ask("resolved", attempt="17")
+    bench.harness.query("resolved", attempt="17")
     assert bench.stop_and_read_counters()["calls"] == 1
     assert bench.registry.resolved[-1] == {"integration": INTEGRATION, "attempts": [17]}
 
@@ -115,7 +115,7 @@ def stopping_waits_only_briefly_for_a_silent_registry(bench: Bench) -> None:
     bench.obey()
     bench.call()
     started_at = time.monotonic()
-    bench.harness.ask("stop")
+    bench.harness.query("stop")
     assert time.monotonic() - started_at < LAST_REPORT_S + 2 * LATE_S
 
 

@@ -56,7 +56,7 @@ def a_named_instance_refuses_an_unsafe_rollout(bench: Bench) -> None:
 def a_shared_cache_does_not_spread_a_rollout(bench: Bench) -> None:
     _roll_out(bench, "bench-1", max_retries=0)
     bench.start(wait_s=PATIENCE_S)
-    bench.harness.ask("stop")
+    bench.harness.query("stop")
     bench.registry.stop()
     bench.start(instance="bench-2")
     assert _count_attempts(bench) == 3

@@ -146,7 +146,7 @@ def without_the_registry_it_goes_on(bench: Bench) -> None:
 @case("settings")
 def without_the_registry_it_starts_from_the_last_good_settings(bench: Bench) -> None:
     bench.obey(retry={"max_retries": 0})
-    bench.harness.ask("stop")
+    bench.harness.query("stop")
     bench.registry.stop()
     bench.start()
     assert bench.state()["release"] == 1
@@ -157,7 +157,7 @@ def without_the_registry_it_starts_from_the_last_good_settings(bench: Bench) -> 
 @case("settings")
 def a_spoiled_file_of_last_good_settings_is_not_believed(bench: Bench) -> None:
     bench.obey()
-    bench.harness.ask("stop")
+    bench.harness.query("stop")
     bench.registry.stop()
     spoiled = 0
     for path in (entry for entry in bench.folder.rglob("*") if entry.is_file()):
@@ -275,7 +275,7 @@ def _measure_gaps(bench: Bench, seconds: int) -> list[int]:
     asked_at = []
     for second in range(seconds):
         before = len(bench.registry.asked)
-        bench.harness.ask("skip", seconds=1)
+        bench.harness.query("skip", seconds=1)
         if len(bench.registry.asked) > before:
             asked_at.append(second)
     return [later - earlier for earlier, later in pairwise(asked_at)]

@@ -190,7 +190,7 @@ def run_pull(pull: Pull, integrations: list[str]) -> int:
 def run_check(remote: Remote, question: Question) -> int:
     """Print each check with its result, and return the exit code."""
     try:
-        answer = question.ask(remote)
+        answer = question.query(remote)
     except Unauthorized:
         print("no answer: the registry refuses this token. Use a personal token.", file=sys.stderr)
         return 1

@@ -31,7 +31,7 @@ class Keys:
         if self._pinned is None:
             self.known = {**keys, **self.known}
 
-    def ask(self) -> bool:
+    def query(self) -> bool:
         """Fetch the keys from the registry and return True. With pinned keys, return False."""
         if self._pinned is not None:
             return False
@@ -201,7 +201,7 @@ class Follower:
         try:
             accepted = self._judge(answer, "server", self._remote.origin)
         except KeyUnknown:
-            if not self._keys.ask():
+            if not self._keys.query():
                 raise
             accepted = self._judge(answer, "server", self._remote.origin)
         if self.held and (self.held.etag, self.held.origin) == (accepted.etag, accepted.origin):

@@ -59,7 +59,7 @@ class Pull:
         try:
             accepted = judge(answer, integration=name, keys=self._keys.known, held=None, source="server")
         except KeyUnknown:
-            if not self._keys.ask():
+            if not self._keys.query():
                 raise
             accepted = judge(answer, integration=name, keys=self._keys.known, held=None, source="server")
         keys = {answer.key_id: self._keys.known[answer.key_id]}

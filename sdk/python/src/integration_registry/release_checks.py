@@ -27,7 +27,7 @@ class Answer:
 class Question(Protocol):
     """A question that the registry answers with checks."""
 
-    def ask(self, remote: Remote) -> Answer: ...
+    def query(self, remote: Remote) -> Answer: ...
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +38,7 @@ class CanRelease:
     environment: str
     version: str = ""
 
-    def ask(self, remote: Remote) -> Answer:
+    def query(self, remote: Remote) -> Answer:
         params = {"environment": self.environment} | ({"version": self.version} if self.version else {})
         return _parse_answer(
             remote.document(f"{integration_path(self.integration)}/can-release?{urlencode(params)}"), "can_release"
@@ -51,7 +51,7 @@ class CanRetire:
 
     integration: str
 
-    def ask(self, remote: Remote) -> Answer:
+    def query(self, remote: Remote) -> Answer:
         return _parse_answer(remote.document(f"{integration_path(self.integration)}/can-retire"), "can_retire")
 
 

@@ -29,7 +29,7 @@ class Port:
         self.server.close()
 
 
-class Line(Port):
+class FailingProxy(Port):
     """A port that forwards to a broker. Once the client has sent `mark`, the broker's responses are dropped.
 
     The first `answers` responses are still forwarded. Then the connection is closed, or stays open without a response.
@@ -43,7 +43,7 @@ class Line(Port):
         self.url = behind.replace(f":{parts.port}", f":{self.number}")
 
     def _carry(self, near: socket.socket) -> None:
-        last, is_seen, left = b"", False, self.answers
+        last, is_seen, remaining = b"", False, self.answers
         with near, socket.create_connection(self.far) as far, suppress(OSError):
             while True:
                 for ready in select.select([near, far], [], [])[0]:
@@ -53,18 +53,18 @@ class Line(Port):
                         last = (last + data)[-65_536:]
                         is_seen = is_seen or self.mark in last
                         far.sendall(data)
-                    elif not is_seen or left:
-                        left -= is_seen
+                    elif not is_seen or remaining:
+                        remaining -= is_seen
                         near.sendall(data)
-                    if ready is far and is_seen and not left and self.cuts:
+                    if ready is far and is_seen and not remaining and self.cuts:
                         return
 
 
 @contextmanager
-def line(behind: str, mark: bytes, *, answers: int = 0, cuts: bool = False) -> Iterator[str]:
+def run_failing_proxy(behind: str, mark: bytes, *, answers: int = 0, cuts: bool = False) -> Iterator[str]:
     """Yield the URL of such a port."""
-    made = Line(behind, mark, answers=answers, cuts=cuts)
+    proxy = FailingProxy(behind, mark, answers=answers, cuts=cuts)
     try:
-        yield made.url
+        yield proxy.url
     finally:
-        made.close()
+        proxy.close()

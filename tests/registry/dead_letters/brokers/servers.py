@@ -45,18 +45,18 @@ time.sleep(3600)
 """
 
 
-def answering(
+def start_server(
     command: list[str],
     log: Path,
     *,
-    answers: Callable[[], bool],
+    is_ready: Callable[[], bool],
     dies_by: signal.Signals = signal.SIGKILL,
     environment: Mapping[str, str] = MappingProxyType({}),
 ) -> Process:
     """Start a server, and wait until it responds."""
     process = spawn(command, log=log, exit_signal=dies_by, env={**os.environ, **environment})
     deadline = time.monotonic() + 60
-    while not answers():
+    while not is_ready():
         if process.poll() is not None or time.monotonic() > deadline:
             stop(process, by=signal.SIGTERM)
             pytest.fail(f"{command[0]} did not start:\n{read_last_lines(log)}")
@@ -65,22 +65,22 @@ def answering(
 
 
 @contextmanager
-def running(command: list[str], log: Path, *, answers: Callable[[], bool]) -> Iterator[None]:
+def run_server(command: list[str], log: Path, *, is_ready: Callable[[], bool]) -> Iterator[None]:
     """Run a server until the block ends."""
-    process = answering(command, log, answers=answers)
+    process = start_server(command, log, is_ready=is_ready)
     try:
         yield
     finally:
         stop(process, by=signal.SIGTERM)
 
 
-def listens(port: int) -> Callable[[], bool]:
-    def answers() -> bool:
+def make_port_check(port: int) -> Callable[[], bool]:
+    def is_listening() -> bool:
         with socket.socket() as trial:
             trial.settimeout(0.5)
             return trial.connect_ex(("127.0.0.1", port)) == 0
 
-    return answers
+    return is_listening
 
 
 @dataclass
@@ -106,7 +106,7 @@ class RabbitMQ:
         if ROOT:
             self.home = Path(ROOT, "tmp", secrets.token_hex(4))
 
-    def inside(self, path: Path) -> str:
+    def resolve_in_chroot(self, path: Path) -> str:
         """Return a path as the server sees it, which may run in a chroot."""
         return f"/{path.relative_to(ROOT)}" if ROOT else str(path)
 
@@ -123,14 +123,14 @@ class RabbitMQ:
             "ERL_CRASH_DUMP_SECONDS": "0",
             "ERL_EPMD_ADDRESS": "127.0.0.1",
             "ERL_EPMD_PORT": str(self.names),
-            "HOME": self.inside(self.home),
-            "RABBITMQ_BASE": self.inside(self.home),
-            "RABBITMQ_CONFIG_FILE": self.inside(settings),
+            "HOME": self.resolve_in_chroot(self.home),
+            "RABBITMQ_BASE": self.resolve_in_chroot(self.home),
+            "RABBITMQ_CONFIG_FILE": self.resolve_in_chroot(settings),
             "RABBITMQ_CONF_ENV_FILE": "/dev/null",
             "RABBITMQ_DIST_PORT": str(self.distribution),
-            "RABBITMQ_ENABLED_PLUGINS_FILE": self.inside(self.home / "plugins"),
+            "RABBITMQ_ENABLED_PLUGINS_FILE": self.resolve_in_chroot(self.home / "plugins"),
             "RABBITMQ_LOGS": "-",
-            "RABBITMQ_MNESIA_BASE": self.inside(self.home / "mnesia"),
+            "RABBITMQ_MNESIA_BASE": self.resolve_in_chroot(self.home / "mnesia"),
             "RABBITMQ_NODENAME": f"tests-{self.port}@localhost",
             "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": ERLANG_SPARE,
         }
@@ -139,10 +139,14 @@ class RabbitMQ:
         if not self.register or self.register.poll() is not None:
             # Otherwise the node starts its own, which would keep running after the tests.
             command = [*within, "epmd", "-port", str(self.names)]
-            self.register = answering(command, log, answers=listens(self.names), environment=environment)
+            self.register = start_server(command, log, is_ready=make_port_check(self.names), environment=environment)
         # The Erlang VM is a child of this process. It is only ended if this process is terminated with SIGTERM.
-        self.process = answering(
-            [*within, str(RABBITMQ)], log, answers=listens(self.port), dies_by=signal.SIGTERM, environment=environment
+        self.process = start_server(
+            [*within, str(RABBITMQ)],
+            log,
+            is_ready=make_port_check(self.port),
+            dies_by=signal.SIGTERM,
+            environment=environment,
         )
 
     def kill(self) -> None:
@@ -151,15 +155,15 @@ class RabbitMQ:
         kill_group(self.process.pid)
         self.process.wait()
         # The Erlang VM is a child of that process, and ends a moment later.
-        while listens(self.port)():
+        while make_port_check(self.port)():
             time.sleep(0.01)
 
     def stop(self) -> None:
-        stop_all([(each, signal.SIGTERM) for each in (self.process, self.register) if each])
+        stop_all([(process, signal.SIGTERM) for process in (self.process, self.register) if process])
 
 
 @contextmanager
-def rabbitmq(home: Path) -> Iterator[str]:
+def run_rabbitmq(home: Path) -> Iterator[str]:
     """Yield the URL of the shared RabbitMQ, or run one if there is none."""
     if shared := os.environ.get(SHARED_RABBITMQ):
         yield shared
@@ -173,22 +177,22 @@ def rabbitmq(home: Path) -> Iterator[str]:
 
 
 @contextmanager
-def nats(home: Path, *more: str) -> Iterator[str]:
-    """Run a NATS server with JetStream and the arguments `more`, and yield its URL."""
+def run_nats(home: Path, *extra_args: str) -> Iterator[str]:
+    """Run a NATS server with JetStream and the arguments `extra_args`, and yield its URL."""
     binary = shutil.which("nats-server", path=f"{os.environ['PATH']}{os.pathsep}/usr/sbin")
     if not binary:
         skip_without("nats-server")
     port = find_free_port()
-    command = [str(binary), "-a", "127.0.0.1", "-p", str(port), "-js", "-sd", str(home), *more]
-    with running(command, home / "nats.log", answers=listens(port)):
+    command = [str(binary), "-a", "127.0.0.1", "-p", str(port), "-js", "-sd", str(home), *extra_args]
+    with run_server(command, home / "nats.log", is_ready=make_port_check(port)):
         yield f"nats://127.0.0.1:{port}"
 
 
 @contextmanager
-def kafka(home: Path) -> Iterator[str]:
+def run_mock_kafka(home: Path) -> Iterator[str]:
     """Run the mock cluster that is part of Kafka's C client, and yield its host:port. It isn't a real broker."""
     log = home / "kafka.log"
-    with running([sys.executable, "-c", MOCK_KAFKA], log, answers=lambda: bool(log.exists() and log.read_text())):
+    with run_server([sys.executable, "-c", MOCK_KAFKA], log, is_ready=lambda: bool(log.exists() and log.read_text())):
         yield log.read_text().split()[0]
 
 
@@ -219,60 +223,62 @@ group.initial.rebalance.delay.ms=0
 """
 
 
-def java(*command: str) -> list[str]:
+def build_java_command(*command: str) -> list[str]:
     """Return the command that runs a Java program with Kafka's classes."""
     return ["java", "-Xmx384m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{KAFKA}/jars/*", *command]
 
 
 @contextmanager
-def kafka_itself(home: Path) -> Iterator[tuple[str, str]]:
+def run_real_kafka(home: Path) -> Iterator[tuple[str, str]]:
     """Run a real Kafka. Yield its host:port, and its URL for a user who only has granted rights."""
     if not shutil.which("java") or not (KAFKA / "jars").is_dir():
         pytest.skip("Kafka: mvn -f tests/tools/kafka dependency:copy-dependencies")
     port, guarded, controller, password = find_free_port(), find_free_port(), find_free_port(), secrets.token_hex(8)
     settings = home / "server.properties"
-    told = {"port": port, "guarded": guarded, "controller": controller, "home": home, "password": password}
-    settings.write_text(KAFKA_SETTINGS.format(**told))
-    made = ["kafka.tools.StorageTool", "format", "-t", "MkU3OEVBNTcwNTJENDM2Qk", "-c", str(settings)]
-    subprocess.run(java(*made), check=True, capture_output=True, timeout=60)
-    with running(java("kafka.Kafka", str(settings)), home / "kafka.log", answers=listens(port)):
+    values = {"port": port, "guarded": guarded, "controller": controller, "home": home, "password": password}
+    settings.write_text(KAFKA_SETTINGS.format(**values))
+    format_command = ["kafka.tools.StorageTool", "format", "-t", "MkU3OEVBNTcwNTJENDM2Qk", "-c", str(settings)]
+    subprocess.run(build_java_command(*format_command), check=True, capture_output=True, timeout=60)
+    with run_server(
+        build_java_command("kafka.Kafka", str(settings)), home / "kafka.log", is_ready=make_port_check(port)
+    ):
         yield f"127.0.0.1:{port}", f"kafka://reader:{password}@127.0.0.1:{guarded}"
 
 
 @contextmanager
-def sqs(home: Path) -> Iterator[str]:
+def run_sqs(home: Path) -> Iterator[str]:
     """Run moto's server, which simulates Amazon SQS, and yield its URL."""
     port = find_free_port()
     command = [sys.executable, "-m", "moto.server", "-H", "127.0.0.1", "-p", str(port)]
-    with running(command, home / "moto.log", answers=listens(port)):
+    with run_server(command, home / "moto.log", is_ready=make_port_check(port)):
         yield f"http://tests:tests@127.0.0.1:{port}?region=eu-west-1"
 
 
 @contextmanager
-def failing_at(url: str, what: str, *, after: int) -> Iterator[str]:
-    """Yield the URL of a proxy for this SQS, in which the operation `what` fails after `after` successful calls."""
+def run_failing_sqs_proxy(url: str, operation: str, *, after: int) -> Iterator[str]:
+    """Yield the URL of a proxy for this SQS, in which the operation `operation` fails after `after` successful calls."""
     host = url.split("@")[1].split("?")[0]
-    asked: list[str] = []
+    operations: list[str] = []
 
     class Relay(BaseHTTPRequestHandler):
         def do_POST(self) -> None:
             body = self.rfile.read(int(self.headers["Content-Length"]))
-            asked.append(self.headers["X-Amz-Target"].rpartition(".")[2])
-            fails = asked[-1] == what and asked.count(what) > after
-            status, told = (503, b"{}") if fails else self.answered(body)
+            operations.append(self.headers["X-Amz-Target"].rpartition(".")[2])
+            fails = operations[-1] == operation and operations.count(operation) > after
+            status, response_body = (503, b"{}") if fails else self.answered(body)
             self.send_response(status)
             self.send_header("Content-Type", "application/x-amz-json-1.0")
-            self.send_header("Content-Length", str(len(told)))
+            self.send_header("Content-Length", str(len(response_body)))
             self.end_headers()
-            self.wfile.write(told)
+            self.wfile.write(response_body)
 
         def answered(self, body: bytes) -> tuple[int, bytes]:
-            line = HTTPConnection(host, timeout=10)
-            line.request("POST", self.path, body, dict(self.headers.items()))
-            answer = line.getresponse()
-            told = answer.read()
-            line.close()
-            return answer.status, told
+            connection = HTTPConnection(host, timeout=10)
+            connection.request("POST", self.path, body, dict(self.headers.items()))
+            response = connection.getresponse()
+            response_body = response.read()
+            connection.close()
+            return response.status, response_body
 
         def log_message(self, *_: Any) -> None:
             """Log nothing."""
@@ -284,14 +290,14 @@ def failing_at(url: str, what: str, *, after: int) -> Iterator[str]:
 
 
 @contextmanager
-def hearing() -> Iterator[tuple[str, list[str]]]:
+def run_recording_sqs() -> Iterator[tuple[str, list[str]]]:
     """Yield the URL of an SQS server that accepts any queue, and the Authorization headers it received."""
-    heard: list[str] = []
+    authorizations: list[str] = []
 
-    class Answer(BaseHTTPRequestHandler):
+    class Handler(BaseHTTPRequestHandler):
         def do_POST(self) -> None:
             self.rfile.read(int(self.headers["Content-Length"] or 0))
-            heard.append(self.headers["Authorization"])
+            authorizations.append(self.headers["Authorization"])
             self.send_response(200)
             self.send_header("Content-Type", "application/x-amz-json-1.0")
             self.end_headers()
@@ -302,31 +308,31 @@ def hearing() -> Iterator[tuple[str, list[str]]]:
         def log_message(self, *_: Any) -> None:
             """Log nothing."""
 
-    with HTTPServer(("127.0.0.1", 0), Answer) as server:
+    with HTTPServer(("127.0.0.1", 0), Handler) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        yield f"http://127.0.0.1:{server.server_port}", heard
+        yield f"http://127.0.0.1:{server.server_port}", authorizations
         server.shutdown()
 
 
 @contextmanager
-def failing(status: int, *, after: int = 0) -> Iterator[str]:
+def run_failing_sqs(status: int, *, after: int = 0) -> Iterator[str]:
     """Yield the URL of an SQS server that answers `after` requests for queues, and then fails with this status."""
-    asked: list[str] = []
+    operations: list[str] = []
 
-    class Answer(BaseHTTPRequestHandler):
+    class Handler(BaseHTTPRequestHandler):
         def do_POST(self) -> None:
             self.rfile.read(int(self.headers["Content-Length"]))
-            asked.append(self.headers["X-Amz-Target"])
-            told = b'{"QueueUrl": "http://%s/orders"}' % self.headers["Host"].encode()
-            self.send_response(200 if len(asked) <= after else status)
+            operations.append(self.headers["X-Amz-Target"])
+            response_body = b'{"QueueUrl": "http://%s/orders"}' % self.headers["Host"].encode()
+            self.send_response(200 if len(operations) <= after else status)
             self.send_header("Content-Type", "application/x-amz-json-1.0")
             self.end_headers()
-            self.wfile.write(told if len(asked) <= after else b"{}")
+            self.wfile.write(response_body if len(operations) <= after else b"{}")
 
         def log_message(self, *_: Any) -> None:
             """Log nothing."""
 
-    with HTTPServer(("127.0.0.1", 0), Answer) as server:
+    with HTTPServer(("127.0.0.1", 0), Handler) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         yield f"http://tests:tests@127.0.0.1:{server.server_port}?region=eu-west-1"
         server.shutdown()

@@ -41,19 +41,19 @@ from tests.registry.dead_letters.brokers.worlds import (
     SqsWorld,
     StreamWorld,
     World,
-    eventually,
+    wait_until,
 )
 
 pytestmark = pytest.mark.brokers
 
 WORLDS = {
     "redis-streams": (RedisStreamsWorld, None),
-    "nats": (NatsWorld, servers.nats),
-    "kafka": (KafkaWorld, servers.kafka),
-    "sqs": (SqsWorld, servers.sqs),
-    "rabbitmq-quorum": (QuorumWorld, servers.rabbitmq),
-    "rabbitmq-classic": (ClassicWorld, servers.rabbitmq),
-    "rabbitmq-stream": (StreamWorld, servers.rabbitmq),
+    "nats": (NatsWorld, servers.run_nats),
+    "kafka": (KafkaWorld, servers.run_mock_kafka),
+    "sqs": (SqsWorld, servers.run_sqs),
+    "rabbitmq-quorum": (QuorumWorld, servers.run_rabbitmq),
+    "rabbitmq-classic": (ClassicWorld, servers.run_rabbitmq),
+    "rabbitmq-stream": (StreamWorld, servers.run_rabbitmq),
 }
 LOGS = ["redis-streams", "nats", "kafka", "rabbitmq-stream"]
 BOUNDED = ["kafka", "rabbitmq-quorum", "rabbitmq-classic", "rabbitmq-stream"]
@@ -79,12 +79,12 @@ HEADERS: list[tuple[str, Value]] = [
 ]
 
 
-def properties(there: int, *values: bytes) -> bytes:
+def pack_properties(flags: int, *values: bytes) -> bytes:
     """Encode the properties of an AMQP message."""
-    return pack(">H", there) + b"".join(values)
+    return pack(">H", flags) + b"".join(values)
 
 
-def table(*items: bytes) -> bytes:
+def pack_table(*items: bytes) -> bytes:
     return pack(">I", len(b"".join(items))) + b"".join(items)
 
 
@@ -93,18 +93,18 @@ HOSTILE = b"\x00\xff\xfe not text \r\n \xe2\x80\xae"
 
 @pytest.fixture
 def world(urls: dict[object, str], request: pytest.FixtureRequest) -> Iterator[World]:
-    made, server = WORLDS[request.param]
-    one = made(urls[server])
-    yield one
-    one.close()
+    world_class, server = WORLDS[request.param]
+    broker_world = world_class(urls[server])
+    yield broker_world
+    broker_world.close()
 
 
 @pytest.fixture
 def opened(world: World) -> Iterator[list[Broker]]:
-    held: list[Broker] = []
-    yield held
-    for each in held:
-        each.close()
+    connections: list[Broker] = []
+    yield connections
+    for broker in connections:
+        broker.close()
 
 
 @pytest.fixture
@@ -112,18 +112,18 @@ def place(world: World) -> Place:
     return world.place()
 
 
-def at(world: World, place: Place, opened: list[Broker]) -> Broker:
-    made = connect(world.broker, place)
-    opened.append(made)
-    return made
+def open_broker(world: World, place: Place, opened: list[Broker]) -> Broker:
+    broker = connect(world.broker, place)
+    opened.append(broker)
+    return broker
 
 
-def letters(count: int) -> list[Message]:
+def build_messages(count: int) -> list[Message]:
     return [(f"body {n}".encode(), (("reason", f"no {n}"),), None, f"id-{n}") for n in range(count)]
 
 
-def bodies(messages: tuple[BrokerMessage, ...] | list[BrokerMessage]) -> list[bytes]:
-    return [each.body for each in messages]
+def list_bodies(messages: tuple[BrokerMessage, ...] | list[BrokerMessage]) -> list[bytes]:
+    return [message.body for message in messages]
 
 
 everywhere = pytest.mark.parametrize("world", WORLDS, indirect=True)
@@ -132,107 +132,105 @@ queues = pytest.mark.parametrize("world", QUEUES, indirect=True)
 
 
 def test_every_broker_is_tried() -> None:
-    assert {made.broker for made, _ in WORLDS.values()} == set(BROKERS)
+    assert {world_class.broker for world_class, _ in WORLDS.values()} == set(BROKERS)
 
 
 @everywhere
-def test_it_counts_what_is_there(world: World, place: Place, opened: list[Broker]) -> None:
-    broker = at(world, place, opened)
+def test_depth_counts_the_messages(world: World, place: Place, opened: list[Broker]) -> None:
+    broker = open_broker(world, place, opened)
     assert broker.depth(reads=True).messages == 0
-    world.put(place, *letters(7))
+    world.put(place, *build_messages(7))
     assert broker.depth(reads=True).messages == 7
 
 
 @everywhere
-def test_a_hundred_counts_of_many_messages_change_nothing(world: World, place: Place, opened: list[Broker]) -> None:
-    world.put(place, *letters(world.many))
+def test_repeated_counts_leave_the_broker_unchanged(world: World, place: Place, opened: list[Broker]) -> None:
+    world.put(place, *build_messages(world.many))
     before = world.state(place)
-    broker = at(world, place, opened)
+    broker = open_broker(world, place, opened)
     counts = {broker.depth().messages for _ in range(100)}
     if place.kind == "stream":
         # RabbitMQ updates its message counts every five seconds.
-        assert all(each is None or each <= world.many for each in counts)
-        eventually(lambda: broker.depth().messages == world.many)
+        assert all(count is None or count <= world.many for count in counts)
+        wait_until(lambda: broker.depth().messages == world.many)
     else:
         assert counts == {world.many}
     assert {broker.depth(reads=True).messages for _ in range(3)} == {world.many}
     assert world.state(place) == before
     if not world.is_log:
-        assert world.handed_out(place) == {(False, 0)}
+        assert world.read_deliveries(place) == {(False, 0)}
 
 
 @pytest.mark.parametrize("world", ["redis-streams", "nats", "kafka"], indirect=True)
-def test_a_log_tells_how_old_its_oldest_message_is(world: World, place: Place, opened: list[Broker]) -> None:
-    broker = at(world, place, opened)
+def test_log_reports_the_time_of_its_oldest_message(world: World, place: Place, opened: list[Broker]) -> None:
+    broker = open_broker(world, place, opened)
     assert broker.depth(reads=True).oldest_at is None
     since = datetime.now(UTC)
-    world.put(place, *letters(1))
+    world.put(place, *build_messages(1))
     until = datetime.now(UTC)
     world.put(place, *[(b"later", (), f"key {n}".encode(), "") for n in range(20)])
-    told = broker.depth(reads=True).oldest_at
-    assert told is not None
+    oldest_at = broker.depth(reads=True).oldest_at
+    assert oldest_at is not None
     # Some brokers truncate times to milliseconds.
-    assert since - timedelta(milliseconds=1) <= told <= until
-    assert broker.depth().oldest_at == (None if world.broker == "kafka" else told)
+    assert since - timedelta(milliseconds=1) <= oldest_at <= until
+    assert broker.depth().oldest_at == (None if world.broker == "kafka" else oldest_at)
 
 
 @everywhere
-def test_a_message_with_nothing_but_a_body_is_found(world: World, place: Place, opened: list[Broker]) -> None:
+def test_message_with_only_a_body_is_read(world: World, place: Place, opened: list[Broker]) -> None:
     world.put_bare(place, b"bare")
-    broker = at(world, place, opened)
-    [found] = broker.peek("", 5).messages if world.is_log else taken_from(broker)
-    assert found.body == b"bare"
+    broker = open_broker(world, place, opened)
+    [message] = broker.peek("", 5).messages if world.is_log else take_messages(broker)
+    assert message.body == b"bare"
 
 
 @logs
-def test_a_hundred_looks_at_a_thousand_messages_change_nothing(
-    world: World, place: Place, opened: list[Broker]
-) -> None:
-    world.put(place, *letters(1_000))
+def test_repeated_reads_leave_the_log_unchanged(world: World, place: Place, opened: list[Broker]) -> None:
+    world.put(place, *build_messages(1_000))
     before = world.state(place)
-    broker = at(world, place, opened)
-    assert bodies(broker.peek("", 2_000).messages) == [f"body {n}".encode() for n in range(1_000)]
-    cursor, looked = "", list[bytes]()
+    broker = open_broker(world, place, opened)
+    assert list_bodies(broker.peek("", 2_000).messages) == [f"body {n}".encode() for n in range(1_000)]
+    cursor, received = "", list[bytes]()
     for _ in range(100):
-        found = broker.peek(cursor, world.stride)
-        looked += bodies(found.messages)
-        cursor = found.cursor if len(looked) % 1_000 else ""
-    assert looked == [f"body {n}".encode() for n in range(1_000)] * (world.stride // 10)
+        page = broker.peek(cursor, world.stride)
+        received += list_bodies(page.messages)
+        cursor = page.cursor if len(received) % 1_000 else ""
+    assert received == [f"body {n}".encode() for n in range(1_000)] * (world.stride // 10)
     assert world.state(place) == before
 
 
 @logs
-def test_looking_goes_on_where_it_ended(world: World, place: Place, opened: list[Broker]) -> None:
-    world.put(place, *letters(5))
-    first = at(world, place, opened).peek("", 3)
-    again = at(world, place, opened).peek(first.cursor, 10)
-    end = at(world, place, opened).peek(again.cursor, 10)
-    assert bodies([*first.messages, *again.messages]) == [f"body {n}".encode() for n in range(5)]
+def test_reading_resumes_at_the_cursor(world: World, place: Place, opened: list[Broker]) -> None:
+    world.put(place, *build_messages(5))
+    first = open_broker(world, place, opened).peek("", 3)
+    again = open_broker(world, place, opened).peek(first.cursor, 10)
+    end = open_broker(world, place, opened).peek(again.cursor, 10)
+    assert list_bodies([*first.messages, *again.messages]) == [f"body {n}".encode() for n in range(5)]
     assert (end.messages, end.cursor) == ((), again.cursor)
     assert not (again.is_recreated or again.skipped or end.is_recreated or end.skipped)
     world.put(place, (b"later", (), None, ""))
-    assert bodies(at(world, place, opened).peek(end.cursor, 10).messages) == [b"later"]
-    assert len({each.identify(Mode.CURSOR) for each in (*first.messages, *again.messages)}) == 5
+    assert list_bodies(open_broker(world, place, opened).peek(end.cursor, 10).messages) == [b"later"]
+    assert len({message.identify(Mode.CURSOR) for message in (*first.messages, *again.messages)}) == 5
 
 
 @pytest.mark.parametrize("world", ["redis-streams", "nats"], indirect=True)
-def test_what_the_source_dropped_unseen_is_told(world: World, place: Place, opened: list[Broker]) -> None:
-    world.put(place, *letters(6))
-    broker = at(world, place, opened)
+def test_unread_deleted_messages_are_reported_as_skipped(world: World, place: Place, opened: list[Broker]) -> None:
+    world.put(place, *build_messages(6))
+    broker = open_broker(world, place, opened)
     seen = broker.peek("", 2)
     assert not seen.skipped
     world.drop_first(place, 1)
     assert not broker.peek(seen.cursor, 2).skipped
     world.drop_first(place, 3)
     late = broker.peek(seen.cursor, 10)
-    assert (late.skipped, bodies(late.messages)) == (True, [b"body 4", b"body 5"])
+    assert (late.skipped, list_bodies(late.messages)) == (True, [b"body 4", b"body 5"])
 
 
 @pytest.mark.parametrize("world", ["nats", "kafka", "rabbitmq-stream"], indirect=True)
-def test_what_retention_dropped_unseen_is_told(world: World, opened: list[Broker]) -> None:
-    place = world.small()
-    world.put(place, *letters(6))
-    broker = at(world, place, opened)
+def test_messages_dropped_by_retention_are_reported_as_skipped(world: World, opened: list[Broker]) -> None:
+    place = world.create_small_log()
+    world.put(place, *build_messages(6))
+    broker = open_broker(world, place, opened)
     seen = broker.peek("", 2)
     assert not broker.peek(seen.cursor, 2).skipped
     world.overflow(place)
@@ -241,47 +239,47 @@ def test_what_retention_dropped_unseen_is_told(world: World, opened: list[Broker
     assert not broker.peek(late.cursor, 1).skipped
 
 
-@pytest.mark.parametrize("lie", [1, 5, 12])
+@pytest.mark.parametrize("count", [1, 5, 12])
 @logs
-def test_a_log_made_anew_is_told_from_the_one_before(world: World, opened: list[Broker], lie: int) -> None:
-    place = world.numbered()
-    world.put(place, *letters(5))
-    seen = at(world, place, opened).peek("", 10)
+def test_recreated_log_is_detected(world: World, opened: list[Broker], count: int) -> None:
+    place = world.create_numbered_log()
+    world.put(place, *build_messages(5))
+    seen = open_broker(world, place, opened).peek("", 10)
     assert len(seen.messages) == 5
-    again = world.made_anew(place)
-    world.put(again, *[(f"other {n}".encode(), (), None, "") for n in range(lie)])
-    broker = at(world, again, opened)
-    looked = broker.peek(seen.cursor, 10)
-    assert (looked.messages, looked.is_recreated) == ((), True)
-    begun = broker.peek("", 20)
-    assert (len(begun.messages), begun.is_recreated, begun.skipped) == (lie, False, False)
+    again = world.recreate(place)
+    world.put(again, *[(f"other {n}".encode(), (), None, "") for n in range(count)])
+    broker = open_broker(world, again, opened)
+    page = broker.peek(seen.cursor, 10)
+    assert (page.messages, page.is_recreated) == ((), True)
+    from_start = broker.peek("", 20)
+    assert (len(from_start.messages), from_start.is_recreated, from_start.skipped) == (count, False, False)
 
 
 @logs
-def test_a_cursor_that_knows_places_alone_is_still_read(world: World, opened: list[Broker]) -> None:
-    place = world.numbered()
-    world.put(place, *letters(5))
-    broker = at(world, place, opened)
+def test_legacy_position_only_cursor_is_still_accepted(world: World, opened: list[Broker]) -> None:
+    place = world.create_numbered_log()
+    world.put(place, *build_messages(5))
+    broker = open_broker(world, place, opened)
     seen = broker.peek("", 10)
-    old = world.of_old(seen.cursor)
+    old = world.to_legacy_cursor(seen.cursor)
     assert old != seen.cursor
-    looked = broker.peek(old, 10)
-    assert (looked.messages, looked.cursor, looked.is_recreated, looked.skipped) == ((), seen.cursor, False, False)
+    page = broker.peek(old, 10)
+    assert (page.messages, page.cursor, page.is_recreated, page.skipped) == ((), seen.cursor, False, False)
     world.put(place, (b"later", (), None, ""))
-    assert bodies(broker.peek(old, 10).messages) == [b"later"]
-    again = world.made_anew(place)
-    world.put(again, *letters(1))
-    assert at(world, again, opened).peek(old, 10).is_recreated
+    assert list_bodies(broker.peek(old, 10).messages) == [b"later"]
+    again = world.recreate(place)
+    world.put(again, *build_messages(1))
+    assert open_broker(world, again, opened).peek(old, 10).is_recreated
 
 
 @pytest.mark.parametrize("world", BOUNDED, indirect=True)
-def test_what_is_more_than_one_batch_may_bring_comes_in_several(
+def test_messages_above_the_byte_limit_arrive_in_several_batches(
     world: World, place: Place, opened: list[Broker], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A single message above the limit is still returned. A batch from a queue also contains the messages that were
     already on their way.
     """
-    broker = at(world, place, opened)
+    broker = open_broker(world, place, opened)
     monkeypatch.setattr(f"{type(broker).__module__}.MAX_BYTES", 1_000)
     monkeypatch.setattr(rabbitmq, "MAX_IN_TRANSIT", 10)
     sizes = [2_000, *[100] * 25, 2_000, 3_000, 50, 50]
@@ -290,176 +288,170 @@ def test_what_is_more_than_one_batch_may_bring_comes_in_several(
     cursor = ""
     while not batches or batches[-1]:
         if world.is_log:
-            looked = broker.peek(cursor, 500)
-            assert not (looked.is_recreated or looked.skipped)
-            cursor = looked.cursor
-            batches.append([*looked.messages])
+            page = broker.peek(cursor, 500)
+            assert not (page.is_recreated or page.skipped)
+            cursor = page.cursor
+            batches.append([*page.messages])
         else:
-            with broker.take(500) as taken:
-                batches.append([*taken.messages])
-                assert not taken.is_all or sum(map(len, batches)) == len(sizes), "there is more"
-                taken.acknowledge()
-    assert [len(each) for each in batches] == ([1, 10, 10, 6, 1, 2, 0] if world.is_log else [10, 1, 10, 9, 0])
-    assert [int(each.body[:3]) for batch in batches for each in batch] == [*range(len(sizes))]
+            with broker.take(500) as delivery:
+                batches.append([*delivery.messages])
+                assert not delivery.is_all or sum(map(len, batches)) == len(sizes), "there is more"
+                delivery.acknowledge()
+    assert [len(batch) for batch in batches] == ([1, 10, 10, 6, 1, 2, 0] if world.is_log else [10, 1, 10, 9, 0])
+    assert [int(message.body[:3]) for batch in batches for message in batch] == [*range(len(sizes))]
 
 
 @pytest.mark.parametrize("world", ["rabbitmq-quorum", "rabbitmq-classic"], indirect=True)
-def test_what_a_batch_has_no_room_for_is_handed_to_nobody(
+def test_messages_beyond_a_batch_are_not_delivered(
     world: World, place: Place, opened: list[Broker], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(rabbitmq, "MAX_BYTES", 1_000)
     monkeypatch.setattr(rabbitmq, "MAX_IN_TRANSIT", 10)
     world.put(place, *[(b"x" * 250, (), None, f"id-{n}") for n in range(60)])
-    broker = at(world, place, opened)
-    for count, left in ((10, 50), (4, 46)):
-        with broker.take(500) as taken:
-            assert (len(taken.messages), world.state(place)) == (count, left)
-            taken.acknowledge()
-    assert world.handed_out(place) == {(False, 0)}
+    broker = open_broker(world, place, opened)
+    for count, remaining in ((10, 50), (4, 46)):
+        with broker.take(500) as batch:
+            assert (len(batch.messages), world.state(place)) == (count, remaining)
+            batch.acknowledge()
+    assert world.read_deliveries(place) == {(False, 0)}
 
 
 @logs
 def test_nothing_is_taken_from_a_log(world: World, place: Place, opened: list[Broker]) -> None:
-    broker = at(world, place, opened)
+    broker = open_broker(world, place, opened)
     assert Mode.CONSUME not in broker.modes
     with pytest.raises(UnsupportedOperation):
         broker.take(1)
 
 
 @queues
-def test_nobody_looks_into_a_queue(world: World, place: Place, opened: list[Broker]) -> None:
-    broker = at(world, place, opened)
+def test_queue_does_not_support_cursor_reads(world: World, place: Place, opened: list[Broker]) -> None:
+    broker = open_broker(world, place, opened)
     assert Mode.CURSOR not in broker.modes
     with pytest.raises(UnsupportedOperation):
         broker.peek("", 1)
 
 
 @queues
-def test_what_is_taken_is_ours_alone_and_gone_once_settled(world: World, place: Place, opened: list[Broker]) -> None:
-    world.put(place, *letters(15))
-    broker, other = at(world, place, opened), at(world, place, opened)
-    with broker.take(12) as taken:
-        ours = list(taken.messages)
+def test_taken_messages_are_exclusive_and_removed_once_settled(
+    world: World, place: Place, opened: list[Broker]
+) -> None:
+    world.put(place, *build_messages(15))
+    broker, other = open_broker(world, place, opened), open_broker(world, place, opened)
+    with broker.take(12) as batch:
+        ours = list(batch.messages)
         if world.broker == "rabbitmq":
             with pytest.raises(QueueBusy), other.take(20):
                 pytest.fail("Two read one queue.")
         else:
             with other.take(20) as rest:
                 assert len(ours) + len(rest.messages) == 15
-                assert not set(bodies(ours)) & set(bodies(list(rest.messages)))
-        taken.acknowledge()
-    eventually(lambda: broker.depth().messages == 3)
-    with other.take(20) as left:
-        assert len(left.messages) == 3
+                assert not set(list_bodies(ours)) & set(list_bodies(list(rest.messages)))
+        batch.acknowledge()
+    wait_until(lambda: broker.depth().messages == 3)
+    with other.take(20) as remaining:
+        assert len(remaining.messages) == 3
 
 
 @queues
-def test_what_is_not_settled_is_given_back(world: World, place: Place, opened: list[Broker]) -> None:
-    world.put(place, *letters(4))
-    broker = at(world, place, opened)
-    with broker.take(4) as taken:
-        assert len(taken.messages) == 4
-    eventually(lambda: broker.depth().messages == 4)
+def test_unsettled_messages_return_to_the_queue(world: World, place: Place, opened: list[Broker]) -> None:
+    world.put(place, *build_messages(4))
+    broker = open_broker(world, place, opened)
+    with broker.take(4) as batch:
+        assert len(batch.messages) == 4
+    wait_until(lambda: broker.depth().messages == 4)
     with broker.take(4) as again:
-        assert sorted(bodies(list(again.messages))) == [b"body 0", b"body 1", b"body 2", b"body 3"]
+        assert sorted(list_bodies(list(again.messages))) == [b"body 0", b"body 1", b"body 2", b"body 3"]
 
 
 @pytest.mark.parametrize("world", ["sqs", "rabbitmq-quorum"], indirect=True)
-def test_a_queue_that_counts_says_how_often_it_gave_a_message_out(
-    world: World, place: Place, opened: list[Broker]
-) -> None:
-    world.put(place, *letters(2))
-    broker = at(world, place, opened)
+def test_queue_reports_the_delivery_count(world: World, place: Place, opened: list[Broker]) -> None:
+    world.put(place, *build_messages(2))
+    broker = open_broker(world, place, opened)
     for times in range(3):
-        eventually(lambda: broker.depth().messages == 2)
-        with broker.take(2) as taken:
-            assert [each.delivered for each in taken.messages] == [times, times]
+        wait_until(lambda: broker.depth().messages == 2)
+        with broker.take(2) as batch:
+            assert [message.delivered for message in batch.messages] == [times, times]
 
 
 @pytest.mark.parametrize("world", ["rabbitmq-quorum", "rabbitmq-classic"], indirect=True)
-def test_a_message_given_back_is_the_same_and_another_death_of_its_id_is_not(
-    world: World, place: Place, opened: list[Broker]
-) -> None:
+def test_identity_survives_redelivery_but_differs_per_failure(world: World, place: Place, opened: list[Broker]) -> None:
     world.put(place, (b"once", (("n", "1"),), None, "id-1"), (b"once", (("n", "2"),), None, "id-1"))
-    broker, seen = at(world, place, opened), []
+    broker, seen = open_broker(world, place, opened), []
     for _ in range(2):
-        eventually(lambda: broker.depth().messages == 2)
-        with broker.take(2) as taken:
-            seen.append({each.identify(Mode.CONSUME) for each in taken.messages})
+        wait_until(lambda: broker.depth().messages == 2)
+        with broker.take(2) as batch:
+            seen.append({message.identify(Mode.CONSUME) for message in batch.messages})
     assert seen[0] == seen[1]
     assert len(seen[0]) == 2
 
 
 @queues
-def test_taking_from_nothing_takes_nothing(world: World, place: Place, opened: list[Broker]) -> None:
-    with at(world, place, opened).take(5) as taken:
-        assert list(taken.messages) == []
-        taken.acknowledge()
+def test_empty_queue_returns_an_empty_batch(world: World, place: Place, opened: list[Broker]) -> None:
+    with open_broker(world, place, opened).take(5) as batch:
+        assert list(batch.messages) == []
+        batch.acknowledge()
 
 
 @everywhere
-def test_what_is_sent_arrives_as_it_was(world: World, place: Place, opened: list[Broker]) -> None:
+def test_sent_message_arrives_unchanged(world: World, place: Place, opened: list[Broker]) -> None:
     body = HOSTILE if world.carries_bytes else "schön ✓".encode()
-    sent = OutgoingMessage(body, (("traceparent", "00-1"), ("attempt", "2")), b"order-7", "id-7")
-    broker = at(world, place, opened)
-    assert broker.send(sent).sent == SendStatus.CONFIRMED
-    [found] = broker.peek("", 5).messages if world.is_log else taken_from(broker)
-    headers = {name: to_text(value) for name, value in found.headers}
-    assert (found.body, headers["traceparent"], headers["attempt"]) == (body, "00-1", "2")
+    outgoing = OutgoingMessage(body, (("traceparent", "00-1"), ("attempt", "2")), b"order-7", "id-7")
+    broker = open_broker(world, place, opened)
+    assert broker.send(outgoing).sent == SendStatus.CONFIRMED
+    [message] = broker.peek("", 5).messages if world.is_log else take_messages(broker)
+    headers = {name: to_text(value) for name, value in message.headers}
+    assert (message.body, headers["traceparent"], headers["attempt"]) == (body, "00-1", "2")
     # SQS assigns a new ID each time a message is sent, so consumers identify it by a header.
-    assert (found.message_id if world.keeps_ids else headers["message-id"]) == "id-7"
+    assert (message.message_id if world.keeps_ids else headers["message-id"]) == "id-7"
     if world.broker == "kafka":
-        assert found.key == b"order-7"
+        assert message.key == b"order-7"
 
 
-def taken_from(broker: Broker) -> list[BrokerMessage]:
-    with broker.take(5) as taken:
-        taken.acknowledge()
-        return list(taken.messages)
+def take_messages(broker: Broker) -> list[BrokerMessage]:
+    with broker.take(5) as batch:
+        batch.acknowledge()
+        return list(batch.messages)
 
 
 @everywhere
-def test_what_was_found_can_be_sent_as_it_was_found(world: World, place: Place, opened: list[Broker]) -> None:
+def test_read_message_can_be_sent_again_unchanged(world: World, place: Place, opened: list[Broker]) -> None:
     world.put(place, (b"again", (("reason", "no 1"),), None, "id-1"))
-    broker, topic = at(world, place, opened), at(world, world.place(), opened)
-    [found] = broker.peek("", 5).messages if world.is_log else taken_from(broker)
-    sent = topic.send(OutgoingMessage(found.body, found.headers, found.key, found.message_id))
-    assert (sent.sent, sent.why) == (SendStatus.CONFIRMED, "")
-    [again] = topic.peek("", 5).messages if world.is_log else taken_from(topic)
-    assert (again.body, dict(again.headers)["reason"]) == (b"again", dict(found.headers)["reason"])
+    broker, topic = open_broker(world, place, opened), open_broker(world, world.place(), opened)
+    [message] = broker.peek("", 5).messages if world.is_log else take_messages(broker)
+    outcome = topic.send(OutgoingMessage(message.body, message.headers, message.key, message.message_id))
+    assert (outcome.sent, outcome.why) == (SendStatus.CONFIRMED, "")
+    [again] = topic.peek("", 5).messages if world.is_log else take_messages(topic)
+    assert (again.body, dict(again.headers)["reason"]) == (b"again", dict(message.headers)["reason"])
 
 
 @everywhere
-def test_what_cannot_be_carried_is_unfit_in_words_and_holds_up_no_other(
-    world: World, place: Place, opened: list[Broker]
-) -> None:
-    broker = at(world, place, opened)
-    for unfit in world.cannot_carry:
-        outcome = broker.send(unfit)
-        assert (outcome.sent, len(outcome.why) > 20) == (SendStatus.UNFIT, True), (unfit.headers, outcome)
+def test_unsendable_message_has_a_reason_and_blocks_no_other(world: World, place: Place, opened: list[Broker]) -> None:
+    broker = open_broker(world, place, opened)
+    for unsendable in world.cannot_carry:
+        outcome = broker.send(unsendable)
+        assert (outcome.sent, len(outcome.why) > 20) == (SendStatus.UNFIT, True), (unsendable.headers, outcome)
         assert broker.send(OutgoingMessage(b"fit")).sent == SendStatus.CONFIRMED
-    eventually(lambda: broker.depth(reads=True).messages == len(world.cannot_carry))
+    wait_until(lambda: broker.depth(reads=True).messages == len(world.cannot_carry))
 
 
 @everywhere
-def test_whatever_headers_hold_is_carried_or_unfit(world: World, place: Place, opened: list[Broker]) -> None:
-    broker = at(world, place, opened)
+def test_any_header_is_either_sent_or_reported_unsendable(world: World, place: Place, opened: list[Broker]) -> None:
+    broker = open_broker(world, place, opened)
     for name, value in HEADERS:
         outcome = broker.send(OutgoingMessage(b"{}", ((name, value),)))
         assert outcome.sent in (SendStatus.CONFIRMED, SendStatus.UNFIT), (name, value, outcome)
 
 
 @pytest.mark.parametrize("world", ["nats"], indirect=True)
-def test_what_nats_takes_for_a_copy_is_confirmed_only_if_it_is_one(
-    world: World, place: Place, opened: list[Broker]
-) -> None:
-    broker = at(world, place, opened)
+def test_nats_duplicate_is_confirmed_only_for_the_same_letter(world: World, place: Place, opened: list[Broker]) -> None:
+    broker = open_broker(world, place, opened)
     ours = ("x-registry-root", "1")
     first, again, other = (
         OutgoingMessage(b"{}", (("x-registry-attempt", attempt), root), None, "id-1")
         for attempt, root in (("1", ours), ("2", ours), ("3", ("x-registry-root", "2")))
     )
-    assert [broker.send(each).sent for each in (first, again)] == [SendStatus.CONFIRMED] * 2
+    assert [broker.send(message).sent for message in (first, again)] == [SendStatus.CONFIRMED] * 2
     assert broker.depth().messages == 1
     outcome = broker.send(other)
     assert (outcome.sent, broker.depth().messages) == (SendStatus.REFUSED, 1)
@@ -470,9 +462,9 @@ def test_what_nats_takes_for_a_copy_is_confirmed_only_if_it_is_one(
 
 
 @pytest.mark.parametrize("world", ["sqs"], indirect=True)
-def test_a_fifo_queue_leaves_out_only_other_sendings_of_the_same_letter(world: SqsWorld, opened: list[Broker]) -> None:
-    place = world.fifo()
-    broker = at(world, place, opened)
+def test_fifo_queue_deduplicates_only_resends_of_the_same_letter(world: SqsWorld, opened: list[Broker]) -> None:
+    place = world.create_fifo_queue()
+    broker = open_broker(world, place, opened)
     for letter in ("1", "1", "2"):
         assert (
             broker.send(OutgoingMessage(b"{}", (), b"order-1", "id-1", deduplication_id=letter)).sent
@@ -482,84 +474,80 @@ def test_a_fifo_queue_leaves_out_only_other_sendings_of_the_same_letter(world: S
 
 
 @pytest.mark.parametrize("world", ["sqs"], indirect=True)
-def test_a_group_orders_messages_in_a_fifo_queue_alone_and_goes_along_in_both(
-    world: SqsWorld, opened: list[Broker]
-) -> None:
-    for place, is_ordered in ((world.fifo(), True), (world.place(), False)):
-        broker = at(world, place, opened)
+def test_sqs_group_is_kept_but_orders_only_fifo_queues(world: SqsWorld, opened: list[Broker]) -> None:
+    for place, is_ordered in ((world.create_fifo_queue(), True), (world.place(), False)):
+        broker = open_broker(world, place, opened)
         assert (
             broker.send(OutgoingMessage(b"{}", (), b"tenant-1", "id-1", deduplication_id="1")).sent
             == SendStatus.CONFIRMED
         )
-        with broker.take(1) as taken:
-            [found] = taken.messages
-            assert (found.key, found.is_ordered) == (b"tenant-1", is_ordered)
+        with broker.take(1) as batch:
+            [message] = batch.messages
+            assert (message.key, message.is_ordered) == (b"tenant-1", is_ordered)
 
 
 @pytest.mark.parametrize("world", ["kafka"], indirect=True)
-def test_a_header_that_kafkas_client_cannot_read_holds_up_no_other(
-    world: KafkaWorld, place: Place, opened: list[Broker]
-) -> None:
+def test_unreadable_kafka_header_blocks_no_other_message(world: KafkaWorld, place: Place, opened: list[Broker]) -> None:
     world.put_unreadable(place)
     world.put(place, (b"after", (), b"", "id-2"))
-    broker = at(world, place, opened)
-    found = {each.body: each for each in broker.peek("", 5).messages}
-    assert sorted(found) == [b"after", b"{}"]
-    assert found[b"{}"].headers == (("kafka:headers", "A header name is not UTF-8."),)
-    assert broker.send(OutgoingMessage(b"{}", found[b"{}"].headers)).sent == SendStatus.UNFIT, (
+    broker = open_broker(world, place, opened)
+    by_body = {message.body: message for message in broker.peek("", 5).messages}
+    assert sorted(by_body) == [b"after", b"{}"]
+    assert by_body[b"{}"].headers == (("kafka:headers", "A header name is not UTF-8."),)
+    assert broker.send(OutgoingMessage(b"{}", by_body[b"{}"].headers)).sent == SendStatus.UNFIT, (
         "it would go without them"
     )
 
 
 @pytest.mark.parametrize("world", ["kafka"], indirect=True)
-def test_a_moment_that_no_calendar_has_holds_up_no_other(world: KafkaWorld, place: Place, opened: list[Broker]) -> None:
-    """Such timestamps come from producers that use microseconds, for example."""
-    moments = (1_790_000_000_000_000, 2**63 - 1, 253_402_300_800_000, 253_402_300_799_999, 1_790_000_000_000)
-    for each in moments:
-        world.put_at(place, b"{}", each)
-    broker = at(world, place, opened)
-    found = [each.placed_at and each.placed_at.year for each in broker.peek("", 9).messages]
-    assert found == [None, None, None, 9999, 2026]
-    assert broker.depth(reads=True).messages == len(moments)
-
-
-@pytest.mark.parametrize("world", ["kafka"], indirect=True)
-def test_a_letter_goes_where_javas_producers_send_its_key(
+def test_out_of_range_kafka_timestamp_blocks_no_other_message(
     world: KafkaWorld, place: Place, opened: list[Broker]
 ) -> None:
-    """The hashes are from Kafka's own tests. The topic has four partitions."""
-    hashes = {"21": -973932308, "foobar": -790332482, "a-little-bit-long-string": -985981536, "abc": 479470107}
-    broker = at(world, place, opened)
-    for key in hashes:
-        assert broker.send(OutgoingMessage(b"{}", (), key.encode())).sent == SendStatus.CONFIRMED
-    lie = {(each.key or b"").decode(): int(each.partition) for each in broker.peek("", 9).messages}
-    assert lie == {key: (each & 0x7FFFFFFF) % 4 for key, each in hashes.items()}
+    """Such timestamps come from producers that use microseconds, for example."""
+    timestamps = (1_790_000_000_000_000, 2**63 - 1, 253_402_300_800_000, 253_402_300_799_999, 1_790_000_000_000)
+    for timestamp in timestamps:
+        world.put_at(place, b"{}", timestamp)
+    broker = open_broker(world, place, opened)
+    years = [message.placed_at and message.placed_at.year for message in broker.peek("", 9).messages]
+    assert years == [None, None, None, 9999, 2026]
+    assert broker.depth(reads=True).messages == len(timestamps)
 
 
 @pytest.mark.parametrize("world", ["kafka"], indirect=True)
-def test_what_kafka_holds_as_nothing_is_sent_as_nothing_and_never_made_so(
+def test_kafka_partitioning_matches_the_java_producer(world: KafkaWorld, place: Place, opened: list[Broker]) -> None:
+    """The hashes are from Kafka's own tests. The topic has four partitions."""
+    hashes = {"21": -973932308, "foobar": -790332482, "a-little-bit-long-string": -985981536, "abc": 479470107}
+    broker = open_broker(world, place, opened)
+    for key in hashes:
+        assert broker.send(OutgoingMessage(b"{}", (), key.encode())).sent == SendStatus.CONFIRMED
+    partitions = {(message.key or b"").decode(): int(message.partition) for message in broker.peek("", 9).messages}
+    assert partitions == {key: (key_hash & 0x7FFFFFFF) % 4 for key, key_hash in hashes.items()}
+
+
+@pytest.mark.parametrize("world", ["kafka"], indirect=True)
+def test_kafka_null_values_stay_distinct_from_empty_values(
     world: KafkaWorld, place: Place, opened: list[Broker]
 ) -> None:
     """In a compacted topic, a null value deletes the key, but an empty body doesn't."""
-    told: Headers = (("none", None), ("empty", b""))
-    world.put_values(place, (None, told), (b"", told))
-    broker, topic = at(world, place, opened), world.place()
-    target = at(world, topic, opened)
+    headers: Headers = (("none", None), ("empty", b""))
+    world.put_values(place, (None, headers), (b"", headers))
+    broker, topic = open_broker(world, place, opened), world.place()
+    target = open_broker(world, topic, opened)
     # Messages without a key can be in any partition, so their order is undefined.
-    empty, deleted = sorted(broker.peek("", 5).messages, key=lambda each: len(each.headers))
+    empty, deleted = sorted(broker.peek("", 5).messages, key=lambda message: len(message.headers))
     marked = deleted.headers
-    assert (deleted.body, empty.body, marked, empty.headers) == (b"", b"", (*told, kafka.TOMBSTONE), told)
-    sent = [
+    assert (deleted.body, empty.body, marked, empty.headers) == (b"", b"", (*headers, kafka.TOMBSTONE), headers)
+    outgoing = [
         OutgoingMessage(b"", (*marked, ("x-registry-no", "1"))),
         OutgoingMessage(b"", empty.headers),
         OutgoingMessage(b"edited", marked),
         OutgoingMessage(b"", ((kafka.TOMBSTONE[0], "of another"),)),
     ]
-    assert [target.send(each).sent for each in sent] == [SendStatus.CONFIRMED] * 4
+    assert [target.send(message).sent for message in outgoing] == [SendStatus.CONFIRMED] * 4
     arrived = [
-        (None, [*told, ("x-registry-no", b"1")]),
-        (b"", [*told]),
-        (b"edited", [*told]),
+        (None, [*headers, ("x-registry-no", b"1")]),
+        (b"", [*headers]),
+        (b"edited", [*headers]),
         (b"", [(kafka.TOMBSTONE[0], b"of another")]),
     ]
     assert sorted(world.values(topic), key=repr) == sorted(arrived, key=repr)
@@ -574,127 +562,129 @@ NAMELESS = b"F\0\0\0\4\1\xf6t\1"
 """A table with a name that isn't valid UTF-8."""
 UNREADABLE: dict[str, tuple[bytes, bytes, list[tuple[str, Value]]]] = {
     "property": (
-        properties(CORRELATION_ID, b"\2\xff\xfe"),
+        pack_properties(CORRELATION_ID, b"\2\xff\xfe"),
         b"",
         [("amqp:correlation_id", b"\xff\xfe"), ("amqp:unread", "amqp:correlation_id")],
     ),
     "id": (
-        properties(TABLE | MESSAGE_ID | TYPE, table(TEXT), b"\1\xff", b"\1t"),
+        pack_properties(TABLE | MESSAGE_ID | TYPE, pack_table(TEXT), b"\1\xff", b"\1t"),
         b"",
         [("amqp:message_id", b"\xff"), ("amqp:type", "t"), ("amqp:unread", "amqp:message_id"), ("text", "x")],
     ),
     "moment": (
-        properties(TABLE | MESSAGE_ID, table(b"\2at" + LATE, TEXT), b"\1i"),
+        pack_properties(TABLE | MESSAGE_ID, pack_table(b"\2at" + LATE, TEXT), b"\1i"),
         b"",
         [("amqp:unread", "at"), ("at", LATE), ("text", "x")],
     ),
     "name": (
-        properties(TABLE, table(b"\5gr\xf6\xdfet\1", TEXT)),
+        pack_properties(TABLE, pack_table(b"\5gr\xf6\xdfet\1", TEXT)),
         b"",
         [("amqp:unread", r"gr\xf6\xdfe"), (r"gr\xf6\xdfe", b"t\1"), ("text", "x")],
     ),
     "name in a table": (
-        properties(TABLE, table(b"\4deep" + NAMELESS, TEXT)),
+        pack_properties(TABLE, pack_table(b"\4deep" + NAMELESS, TEXT)),
         b"",
         [("amqp:unread", "deep"), ("deep", NAMELESS), ("text", "x")],
     ),
-    "route": (properties(TABLE, table(TEXT)), "größe".encode("latin-1"), [("text", "x")]),
+    "route": (pack_properties(TABLE, pack_table(TEXT)), "größe".encode("latin-1"), [("text", "x")]),
 }
 
 
-@pytest.mark.parametrize("what", UNREADABLE)
+@pytest.mark.parametrize("case", UNREADABLE)
 @pytest.mark.parametrize("world", ["rabbitmq-quorum", "rabbitmq-classic", "rabbitmq-stream"], indirect=True)
-def test_what_rabbitmqs_client_cannot_read_of_a_message_holds_up_no_other(
-    world: RabbitWorld, place: Place, opened: list[Broker], what: str
+def test_unreadable_rabbitmq_properties_block_no_other_message(
+    world: RabbitWorld, place: Place, opened: list[Broker], case: str
 ) -> None:
-    written, route, told = UNREADABLE[what]
-    if what == "name in a table" and place.kind == "stream":
+    raw_properties, route, expected_headers = UNREADABLE[case]
+    if case == "name in a table" and place.kind == "stream":
         pytest.skip("RabbitMQ 3 keeps no tables in the headers of a stream.")
-    world.put(place, *letters(1))
-    world.put_raw(place, b"{}", written, route)
-    world.put(place, *letters(1))
-    broker = at(world, place, opened)
-    before, found, after = broker.peek("", 5).messages if world.is_log else taken_from(broker)
-    assert (before.body, found.body, after.body) == (b"body 0", b"{}", b"body 0")
-    headers = [each for each in found.headers if not each[0].startswith(("x-stream", "x-delivery"))]
-    assert sorted(headers) == told
-    outcome = broker.send(OutgoingMessage(found.body, found.headers)).sent
-    assert outcome == (SendStatus.CONFIRMED if what == "route" else SendStatus.UNFIT), "it would be another"
+    world.put(place, *build_messages(1))
+    world.put_raw(place, b"{}", raw_properties, route)
+    world.put(place, *build_messages(1))
+    broker = open_broker(world, place, opened)
+    before, message, after = broker.peek("", 5).messages if world.is_log else take_messages(broker)
+    assert (before.body, message.body, after.body) == (b"body 0", b"{}", b"body 0")
+    headers = [header for header in message.headers if not header[0].startswith(("x-stream", "x-delivery"))]
+    assert sorted(headers) == expected_headers
+    outcome = broker.send(OutgoingMessage(message.body, message.headers)).sent
+    assert outcome == (SendStatus.CONFIRMED if case == "route" else SendStatus.UNFIT), "it would be another"
 
 
 @pytest.mark.parametrize("world", ["rabbitmq-quorum", "rabbitmq-classic", "rabbitmq-stream"], indirect=True)
-def test_when_a_message_of_rabbitmq_was_sent_is_read_where_it_says_so(
+def test_rabbitmq_send_time_is_read_from_the_timestamp_property(
     world: RabbitWorld, place: Place, opened: list[Broker]
 ) -> None:
-    moments = (1_790_000_000, 253_402_300_799, 253_402_300_800, 2**63 - 1, 0)
-    for each in moments:
-        world.put_raw(place, b"{}", properties(TIMESTAMP, pack(">Q", each)))
-    broker = at(world, place, opened)
-    looked = broker.peek("", 5) if world.is_log else None
-    found = looked.messages if looked else taken_from(broker)
-    assert [each.placed_at and each.placed_at.isoformat() for each in found] == [
+    timestamps = (1_790_000_000, 253_402_300_799, 253_402_300_800, 2**63 - 1, 0)
+    for timestamp in timestamps:
+        world.put_raw(place, b"{}", pack_properties(TIMESTAMP, pack(">Q", timestamp)))
+    broker = open_broker(world, place, opened)
+    page = broker.peek("", 5) if world.is_log else None
+    messages = page.messages if page else take_messages(broker)
+    assert [message.placed_at and message.placed_at.isoformat() for message in messages] == [
         "2026-09-21T14:13:20+00:00",
         "9999-12-31T23:59:59+00:00",
         *[None] * 3,
     ]
-    if looked:
-        old = f"0 {replace(found[0], placed_at=None).trace}"
-        assert bodies(broker.peek(old, 5).messages) == [b"{}"] * 4, "a cursor from before is still one of this stream"
+    if page:
+        old = f"0 {replace(messages[0], placed_at=None).trace}"
+        assert list_bodies(broker.peek(old, 5).messages) == [b"{}"] * 4, (
+            "a cursor from before is still one of this stream"
+        )
         assert broker.peek("", 1).cursor == old
 
 
 @pytest.mark.parametrize("world", ["redis-streams"], indirect=True)
-def test_a_body_that_is_to_become_fields_is_unfit_where_it_has_none(
-    world: World, place: Place, opened: list[Broker]
-) -> None:
-    broker = at(world, replace(place, kind="*"), opened)
+def test_body_without_fields_is_unsendable_to_a_field_stream(world: World, place: Place, opened: list[Broker]) -> None:
+    broker = open_broker(world, replace(place, kind="*"), opened)
     for body in (b"no JSON", b"[1]", b"{}", HOSTILE):
         assert broker.send(OutgoingMessage(body)).sent == SendStatus.UNFIT
     assert broker.send(OutgoingMessage(b'{"order": 1}')).sent == SendStatus.CONFIRMED
 
 
-def test_what_sqs_fails_at_is_not_known() -> None:
-    with servers.failing(503) as url, pytest.raises(BrokerError):
+def test_sqs_server_error_makes_the_send_outcome_unknown() -> None:
+    with servers.run_failing_sqs(503) as url, pytest.raises(BrokerError):
         connect("sqs", Place(url, "orders"))
-    with servers.failing(503, after=1) as url:
+    with servers.run_failing_sqs(503, after=1) as url:
         assert connect("sqs", Place(url, "orders")).send(OutgoingMessage(b"{}")).sent == SendStatus.UNKNOWN
 
 
 @pytest.mark.parametrize("world", ["sqs"], indirect=True)
-def test_what_was_received_before_sqs_failed_is_given_back(world: SqsWorld, place: Place, opened: list[Broker]) -> None:
-    world.put(place, *letters(15))
-    with servers.failing_at(place.url, "ReceiveMessage", after=1) as url:
-        broker = at(world, replace(place, url=url), opened)
+def test_messages_received_before_an_sqs_failure_are_returned(
+    world: SqsWorld, place: Place, opened: list[Broker]
+) -> None:
+    world.put(place, *build_messages(15))
+    with servers.run_failing_sqs_proxy(place.url, "ReceiveMessage", after=1) as url:
+        broker = open_broker(world, replace(place, url=url), opened)
         with pytest.raises(BrokerError), broker.take(15):
             pytest.fail("It could not be asked for all of them.")
     assert world.state(place) == {"ApproximateNumberOfMessages": "15", "ApproximateNumberOfMessagesNotVisible": "0"}
-    with at(world, place, opened).take(15) as taken:
-        assert sorted(bodies(list(taken.messages))) == sorted(body for body, *_ in letters(15))
+    with open_broker(world, place, opened).take(15) as batch:
+        assert sorted(list_bodies(list(batch.messages))) == sorted(body for body, *_ in build_messages(15))
 
 
 @pytest.mark.parametrize("world", ["sqs"], indirect=True)
-def test_an_attribute_is_sent_again_as_of_the_type_it_was(world: SqsWorld, place: Place, opened: list[Broker]) -> None:
-    given = {
+def test_sqs_attributes_keep_their_types_when_resent(world: SqsWorld, place: Place, opened: list[Broker]) -> None:
+    attributes = {
         "number": {"DataType": "Number", "StringValue": "01.50"},
         "price": {"DataType": "Number.eur", "StringValue": "2"},
         "text": {"DataType": "String", "StringValue": "x"},
         "bytes": {"DataType": "Binary.gif", "BinaryValue": b"\xff"},
     }
-    world.client.send_message(QueueUrl=world.queue(place), MessageBody="{}", MessageAttributes=given)
-    broker, topic = at(world, place, opened), world.place()
-    [found] = taken_from(broker)
-    sent = OutgoingMessage(found.body, (*failure_headers.strip(found.headers, "sqs"), ("x-registry-no", "1")))
-    assert at(world, topic, opened).send(sent).sent == SendStatus.CONFIRMED
-    [again] = world.received(topic)
-    given["x-registry-no"] = {"DataType": "String", "StringValue": "1"}
-    assert again["MessageAttributes"] == given
+    world.client.send_message(QueueUrl=world.get_queue_url(place), MessageBody="{}", MessageAttributes=attributes)
+    broker, topic = open_broker(world, place, opened), world.place()
+    [message] = take_messages(broker)
+    outgoing = OutgoingMessage(message.body, (*failure_headers.strip(message.headers, "sqs"), ("x-registry-no", "1")))
+    assert open_broker(world, topic, opened).send(outgoing).sent == SendStatus.CONFIRMED
+    [again] = world.receive_all(topic)
+    attributes["x-registry-no"] = {"DataType": "String", "StringValue": "1"}
+    assert again["MessageAttributes"] == attributes
 
 
 @everywhere
-def test_what_no_place_takes_is_refused_not_confirmed(world: World, opened: list[Broker]) -> None:
+def test_sending_to_a_missing_destination_is_refused(world: World, opened: list[Broker]) -> None:
     message = OutgoingMessage(b"lost", (), None, "id")
     try:
-        broker = at(world, world.nowhere(), opened)
+        broker = open_broker(world, world.build_missing_place(), opened)
         outcome = broker.send(message)
     except NoSuchPlace:
         return
@@ -703,12 +693,12 @@ def test_what_no_place_takes_is_refused_not_confirmed(world: World, opened: list
 
 
 @everywhere
-def test_a_place_that_is_not_there_is_named(world: World, opened: list[Broker]) -> None:
+def test_missing_queue_error_names_the_queue(world: World, opened: list[Broker]) -> None:
     with pytest.raises(NoSuchPlace, match=world.missing):
-        at(world, world.nowhere(), opened).depth()
+        open_broker(world, world.build_missing_place(), opened).depth()
 
 
 @everywhere
-def test_a_broker_that_does_not_answer_is_said_to_be_so(world: World, opened: list[Broker]) -> None:
+def test_unresponsive_broker_raises_unreachable(world: World, opened: list[Broker]) -> None:
     with pytest.raises(Unreachable):
-        at(world, world.unreachable(), opened)
+        open_broker(world, world.build_unreachable_place(), opened)

@@ -18,32 +18,32 @@ from registry.dead_letters.brokers import (
     rabbitmq,
 )
 from tests.registry.dead_letters.brokers import servers
-from tests.registry.dead_letters.brokers.lines import line
+from tests.registry.dead_letters.brokers.lines import run_failing_proxy
 from tests.registry.dead_letters.brokers.worlds import NatsWorld, QuorumWorld, World
 
 pytestmark = pytest.mark.brokers
 
 MARK = b"the letter itself"
 SILENT = {
-    "nats": (NatsWorld, servers.nats, nats),
-    "rabbitmq-quorum": (QuorumWorld, servers.rabbitmq, rabbitmq),
+    "nats": (NatsWorld, servers.run_nats, nats),
+    "rabbitmq-quorum": (QuorumWorld, servers.run_rabbitmq, rabbitmq),
 }
 
 
 @pytest.fixture
 def world(urls: dict[object, str], request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
-    made, server, module = SILENT[request.param]
+    world_class, server, module = SILENT[request.param]
     monkeypatch.setattr(module, "TIMEOUT_S", 0.5)
-    one = made(urls[server])
-    yield one
-    one.close()
+    broker_world = world_class(urls[server])
+    yield broker_world
+    broker_world.close()
 
 
 @pytest.mark.parametrize("cuts", [False, True], ids=["silent", "cut"])
 @pytest.mark.parametrize("world", SILENT, indirect=True)
-def test_what_was_sent_and_not_confirmed_is_not_known(world: World, cuts: bool) -> None:
+def test_unconfirmed_send_has_an_unknown_outcome(world: World, cuts: bool) -> None:
     place = world.place()
-    with line(place.url, MARK, cuts=cuts) as url:
+    with run_failing_proxy(place.url, MARK, cuts=cuts) as url:
         broker = connect(world.broker, replace(place, url=url))
         assert broker.send(OutgoingMessage(MARK)).sent == SendStatus.UNKNOWN
         broker.close()
@@ -53,9 +53,9 @@ def test_what_was_sent_and_not_confirmed_is_not_known(world: World, cuts: bool) 
 
 
 @pytest.mark.parametrize("world", ["rabbitmq-quorum"], indirect=True)
-def test_what_was_confirmed_stays_so_whatever_becomes_of_the_line(world: World) -> None:
+def test_confirmed_send_stays_confirmed_after_the_connection_drops(world: World) -> None:
     place = world.place()
-    with line(place.url, MARK, answers=1, cuts=True) as url:
+    with run_failing_proxy(place.url, MARK, answers=1, cuts=True) as url:
         broker = connect(world.broker, replace(place, url=url))
         assert broker.send(OutgoingMessage(MARK)).sent == SendStatus.CONFIRMED
         with pytest.raises(Unreachable):
@@ -64,22 +64,22 @@ def test_what_was_confirmed_stays_so_whatever_becomes_of_the_line(world: World) 
 
 
 @dataclass
-class Queue:
+class FakeQueue:
     """A fake quorum queue that reports these numbers of messages and readers, in this order."""
 
-    says: list[tuple[int, int]]
+    counts: list[tuple[int, int]]
     asked: list[str] = field(default_factory=list)
 
     def queue_declare(self, name: str, *, passive: bool) -> Any:
-        messages, readers = self.says.pop(0) if len(self.says) > 1 else self.says[0]
+        messages, readers = self.counts.pop(0) if len(self.counts) > 1 else self.counts[0]
         return SimpleNamespace(message_count=messages, consumer_count=readers)
 
-    def __getattr__(self, act: str) -> Any:
-        return lambda *told, **more: self.asked.append(act)
+    def __getattr__(self, name: str) -> Any:
+        return lambda *args, **kwargs: self.asked.append(name)
 
 
-def custody(*says: tuple[int, int]) -> "rabbitmq._Lease":
-    return rabbitmq._Lease(Queue(list(says)), Place("", "orders", rabbitmq.QUORUM), recounts=False)
+def make_lease(*counts: tuple[int, int]) -> "rabbitmq._Lease":
+    return rabbitmq._Lease(FakeQueue(list(counts)), Place("", "orders", rabbitmq.QUORUM), recounts=False)
 
 
 @pytest.fixture
@@ -89,15 +89,15 @@ def impatient(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.usefixtures("impatient")
 def test_nothing_is_handed_out_while_somebody_reads_or_the_queue_cannot_say() -> None:
-    assert custody((3, 1), (3, 1), (5, 0)).count_ready() == 5
-    assert custody((0, 0), (3, 0)).count_ready() == 0
+    assert make_lease((3, 1), (3, 1), (5, 0)).count_ready() == 5
+    assert make_lease((0, 0), (3, 0)).count_ready() == 0
     with pytest.raises(QueueBusy, match="Another consumer reads orders"):
-        custody((3, 1)).count_ready()
+        make_lease((3, 1)).count_ready()
 
 
 @pytest.mark.usefixtures("impatient")
 @pytest.mark.parametrize(
-    ("says", "heard"),
+    ("counts", "is_confirmed"),
     [
         ([(4, 1), (4, 0)], True),
         ([(4, 1)], False),
@@ -105,8 +105,10 @@ def test_nothing_is_handed_out_while_somebody_reads_or_the_queue_cannot_say() ->
         ([(0, 0)], False),
     ],
 )
-def test_an_acknowledgement_is_heard_once_the_queue_counts_us_no_more(says: list[tuple[int, int]], heard: bool) -> None:
-    held = custody(*says)
-    held.messages, held.tag = [SimpleNamespace(position="7")], "ours"  # type: ignore[list-item]
-    assert held.acknowledge() is heard
-    assert held.channel.asked == ["basic_cancel", "basic_ack"]
+def test_an_acknowledgement_is_heard_once_the_queue_counts_us_no_more(
+    counts: list[tuple[int, int]], is_confirmed: bool
+) -> None:
+    lease = make_lease(*counts)
+    lease.messages, lease.tag = [SimpleNamespace(position="7")], "ours"  # type: ignore[list-item]
+    assert lease.acknowledge() is is_confirmed
+    assert lease.channel.asked == ["basic_cancel", "basic_ack"]

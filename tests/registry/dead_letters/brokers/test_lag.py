@@ -20,10 +20,10 @@ pytestmark = pytest.mark.brokers
 GROUP = "payment-workers"
 
 
-def lag(world: World, place: Place, group: str = GROUP) -> int | None:
+def read_lag(world: World, place: Place, group: str = GROUP) -> int | None:
     with closing(connect(world.broker, place)) as broker:
-        found: Broker = broker
-        return found.measure_lag(group)
+        typed_broker: Broker = broker
+        return typed_broker.measure_lag(group)
 
 
 def fill(world: World, place: Place) -> None:
@@ -32,32 +32,32 @@ def fill(world: World, place: Place) -> None:
 
 @pytest.fixture(scope="module")
 def nats_url(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    with servers.nats(tmp_path_factory.mktemp("nats")) as url:
+    with servers.run_nats(tmp_path_factory.mktemp("nats")) as url:
         yield url
 
 
-def test_redis_counts_what_a_group_did_not_read_or_acknowledge(tmp_path: Path) -> None:
+def test_redis_lag_counts_unread_and_unacknowledged_messages(tmp_path: Path) -> None:
     from django.conf import settings
 
     with closing(RedisStreamsWorld(settings.REDIS_URL)) as world:
         place = world.place()
-        assert lag(world, place) is None
+        assert read_lag(world, place) is None
         world.client.xgroup_create(place.name, GROUP, id="0")
         fill(world, place)
-        assert lag(world, place) == 5
+        assert read_lag(world, place) == 5
         read: Any = world.client.xreadgroup(GROUP, "one", {place.name: ">"}, count=2)
-        assert lag(world, place) == 5
+        assert read_lag(world, place) == 5
         world.client.xack(place.name, GROUP, read[0][1][0][0])
-        assert lag(world, place) == 4
+        assert read_lag(world, place) == 4
         with pytest.raises(NoSuchPlace):
-            lag(world, world.nowhere())
+            read_lag(world, world.build_missing_place())
 
 
-def test_nats_counts_what_a_consumer_did_not_acknowledge(nats_url: str) -> None:
+def test_nats_lag_counts_unacknowledged_messages(nats_url: str) -> None:
     with closing(NatsWorld(nats_url)) as world:
         place = world.place()
         fill(world, place)
-        assert lag(world, place) is None
+        assert read_lag(world, place) is None
 
         async def consume() -> None:
             client = await nats.connect(nats_url)
@@ -69,28 +69,30 @@ def test_nats_counts_what_a_consumer_did_not_acknowledge(nats_url: str) -> None:
             await client.close()
 
         asyncio.run(consume())
-        assert lag(world, place) == 3
+        assert read_lag(world, place) == 3
         with pytest.raises(NoSuchPlace):
-            lag(world, world.nowhere())
+            read_lag(world, world.build_missing_place())
 
 
 def test_kafka_counts_from_the_committed_offset(tmp_path: Path) -> None:
-    with servers.kafka(tmp_path) as url, closing(KafkaWorld(url)) as world:
+    with servers.run_mock_kafka(tmp_path) as url, closing(KafkaWorld(url)) as world:
         place = world.place()
         fill(world, place)
-        assert lag(world, place) is None
+        assert read_lag(world, place) is None
         consumer = Consumer({"bootstrap.servers": url, "group.id": GROUP, "enable.auto.commit": False})
         partitions = consumer.list_topics(place.name, timeout=10).topics[place.name].partitions
-        places = [TopicPartition(place.name, each) for each in partitions]
-        ends = {each.partition: consumer.get_watermark_offsets(each)[1] for each in places}
-        partition = max(ends, key=lambda each: ends[each])
+        places = [TopicPartition(place.name, number) for number in partitions]
+        ends = {
+            topic_partition.partition: consumer.get_watermark_offsets(topic_partition)[1] for topic_partition in places
+        }
+        partition = max(ends, key=lambda number: ends[number])
         consumer.commit(offsets=[TopicPartition(place.name, partition, ends[partition] - 1)], asynchronous=False)
         consumer.close()
-        assert lag(world, place) == 5 - ends[partition] + 1
+        assert read_lag(world, place) == 5 - ends[partition] + 1
 
 
 def test_a_queue_has_no_groups(tmp_path: Path) -> None:
-    with servers.rabbitmq(tmp_path) as url, closing(QuorumWorld(url)) as world:
+    with servers.run_rabbitmq(tmp_path) as url, closing(QuorumWorld(url)) as world:
         place = world.place()
         fill(world, place)
-        assert lag(world, place) == 5
+        assert read_lag(world, place) == 5

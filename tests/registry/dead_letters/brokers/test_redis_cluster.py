@@ -10,8 +10,8 @@ import redis
 from registry.dead_letters.brokers import BrokerError, OutgoingMessage, Place, SendStatus, connect
 from registry.dead_letters.brokers.redis_streams import WrongNodeError
 from server.embedded import find_valkey_server
-from tests.registry.dead_letters.brokers.servers import find_free_port, listens, running
-from tests.registry.dead_letters.brokers.worlds import eventually
+from tests.registry.dead_letters.brokers.servers import find_free_port, make_port_check, run_server
+from tests.registry.dead_letters.brokers.worlds import wait_until
 
 pytestmark = pytest.mark.brokers
 
@@ -28,28 +28,28 @@ def nodes(tmp_path: Path) -> Iterator[list[redis.Redis]]:
             (folder := tmp_path / str(number)).mkdir()
             command = [str(find_valkey_server()), "--port", str(port), "--bind", "127.0.0.1", "--dir", str(folder)]
             command += ["--save", "", "--cluster-enabled", "yes", "--cluster-port", str(bus)]
-            stack.enter_context(running(command, folder / "log", answers=listens(port)))
+            stack.enter_context(run_server(command, folder / "log", is_ready=make_port_check(port)))
             node = stack.enter_context(redis.Redis(port=port))
             node.execute_command("CLUSTER ADDSLOTSRANGE", number * SLOTS // 2, (number + 1) * SLOTS // 2 - 1)
             nodes.append(node)
             buses.append((port, bus))
         nodes[0].execute_command("CLUSTER MEET", "127.0.0.1", *buses[1])
-        eventually(lambda: all(each.execute_command("CLUSTER INFO")["cluster_state"] == "ok" for each in nodes))
+        wait_until(lambda: all(member.execute_command("CLUSTER INFO")["cluster_state"] == "ok" for member in nodes))
         yield nodes
 
 
-def test_a_stream_on_another_node_is_told_with_that_node(nodes: list[redis.Redis]) -> None:
-    here, there = (f"127.0.0.1:{each.connection_pool.connection_kwargs['port']}" for each in nodes)
+def test_stream_on_another_node_reports_that_node(nodes: list[redis.Redis]) -> None:
+    owner_address, other_address = (f"127.0.0.1:{node.connection_pool.connection_kwargs['port']}" for node in nodes)
     # The slot of this name is on the first node.
     nodes[0].xadd("orders.dead", {"body": "1"})
-    held = connect("redis-streams", Place(f"redis://{here}/0", "orders.dead"))
-    assert held.depth().messages == 1
-    held.close()
-    other = connect("redis-streams", Place(f"redis://{there}/0", "orders.dead"))
-    for asked in (other.depth, lambda: other.peek("", 1)):
-        with pytest.raises(WrongNodeError, match=here) as refused:
-            asked()
-        assert isinstance(refused.value, BrokerError)
+    broker = connect("redis-streams", Place(f"redis://{owner_address}/0", "orders.dead"))
+    assert broker.depth().messages == 1
+    broker.close()
+    other = connect("redis-streams", Place(f"redis://{other_address}/0", "orders.dead"))
+    for operation in (other.depth, lambda: other.peek("", 1)):
+        with pytest.raises(WrongNodeError, match=owner_address) as raised:
+            operation()
+        assert isinstance(raised.value, BrokerError)
     outcome = other.send(OutgoingMessage(b"2"))
-    assert (outcome.sent, here in outcome.why) == (SendStatus.REFUSED, True)
+    assert (outcome.sent, owner_address in outcome.why) == (SendStatus.REFUSED, True)
     other.close()

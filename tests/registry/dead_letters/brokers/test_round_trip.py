@@ -22,7 +22,7 @@ from registry.dead_letters.redrives import jobs
 from registry.models import DeadLetterSource, Environment, Integration, Person, RedriveJob
 from tests import letters
 from tests.registry.dead_letters.brokers import servers, worlds
-from tests.registry.dead_letters.brokers.worlds import eventually
+from tests.registry.dead_letters.brokers.worlds import wait_until
 from tests.registry.dead_letters.redrives import redriving
 
 pytestmark = pytest.mark.brokers
@@ -48,19 +48,21 @@ class Registry:
         self.monkeypatch.setenv("BROKER_TESTS", login)
         production = Environment.objects.get(slug="production")
         address, credentials = url.replace(f"{login}@", ""), "env:BROKER_TESTS" if login else ""
-        broker = letters.broker(production, kind=kind, url=address, credentials=credentials)
-        return letters.source(self.integration, broker, by=self.oncall, topic=self.topic, place=place, **settings)
+        broker = letters.create_broker(production, kind=kind, url=address, credentials=credentials)
+        return letters.create_source(
+            self.integration, broker, by=self.oncall, topic=self.topic, place=place, **settings
+        )
 
     def redrive(self, source: DeadLetterSource, count: int) -> RedriveJob:
         def collect() -> bool:
             collecting.collect(source.pk)
             return source.letters.count() == count
 
-        eventually(collect)
-        DeadLetterSource.objects.update(read_through_at=redriving.over(2))
-        job = redriving.driven(redriving.begun(source, by=self.oncall))
+        wait_until(collect)
+        DeadLetterSource.objects.update(read_through_at=redriving.get_future_time(2))
+        job = redriving.drive(redriving.start_redrive(source, by=self.oncall))
         if job.state == "awaiting_approval":
-            job = redriving.driven(jobs.approve(job, by=self.approver))
+            job = redriving.drive(jobs.approve(job, by=self.approver))
         assert job.state == "finished", (job.trouble, job.paused_because)
         assert not list(job.items.filter(state="refused").values_list("note", flat=True))
         return job
@@ -72,12 +74,12 @@ def list_differences(job: RedriveJob) -> dict[str, int]:
 
 @pytest.fixture
 def topic(request: pytest.FixtureRequest) -> str:
-    return getattr(request, "param", "{}").format(worlds.name().replace(".", "-"))
+    return getattr(request, "param", "{}").format(worlds.generate_name().replace(".", "-"))
 
 
 @pytest.fixture
 def design_document(topic: str) -> dict[str, Any]:
-    return redriving.document(topic)
+    return redriving.build_document(topic)
 
 
 @pytest.fixture
@@ -97,7 +99,7 @@ def rabbit(urls: dict[object, str], monkeypatch: pytest.MonkeyPatch) -> Iterator
         return decode(properties, encoded, offset)
 
     monkeypatch.setattr(pika.BasicProperties, "decode", decode_and_keep)
-    with closing(worlds.ClassicWorld(urls[servers.rabbitmq])) as world:
+    with closing(worlds.ClassicWorld(urls[servers.run_rabbitmq])) as world:
         channel = world.connection.channel()
         channel.confirm_delivery()
         yield channel
@@ -132,7 +134,7 @@ def read_topic(server: str, name: str, count: int, *, partitions: int = 1) -> li
 
 
 def send_through_kafka(registry: Registry, dice: random.Random, fixture: Callable[[str], Any]) -> tuple[Any, Any]:
-    server, _ = fixture("urls")[servers.kafka_itself]
+    server, _ = fixture("urls")[servers.run_real_kafka]
     dead = f"{registry.topic}.dead"
     create_topics(server, registry.topic, dead, partitions=3)
     producer, originals = Producer({"bootstrap.servers": server}), []
@@ -177,10 +179,10 @@ def generate_amqp_value(dice: random.Random, depth: int = 0) -> bytes:
     return dice.choice([encode_sized(b"A", b"".join(items)), encode_sized(b"F", b"".join(members))])
 
 
-def encode_properties(properties: dict[str, Any], members: list[bytes]) -> worlds.Raw:
+def encode_properties(properties: dict[str, Any], members: list[bytes]) -> worlds.RawProperties:
     """Encode the properties with pika, and put the members into its empty header table."""
     encoded = b"".join(pika.BasicProperties(headers={}, **properties).encode())
-    return worlds.Raw(encoded.replace(b"\0\0\0\0", encode_sized(b"", b"".join(members)), 1))
+    return worlds.RawProperties(encoded.replace(b"\0\0\0\0", encode_sized(b"", b"".join(members)), 1))
 
 
 def declare_failing_queue(channel: Any, name: str, dead: str) -> None:
@@ -201,7 +203,7 @@ def drain(channel: Any, queue: str, *, rejects: bool = False) -> list[tuple[Any,
 
 def add_rabbit_source(registry: Registry, urls: dict[object, str], dead: str, topic_kind: str) -> DeadLetterSource:
     settings = {"topic_kind": topic_kind, "place_kind": "classic", "mode": "consume"}
-    return registry.add_source("rabbitmq", urls[servers.rabbitmq], dead, **settings)
+    return registry.add_source("rabbitmq", urls[servers.run_rabbitmq], dead, **settings)
 
 
 def send_through_rabbitmq(registry: Registry, dice: random.Random, fixture: Callable[[str], Any]) -> tuple[Any, Any]:
@@ -234,9 +236,9 @@ def send_through_rabbitmq(registry: Registry, dice: random.Random, fixture: Call
 
 
 def send_through_nats(registry: Registry, dice: random.Random, fixture: Callable[[str], Any]) -> tuple[Any, Any]:
-    world = worlds.NatsWorld(fixture("urls")[servers.nats])
+    world = worlds.NatsWorld(fixture("urls")[servers.run_nats])
     dead, originals = world.place(), []
-    world.ask(lambda js: js.add_stream(StreamConfig(name=registry.topic, subjects=[registry.topic])))
+    world.query(lambda js: js.add_stream(StreamConfig(name=registry.topic, subjects=[registry.topic])))
     for number in range(COUNT):
         names = dice.sample([name for name in NAMES if name != "nats-like"], dice.randrange(6))
         headers = {name: dice.choice(["nl", TEXT, "a: b", "19.90"]) for name in names} | {"Nats-Msg-Id": f"id-{number}"}
@@ -250,7 +252,7 @@ def send_through_nats(registry: Registry, dice: random.Random, fixture: Callable
 
     return originals, [
         (message.data, sorted(pair for pair in message.headers.items() if not is_added(pair[0])))
-        for message in world.ask(fetch)
+        for message in world.query(fetch)
     ]
 
 
@@ -272,7 +274,7 @@ def send_through_redis(registry: Registry, dice: random.Random, fixture: Callabl
 
 
 def send_through_sqs(registry: Registry, dice: random.Random, fixture: Callable[[str], Any]) -> tuple[Any, Any]:
-    world = worlds.SqsWorld(fixture("urls")[servers.sqs])
+    world = worlds.SqsWorld(fixture("urls")[servers.run_sqs])
     dead, originals = world.place(), []
     world.client.create_queue(QueueName=registry.topic)
     choices = [
@@ -285,18 +287,25 @@ def send_through_sqs(registry: Registry, dice: random.Random, fixture: Callable[
         attributes = {name: dice.choice(choices) for name in dice.sample(NAMES, number % 11)}
         system = {"AWSTraceHeader": {"DataType": "String", "StringValue": trace}}
         message = {"MessageBody": body, "MessageAttributes": attributes, "MessageSystemAttributes": system}
-        world.client.send_message(QueueUrl=world.queue(dead), **message)
+        world.client.send_message(QueueUrl=world.get_queue_url(dead), **message)
         originals.append((body, json.dumps(attributes, sort_keys=True, default=repr), trace, len(attributes) < 10))
     job = registry.redrive(registry.add_source("sqs", world.url, dead.name, mode="consume"), COUNT)
     assert [count for text, count in list_differences(job).items() if "x-registry-attempt" in text] == [2]
     arrivals = []
-    for message in world.received(Place(world.url, registry.topic)):
+    for message in world.receive_all(Place(world.url, registry.topic)):
         received: Any = message["MessageAttributes"]
-        own = json.dumps(
+        original_attributes = json.dumps(
             {name: received[name] for name in received if not is_added(name)}, sort_keys=True, default=repr
         )
         system_attributes: Any = message["Attributes"]
-        arrivals.append((message["Body"], own, system_attributes["AWSTraceHeader"], "x-registry-attempt" in received))
+        arrivals.append(
+            (
+                message["Body"],
+                original_attributes,
+                system_attributes["AWSTraceHeader"],
+                "x-registry-attempt" in received,
+            )
+        )
     return originals, arrivals
 
 
@@ -311,8 +320,8 @@ def test_body_key_headers_and_properties_survive_a_redrive(
     assert sorted(arrivals, key=repr) == sorted(originals, key=repr)
 
 
-def test_kafka_accepts_what_the_topic_accepts(registry: Registry, urls: Any) -> None:
-    server, _ = urls[servers.kafka_itself]
+def test_kafka_redrive_respects_the_topic_size_limit(registry: Registry, urls: Any) -> None:
+    server, _ = urls[servers.run_real_kafka]
     dead = f"{registry.topic}.dead"
     create_topics(server, registry.topic, max_bytes=3_000_000)
     create_topics(server, dead)
@@ -325,8 +334,8 @@ def test_kafka_accepts_what_the_topic_accepts(registry: Registry, urls: Any) -> 
     source = registry.add_source("kafka", f"kafka://{server}", dead)
     registry.redrive(source, 3)
     assert [record.value() for record in read_topic(server, registry.topic, 3)] == bodies
-    letters.taken(source, BrokerMessage("too large", incompressible))
-    [item] = redriving.driven(redriving.begun(source, by=registry.oncall)).items.all()
+    letters.collect(source, BrokerMessage("too large", incompressible))
+    [item] = redriving.drive(redriving.start_redrive(source, by=registry.oncall)).items.all()
     assert (item.state, item.is_unfit, item.note) == ("refused", True, "Broker: Message size too large")
 
 
@@ -337,7 +346,7 @@ def test_kafka_accepts_what_the_topic_accepts(registry: Registry, urls: Any) -> 
 def test_kafka_keys_arrive_in_their_producers_partition(
     registry: Registry, urls: Any, partitioner: str, of_producer: str
 ) -> None:
-    server, _ = urls[servers.kafka_itself]
+    server, _ = urls[servers.run_real_kafka]
     dead, reference = f"{registry.topic}.dead", f"{registry.topic}.reference"
     create_topics(server, registry.topic, reference, dead, partitions=5)
     producer = Producer({"bootstrap.servers": server, "partitioner": of_producer})
@@ -347,8 +356,8 @@ def test_kafka_keys_arrive_in_their_producers_partition(
     partitions = {record.key(): record.partition() for record in read_topic(server, reference, 11, partitions=5)}
     for key, partition in partitions.items():
         # A chosen partitioner also applies after partitions were added, when the header is outdated.
-        stated = partition if partitioner == "original" else 0
-        failure: Any = {"dead-letter-topic": registry.topic, "dead-letter-partition": str(stated)}
+        header_partition = partition if partitioner == "original" else 0
+        failure: Any = {"dead-letter-topic": registry.topic, "dead-letter-partition": str(header_partition)}
         producer.produce(dead, b"{}", key, headers=failure)
     assert producer.flush(20) == 0
     registry.redrive(registry.add_source("kafka", f"kafka://{server}", dead, partitioner=partitioner), 11)
@@ -375,7 +384,7 @@ def test_an_exchange_gets_its_own_messages_with_their_routing_keys(registry: Reg
     assert job.plan["other_origins"] == [{"origin": f"exchange {other}", "letters": 1}]
 
 
-def test_a_routing_key_that_names_another_queue_sends_no_copy_there(registry: Registry, rabbit: Any, urls: Any) -> None:
+def test_routing_key_naming_another_queue_sends_no_copy(registry: Registry, rabbit: Any, urls: Any) -> None:
     queue, neighbour, dead = registry.topic, f"{registry.topic}.neighbour", f"{registry.topic}.dead"
     declare_failing_queue(rabbit, queue, dead)
     declare_failing_queue(rabbit, neighbour, dead)
@@ -390,7 +399,7 @@ def test_a_routing_key_that_names_another_queue_sends_no_copy_there(registry: Re
     assert "queue's name as routing key" in job.items.get(state="sent").attempts.get().why
 
 
-def test_the_plan_names_what_rabbitmq_must_not_get_again(registry: Registry, rabbit: Any, urls: Any) -> None:
+def test_plan_lists_removed_rabbitmq_headers_and_properties(registry: Registry, rabbit: Any, urls: Any) -> None:
     dead = f"{registry.topic}.dead"
     declare_failing_queue(rabbit, registry.topic, dead)
     properties = pika.BasicProperties(user_id="tests", expiration="600000", headers={"CC": ["nowhere"]})
@@ -419,33 +428,37 @@ def test_a_message_that_fails_again_keeps_its_routing_key(
     registry.redrive(source, 1)
     [(method, properties, _)] = drain(rabbit, queue, rejects=True)
     assert (method.routing_key, "BCC" in properties.headers) == (f"{queue}.created", False)
-    eventually(lambda: collecting.collect(source.pk) == 1)
+    wait_until(lambda: collecting.collect(source.pk) == 1)
     assert list(source.letters.order_by("pk").values_list("state", "origin_conflict")) == [
         ("returned", ""),
         ("parked", ""),
     ]
 
 
-def test_an_sqs_message_with_room_for_one_attribute_is_recognized_again(registry: Registry, urls: Any) -> None:
-    world = worlds.SqsWorld(urls[servers.sqs])
+def test_sqs_message_with_a_single_free_attribute_is_recognized_again(registry: Registry, urls: Any) -> None:
+    world = worlds.SqsWorld(urls[servers.run_sqs])
     dead = world.place()
     world.client.create_queue(QueueName=registry.topic)
     world.put(dead, (b"order", tuple((name, "x") for name in NAMES[:9]), None, ""))
     source = registry.add_source("sqs", world.url, dead.name, mode="consume")
     registry.redrive(source, 1)
-    [message] = world.received(Place(world.url, registry.topic))
+    [message] = world.receive_all(Place(world.url, registry.topic))
     attributes = message["MessageAttributes"]
-    world.client.send_message(QueueUrl=world.queue(dead), MessageBody=message["Body"], MessageAttributes=attributes)
+    world.client.send_message(
+        QueueUrl=world.get_queue_url(dead), MessageBody=message["Body"], MessageAttributes=attributes
+    )
     collecting.collect(source.pk)
-    assert redriving.states(source) == ["returned", "parked"]
+    assert redriving.list_states(source) == ["returned", "parked"]
 
 
 def test_a_message_that_waited_for_a_retry_returns_to_its_queue(registry: Registry, rabbit: Any, urls: Any) -> None:
     queue, pause, dead = registry.topic, f"{registry.topic}.later", f"{registry.topic}.dead"
     rabbit.queue_declare(dead, durable=True)
-    for name, target, more in ((queue, pause, {}), (pause, dead, {"x-message-ttl": 1})):
+    for name, target, extra_args in ((queue, pause, {}), (pause, dead, {"x-message-ttl": 1})):
         rabbit.queue_declare(
-            name, durable=True, arguments={"x-dead-letter-exchange": "", "x-dead-letter-routing-key": target, **more}
+            name,
+            durable=True,
+            arguments={"x-dead-letter-exchange": "", "x-dead-letter-routing-key": target, **extra_args},
         )
     rabbit.basic_publish("", queue, b"order")
     drain(rabbit, queue, rejects=True)
@@ -456,7 +469,7 @@ def test_a_message_that_waited_for_a_retry_returns_to_its_queue(registry: Regist
 @pytest.mark.parametrize("topic", ["{}.orders.*"], indirect=True)
 def test_nats_messages_return_to_their_own_subject(registry: Registry, urls: Any) -> None:
     stream, subjects = registry.topic.partition(".")[0], ("orders.created", "orders.cancelled", "payments.made")
-    world = worlds.NatsWorld(urls[servers.nats])
+    world = worlds.NatsWorld(urls[servers.run_nats])
 
     async def fail(js: Any) -> None:
         advisories = f"$JS.EVENT.ADVISORY.CONSUMER.MSG_TERMINATED.{stream}.>"
@@ -471,24 +484,24 @@ def test_nats_messages_return_to_their_own_subject(registry: Registry, urls: Any
         last = (await js.stream_info(stream)).state.last_seq
         return [await js.get_msg(stream, sequence) for sequence in range(4, last + 1)]
 
-    world.ask(fail)
+    world.query(fail)
     job = registry.redrive(registry.add_source("nats", world.url, f"{stream}-dead"), 3)
-    arrivals = {message.subject: message.data for message in world.ask(read_new)}
+    arrivals = {message.subject: message.data for message in world.query(read_new)}
     assert arrivals == {f"{stream}.{subject}": subject.encode() for subject in subjects[:2]}
     assert job.plan["other_origins"] == [{"origin": f"{stream}.payments.made", "letters": 1}]
 
 
 @pytest.mark.parametrize("topic", ["{}.fifo"], indirect=True)
 def test_a_reopened_message_is_not_dropped_as_a_duplicate(registry: Registry, urls: Any) -> None:
-    world = worlds.SqsWorld(urls[servers.sqs])
-    dead = world.fifo()
+    world = worlds.SqsWorld(urls[servers.run_sqs])
+    dead = world.create_fifo_queue()
     world.client.create_queue(QueueName=registry.topic, Attributes={"FifoQueue": "true"})
     world.client.send_message(
-        QueueUrl=world.queue(dead), MessageBody="1", MessageGroupId="g", MessageDeduplicationId="1"
+        QueueUrl=world.get_queue_url(dead), MessageBody="1", MessageGroupId="g", MessageDeduplicationId="1"
     )
     source = registry.add_source("sqs", world.url, dead.name, mode="consume")
     registry.redrive(source, 1)
     actions.reopen(source, [source.letters.get().pk], reason="It never arrived", by=registry.oncall)
     registry.redrive(source, 1)
-    arrivals = world.received(Place(world.url, registry.topic))
+    arrivals = world.receive_all(Place(world.url, registry.topic))
     assert [message["Attributes"]["MessageGroupId"] for message in arrivals] == ["g", "g"]

@@ -25,11 +25,11 @@ NAME = "nats.example.com"
 PASSWORD = "s3cret-word"
 
 
-class Server:
+class FakeNatsServer:
     """A port that greets clients like a NATS server, answers each PING, and records what it receives."""
 
     def __init__(self, greeting: bytes) -> None:
-        self.greeting, self.heard = greeting, b""
+        self.greeting, self.received = greeting, b""
         self.server = socket.create_server(("127.0.0.1", 0))
         self.port: int = self.server.getsockname()[1]
         self.thread = threading.Thread(target=self._serve, daemon=True)
@@ -41,7 +41,7 @@ class Server:
             line.settimeout(10)
             line.sendall(self.greeting)
             while data := line.recv(4096):
-                self.heard += data
+                self.received += data
                 if b"PING" in data:
                     line.sendall(b"PONG\r\n")
 
@@ -56,26 +56,26 @@ def credentials(monkeypatch: pytest.MonkeyPatch) -> str:
     return "env:BROKER_NATS"
 
 
-@pytest.mark.parametrize("told", ["", ',"tls_required":false', ',"tls_available":true'])
-def test_a_server_that_does_not_encrypt_never_hears_the_password(
-    approved: Integration, credentials: str, told: str
-) -> None:
-    server = Server(
-        f'INFO {{"server_id":"x","version":"2.10.0","auth_required":true,"headers":true{told}}}\r\n'.encode()
+@pytest.mark.parametrize("tls_info", ["", ',"tls_required":false', ',"tls_available":true'])
+def test_password_is_never_sent_to_a_server_without_tls(approved: Integration, credentials: str, tls_info: str) -> None:
+    server = FakeNatsServer(
+        f'INFO {{"server_id":"x","version":"2.10.0","auth_required":true,"headers":true{tls_info}}}\r\n'.encode()
     )
     production = Environment.objects.get(slug="production")
-    at = letters.broker(production, kind="nats", url=f"tls://localhost:{server.port}", credentials=credentials)
-    with pytest.raises(Unreachable, match="does not use TLS"), connections.open(at, "orders"):
+    broker = letters.create_broker(
+        production, kind="nats", url=f"tls://localhost:{server.port}", credentials=credentials
+    )
+    with pytest.raises(Unreachable, match="does not use TLS"), connections.open(broker, "orders"):
         pytest.fail("It was opened.")
     server.close()
-    assert server.heard == b""
+    assert server.received == b""
 
 
-def certificate(home: Path) -> tuple[Path, Path]:
+def create_certificate(home: Path) -> tuple[Path, Path]:
     """Create a self-signed certificate for NAME. Return its file and that of its key."""
     key, name = ec.generate_private_key(ec.SECP256R1()), x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, NAME)])
     now = datetime.datetime.now(datetime.UTC)
-    made = (
+    signed_certificate = (
         x509.CertificateBuilder()
         .subject_name(name)
         .issuer_name(name)
@@ -87,56 +87,58 @@ def certificate(home: Path) -> tuple[Path, Path]:
         .add_extension(x509.BasicConstraints(ca=True, path_length=None), critical=True)
         .sign(key, hashes.SHA256())
     )
-    told, kept = home / "certificate.pem", home / "key.pem"
-    told.write_bytes(made.public_bytes(serialization.Encoding.PEM))
-    kept.write_bytes(
+    cert_path, key_path = home / "certificate.pem", home / "key.pem"
+    cert_path.write_bytes(signed_certificate.public_bytes(serialization.Encoding.PEM))
+    key_path.write_bytes(
         key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
     )
-    return told, kept
+    return cert_path, key_path
 
 
 @pytest.mark.parametrize("scheme", ["tls", "nats"])
-def test_the_address_that_was_checked_is_connected_to_and_has_to_bear_the_name(
+def test_connection_uses_the_checked_address_and_verifies_the_name(
     approved: Integration, credentials: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, settings: Any, scheme: str
 ) -> None:
-    told, kept = certificate(tmp_path)
+    cert_path, key_path = create_certificate(tmp_path)
     login = ("--user", "registry", "--pass", PASSWORD)
-    with servers.nats(tmp_path, "--tls", "--tlscert", str(told), "--tlskey", str(kept), *login) as url:
+    with servers.run_nats(tmp_path, "--tls", "--tlscert", str(cert_path), "--tlskey", str(key_path), *login) as url:
         port = int(url.rpartition(":")[2])
         settings.BROKER_NETWORKS = [(ipaddress.ip_network("127.0.0.1/32"), port)]
         production = Environment.objects.get(slug="production")
-        at = letters.broker(production, kind="nats", url=f"{scheme}://{NAME}:{port}", credentials=credentials)
-        asked = rebound(monkeypatch, "127.0.0.1", "127.0.0.2")
-        with pytest.raises(BrokerError, match="certificate"), connections.open(at, "orders"):
+        broker = letters.create_broker(
+            production, kind="nats", url=f"{scheme}://{NAME}:{port}", credentials=credentials
+        )
+        lookups = simulate_dns_rebinding(monkeypatch, "127.0.0.1", "127.0.0.2")
+        with pytest.raises(BrokerError, match="certificate"), connections.open(broker, "orders"):
             pytest.fail("Nobody vouches for it.")
-        asked.clear()
-        monkeypatch.setenv("SSL_CERT_FILE", str(told))
+        lookups.clear()
+        monkeypatch.setenv("SSL_CERT_FILE", str(cert_path))
         with (
             pytest.raises(BrokerError, match="no stream of orders"),
-            connections.open(at, "orders") as held,
+            connections.open(broker, "orders") as client,
         ):
-            held.depth()
-        assert asked == [NAME]
+            client.depth()
+        assert lookups == [NAME]
 
 
-def rebound(monkeypatch: pytest.MonkeyPatch, first: str, then: str) -> list[str]:
+def simulate_dns_rebinding(monkeypatch: pytest.MonkeyPatch, first: str, then: str) -> list[str]:
     """Let NAME resolve to `first` in the first lookup, and to `then` afterwards. Return the list of lookups."""
-    real, asked = socket.getaddrinfo, list[str]()
+    real, lookups = socket.getaddrinfo, list[str]()
 
-    def found(host: Any, *more: Any, **named: Any) -> Any:
+    def getaddrinfo(host: Any, *args: Any, **kwargs: Any) -> Any:
         if host != NAME:
-            return real(host, *more, **named)
-        asked.append(host)
-        return real(first if len(asked) == 1 else then, *more, **named)
+            return real(host, *args, **kwargs)
+        lookups.append(host)
+        return real(first if len(lookups) == 1 else then, *args, **kwargs)
 
-    monkeypatch.setattr(socket, "getaddrinfo", found)
-    return asked
+    monkeypatch.setattr(socket, "getaddrinfo", getaddrinfo)
+    return lookups
 
 
 # --- Redis -------------------------------------------------------------------------------------------------------
 
 
-class Moving:
+class MovingRedisServer:
     """A Redis server that tells clients, if they ask for such notifications, that it moves to another host."""
 
     def __init__(self, to: str) -> None:
@@ -145,7 +147,7 @@ class Moving:
         self.moving = f">4\r\n+MOVING\r\n:1\r\n:30\r\n+{to}:{self.port}\r\n".encode()
         self.other = socket.create_server((to, self.port))
         self.other.settimeout(0.2)
-        self.heard = b""
+        self.received = b""
         threading.Thread(target=self._serve, daemon=True).start()
 
     def _serve(self) -> None:
@@ -157,7 +159,7 @@ class Moving:
     def _answer(self, line: socket.socket) -> None:
         with line, suppress(OSError):
             while data := line.recv(4096):
-                self.heard += data
+                self.received += data
                 for command in data.split(b"\r\n*"):
                     if b"HELLO" in command.upper():
                         line.sendall(b"%1\r\n$5\r\nproto\r\n:3\r\n")
@@ -180,20 +182,22 @@ class Moving:
         self.other.close()
 
 
-def test_a_redis_does_not_lead_its_client_to_another_host(
+def test_redis_client_does_not_follow_a_move_to_another_host(
     approved: Integration, monkeypatch: pytest.MonkeyPatch, settings: Any
 ) -> None:
-    server = Moving("127.0.0.77")
+    server = MovingRedisServer("127.0.0.77")
     settings.BROKER_NETWORKS = [(ipaddress.ip_network("127.0.0.1/32"), server.port)]
     monkeypatch.setenv("BROKER_VALKEY", f"registry:{PASSWORD}")
     production = Environment.objects.get(slug="production")
-    at = letters.broker(production, url=f"redis://127.0.0.1:{server.port}/0", credentials="env:BROKER_VALKEY")
-    with pytest.raises(NoSuchPlace), connections.open(at, "orders") as held:
-        held.depth()
+    broker = letters.create_broker(
+        production, url=f"redis://127.0.0.1:{server.port}/0", credentials="env:BROKER_VALKEY"
+    )
+    with pytest.raises(NoSuchPlace), connections.open(broker, "orders") as client:
+        client.depth()
     is_followed = server.is_followed()
     server.close()
-    assert PASSWORD.encode() in server.heard
-    assert (is_followed, b"MAINT_NOTIFICATIONS" in server.heard) == (False, False)
+    assert PASSWORD.encode() in server.received
+    assert (is_followed, b"MAINT_NOTIFICATIONS" in server.received) == (False, False)
 
 
 # --- Amazon SQS --------------------------------------------------------------------------------------------------
@@ -213,17 +217,17 @@ def ours(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("login", ["", "key@", "key:@", ":secret@"])
-def test_sqs_is_asked_with_no_other_key_than_its_own(ours: None, login: str) -> None:
-    with servers.hearing() as (url, heard):
+def test_sqs_never_uses_the_machine_credentials(ours: None, login: str) -> None:
+    with servers.run_recording_sqs() as (url, heard):
         with pytest.raises(Unreachable, match="needs an access key and its secret"):
             connect("sqs", Place(url.replace("://", f"://{login}"), "orders"))
         assert heard == []
 
 
-def test_sqs_is_asked_where_it_is_and_of_the_region_it_is_told(ours: None, monkeypatch: pytest.MonkeyPatch) -> None:
-    with servers.hearing() as (url, heard), servers.hearing() as (proxy, elsewhere):
-        for each in ("HTTP_PROXY", "http_proxy", "AWS_EC2_METADATA_SERVICE_ENDPOINT"):
-            monkeypatch.setenv(each, proxy)
+def test_sqs_ignores_proxy_and_region_settings_of_the_machine(ours: None, monkeypatch: pytest.MonkeyPatch) -> None:
+    with servers.run_recording_sqs() as (url, heard), servers.run_recording_sqs() as (proxy, elsewhere):
+        for variable in ("HTTP_PROXY", "http_proxy", "AWS_EC2_METADATA_SERVICE_ENDPOINT"):
+            monkeypatch.setenv(variable, proxy)
         connect("sqs", Place(url.replace("://", "://key:secret@"), "orders")).close()
         [authorization] = heard
         assert authorization.startswith("AWS4-HMAC-SHA256 Credential=key/")

@@ -66,7 +66,7 @@ class World:
         """Return everything that would show that a message was read."""
         raise NotImplementedError
 
-    def handed_out(self, place: Place) -> Any:
+    def read_deliveries(self, place: Place) -> Any:
         """Consume all messages, and return what the queue reports about earlier deliveries."""
         raise NotImplementedError
 
@@ -74,7 +74,7 @@ class World:
         """Delete the first messages, as the broker's retention would."""
         raise NotImplementedError
 
-    def small(self) -> Place:
+    def create_small_log(self) -> Place:
         """Create an empty log with a small size limit."""
         return self.place()
 
@@ -82,29 +82,29 @@ class World:
         """Fill a small log until it drops its first messages."""
         raise NotImplementedError
 
-    def numbered(self) -> Place:
+    def create_numbered_log(self) -> Place:
         """Create an empty log in which a message's position shows how many messages precede it."""
         return self.place()
 
-    def made_anew(self, place: Place) -> Place:
+    def recreate(self, place: Place) -> Place:
         """Replace a log by another, empty one with the same name."""
         raise NotImplementedError
 
-    def of_old(self, cursor: str) -> str:
+    def to_legacy_cursor(self, cursor: str) -> str:
         """Return the cursor in its older format, without the message at which it ended."""
         return cursor.partition(" ")[0]
 
     def close(self) -> None:
         """Close the connections of this client."""
 
-    def nowhere(self) -> Place:
+    def build_missing_place(self) -> Place:
         return Place(self.url, self.missing)
 
-    def unreachable(self) -> Place:
+    def build_unreachable_place(self) -> Place:
         return Place(self.url.replace(self.url.rpartition(":")[2].split("/")[0].split("?")[0], "1"), "x")
 
 
-def name() -> str:
+def generate_name() -> str:
     return f"orders.dead-{os.getpid()}-{next(NUMBERS)}"
 
 
@@ -117,32 +117,32 @@ class RedisStreamsWorld(World):
         self.client = redis.Redis.from_url(url)
         self.numbers: dict[str, Iterator[int]] = {}
 
-    def numbered(self) -> Place:
-        made = self.place()
-        self.numbers[made.name] = itertools.count(1)
-        return made
+    def create_numbered_log(self) -> Place:
+        place = self.place()
+        self.numbers[place.name] = itertools.count(1)
+        return place
 
-    def made_anew(self, place: Place) -> Place:
+    def recreate(self, place: Place) -> Place:
         self.client.delete(place.name)
         self.client.xgroup_create(place.name, "somebody", mkstream=True)
         self.numbers[place.name] = itertools.count(1)
         return place
 
     def place(self) -> Place:
-        made = Place(self.url, name())
-        self.client.xgroup_create(made.name, "somebody", mkstream=True)
-        return made
+        place = Place(self.url, generate_name())
+        self.client.xgroup_create(place.name, "somebody", mkstream=True)
+        return place
 
     def put(self, place: Place, *messages: Message) -> None:
         for body, headers, _, message_id in messages:
-            fields: Any = {"body": body, **{each: to_text(value) for each, value in headers}}
+            fields: Any = {"body": body, **{header: to_text(value) for header, value in headers}}
             fields |= {"message-id": message_id} if message_id else {}
             numbers = self.numbers.get(place.name)
             self.client.xadd(place.name, fields, f"{next(numbers)}-0" if numbers else "*")
 
     def state(self, place: Place) -> Any:
-        told = (self.client.xinfo_stream(place.name, full=True), self.client.xinfo_groups(place.name))
-        return (told, self.client.xrange(place.name))
+        stream_info = (self.client.xinfo_stream(place.name, full=True), self.client.xinfo_groups(place.name))
+        return (stream_info, self.client.xrange(place.name))
 
     def drop_first(self, place: Place, count: int) -> None:
         length: Any = self.client.xlen(place.name)
@@ -151,16 +151,16 @@ class RedisStreamsWorld(World):
     def close(self) -> None:
         self.client.close()
 
-    def unreachable(self) -> Place:
+    def build_unreachable_place(self) -> Place:
         return Place("redis://127.0.0.1:1/0", "x")
 
 
-class Raw(pika.BasicProperties):  # type: ignore[misc]
+class RawProperties(pika.BasicProperties):  # type: ignore[misc]
     """Raw properties that pika couldn't encode."""
 
-    def __init__(self, written: bytes) -> None:
+    def __init__(self, encoded: bytes) -> None:
         super().__init__()
-        self.written = written
+        self.written = encoded
 
     def encode(self) -> list[bytes]:
         return [self.written]
@@ -190,26 +190,26 @@ class RabbitWorld(World):
         self.connection = pika.BlockingConnection(pika.URLParameters(url + "?heartbeat=0"))
 
     def place(self) -> Place:
-        return self.declared(Place(self.url, name(), self.kind))
+        return self.declare(Place(self.url, generate_name(), self.kind))
 
-    def declared(self, place: Place, **more: Any) -> Place:
+    def declare(self, place: Place, **more: Any) -> Place:
         arguments = {"x-queue-type": self.kind, **self.arguments, **more}
         with self.connection.channel() as channel:
             channel.queue_declare(place.name, durable=True, arguments=arguments)
         return place
 
-    def made_anew(self, place: Place) -> Place:
+    def recreate(self, place: Place) -> Place:
         self.remove(place)
-        return self.declared(place)
+        return self.declare(place)
 
-    def bounded(self, *, limit: int, overflow: str, dead: str = "") -> Place:
+    def create_bounded_queue(self, *, limit: int, overflow: str, dead: str = "") -> Place:
         """Create a classic queue with an exact limit of messages. Dropped messages go to `dead`."""
-        made = Place(self.url, name(), "classic")
-        told: dict[str, Any] = {"x-max-length": limit, "x-overflow": overflow}
-        told |= {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": dead} if dead else {}
+        place = Place(self.url, generate_name(), "classic")
+        arguments: dict[str, Any] = {"x-max-length": limit, "x-overflow": overflow}
+        arguments |= {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": dead} if dead else {}
         with self.connection.channel() as channel:
-            channel.queue_declare(made.name, durable=True, arguments=told)
-        return made
+            channel.queue_declare(place.name, durable=True, arguments=arguments)
+        return place
 
     def empty(self, place: Place) -> None:
         with self.connection.channel() as channel:
@@ -223,8 +223,8 @@ class RabbitWorld(World):
         with self.connection.channel() as channel:
             channel.confirm_delivery()
             for body, headers, _, message_id in messages:
-                given: Any = dict(headers)
-                properties = pika.BasicProperties(message_id=message_id or None, headers=given, delivery_mode=2)
+                header_table: Any = dict(headers)
+                properties = pika.BasicProperties(message_id=message_id or None, headers=header_table, delivery_mode=2)
                 channel.basic_publish("", place.name, body, properties)
 
     def put_bare(self, place: Place, body: bytes) -> None:
@@ -241,12 +241,12 @@ class RabbitWorld(World):
             if route:
                 channel.queue_bind(place.name, "amq.topic", "#")
             exchange, key = ("amq.topic", route) if route else ("", place.name)
-            channel.basic_publish(exchange, key, body, Raw(properties))
+            channel.basic_publish(exchange, key, body, RawProperties(properties))
 
     def close(self) -> None:
         self.connection.close()
 
-    def nowhere(self) -> Place:
+    def build_missing_place(self) -> Place:
         return Place(self.url, self.missing, self.kind)
 
 
@@ -257,14 +257,14 @@ class QuorumWorld(RabbitWorld):
         with self.connection.channel() as channel:
             return channel.queue_declare(place.name, passive=True).method.message_count
 
-    def handed_out(self, place: Place) -> Any:
+    def read_deliveries(self, place: Place) -> Any:
         with self.connection.channel() as channel:
-            told = set()
+            deliveries = set()
             for method, properties, _ in channel.consume(place.name, auto_ack=True, inactivity_timeout=1):
                 if method is None or properties is None:
                     break
-                told.add((method.redelivered, (properties.headers or {}).get("x-delivery-count", 0)))
-            return told
+                deliveries.add((method.redelivered, (properties.headers or {}).get("x-delivery-count", 0)))
+            return deliveries
 
 
 class ClassicWorld(QuorumWorld):
@@ -275,9 +275,9 @@ class StreamWorld(RabbitWorld):
     kind = "stream"
     stride = 20
 
-    def small(self) -> Place:
+    def create_small_log(self) -> Place:
         small: dict[str, Any] = {"x-max-length-bytes": 2_000_000, "x-stream-max-segment-size-bytes": 500_000}
-        return self.declared(Place(self.url, name(), self.kind), **small)
+        return self.declare(Place(self.url, generate_name(), self.kind), **small)
 
     def overflow(self, place: Place) -> None:
         self.put(place, *[(b"x" * 200_000, (), None, "")] * 20)
@@ -302,8 +302,8 @@ class NatsWorld(World):
     cannot_carry = (
         *World.cannot_carry,
         *(
-            OutgoingMessage(b"{}", ((each, "x"),))
-            for each in ("", "two\r\nlines", "größe", "a name", "amqp:type", "nul\0")
+            OutgoingMessage(b"{}", ((header, "x"),))
+            for header in ("", "two\r\nlines", "größe", "a name", "amqp:type", "nul\0")
         ),
         OutgoingMessage(b"{}", (("lines", "one\r\nNats-Rollup: all"),)),
         OutgoingMessage(b"{}", (), None, "id\n2"),
@@ -312,58 +312,58 @@ class NatsWorld(World):
         OutgoingMessage(b"x" * 2_000_000),
     )
 
-    def ask(self, act: Callable[[Any], Awaitable[Any]]) -> Any:
-        async def within() -> Any:
+    def query(self, action: Callable[[Any], Awaitable[Any]]) -> Any:
+        async def run_connected() -> Any:
             client = await nats.connect(self.url)
             try:
-                return await act(client.jetstream())
+                return await action(client.jetstream())
             finally:
                 await client.close()
 
-        return asyncio.run(within())
+        return asyncio.run(run_connected())
 
     def place(self) -> Place:
-        stream = name().replace(".", "-")
-        self.ask(lambda js: js.add_stream(StreamConfig(name=stream, subjects=[stream], duplicate_window=2)))
+        stream = generate_name().replace(".", "-")
+        self.query(lambda js: js.add_stream(StreamConfig(name=stream, subjects=[stream], duplicate_window=2)))
         return Place(self.url, stream)
 
     def put(self, place: Place, *messages: Message) -> None:
-        async def all_of_them(js: Any) -> None:
+        async def publish_all(js: Any) -> None:
             for body, headers, _, message_id in messages:
-                given = {each: to_text(value) for each, value in headers}
-                given |= {"Nats-Msg-Id": message_id} if message_id else {}
-                await js.publish(place.name, body, headers=given or None)
+                text_headers = {header: to_text(value) for header, value in headers}
+                text_headers |= {"Nats-Msg-Id": message_id} if message_id else {}
+                await js.publish(place.name, body, headers=text_headers or None)
 
-        self.ask(all_of_them)
+        self.query(publish_all)
 
     def state(self, place: Place) -> Any:
-        async def seen(js: Any) -> Any:
+        async def read_stream(js: Any) -> Any:
             info, readers = await js.stream_info(place.name), await js.consumers_info(place.name)
             first, last = info.state.first_seq, info.state.last_seq
             messages = [(await js.get_msg(place.name, seq)) for seq in range(first, min(last, first + 20) + 1)]
-            told = (info.config, info.created, info.state, readers)
-            return (told, [(each.data, each.headers) for each in messages])
+            stream_info = (info.config, info.created, info.state, readers)
+            return (stream_info, [(message.data, message.headers) for message in messages])
 
-        return self.ask(seen)
+        return self.query(read_stream)
 
     def drop_first(self, place: Place, count: int) -> None:
         async def drop(js: Any) -> None:
             first = (await js.stream_info(place.name)).state.first_seq
             await js.purge_stream(place.name, seq=first + count)
 
-        self.ask(drop)
+        self.query(drop)
 
-    def small(self) -> Place:
-        stream = name().replace(".", "-")
-        self.ask(lambda js: js.add_stream(StreamConfig(name=stream, subjects=[stream], max_msgs=10)))
+    def create_small_log(self) -> Place:
+        stream = generate_name().replace(".", "-")
+        self.query(lambda js: js.add_stream(StreamConfig(name=stream, subjects=[stream], max_msgs=10)))
         return Place(self.url, stream)
 
     def overflow(self, place: Place) -> None:
         self.put(place, *[(b"x", (), None, "")] * 20)
 
-    def made_anew(self, place: Place) -> Place:
-        self.ask(lambda js: js.delete_stream(place.name))
-        self.ask(lambda js: js.add_stream(StreamConfig(name=place.name, subjects=[place.name], duplicate_window=2)))
+    def recreate(self, place: Place) -> Place:
+        self.query(lambda js: js.delete_stream(place.name))
+        self.query(lambda js: js.add_stream(StreamConfig(name=place.name, subjects=[place.name], duplicate_window=2)))
         return place
 
 
@@ -375,22 +375,22 @@ class KafkaWorld(World):
         self.others: list[Consumer] = []
 
     def place(self) -> Place:
-        return self.made(Place(self.url, name()))
+        return self.create_topic(Place(self.url, generate_name()))
 
-    def made(self, place: Place) -> Place:
+    def create_topic(self, place: Place) -> Place:
         # The mock cluster creates each requested topic, with four partitions.
         Producer({"bootstrap.servers": place.url}).list_topics(place.name, timeout=10)
         return place
 
-    def made_anew(self, place: Place) -> Place:
+    def recreate(self, place: Place) -> Place:
         """Use another cluster, because the mock can't delete topics."""
-        told: Any = {"bootstrap.servers": "unused", "group.id": "mock", "test.mock.num.brokers": 1, "log_level": 0}
-        self.others.append(Consumer(told))
+        config: Any = {"bootstrap.servers": "unused", "group.id": "mock", "test.mock.num.brokers": 1, "log_level": 0}
+        self.others.append(Consumer(config))
         [broker] = self.others[-1].list_topics(timeout=10).brokers.values()
-        return self.made(Place(f"{broker.host}:{broker.port}", place.name))
+        return self.create_topic(Place(f"{broker.host}:{broker.port}", place.name))
 
-    def of_old(self, cursor: str) -> str:
-        return json.dumps({each: ended[0] for each, ended in json.loads(cursor).items()})
+    def to_legacy_cursor(self, cursor: str) -> str:
+        return json.dumps({partition: ended[0] for partition, ended in json.loads(cursor).items()})
 
     def overflow(self, place: Place) -> None:
         """The mock cluster keeps five megabytes per partition."""
@@ -398,15 +398,15 @@ class KafkaWorld(World):
             self.put(place, (b"x" * 900_000, (), None, ""))
 
     def close(self) -> None:
-        for each in self.others:
-            each.close()
+        for consumer in self.others:
+            consumer.close()
 
     def put(self, place: Place, *messages: Message) -> None:
         producer = Producer({"bootstrap.servers": place.url})
         for body, headers, key, message_id in messages:
-            given: Any = [(each, to_text(value).encode()) for each, value in headers]
-            given += [("message-id", message_id.encode())] if message_id else []
-            producer.produce(place.name, body, key, headers=given, partition=0 if key is None else -1)
+            encoded_headers: Any = [(header, to_text(value).encode()) for header, value in headers]
+            encoded_headers += [("message-id", message_id.encode())] if message_id else []
+            producer.produce(place.name, body, key, headers=encoded_headers, partition=0 if key is None else -1)
         assert producer.flush(20) == 0
 
     def put_at(self, place: Place, body: bytes, milliseconds: int) -> None:
@@ -425,19 +425,19 @@ class KafkaWorld(World):
     def values(self, place: Place) -> list[tuple[bytes | None, Any]]:
         """Return all values and headers, as Kafka's own client reads them."""
         consumer = Consumer({"bootstrap.servers": place.url, "group.id": "tests"})
-        places = [TopicPartition(place.name, each, 0) for each in range(4)]
-        count = sum(consumer.get_watermark_offsets(each, timeout=10)[1] for each in places)
+        places = [TopicPartition(place.name, number, 0) for number in range(4)]
+        count = sum(consumer.get_watermark_offsets(partition, timeout=10)[1] for partition in places)
         consumer.assign(places)
-        found = consumer.consume(count, timeout=10)
+        records = consumer.consume(count, timeout=10)
         consumer.close()
-        return [(each.value(), each.headers()) for each in found]
+        return [(record.value(), record.headers()) for record in records]
 
     def put_unreadable(self, place: Place) -> None:
         """Send a header whose name isn't valid UTF-8. Python's client can't do this, but its C library can."""
         [library] = (Path(confluent_kafka.__file__).parents[1] / "confluent_kafka.libs").glob("librdkafka*.so*")
         kafka = ctypes.CDLL(str(library))
-        for each in (kafka.rd_kafka_conf_new, kafka.rd_kafka_new, kafka.rd_kafka_headers_new):
-            each.restype = ctypes.c_void_p
+        for function in (kafka.rd_kafka_conf_new, kafka.rd_kafka_new, kafka.rd_kafka_headers_new):
+            function.restype = ctypes.c_void_p
         error, name = ctypes.create_string_buffer(512), "größe".encode("latin-1")
         settings = ctypes.c_void_p(kafka.rd_kafka_conf_new())
         kafka.rd_kafka_conf_set(settings, b"bootstrap.servers", self.url.encode(), error, 512)
@@ -446,16 +446,16 @@ class KafkaWorld(World):
         kafka.rd_kafka_header_add(headers, name, ctypes.c_ssize_t(len(name)), b"x", ctypes.c_ssize_t(1))
         # Each value follows the number of its type: topic, partition, value, flags (copy the value), headers, and the
         # end.
-        told = (1, place.name.encode(), 3, 0, 4, b"{}", ctypes.c_size_t(2), 7, 2, 10, headers, 0)
-        assert kafka.rd_kafka_producev(producer, *told) == 0
+        arguments = (1, place.name.encode(), 3, 0, 4, b"{}", ctypes.c_size_t(2), 7, 2, 10, headers, 0)
+        assert kafka.rd_kafka_producev(producer, *arguments) == 0
         assert kafka.rd_kafka_flush(producer, 10_000) == 0
         kafka.rd_kafka_destroy(producer)
 
     def state(self, place: Place) -> Any:
         consumer = Consumer({"bootstrap.servers": self.url, "group.id": "integration-registry"})
-        places = [TopicPartition(place.name, each) for each in range(4)]
-        bounds = [consumer.get_watermark_offsets(each, timeout=10) for each in places]
-        committed = [each.offset for each in consumer.committed(places, timeout=10)]
+        places = [TopicPartition(place.name, number) for number in range(4)]
+        bounds = [consumer.get_watermark_offsets(partition, timeout=10) for partition in places]
+        committed = [partition.offset for partition in consumer.committed(places, timeout=10)]
         consumer.close()
         return (bounds, committed)
 
@@ -473,7 +473,7 @@ class SqsWorld(World):
         OutgoingMessage("\uffff".encode()),
         OutgoingMessage(b"x" * 1_500_000),
         OutgoingMessage(b"{}", (("a name", "x"),)),
-        OutgoingMessage(b"{}", tuple((f"header-{each}", "x") for each in range(11))),
+        OutgoingMessage(b"{}", tuple((f"header-{number}", "x") for number in range(11))),
     )
 
     def __init__(self, url: str) -> None:
@@ -487,53 +487,55 @@ class SqsWorld(World):
         )
 
     def place(self) -> Place:
-        made = Place(self.url, name().replace(".", "-"))
-        self.client.create_queue(QueueName=made.name)
-        return made
+        place = Place(self.url, generate_name().replace(".", "-"))
+        self.client.create_queue(QueueName=place.name)
+        return place
 
-    def fifo(self) -> Place:
-        made = Place(self.url, f"{name().replace('.', '-')}.fifo")
-        self.client.create_queue(QueueName=made.name, Attributes={"FifoQueue": "true"})
-        return made
+    def create_fifo_queue(self) -> Place:
+        place = Place(self.url, f"{generate_name().replace('.', '-')}.fifo")
+        self.client.create_queue(QueueName=place.name, Attributes={"FifoQueue": "true"})
+        return place
 
     def put(self, place: Place, *messages: Message) -> None:
         entries: list[dict[str, Any]] = []
         for number, (body, headers, _, _) in enumerate(messages):
-            given = {each: {"DataType": "String", "StringValue": to_text(value)} for each, value in headers}
-            entries.append({"Id": str(number), "MessageBody": body.decode(), "MessageAttributes": given})
-        queue = self.queue(place)
+            attributes = {header: {"DataType": "String", "StringValue": to_text(value)} for header, value in headers}
+            entries.append({"Id": str(number), "MessageBody": body.decode(), "MessageAttributes": attributes})
+        queue = self.get_queue_url(place)
         for start in range(0, len(entries), 10):
-            told = self.client.send_message_batch(QueueUrl=queue, Entries=entries[start : start + 10])
-            assert not told.get("Failed")
+            response = self.client.send_message_batch(QueueUrl=queue, Entries=entries[start : start + 10])
+            assert not response.get("Failed")
 
     def state(self, place: Place) -> Any:
-        wanted = ["ApproximateNumberOfMessages", "ApproximateNumberOfMessagesNotVisible"]
-        return self.client.get_queue_attributes(QueueUrl=self.queue(place), AttributeNames=wanted)["Attributes"]
+        attribute_names = ["ApproximateNumberOfMessages", "ApproximateNumberOfMessagesNotVisible"]
+        return self.client.get_queue_attributes(QueueUrl=self.get_queue_url(place), AttributeNames=attribute_names)[
+            "Attributes"
+        ]
 
-    def received(self, place: Place) -> list[dict[str, Any]]:
+    def receive_all(self, place: Place) -> list[dict[str, Any]]:
         """Return all messages, as SQS returns them."""
         received: list[dict[str, Any]] = []
-        asked: Any = {
+        params: Any = {
             "MaxNumberOfMessages": 10,
             "VisibilityTimeout": 600,
             "AttributeNames": ["All"],
             "MessageAttributeNames": ["All"],
         }
-        while some := self.client.receive_message(QueueUrl=self.queue(place), **asked).get("Messages"):
-            received += some
+        while batch := self.client.receive_message(QueueUrl=self.get_queue_url(place), **params).get("Messages"):
+            received += batch
         return received
 
-    def handed_out(self, place: Place) -> Any:
-        told = [int(each["Attributes"]["ApproximateReceiveCount"]) - 1 for each in self.received(place)]
-        return {(bool(count), count) for count in told}
+    def read_deliveries(self, place: Place) -> Any:
+        counts = [int(message["Attributes"]["ApproximateReceiveCount"]) - 1 for message in self.receive_all(place)]
+        return {(bool(count), count) for count in counts}
 
-    def queue(self, place: Place) -> str:
+    def get_queue_url(self, place: Place) -> str:
         return str(self.client.get_queue_url(QueueName=place.name)["QueueUrl"])
 
 
-def eventually(holds: Callable[[], bool]) -> None:
+def wait_until(condition: Callable[[], bool]) -> None:
     """Wait until the condition is true. Messages returned to a replicated queue are only available after a moment."""
     deadline = time.monotonic() + 10
-    while not holds():
+    while not condition():
         assert time.monotonic() < deadline
         time.sleep(0.05)

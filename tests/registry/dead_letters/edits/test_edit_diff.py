@@ -13,16 +13,16 @@ from registry.dead_letters.payloads import PlainPayload
 SECRET, OTHER = "ann@example.com", "cora@example.com"
 
 
-def between(before: Any, after: Any, masked: Any = ("email",), headers: Any = ((), ())) -> EditDiff:
-    old, new = (each if isinstance(each, bytes) else json.dumps(each).encode() for each in (before, after))
+def compare(before: Any, after: Any, masked: Any = ("email",), headers: Any = ((), ())) -> EditDiff:
+    old, new = (payload if isinstance(payload, bytes) else json.dumps(payload).encode() for payload in (before, after))
     return edit_diff.compare(PlainPayload(old, headers[0]), PlainPayload(new, headers[1]), masked)
 
 
 def test_headers_are_added_removed_and_changed() -> None:
     before = (("tenant", "blue"), ("tenant", "red"), ("old", "1"), ("n", 3), ("same", b"x"))
     after = (("tenant", "red"), ("tenant", "green"), ("new", "2"), ("n", "3"), ("same", b"x"))
-    found = between({}, {}, headers=(before, after))
-    assert found == EditDiff(
+    diff = compare({}, {}, headers=(before, after))
+    assert diff == EditDiff(
         (
             HeaderChange("tenant", "blue", "green"),
             HeaderChange("new", None, "2"),
@@ -30,15 +30,15 @@ def test_headers_are_added_removed_and_changed() -> None:
         ),
         "same",
     )
-    assert [each.kind for each in found.headers] == ["changed", "added", "removed"]
-    assert found.summary == "headers tenant, new, old"
+    assert [change.kind for change in diff.headers] == ["changed", "added", "removed"]
+    assert diff.summary == "headers tenant, new, old"
 
 
 def test_a_body_is_compared_as_it_is_shown() -> None:
-    found = between({"email": SECRET, "total": 1}, {"email": SECRET, "total": 2})
-    shown = '{\n  "email": "•••••",\n  "total": %d\n}'
-    assert found == EditDiff((), "changed", shown % 1, shown % 2, "json")
-    assert found.summary == "body"
+    diff = compare({"email": SECRET, "total": 1}, {"email": SECRET, "total": 2})
+    template = '{\n  "email": "•••••",\n  "total": %d\n}'
+    assert diff == EditDiff((), "changed", template % 1, template % 2, "json")
+    assert diff.summary == "body"
 
 
 @pytest.mark.parametrize(
@@ -57,46 +57,46 @@ def test_a_body_is_compared_as_it_is_shown() -> None:
         ({"n": 1, "email": SECRET}, b'{"n":1,\n"email":"ann@example.com"}', "laid out", ()),
     ],
 )
-def test_nothing_that_is_hidden_leaks(before: Any, after: Any, body: str, hidden: Any) -> None:
+def test_masked_values_never_appear_in_the_diff(before: Any, after: Any, body: str, hidden: Any) -> None:
     headers = ((("email", SECRET), ("t", {"email": SECRET})), (("email", OTHER), ("t", {"email": OTHER})))
-    found = between(before, after, headers=headers)
-    assert (found.body, found.hidden) == (body, hidden)
-    assert SECRET not in repr(found)
-    assert OTHER not in repr(found)
-    assert [(each.name, each.kind, each.is_hidden) for each in found.headers] == [
+    diff = compare(before, after, headers=headers)
+    assert (diff.body, diff.hidden) == (body, hidden)
+    assert SECRET not in repr(diff)
+    assert OTHER not in repr(diff)
+    assert [(change.name, change.kind, change.is_hidden) for change in diff.headers] == [
         ("email", "changed", True),
         ("t", "changed", True),
     ]
 
 
-def test_what_is_hidden_now_is_hidden_in_older_edits_too() -> None:
-    found = between({"email": SECRET, "n": 1}, {"email": OTHER, "n": 2}, masked=("email", "n"))
-    assert (found.body, found.hidden) == ("same", ("body/email", "body/n"))
+def test_current_masks_apply_to_older_edits() -> None:
+    diff = compare({"email": SECRET, "n": 1}, {"email": OTHER, "n": 2}, masked=("email", "n"))
+    assert (diff.body, diff.hidden) == ("same", ("body/email", "body/n"))
 
 
-def test_what_is_equal_is_no_difference() -> None:
-    assert not between({"email": SECRET}, {"email": SECRET}, headers=((("email", 1),), (("email", 1),)))
-    assert between({}, {}).summary == "nothing"
+def test_equal_messages_have_no_difference() -> None:
+    assert not compare({"email": SECRET}, {"email": SECRET}, headers=((("email", 1),), (("email", 1),)))
+    assert compare({}, {}).summary == "nothing"
 
 
 @pytest.mark.parametrize("long", [b"x" * 50_001, b"x\n" * 1_001, b'{"a": [' + b"1, " * 3_000 + b"1]}"])
 def test_a_long_body_is_not_compared(long: bytes) -> None:
-    assert between(long, b"x", masked=()).body == "long"
+    assert compare(long, b"x", masked=()).body == "long"
 
 
 def test_bytes_are_not_compared() -> None:
-    assert between(b"\xff\xfe", b"x", masked=()).body == "bytes"
+    assert compare(b"\xff\xfe", b"x", masked=()).body == "bytes"
 
 
 def test_a_summary_is_short() -> None:
     headers = tuple((f"{'x' * 200}{place}", "1") for place in range(20))
-    assert len(between({}, {"n": 1}, headers=((), headers)).summary) <= edit_diff.MAX_SUMMARY_LENGTH
+    assert len(compare({}, {"n": 1}, headers=((), headers)).summary) <= edit_diff.MAX_SUMMARY_LENGTH
 
 
-def test_what_was_typed_is_compared_with_what_another_saved() -> None:
+def test_typed_text_is_compared_with_a_concurrent_edit() -> None:
     theirs = MaskedPayload(
         "one\ntwo", "text", (MaskedHeader("tenant", "blue"), MaskedHeader("user", HIDDEN, is_hidden=True))
     )
-    found = edit_diff.compare_input(theirs, "one\n2", [("tenant", "red"), ("user", HIDDEN)])
-    assert found == EditDiff((HeaderChange("tenant", "blue", "red"),), "changed", "one\ntwo", "one\n2")
+    diff = edit_diff.compare_input(theirs, "one\n2", [("tenant", "red"), ("user", HIDDEN)])
+    assert diff == EditDiff((HeaderChange("tenant", "blue", "red"),), "changed", "one\ntwo", "one\n2")
     assert not edit_diff.compare_input(theirs, None, [("tenant", "blue"), ("user", HIDDEN)])

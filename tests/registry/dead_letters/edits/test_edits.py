@@ -10,13 +10,13 @@ from registry.dead_letters import actions, edits, ledger, payloads
 from registry.dead_letters.masking import HIDDEN
 from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, PayloadEdit, Person
-from tests import letters as made
+from tests import letters as factories
 from tests.on_call import oncall as oncall
 from tests.states import shared_fixture
 
 ENVELOPE = {"specversion": "1.0", "id": "evt-1", "source": "/orders", "type": "order.placed"}
 HEADERS = [["traceparent", "00-1"], ["tenant", "blue"], ["ce_id", "evt-1"], ["x-death", [{"count": 1}]]]
-SHOWN = [("traceparent", "00-1"), ("tenant", "blue"), ("ce_id", "evt-1"), ("x-death", '[{"count": 1}]')]
+DISPLAYED_HEADERS = [("traceparent", "00-1"), ("tenant", "blue"), ("ce_id", "evt-1"), ("x-death", '[{"count": 1}]')]
 
 
 @pytest.fixture(autouse=True)
@@ -27,34 +27,34 @@ def _books_balance(db: None) -> Iterator[None]:
 
 @shared_fixture
 def source(approved: Integration, oncall: Person) -> DeadLetterSource:
-    at = made.broker(Environment.objects.get(slug="production"))
-    return made.source(approved, at, by=oncall, masked=["email"])
+    broker = factories.create_broker(Environment.objects.get(slug="production"))
+    return factories.create_source(approved, broker, by=oncall, masked=["email"])
 
 
 @shared_fixture
 def letter(source: DeadLetterSource) -> DeadLetter:
-    return made.letter(source, body=body(email="ann@example.com", total=1), headers=HEADERS)
+    return factories.create_letter(source, body=build_body(email="ann@example.com", total=1), headers=HEADERS)
 
 
-def body(**data: Any) -> bytes:
+def build_body(**data: Any) -> bytes:
     return json.dumps({**ENVELOPE, "data": data}).encode()
 
 
-def test_an_edit_stands_beside_the_original(letter: DeadLetter, oncall: Person) -> None:
-    changed = [("tenant", "green") if name == "tenant" else (name, value) for name, value in SHOWN]
-    edit = edits.edit(letter, body=body(email=HIDDEN, total=2), headers=changed, reason="Wrong tenant", by=oncall)
+def test_edit_is_stored_without_changing_the_original(letter: DeadLetter, oncall: Person) -> None:
+    changed = [("tenant", "green") if name == "tenant" else (name, value) for name, value in DISPLAYED_HEADERS]
+    edit = edits.edit(letter, body=build_body(email=HIDDEN, total=2), headers=changed, reason="Wrong tenant", by=oncall)
     assert edit.wire_id == letter.wire_id
-    now, before = payloads.decrypt_edit(edit), payloads.decrypt(letter)
-    assert json.loads(now.body)["data"] == {"email": "ann@example.com", "total": 2}
+    edited, before = payloads.decrypt_edit(edit), payloads.decrypt(letter)
+    assert json.loads(edited.body)["data"] == {"email": "ann@example.com", "total": 2}
     assert json.loads(before.body)["data"] == {"email": "ann@example.com", "total": 1}
-    assert dict(now.headers) == {**dict(before.headers), "tenant": "green"}
+    assert dict(edited.headers) == {**dict(before.headers), "tenant": "green"}
     event = Event.objects.get(kind="letter.edited")
     assert (event.details["headers"], event.details["reason"]) == (["tenant"], "Wrong tenant")
     assert "example.com" not in event.data
 
 
 @pytest.mark.parametrize(
-    ("headers", "named"),
+    ("headers", "path"),
     [
         ([("ce_id", "evt-2")], "headers.ce_id"),
         ([("traceparent", "00-2")], "headers.traceparent"),
@@ -64,51 +64,62 @@ def test_an_edit_stands_beside_the_original(letter: DeadLetter, oncall: Person) 
         ([("message-id", "other")], "headers.message-id"),
     ],
 )
-def test_what_tells_a_message_is_locked(letter: DeadLetter, oncall: Person, headers: Any, named: str) -> None:
-    given = [each for each in SHOWN if each[0] not in dict(headers)] + headers
-    with pytest.raises(Invalid) as refused:
-        edits.edit(letter, body=body(email=HIDDEN, total=1), headers=given, reason="Try", by=oncall)
-    assert [(each.path, each.message) for each in refused.value.problems] == [(named, "is locked")]
-    without = [each for each in SHOWN if each[0] != "traceparent"]
+def test_identifying_headers_are_locked(letter: DeadLetter, oncall: Person, headers: Any, path: str) -> None:
+    new_headers = [header for header in DISPLAYED_HEADERS if header[0] not in dict(headers)] + headers
+    with pytest.raises(Invalid) as raised:
+        edits.edit(letter, body=build_body(email=HIDDEN, total=1), headers=new_headers, reason="Try", by=oncall)
+    assert [(problem.path, problem.message) for problem in raised.value.problems] == [(path, "is locked")]
+    without = [header for header in DISPLAYED_HEADERS if header[0] != "traceparent"]
     with pytest.raises(Invalid, match=r"headers\.traceparent: is locked"):
-        edits.edit(letter, body=body(email=HIDDEN, total=1), headers=without, reason="Try", by=oncall)
+        edits.edit(letter, body=build_body(email=HIDDEN, total=1), headers=without, reason="Try", by=oncall)
 
 
 def test_the_envelope_in_a_body_is_locked_too(letter: DeadLetter, oncall: Person) -> None:
     other = json.dumps({**ENVELOPE, "id": "evt-2", "type": "other"}).encode()
-    with pytest.raises(Invalid) as refused:
-        edits.edit(letter, body=other, headers=SHOWN, reason="Try", by=oncall)
-    assert [each.path for each in refused.value.problems] == ["body.id", "body.type"]
+    with pytest.raises(Invalid) as raised:
+        edits.edit(letter, body=other, headers=DISPLAYED_HEADERS, reason="Try", by=oncall)
+    assert [problem.path for problem in raised.value.problems] == ["body.id", "body.type"]
 
 
-def test_a_new_event_bears_a_new_id_everywhere(letter: DeadLetter, oncall: Person) -> None:
+def test_new_event_gets_a_new_id_in_body_and_headers(letter: DeadLetter, oncall: Person) -> None:
     edit = edits.edit(
-        letter, body=body(email=HIDDEN, total=1), headers=SHOWN, reason="Again", is_new_event=True, by=oncall
+        letter,
+        body=build_body(email=HIDDEN, total=1),
+        headers=DISPLAYED_HEADERS,
+        reason="Again",
+        is_new_event=True,
+        by=oncall,
     )
-    now = payloads.decrypt_edit(edit)
+    edited = payloads.decrypt_edit(edit)
     assert edit.wire_id.startswith("reg:")
-    assert (json.loads(now.body)["id"], dict(now.headers)["ce_id"]) == (edit.wire_id, edit.wire_id)
+    assert (json.loads(edited.body)["id"], dict(edited.headers)["ce_id"]) == (edit.wire_id, edit.wire_id)
 
 
-def test_only_what_is_open_is_edited_by_who_may(letter: DeadLetter, oncall: Person, mia: Person) -> None:
+def test_edit_requires_permission_a_change_and_an_open_letter(letter: DeadLetter, oncall: Person, mia: Person) -> None:
     with pytest.raises(NotAllowed):
-        edits.edit(letter, body=body(total=2), headers=SHOWN, reason="Try", by=mia)
+        edits.edit(letter, body=build_body(total=2), headers=DISPLAYED_HEADERS, reason="Try", by=mia)
     with pytest.raises(Conflict, match="No changes"):
-        edits.edit(letter, body=body(email="ann@example.com", total=1), headers=SHOWN, reason="Try", by=oncall)
+        edits.edit(
+            letter,
+            body=build_body(email="ann@example.com", total=1),
+            headers=DISPLAYED_HEADERS,
+            reason="Try",
+            by=oncall,
+        )
     actions.archive(letter.source, [letter.pk], reason="Old", by=oncall)
     with pytest.raises(Conflict, match="It is archived"):
-        edits.edit(letter, body=body(total=2), headers=SHOWN, reason="Try", by=oncall)
+        edits.edit(letter, body=build_body(total=2), headers=DISPLAYED_HEADERS, reason="Try", by=oncall)
     assert not PayloadEdit.objects.exists()
 
 
-def test_what_is_no_json_any_more_is_refused(letter: DeadLetter, oncall: Person) -> None:
+def test_edit_that_breaks_json_is_refused(letter: DeadLetter, oncall: Person) -> None:
     with pytest.raises(Invalid, match="body: is not JSON"):
-        edits.edit(letter, body=b"{", headers=SHOWN, reason="Try", by=oncall)
+        edits.edit(letter, body=b"{", headers=DISPLAYED_HEADERS, reason="Try", by=oncall)
 
 
-def test_a_hidden_value_is_seen_by_who_may_and_says_why(letter: DeadLetter, oncall: Person, mia: Person) -> None:
-    shown = actions.get_masked_content(letter, by=mia)
-    assert (shown.hidden, "example.com" in shown.body) == (("body/data/email",), False)
+def test_reveal_requires_permission_and_a_reason(letter: DeadLetter, oncall: Person, mia: Person) -> None:
+    displayed = actions.get_masked_content(letter, by=mia)
+    assert (displayed.hidden, "example.com" in displayed.body) == (("body/data/email",), False)
     with pytest.raises(NotAllowed):
         actions.reveal(letter, "body/data/email", reason="Curious", by=mia)
     with pytest.raises(Invalid, match="reason: is missing"):
@@ -121,6 +132,6 @@ def test_a_hidden_value_is_seen_by_who_may_and_says_why(letter: DeadLetter, onca
     assert event.actor == oncall
 
 
-def test_what_is_gone_shows_that_it_is(letter: DeadLetter, oncall: Person) -> None:
+def test_discarded_letter_shows_its_payload_as_removed(letter: DeadLetter, oncall: Person) -> None:
     actions.discard(letter.source, [letter.pk], reason="A test", by=oncall)
     assert actions.get_masked_content(letter, by=oncall).form == "gone"

@@ -26,10 +26,10 @@ VALUES = st.recursive(
 
 
 def edit(before: bytes, old: str, new: str, *masked: str) -> bytes:
-    displayed, reading = masking.mask_payload(PlainPayload(before), masked).body, Validator()
+    displayed, validator = masking.mask_payload(PlainPayload(before), masked).body, Validator()
     assert old in displayed
-    after = validation.clean_body(reading, before, displayed.replace(old, new), Mask(masked), False)
-    reading.done()
+    after = validation.clean_body(validator, before, displayed.replace(old, new), Mask(masked), False)
+    validator.done()
     return after
 
 
@@ -82,7 +82,7 @@ def test_a_rewritten_body_has_the_new_value(old: Any, new: Any, indent: int | No
     "label", [("amqp:content_encoding", "ISO-8859-1"), ("content-type", "text/plain; charset=cp1252")]
 )
 def test_utf8_is_not_written_under_another_label(label: tuple[str, str]) -> None:
-    reading = Validator()
-    validation.check_encoding(reading, b"cafe", PlainPayload("café".encode(), (label,)))
+    validator = Validator()
+    validation.check_encoding(validator, b"cafe", PlainPayload("café".encode(), (label,)))
     with pytest.raises(Invalid, match="but edits are UTF-8"):
-        reading.done()
+        validator.done()

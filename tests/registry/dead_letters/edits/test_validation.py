@@ -20,42 +20,44 @@ VALUES = (
 )
 
 
-def body(before: bytes, given: str, *masked: str) -> bytes:
-    reading = Validator()
-    after = validation.clean_body(reading, before, validation.normalize_text(given), Mask(masked), False)
-    reading.done()
+def validate_body(before: bytes, typed: str, *masked: str) -> bytes:
+    validator = Validator()
+    after = validation.clean_body(validator, before, validation.normalize_text(typed), Mask(masked), False)
+    validator.done()
     return after
 
 
-def headers(before: Any, given: Any, *masked: str) -> Any:
-    reading = Validator()
-    after = validation.clean_headers(reading, tuple(before), given, Mask(masked))
-    reading.done()
+def validate_headers(before: Any, typed: Any, *masked: str) -> Any:
+    validator = Validator()
+    after = validation.clean_headers(validator, tuple(before), typed, Mask(masked))
+    validator.done()
     return list(after)
 
 
-def as_a_browser(text: str) -> str:
+def encode_like_browser(text: str) -> str:
     """Return a textarea's content as a browser sends it, with CRLF line endings."""
     return normalize_like_browser(text).replace("\n", "\r\n")
 
 
 @given(HOSTILE)
-def test_a_body_nobody_touched_is_what_it_was(text: str) -> None:
+def test_untouched_body_keeps_its_bytes(text: str) -> None:
     before = text.encode()
-    assert body(before, as_a_browser(masking.mask_payload(PlainPayload(before), ()).body)) == before
+    assert validate_body(before, encode_like_browser(masking.mask_payload(PlainPayload(before), ()).body)) == before
 
 
 @given(st.lists(st.tuples(HOSTILE | st.just("email"), VALUES), max_size=6))
-def test_headers_nobody_touched_are_what_they_were(before: list[tuple[str, Any]]) -> None:
-    shown = masking.mask_payload(PlainPayload(b"", tuple(before)), ["email"]).headers
-    given = [(as_a_browser(each.name), as_a_browser(each.value)) for each in shown]
-    after = headers(before, given, "email")
+def test_untouched_headers_keep_their_values(before: list[tuple[str, Any]]) -> None:
+    displayed = masking.mask_payload(PlainPayload(b"", tuple(before)), ["email"]).headers
+    submitted = [(encode_like_browser(header.name), encode_like_browser(header.value)) for header in displayed]
+    after = validate_headers(before, submitted, "email")
     assert sorted(map(repr, after)) == sorted(map(repr, before))
 
 
 @given(HOSTILE.map(lambda text: text.replace("\x00", "")), HOSTILE.map(lambda text: text.replace("\x00", "")))
-def test_a_text_is_what_was_typed(before: str, typed: str) -> None:
-    assert normalize_like_browser(body(before.encode(), as_a_browser(typed)).decode()) == normalize_like_browser(typed)
+def test_edited_text_matches_the_input(before: str, typed: str) -> None:
+    assert normalize_like_browser(
+        validate_body(before.encode(), encode_like_browser(typed)).decode()
+    ) == normalize_like_browser(typed)
 
 
 @pytest.mark.parametrize(
@@ -69,25 +71,25 @@ def test_a_text_is_what_was_typed(before: str, typed: str) -> None:
         ("a\r\nb", "", ""),
     ],
 )
-def test_lines_end_as_they_did(before: str, typed: str, after: str) -> None:
-    assert body(before.encode(), as_a_browser(typed)) == after.encode()
+def test_original_line_endings_are_preserved(before: str, typed: str, after: str) -> None:
+    assert validate_body(before.encode(), encode_like_browser(typed)) == after.encode()
 
 
 @pytest.mark.parametrize(
-    ("before", "why"),
+    ("before", "message"),
     [
         (b"\xff\xfe", "is not text"),
         (b"a\x00b", "is not text"),
         (b"x" * (masking.MAX_SHOWN_LENGTH + 1), "is too long to be changed here"),
     ],
 )
-def test_what_is_no_text_is_not_changed(before: bytes, why: str) -> None:
-    with pytest.raises(Invalid, match=f"body: {why}"):
-        body(before, "else")
+def test_binary_or_oversized_body_cannot_be_edited(before: bytes, message: str) -> None:
+    with pytest.raises(Invalid, match=f"body: {message}"):
+        validate_body(before, "else")
 
 
 ITEMS = [{"card": "4111", "n": 1}, {"card": "5500", "n": 2}, {"card": "6011", "n": 3}]
-A, B, C = ({"card": HIDDEN, "n": each} for each in (1, 2, 3))
+A, B, C = ({"card": HIDDEN, "n": number} for number in (1, 2, 3))
 
 
 @pytest.mark.parametrize(
@@ -100,10 +102,10 @@ A, B, C = ({"card": HIDDEN, "n": each} for each in (1, 2, 3))
         ([A, {"card": HIDDEN, "n": 20}, C], ["4111", "5500", "6011"]),
     ],
 )
-def test_a_hidden_value_goes_with_its_item(typed: Any, cards: list[str]) -> None:
+def test_masked_value_moves_with_its_item(typed: Any, cards: list[str]) -> None:
     before = json.dumps({"items": ITEMS, "m": 1}).encode()
-    after = json.loads(body(before, json.dumps({"items": typed, "m": 2}), "card"))
-    assert [each["card"] for each in after["items"]] == cards
+    after = json.loads(validate_body(before, json.dumps({"items": typed, "m": 2}), "card"))
+    assert [entry["card"] for entry in after["items"]] == cards
 
 
 @pytest.mark.parametrize(
@@ -118,26 +120,32 @@ def test_a_hidden_value_goes_with_its_item(typed: Any, cards: list[str]) -> None
         ({"a/b": {"card": "1"}}, {"a/b": {"": HIDDEN}}, ["body/a~1b/"]),
     ],
 )
-def test_a_mask_that_stands_for_nothing_is_refused_and_never_sent(before: Any, typed: Any, lost: list[str]) -> None:
-    with pytest.raises(Invalid) as refused:
-        body(json.dumps(before).encode(), json.dumps(typed), "card")
-    assert [each.path for each in refused.value.problems] == lost
+def test_mask_without_an_original_value_is_refused(before: Any, typed: Any, lost: list[str]) -> None:
+    with pytest.raises(Invalid) as raised:
+        validate_body(json.dumps(before).encode(), json.dumps(typed), "card")
+    assert [problem.path for problem in raised.value.problems] == lost
 
 
-def test_dots_that_were_there_stay() -> None:
+def test_literal_mask_characters_are_preserved() -> None:
     before = json.dumps({"note": HIDDEN, "n": 1}).encode()
-    assert json.loads(body(before, json.dumps({"note": HIDDEN, "n": 2}), "card")) == {"note": HIDDEN, "n": 2}
+    assert json.loads(validate_body(before, json.dumps({"note": HIDDEN, "n": 2}), "card")) == {"note": HIDDEN, "n": 2}
 
 
-def test_a_header_keeps_its_kind() -> None:
+def test_edited_header_keeps_its_type() -> None:
     before = [("tenant", b"nl"), ("tries", 3), ("ok", True), ("at", "x")]
     typed = [("tenant", "be"), ("tries", "4"), ("ok", "false"), ("at", "5"), ("new", "6")]
-    assert headers(before, typed) == [("tenant", b"be"), ("tries", 4), ("ok", False), ("at", "5"), ("new", "6")]
-    assert headers([("tries", 3)], [("tries", "many")]) == [("tries", "many")]
+    assert validate_headers(before, typed) == [
+        ("tenant", b"be"),
+        ("tries", 4),
+        ("ok", False),
+        ("at", "5"),
+        ("new", "6"),
+    ]
+    assert validate_headers([("tries", 3)], [("tries", "many")]) == [("tries", "many")]
 
 
 @pytest.mark.parametrize(
-    ("before", "typed", "why"),
+    ("before", "typed", "message"),
     [
         ([("raw", b"\xff")], [("raw", "fe")], "is not text"),
         ([("raw", "a\x00")], [("raw", "a")], "is not text"),
@@ -147,10 +155,10 @@ def test_a_header_keeps_its_kind() -> None:
         ([], [("", "x")], "is missing"),
     ],
 )
-def test_a_header_that_cannot_be_typed_is_refused(before: Any, typed: Any, why: str) -> None:
-    with pytest.raises(Invalid, match=why):
-        headers(before, typed, "email")
+def test_a_header_that_cannot_be_typed_is_refused(before: Any, typed: Any, message: str) -> None:
+    with pytest.raises(Invalid, match=message):
+        validate_headers(before, typed, "email")
 
 
 def test_a_header_that_is_no_text_may_be_left_out() -> None:
-    assert headers([("raw", b"\xff"), ("tenant", "nl")], [("tenant", "nl")]) == [("tenant", "nl")]
+    assert validate_headers([("raw", b"\xff"), ("tenant", "nl")], [("tenant", "nl")]) == [("tenant", "nl")]

@@ -26,14 +26,14 @@ DEAD = "orders.dead"
 
 def main() -> None:
     with tempfile.TemporaryDirectory() as home:
-        rabbitmq(Path(home))
-        sqs(Path(home))
+        record_rabbitmq(Path(home))
+        record_sqs(Path(home))
 
 
-def rabbitmq(home: Path) -> None:
-    with servers.rabbitmq(home) as url, channel(url) as on:
-        told = f"recorded from RabbitMQ {server_version(on)}"
-        dying: dict[str, Any] = {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": DEAD}
+def record_rabbitmq(home: Path) -> None:
+    with servers.run_rabbitmq(home) as url, open_channel(url) as on:
+        made_by = f"recorded from RabbitMQ {get_server_version(on)}"
+        dead_letter_args: dict[str, Any] = {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": DEAD}
         on.queue_declare(DEAD)
         for name, arguments, kill in (
             ("rabbitmq-rejected", {}, reject),
@@ -42,15 +42,15 @@ def rabbitmq(home: Path) -> None:
             ("rabbitmq-retried", {"x-dead-letter-routing-key": "orders.wait"}, retry),
             ("rabbitmq-delivery-limit", {"x-queue-type": "quorum", "x-delivery-limit": 2}, give_back),
         ):
-            on.queue_declare(name, durable=True, arguments=dying | arguments)
+            on.queue_declare(name, durable=True, arguments=dead_letter_args | arguments)
             on.basic_publish("", name, b"{}", pika.BasicProperties(headers={"x-tenant": "nl"}))
             kill(on, name)
-            write(name, told, taken(brokers.connect("rabbitmq", Place(url, DEAD, "classic"))))
+            write(name, made_by, take_message(brokers.connect("rabbitmq", Place(url, DEAD, "classic"))))
             on.queue_purge(DEAD)
 
 
 @contextmanager
-def channel(url: str) -> Iterator[Any]:
+def open_channel(url: str) -> Iterator[Any]:
     connection = pika.BlockingConnection(pika.URLParameters(url))
     try:
         yield connection.channel()
@@ -58,12 +58,12 @@ def channel(url: str) -> Iterator[Any]:
         connection.close()
 
 
-def server_version(on: Any) -> str:
+def get_server_version(on: Any) -> str:
     return str(on.connection._impl.server_properties["version"])
 
 
 def reject(on: Any, name: str) -> None:
-    on.basic_reject(delivered(on, name), requeue=False)
+    on.basic_reject(wait_for_delivery(on, name), requeue=False)
 
 
 def wait(on: Any, name: str) -> None:
@@ -76,7 +76,7 @@ def crowd(on: Any, name: str) -> None:
 
 def give_back(on: Any, name: str) -> None:
     for _ in range(3):
-        on.basic_reject(delivered(on, name), requeue=True)
+        on.basic_reject(wait_for_delivery(on, name), requeue=True)
 
 
 def retry(on: Any, name: str) -> None:
@@ -93,7 +93,7 @@ def retry(on: Any, name: str) -> None:
     on.basic_publish("", DEAD, body, properties)
 
 
-def delivered(on: Any, name: str) -> int:
+def wait_for_delivery(on: Any, name: str) -> int:
     while True:
         method, _, _ = on.basic_get(name)
         if method:
@@ -101,10 +101,10 @@ def delivered(on: Any, name: str) -> int:
         time.sleep(0.02)
 
 
-def sqs(home: Path) -> None:
-    with servers.sqs(home) as url:
-        told = {"region_name": "eu-west-1", "aws_access_key_id": "tests", "aws_secret_access_key": "tests"}
-        client = boto3.client("sqs", endpoint_url=url.partition("?")[0].replace("tests:tests@", ""), **told)
+def record_sqs(home: Path) -> None:
+    with servers.run_sqs(home) as url:
+        client_options = {"region_name": "eu-west-1", "aws_access_key_id": "tests", "aws_secret_access_key": "tests"}
+        client = boto3.client("sqs", endpoint_url=url.partition("?")[0].replace("tests:tests@", ""), **client_options)
         dead = client.create_queue(QueueName="orders-dead")["QueueUrl"]
         arn = client.get_queue_attributes(QueueUrl=dead, AttributeNames=["QueueArn"])["Attributes"]["QueueArn"]
         policy = json.dumps({"deadLetterTargetArn": arn, "maxReceiveCount": "2"})
@@ -113,38 +113,38 @@ def sqs(home: Path) -> None:
         client.send_message(QueueUrl=alive, MessageBody="{}", MessageAttributes=tenant)
         for _ in range(3):
             client.receive_message(QueueUrl=alive, VisibilityTimeout=0)
-        found = taken(brokers.connect("sqs", Place(url, "orders-dead")))
-        write("sqs-redrive-policy", f"recorded from moto's SQS {version('moto')}", found)
+        message = take_message(brokers.connect("sqs", Place(url, "orders-dead")))
+        write("sqs-redrive-policy", f"recorded from moto's SQS {version('moto')}", message)
 
 
-def taken(broker: brokers.Broker) -> BrokerMessage:
+def take_message(broker: brokers.Broker) -> BrokerMessage:
     deadline = time.monotonic() + 10
     try:
         while time.monotonic() < deadline:
-            with broker.take(1) as custody:
-                if custody.messages:
-                    custody.acknowledge()
-                    return custody.messages[0]
+            with broker.take(1) as batch:
+                if batch.messages:
+                    batch.acknowledge()
+                    return batch.messages[0]
             time.sleep(0.05)
     finally:
         broker.close()
     raise SystemExit("Nothing died.")
 
 
-def write(name: str, made_by: str, found: BrokerMessage) -> None:
-    written = {
+def write(name: str, made_by: str, message: BrokerMessage) -> None:
+    sample = {
         "made_by": made_by,
-        "headers": [[each, samples.written(value)] for each, value in found.headers],
-        "death": told(failure_headers.parse(found.headers)),
+        "headers": [[header, samples.encode_value(value)] for header, value in message.headers],
+        "death": serialize_failure(failure_headers.parse(message.headers)),
     }
-    (samples.HERE / f"{name}.json").write_text(json.dumps(written, indent=2, ensure_ascii=False) + "\n")
+    (samples.FOLDER / f"{name}.json").write_text(json.dumps(sample, indent=2, ensure_ascii=False) + "\n")
     print(f"{name}: {made_by}")
 
 
-def told(death: failure_headers.Failure) -> dict[str, Any]:
+def serialize_failure(failure: failure_headers.Failure) -> dict[str, Any]:
     """Return the details of a failure as in a sample, without empty values."""
-    found = {name: list(value) if isinstance(value, tuple) else value for name, value in asdict(death).items()}
-    return {name: samples.written(value) for name, value in found.items() if value not in ("", None, [], {})}
+    fields = {name: list(value) if isinstance(value, tuple) else value for name, value in asdict(failure).items()}
+    return {name: samples.encode_value(value) for name, value in fields.items() if value not in ("", None, [], {})}
 
 
 if __name__ == "__main__":

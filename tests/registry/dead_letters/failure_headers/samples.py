@@ -8,45 +8,45 @@ from typing import Any
 
 from registry.dead_letters.brokers.base import Headers, Value
 
-HERE = Path(__file__).parent / "samples"
+FOLDER = Path(__file__).parent / "samples"
 
 
-def names() -> list[str]:
-    return sorted(each.stem for each in HERE.glob("*.json"))
+def list_names() -> list[str]:
+    return sorted(path.stem for path in FOLDER.glob("*.json"))
 
 
-def sample(name: str) -> dict[str, Any]:
+def load(name: str) -> dict[str, Any]:
     """Return a sample with the keys "made_by", "headers" and "death"."""
-    found: dict[str, Any] = json.loads((HERE / f"{name}.json").read_text())
-    return found
+    content: dict[str, Any] = json.loads((FOLDER / f"{name}.json").read_text())
+    return content
 
 
-def headers(written: list[list[Any]]) -> Headers:
-    return tuple((name, value(each)) for name, each in written)
+def decode_headers(encoded: list[list[Any]]) -> Headers:
+    return tuple((name, decode_value(encoded_value)) for name, encoded_value in encoded)
 
 
-def value(written: Any) -> Value:
+def decode_value(encoded: Any) -> Value:
     """Decode a value. {"bytes": base64} and {"at": ISO 8601} represent types that JSON lacks."""
-    if isinstance(written, list):
-        return [value(each) for each in written]
-    if isinstance(written, dict):
-        if set(written) == {"bytes"}:
-            return base64.b64decode(written["bytes"])
-        if set(written) == {"at"}:
-            return datetime.fromisoformat(written["at"])
-        return {name: value(each) for name, each in written.items()}
-    kept: Value = written
-    return kept
+    if isinstance(encoded, list):
+        return [decode_value(element) for element in encoded]
+    if isinstance(encoded, dict):
+        if set(encoded) == {"bytes"}:
+            return base64.b64decode(encoded["bytes"])
+        if set(encoded) == {"at"}:
+            return datetime.fromisoformat(encoded["at"])
+        return {name: decode_value(member) for name, member in encoded.items()}
+    scalar: Value = encoded
+    return scalar
 
 
-def written(told: Value) -> Any:
+def encode_value(header_value: Value) -> Any:
     """Encode a value for JSON."""
-    if isinstance(told, bytes):
-        return {"bytes": base64.b64encode(told).decode()}
-    if isinstance(told, datetime):
-        return {"at": told.isoformat()}
-    if isinstance(told, list):
-        return [written(each) for each in told]
-    if isinstance(told, dict):
-        return {name: written(each) for name, each in told.items()}
-    return told
+    if isinstance(header_value, bytes):
+        return {"bytes": base64.b64encode(header_value).decode()}
+    if isinstance(header_value, datetime):
+        return {"at": header_value.isoformat()}
+    if isinstance(header_value, list):
+        return [encode_value(element) for element in header_value]
+    if isinstance(header_value, dict):
+        return {name: encode_value(member) for name, member in header_value.items()}
+    return header_value

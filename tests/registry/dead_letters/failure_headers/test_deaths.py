@@ -11,7 +11,7 @@ from registry.dead_letters import failure_headers
 from registry.dead_letters.brokers.base import Headers, Value
 from registry.dead_letters.failure_headers import FAMILIES, compute_group_key, normalize
 from tests.registry.dead_letters.failure_headers import samples
-from tests.registry.dead_letters.failure_headers.record import told
+from tests.registry.dead_letters.failure_headers.record import serialize_failure
 
 texts = st.text(max_size=40)
 values = st.recursive(
@@ -19,10 +19,12 @@ values = st.recursive(
     lambda inner: st.lists(inner, max_size=3) | st.dictionaries(texts, inner, max_size=3),
     max_leaves=8,
 )
-owned = st.sampled_from(sorted({each for family in FAMILIES for each in family.owned_names}))
-known = st.sampled_from(sorted({name for each in samples.names() for name, _ in samples.sample(each)["headers"]}))
-names = known | texts | st.tuples(owned, texts).map("".join)
-ALIVE = (
+owned = st.sampled_from(sorted({prefix for family in FAMILIES for prefix in family.owned_names}))
+sampled_names = st.sampled_from(
+    sorted({name for sample_name in samples.list_names() for name, _ in samples.load(sample_name)["headers"]})
+)
+names = sampled_names | texts | st.tuples(owned, texts).map("".join)
+SENDER_HEADERS = (
     "traceparent",
     "tracestate",
     "ce_id",
@@ -48,57 +50,57 @@ ORIGINS = frozenset(
 )
 
 
-@pytest.mark.parametrize("name", samples.names())
-def test_a_sample_says_what_it_says(name: str) -> None:
-    sample = samples.sample(name)
-    assert told(failure_headers.parse(samples.headers(sample["headers"]))) == sample["death"]
+@pytest.mark.parametrize("name", samples.list_names())
+def test_sample_headers_parse_to_the_recorded_failure(name: str) -> None:
+    sample = samples.load(name)
+    assert serialize_failure(failure_headers.parse(samples.decode_headers(sample["headers"]))) == sample["death"]
 
 
 def test_every_family_has_a_sample() -> None:
-    sampled = {family for each in samples.names() for family in samples.sample(each)["death"].get("families", [])}
-    assert sampled == {each.name for each in FAMILIES}
+    sampled = {family for name in samples.list_names() for family in samples.load(name)["death"].get("families", [])}
+    assert sampled == {family.name for family in FAMILIES}
 
 
 @given(st.lists(st.tuples(names, values), max_size=12))
-def test_whatever_the_headers_are_something_comes_out(given_headers: list[tuple[str, Any]]) -> None:
-    found = failure_headers.parse(tuple(given_headers))
-    assert len(found.message) <= 2_000
-    assert "\x00" not in f"{found.message}{found.origin}{found.error_class}{found.reason}{found.stack}"
-    f"{found}".encode()
-    assert found.attempts is None or 0 <= found.attempts < 2**31
+def test_arbitrary_headers_parse_to_a_valid_failure(given_headers: list[tuple[str, Any]]) -> None:
+    failure = failure_headers.parse(tuple(given_headers))
+    assert len(failure.message) <= 2_000
+    assert "\x00" not in f"{failure.message}{failure.origin}{failure.error_class}{failure.reason}{failure.stack}"
+    f"{failure}".encode()
+    assert failure.attempts is None or 0 <= failure.attempts < 2**31
 
 
-def test_letters_of_kafka_streams_are_alike_though_their_error_names_the_case() -> None:
+def test_kafka_streams_errors_differing_by_number_share_a_group() -> None:
     """Kafka Streams writes the class and the message into the same header."""
-    told = [
-        failure_headers.parse((("__streams.errors.exception", f"a.NoCustomer: no customer {each}"),))
-        for each in (17, 18)
+    failures = [
+        failure_headers.parse((("__streams.errors.exception", f"a.NoCustomer: no customer {number}"),))
+        for number in (17, 18)
     ]
-    assert len({compute_group_key(each.error_class, each.reason, each.message) for each in told}) == 1
-    assert (told[0].error_class, told[0].message) == ("a.NoCustomer", "no customer 17")
+    assert len({compute_group_key(failure.error_class, failure.reason, failure.message) for failure in failures}) == 1
+    assert (failures[0].error_class, failures[0].message) == ("a.NoCustomer", "no customer 17")
 
 
-def test_a_number_nobody_can_write_down_says_nothing() -> None:
+def test_huge_numbers_in_headers_are_ignored() -> None:
     assert failure_headers.parse((("dead-letter-reason", 10**5_000), ("dead-letter-offset", 10**5_000))).message == ""
 
 
-@pytest.mark.parametrize("name", samples.names())
-def test_what_a_broker_or_library_wrote_does_not_go_along_again(name: str) -> None:
-    sample = samples.headers(samples.sample(name)["headers"])
-    kept = dict(failure_headers.strip((*sample, ("x-registry-attempt", "7")), "nats"))
-    assert not failure_headers.parse(tuple(kept.items())).families
-    assert "x-registry-attempt" not in kept
+@pytest.mark.parametrize("name", samples.list_names())
+def test_failure_headers_are_stripped_before_redrive(name: str) -> None:
+    sample = samples.decode_headers(samples.load(name)["headers"])
+    remaining = dict(failure_headers.strip((*sample, ("x-registry-attempt", "7")), "nats"))
+    assert not failure_headers.parse(tuple(remaining.items())).families
+    assert "x-registry-attempt" not in remaining
 
 
-def test_the_senders_own_headers_go_along() -> None:
-    sent: Headers = tuple((name, "x") for name in ALIVE)
-    assert failure_headers.strip(sent, "rabbitmq") == sent
+def test_sender_headers_are_not_stripped() -> None:
+    headers: Headers = tuple((name, "x") for name in SENDER_HEADERS)
+    assert failure_headers.strip(headers, "rabbitmq") == headers
 
 
 @pytest.mark.parametrize(
-    "namespace", sorted(each for family in FAMILIES for each in family.owned_names if each[-1] in ".-:")
+    "namespace", sorted(prefix for family in FAMILIES for prefix in family.owned_names if prefix[-1] in ".-:")
 )
-def test_of_a_namespace_nothing_goes_along(namespace: str) -> None:
+def test_all_headers_of_a_namespace_are_stripped(namespace: str) -> None:
     assert failure_headers.strip(((f"{namespace}anything", "x"), (namespace[:-1], "x")), "nats") == (
         (namespace[:-1], "x"),
     )
@@ -107,15 +109,17 @@ def test_of_a_namespace_nothing_goes_along(namespace: str) -> None:
 def test_text_is_never_taken_for_the_bytes_of_a_number() -> None:
     for families in ("__connect.errors.", "__streams.errors.", "dead-letter-"):
         for text in (b"null", b"-123", b"12345678", b"unknown!", b"\x00\x00\x00\x05"):
-            said = failure_headers.parse(((f"{families}topic", b"orders"), (f"{families}partition", text)))
-            told = f"partition {text.decode()}" if text.lstrip(b"-").isdigit() else ""
-            assert said.origin_position == told
+            failure = failure_headers.parse(((f"{families}topic", b"orders"), (f"{families}partition", text)))
+            expected = f"partition {text.decode()}" if text.lstrip(b"-").isdigit() else ""
+            assert failure.origin_position == expected
     for text in (b"null", b"-123", b"1234"):
-        said = failure_headers.parse((("kafka_dlt-original-topic", b"orders"), ("kafka_dlt-original-partition", text)))
-        assert said.origin_position == ("" if text == b"null" else f"partition {text.decode()}")
+        failure = failure_headers.parse(
+            (("kafka_dlt-original-topic", b"orders"), ("kafka_dlt-original-partition", text))
+        )
+        assert failure.origin_position == ("" if text == b"null" else f"partition {text.decode()}")
 
 
-def test_only_as_many_bytes_as_its_library_writes_are_a_number() -> None:
+def test_binary_number_must_have_the_library_width() -> None:
     packed: Headers = (
         ("kafka_dlt-original-topic", b"orders"),
         ("kafka_dlt-original-partition", b"\x00\x00\x00\x00\x00\x00\x00\x05"),
@@ -125,48 +129,54 @@ def test_only_as_many_bytes_as_its_library_writes_are_a_number() -> None:
 
 
 @pytest.mark.parametrize("name", ["x-death", "x-opt-deaths"])
-def test_to_expire_is_no_try_of_a_consumer(name: str) -> None:
+def test_expiry_does_not_count_as_a_consumer_attempt(name: str) -> None:
     waited: dict[str, Value] = {"queue": "orders.wait", "reason": "expired", "count": 5}
     rejected: dict[str, Value] = {"queue": "orders", "reason": "rejected", "count": 3}
-    said = failure_headers.parse(((name, [waited, rejected]),))
-    assert (said.attempts, said.reason, said.origin) == (3, "rejected", "orders")
+    failure = failure_headers.parse(((name, [waited, rejected]),))
+    assert (failure.attempts, failure.reason, failure.origin) == (3, "rejected", "orders")
     assert failure_headers.parse(((name, [waited]),)).attempts is None
 
 
 def test_a_forged_origin_is_shown_and_changes_nothing_else() -> None:
     genuine: Headers = (("kafka_dlt-exception-fqcn", b"a.B"), ("kafka_dlt-original-topic", b"orders"))
     forged: Headers = (("kafka_dlt-exception-fqcn", b"a.B"), ("kafka_dlt-original-topic", b"admin.secrets"))
-    one, other = failure_headers.parse(genuine), failure_headers.parse(forged)
-    assert (one.origin, other.origin) == ("orders", "admin.secrets")
-    assert (one.error_class, one.message, one.families) == (other.error_class, other.message, other.families)
+    genuine_failure, forged_failure = failure_headers.parse(genuine), failure_headers.parse(forged)
+    assert (genuine_failure.origin, forged_failure.origin) == ("orders", "admin.secrets")
+    assert (genuine_failure.error_class, genuine_failure.message, genuine_failure.families) == (
+        forged_failure.error_class,
+        forged_failure.message,
+        forged_failure.families,
+    )
 
 
-def test_of_two_headers_of_one_name_the_newest_counts() -> None:
+def test_newest_of_duplicate_headers_wins() -> None:
     assert failure_headers.parse((("dlq-reason", "old"), ("DLQ-Reason", "new"))).message == "new"
     # SmallRye inserts new headers before the record's existing ones.
     assert failure_headers.parse((("dead-letter-reason", "new"), ("Dead-Letter-Reason", "old"))).message == "new"
 
 
-def test_class_and_message_are_of_one_error() -> None:
+def test_class_and_message_come_from_the_same_error() -> None:
     spring: Headers = (("kafka_dlt-exception-fqcn", b"a.B"),)
     connect: Headers = (("__connect.errors.exception.message", b"of another"), ("__connect.errors.stage", b"TASK_PUT"))
-    said = failure_headers.parse((*connect, *spring))
-    assert (said.error_class, said.message, said.reason) == ("a.B", "", "TASK_PUT")
+    failure = failure_headers.parse((*connect, *spring))
+    assert (failure.error_class, failure.message, failure.reason) == ("a.B", "", "TASK_PUT")
 
 
-@pytest.mark.parametrize("name", samples.names())
+@pytest.mark.parametrize("name", samples.list_names())
 @pytest.mark.parametrize("forged", ["elsewhere", b"\xff" * 5_000])
 def test_a_forged_origin_changes_no_other_part_of_any_family(name: str, forged: Value) -> None:
-    headers = samples.headers(samples.sample(name)["headers"])
-    said = failure_headers.parse(tuple((each, forged if each.lower() in ORIGINS else value) for each, value in headers))
+    headers = samples.decode_headers(samples.load(name)["headers"])
+    failure = failure_headers.parse(
+        tuple((header, forged if header.lower() in ORIGINS else value) for header, value in headers)
+    )
     genuine = failure_headers.parse(headers)
     for other in ("First failure", "Last failure"):
-        said.details.pop(other, None)
+        failure.details.pop(other, None)
         genuine.details.pop(other, None)
-    assert replace(said, origin="") == replace(genuine, origin="")
+    assert replace(failure, origin="") == replace(genuine, origin="")
 
 
-def test_no_header_chooses_where_a_letter_is_sent_or_what_a_broker_does_with_it() -> None:
+def test_routing_and_command_headers_are_stripped() -> None:
     commands = {
         "rabbitmq": ("CC", "BCC", "amqp:user_id"),
         "nats": ("Nats-Rollup", "nats:subject"),
@@ -178,35 +188,35 @@ def test_no_header_chooses_where_a_letter_is_sent_or_what_a_broker_does_with_it(
     assert failure_headers.strip(harmless, "kafka") == harmless
 
 
-def test_deliveries_out_of_the_queue_it_lies_in_are_no_tries_of_its_consumer() -> None:
+def test_dead_letter_queue_deliveries_are_not_consumer_attempts() -> None:
     assert failure_headers.parse((("x-delivery-count", 7),)).attempts is None
     assert failure_headers.parse((("sqs:ApproximateReceiveCount", "7"),)).attempts is None
 
 
-def test_an_error_that_only_wraps_another_is_told_as_the_other() -> None:
+def test_wrapper_exception_is_replaced_by_its_cause() -> None:
     wrapping = "org.springframework.kafka.listener.ListenerExecutionFailedException"
     dlt = (("kafka_dlt-exception-fqcn", wrapping), ("kafka_dlt-exception-cause-fqcn", "a.Inner"))
     assert failure_headers.parse(dlt).error_class == "a.Inner"
-    own = (("kafka_dlt-exception-fqcn", "a.Outer"), ("kafka_dlt-exception-cause-fqcn", "a.Inner"))
-    assert failure_headers.parse(own).error_class == "a.Outer"
+    non_wrapper = (("kafka_dlt-exception-fqcn", "a.Outer"), ("kafka_dlt-exception-cause-fqcn", "a.Inner"))
+    assert failure_headers.parse(non_wrapper).error_class == "a.Outer"
     trace = f"{wrapping}: failed\n\tat x\nCaused by: a.NoStock: none left\n\tat y"
     amqp = (("x-original-routingKey", "orders"), ("x-exception-stacktrace", trace))
     assert (failure_headers.parse(amqp).error_class, failure_headers.parse(amqp).message) == ("a.NoStock", "none left")
     rebus = "2 unhandled exceptions\nSystem.AggregateException: Some.\n ---> Shop.NoStockException: none left\n at z"
-    said = failure_headers.parse((("rbs2-error-details", rebus),))
-    assert (said.error_class, said.message) == ("Shop.NoStockException", "none left")
+    failure = failure_headers.parse((("rbs2-error-details", rebus),))
+    assert (failure.error_class, failure.message) == ("Shop.NoStockException", "none left")
 
 
 @pytest.mark.parametrize(
-    ("written", "tried"), [(b"\0\0\0\x05", 4), (b"\x05", 4), (b"\0\0\0\0", None), (b"\0\x05", None)]
+    ("raw_count", "attempts"), [(b"\0\0\0\x05", 4), (b"\x05", 4), (b"\0\0\0\0", None), (b"\0\x05", None)]
 )
-def test_a_retry_topic_tells_one_try_more_than_there_were(written: bytes, tried: int | None) -> None:
+def test_retry_topic_attempt_header_is_reduced_by_one(raw_count: bytes, attempts: int | None) -> None:
     for failed in ("kafka_exception-fqcn", "kafka_dlt-exception-fqcn"):
-        assert failure_headers.parse(((failed, b"a.B"), ("retry_topic-attempts", written))).attempts == tried
+        assert failure_headers.parse(((failed, b"a.B"), ("retry_topic-attempts", raw_count))).attempts == attempts
 
 
 @pytest.mark.parametrize(
-    ("message", "alike"),
+    ("message", "expected"),
     [
         ("Order 4711 not found", "Order <n> not found"),
         ("Tenant b2e1a7c4-9d3f-4c1e-8f60-5a7c3be21d90 has no table", "Tenant <uuid> has no table"),
@@ -225,25 +235,25 @@ def test_a_retry_topic_tells_one_try_more_than_there_were(written: bytes, tried:
         ("  spread \n over\tlines ", "spread over lines"),
     ],
 )
-def test_what_differs_from_case_to_case_is_left_out(message: str, alike: str) -> None:
-    assert normalize(message) == alike
+def test_variable_parts_of_messages_are_replaced(message: str, expected: str) -> None:
+    assert normalize(message) == expected
 
 
 @given(st.lists(st.integers(min_value=0), min_size=3, max_size=3), st.uuids(), st.datetimes())
-def test_other_numbers_ids_and_moments_make_no_other_message(numbers: list[int], key: Any, at: Any) -> None:
+def test_numbers_ids_and_times_normalize_to_the_same_message(numbers: list[int], key: Any, at: Any) -> None:
     message = "Order {} of {} at {}: {} of {} items".format(numbers[0], key, at.isoformat()[:19], *numbers[1:])
     assert normalize(message) == "Order <n> of <uuid> at <time>: <n> of <n> items"
 
 
 @given(st.text(max_size=4_000) | st.text("05a'\"<>.:-/@?=_ \n", max_size=400))
-def test_a_normalised_message_is_short_and_stays_as_it_is(message: str) -> None:
+def test_normalization_is_short_and_idempotent(message: str) -> None:
     once = normalize(message)
     assert len(once) <= 300
     assert normalize(once) == once
 
 
-def test_deaths_are_alike_by_class_and_message() -> None:
-    alike = {compute_group_key("a.B", "", f"Order {each} of {each}-01-02 failed") for each in (2026, 2031, 1999)}
+def test_failures_are_grouped_by_class_and_message() -> None:
+    alike = {compute_group_key("a.B", "", f"Order {year} of {year}-01-02 failed") for year in (2026, 2031, 1999)}
     assert len(alike) == 1
     assert compute_group_key("a.C", "", "Order 1 of 2026-01-02 failed") not in alike
     assert compute_group_key("a.B", "", "Payment 1 failed") not in alike
@@ -265,14 +275,14 @@ HOSTILE: dict[str, Headers] = {
 
 @pytest.mark.parametrize("name", HOSTILE)
 @pytest.mark.large_input
-def test_a_megabyte_of_hostile_headers_costs_next_to_nothing(name: str) -> None:
+def test_huge_hostile_headers_are_parsed_cheaply(name: str) -> None:
     failure_headers.parse(HOSTILE[name])
     assert len(failure_headers.strip(HOSTILE[name], "rabbitmq")) <= len(HOSTILE[name])
 
 
 @pytest.mark.parametrize("part", ["aaaa", "1.1.", "''''", "a_a_", "ffff", "a@b.", "\x00\x00\x00\x00"])
 @pytest.mark.large_input
-def test_a_million_hostile_characters_cost_next_to_nothing(part: str) -> None:
+def test_huge_hostile_message_is_parsed_cheaply(part: str) -> None:
     message = part * 250_000
     failure_headers.parse((("dead-letter-reason", message), ("x-death", [{"reason": message}] * 10_000)))
     assert len(normalize(message)) < 10_000

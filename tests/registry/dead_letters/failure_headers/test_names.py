@@ -9,117 +9,122 @@ from registry.dead_letters import failure_headers
 from registry.dead_letters.brokers.base import Headers, Value
 from registry.dead_letters.failure_headers import explain_reason, guess_topic
 from tests.registry.dead_letters.failure_headers import samples
-from tests.registry.dead_letters.failure_headers.record import told
+from tests.registry.dead_letters.failure_headers.record import serialize_failure
 
 
-def named(begun: str, ends: str) -> list[str]:
-    return [f"{begun}{each}" for each in ends.split()]
+def expand(prefix: str, suffixes: str) -> list[str]:
+    return [f"{prefix}{suffix}" for suffix in suffixes.split()]
 
 
 NAMES = (
-    *named("x-death/", "queue reason count time exchange routing-keys original-expiration"),
-    *named("x-first-death-", "queue reason exchange"),
-    *named("x-last-death-", "queue reason exchange"),
+    *expand("x-death/", "queue reason count time exchange routing-keys original-expiration"),
+    *expand("x-first-death-", "queue reason exchange"),
+    *expand("x-last-death-", "queue reason exchange"),
     *("x-delivery-count", "x-acquired-count"),
-    *named("x-opt-deaths/", "queue reason count first-time last-time exchange routing-keys ttl"),
-    *named("__connect.errors.", "topic partition offset connector.name task.id stage class.name"),
-    *named("__connect.errors.exception.", "class.name message stacktrace"),
-    *named("__streams.errors.", "exception stacktrace message topic partition offset"),
-    *named("__dlq.errors.", "topic partition offset group delivery.count message"),
-    *named("delayed-retry-", "count original-timestamp exception-class-name cause-class-name reason cause topic"),
-    *named("delayed-retry-", "offset partition"),
-    *named("kafka_dlt-exception-", "fqcn cause-fqcn message stacktrace"),
-    *named("kafka_dlt-key-exception-", "fqcn message stacktrace"),
-    *named("kafka_dlt-original-", "topic partition offset consumer-group timestamp timestamp-type"),
-    *named("kafka_original-", "topic partition offset consumer-group timestamp timestamp-type"),
-    *named("kafka_exception-", "fqcn cause-fqcn message stacktrace"),
-    *named("retry_topic-", "attempts backoff-timestamp original-timestamp"),
-    *named("x-original-", "topic partition offset timestamp timestamp-type exchange routingKey"),
-    *named("x-exception-", "fqcn message stacktrace"),
-    *named("dead-letter-", "reason cause topic partition offset exception-class-name cause-class-name"),
-    *named("NServiceBus.", "FailedQ TimeOfFailure MessageId CorrelationId ConversationId RelatedTo ContentType"),
-    *named("NServiceBus.", "EnclosedMessageTypes OriginatingEndpoint OriginatingMachine ProcessingEndpoint"),
-    *named("NServiceBus.", "ProcessingMachine TimeSent Retries MessageIntent"),
-    *named("NServiceBus.ExceptionInfo.", "ExceptionType InnerExceptionType HelpLink Message Source StackTrace Data."),
-    *named("ServiceControl.", "RetryTo TargetEndpointAddress EditOf Retry.UniqueMessageId Retry.StagingId"),
-    *named("ServiceControl.Retry.", "Attempt.MessageId AcknowledgementQueue Successful"),
+    *expand("x-opt-deaths/", "queue reason count first-time last-time exchange routing-keys ttl"),
+    *expand("__connect.errors.", "topic partition offset connector.name task.id stage class.name"),
+    *expand("__connect.errors.exception.", "class.name message stacktrace"),
+    *expand("__streams.errors.", "exception stacktrace message topic partition offset"),
+    *expand("__dlq.errors.", "topic partition offset group delivery.count message"),
+    *expand("delayed-retry-", "count original-timestamp exception-class-name cause-class-name reason cause topic"),
+    *expand("delayed-retry-", "offset partition"),
+    *expand("kafka_dlt-exception-", "fqcn cause-fqcn message stacktrace"),
+    *expand("kafka_dlt-key-exception-", "fqcn message stacktrace"),
+    *expand("kafka_dlt-original-", "topic partition offset consumer-group timestamp timestamp-type"),
+    *expand("kafka_original-", "topic partition offset consumer-group timestamp timestamp-type"),
+    *expand("kafka_exception-", "fqcn cause-fqcn message stacktrace"),
+    *expand("retry_topic-", "attempts backoff-timestamp original-timestamp"),
+    *expand("x-original-", "topic partition offset timestamp timestamp-type exchange routingKey"),
+    *expand("x-exception-", "fqcn message stacktrace"),
+    *expand("dead-letter-", "reason cause topic partition offset exception-class-name cause-class-name"),
+    *expand("NServiceBus.", "FailedQ TimeOfFailure MessageId CorrelationId ConversationId RelatedTo ContentType"),
+    *expand("NServiceBus.", "EnclosedMessageTypes OriginatingEndpoint OriginatingMachine ProcessingEndpoint"),
+    *expand("NServiceBus.", "ProcessingMachine TimeSent Retries MessageIntent"),
+    *expand("NServiceBus.ExceptionInfo.", "ExceptionType InnerExceptionType HelpLink Message Source StackTrace Data."),
+    *expand("ServiceControl.", "RetryTo TargetEndpointAddress EditOf Retry.UniqueMessageId Retry.StagingId"),
+    *expand("ServiceControl.Retry.", "Attempt.MessageId AcknowledgementQueue Successful"),
     "$.diagnostics.",
-    *named("MT-Fault-", "ExceptionType Message StackTrace Timestamp InputAddress Address ConsumerType MessageType"),
-    *named("MT-", "Fault-RetryCount Fault-RedeliveryCount Reason Host- Redelivery-Count OriginalMessageId"),
-    *named("rbs2-", "error-details source-queue delivery-count msg-type"),
+    *expand("MT-Fault-", "ExceptionType Message StackTrace Timestamp InputAddress Address ConsumerType MessageType"),
+    *expand("MT-", "Fault-RetryCount Fault-RedeliveryCount Reason Host- Redelivery-Count OriginalMessageId"),
+    *expand("rbs2-", "error-details source-queue delivery-count msg-type"),
     *("reason_poisoned", "topic_poisoned", "handler_poisoned", "subscriber_poisoned"),
-    *named("dlq-", "reason error-class original-topic failed-at attempts"),
+    *expand("dlq-", "reason error-class original-topic failed-at attempts"),
     *("DeadLetterReason", "DeadLetterErrorDescription", "DeadLetterSource"),
-    *named("sqs:", "ApproximateReceiveCount ApproximateFirstReceiveTimestamp SentTimestamp SenderId MessageGroupId"),
-    *named("sqs:", "MessageDeduplicationId SequenceNumber DeadLetterQueueSourceArn"),
-    *named("CloudPubSubDeadLetterSource", "DeliveryCount Subscription SubscriptionProject TopicPublishTime"),
+    *expand("sqs:", "ApproximateReceiveCount ApproximateFirstReceiveTimestamp SentTimestamp SenderId MessageGroupId"),
+    *expand("sqs:", "MessageDeduplicationId SequenceNumber DeadLetterQueueSourceArn"),
+    *expand("CloudPubSubDeadLetterSource", "DeliveryCount Subscription SubscriptionProject TopicPublishTime"),
     "CloudPubSubDeadLetterSourceDeliveryErrorMessage",
-    *named("ce_knativeerror", "dest code data"),
+    *expand("ce_knativeerror", "dest code data"),
     *("RECONSUMETIMES", "DELAY_TIME", "REAL_TOPIC", "RETRY_TOPIC", "ORIGIN_MESSAGE_ID", "ORIGIN_MESSAGE_IDY_TIME"),
 )
 """The headers in the design. Fields of a table follow its name and a slash, and a prefix stands for all headers that
 start with it.
 """
-ONLY_LEFT_OUT = {
+ONLY_STRIPPED = {
     "$.diagnostics.": "ids of hosts and of a licence, of which its processing machine tells what a person can use",
 }
-SAMPLES = {name: samples.headers(samples.sample(name)["headers"]) for name in samples.names()}
+SAMPLES = {name: samples.decode_headers(samples.load(name)["headers"]) for name in samples.list_names()}
 
 
-def changed(headers: Headers, name: str, to: Value) -> Headers:
+def replace_header(headers: Headers, name: str, to: Value) -> Headers:
     """Replace the value of a header, of all headers with a prefix, or of a field in a table's rows. None removes it."""
     table, _, field = name.partition("/")
     if not field:
-        kept = tuple((each, to) if is_of(each, name) else (each, value) for each, value in headers)
-        return tuple(each for each in kept if to is not None or not is_of(each[0], name))
+        replaced = tuple(
+            (header_name, to) if matches(header_name, name) else (header_name, value) for header_name, value in headers
+        )
+        return tuple(header for header in replaced if to is not None or not matches(header[0], name))
     rows: Any = dict(headers).get(table)
-    now: Any = [row | {field: to} if field in row else row for row in rows or []]
-    return tuple((each, now) if each == table else (each, value) for each, value in headers)
+    new_rows: Any = [row | {field: to} if field in row else row for row in rows or []]
+    return tuple(
+        (header_name, new_rows) if header_name == table else (header_name, value) for header_name, value in headers
+    )
 
 
-def is_of(name: str, known: str) -> bool:
-    return name.startswith(known) if known.endswith((".", "-")) else name == known
+def matches(name: str, pattern: str) -> bool:
+    return name.startswith(pattern) if pattern.endswith((".", "-")) else name == pattern
 
 
-def bearing(name: str) -> Iterable[Headers]:
-    return [each for each in SAMPLES.values() if changed(each, name, None) != each]
+def find_samples_with(name: str) -> Iterable[Headers]:
+    return [headers for headers in SAMPLES.values() if replace_header(headers, name, None) != headers]
 
 
 def is_read(headers: Headers, name: str) -> bool:
     return any(
-        told(failure_headers.parse(changed(headers, name, to))) != told(failure_headers.parse(headers))
+        serialize_failure(failure_headers.parse(replace_header(headers, name, to)))
+        != serialize_failure(failure_headers.parse(headers))
         for to in (None, "9")
     )
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_a_listed_name_stands_in_a_sample_and_is_read(name: str) -> None:
-    found = bearing(name)
-    assert found, "no sample has it"
-    if name in ONLY_LEFT_OUT:
+def test_listed_header_appears_in_a_sample_and_is_parsed(name: str) -> None:
+    matching = find_samples_with(name)
+    assert matching, "no sample has it"
+    if name in ONLY_STRIPPED:
         assert all(
-            each not in failure_headers.strip(headers, "rabbitmq")
-            for headers in found
-            for each in headers
-            if is_of(each[0], name)
+            header not in failure_headers.strip(headers, "rabbitmq")
+            for headers in matching
+            for header in headers
+            if matches(header[0], name)
         )
     else:
-        assert any(is_read(each, name) for each in found)
+        assert any(is_read(sample, name) for sample in matching)
 
 
-def test_what_is_said_to_be_only_left_out_is_listed() -> None:
-    assert set(ONLY_LEFT_OUT) <= set(NAMES)
+def test_stripped_only_headers_are_all_listed() -> None:
+    assert set(ONLY_STRIPPED) <= set(NAMES)
 
 
 def test_each_sample_says_whether_it_was_recorded_or_written() -> None:
-    for name in samples.names():
-        assert samples.sample(name)["made_by"].startswith(("recorded from ", "written from the names in ", "written: "))
+    for name in samples.list_names():
+        assert samples.load(name)["made_by"].startswith(("recorded from ", "written from the names in ", "written: "))
 
 
-def test_a_broker_that_was_not_recorded_is_not_said_to_be() -> None:
-    recorded = {name for name in samples.names() if samples.sample(name)["made_by"].startswith("recorded")}
-    told = {"RabbitMQ", "Amazon SQS"}
-    assert all(set(samples.sample(name)["death"]["families"]) <= told for name in recorded)
+def test_only_rabbitmq_and_sqs_samples_claim_to_be_recorded() -> None:
+    recorded = {name for name in samples.list_names() if samples.load(name)["made_by"].startswith("recorded")}
+    recorded_families = {"RabbitMQ", "Amazon SQS"}
+    assert all(set(samples.load(name)["death"]["families"]) <= recorded_families for name in recorded)
 
 
 @pytest.mark.parametrize(
@@ -129,11 +134,11 @@ def test_a_broker_that_was_not_recorded_is_not_said_to_be() -> None:
         *("MaxDeliveryCountExceeded", "Session ID is null.", "rejected", "expired", "maxlen", "delivery_limit"),
     ],
 )
-def test_a_brokers_word_is_told_in_plain_ones(reason: str) -> None:
+def test_broker_reason_has_a_plain_explanation(reason: str) -> None:
     assert explain_reason(reason).endswith(".")
 
 
-def test_no_word_but_a_brokers_is_explained() -> None:
+def test_only_broker_reasons_are_explained() -> None:
     assert explain_reason("") == explain_reason("the card was refused") == ""
 
 
@@ -150,9 +155,9 @@ TOPICS = ["orders", "orders.placed", "payments"]
         *(("orders", ""), ("orders-dead", ""), ("returns-dlt", ""), ("-dlt", ""), ("", ""), ("orders.placed", "")),
     ],
 )
-def test_a_places_name_says_whose_failures_lie_there(place: str, topic: str) -> None:
+def test_topic_is_derived_from_the_dead_letter_queue_name(place: str, topic: str) -> None:
     assert guess_topic(place, TOPICS) == topic
 
 
-def test_where_two_topics_may_be_meant_none_is() -> None:
+def test_ambiguous_queue_name_matches_no_topic() -> None:
     assert guess_topic("orders-billing-eu-DLQ", ["orders", "orders-billing"]) == ""

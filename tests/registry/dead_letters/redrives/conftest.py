@@ -20,25 +20,25 @@ def _books_balance(db: None) -> Iterator[None]:
 
 @pytest.fixture
 def stream() -> Iterator[Stream]:
-    one = redriving.stream()
-    yield one
-    one.client.delete(one.name)
-    one.client.close()
+    redis_stream = redriving.create_stream()
+    yield redis_stream
+    redis_stream.client.delete(redis_stream.name)
+    redis_stream.client.close()
 
 
 @pytest.fixture
 def design_document(stream: Stream) -> dict[str, Any]:
-    return redriving.document(stream.name)
+    return redriving.build_document(stream.name)
 
 
 @pytest.fixture
 def source(approved: Integration, stream: Stream, oncall: Person) -> DeadLetterSource:
-    return redriving.source(approved, stream.name, by=oncall)
+    return redriving.create_source(approved, stream.name, by=oncall)
 
 
 @pytest.fixture
 def begun(source: DeadLetterSource, oncall: Person) -> Callable[..., RedriveJob]:
-    def begin(*chosen: DeadLetter, **more: Any) -> RedriveJob:
-        return redriving.begun(source, *chosen, by=oncall, **more)
+    def begin(*dead_letters: DeadLetter, **options: Any) -> RedriveJob:
+        return redriving.start_redrive(source, *dead_letters, by=oncall, **options)
 
     return begin

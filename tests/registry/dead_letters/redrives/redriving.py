@@ -29,9 +29,9 @@ DEDUPLICATION = {"strategy": "processed_events", "window": "P14D"}
 _numbers = itertools.count(1)
 
 
-def document(topic: str, **sections: Any) -> dict[str, Any]:
+def build_document(topic: str, **sections: Any) -> dict[str, Any]:
     """Return a document with a topic that allows redrives."""
-    stated = {
+    main_topic = {
         "name": topic,
         "kind": "topic",
         "retention": "P7D",
@@ -41,7 +41,7 @@ def document(topic: str, **sections: Any) -> dict[str, Any]:
         "dead_letter": f"{topic}.dead",
     }
     dead = {"name": f"{topic}.dead", "kind": "topic", "retention": "P14D", "producer": "payment-service"}
-    return landscape.document(**{"topics": [stated, dead], "deduplication": DEDUPLICATION} | sections)
+    return landscape.build_document(**{"topics": [main_topic, dead], "deduplication": DEDUPLICATION} | sections)
 
 
 @dataclass
@@ -52,89 +52,89 @@ class Stream:
     name: str
 
     def messages(self) -> list[dict[str, str]]:
-        found: Any = self.client.xrange(self.name)
-        return [{name.decode(): value.decode() for name, value in fields.items()} for _, fields in found]
+        entries: Any = self.client.xrange(self.name)
+        return [{name.decode(): value.decode() for name, value in fields.items()} for _, fields in entries]
 
-    def ids(self) -> list[str]:
-        return [each["message-id"] for each in self.messages()]
+    def read_ids(self) -> list[str]:
+        return [message["message-id"] for message in self.messages()]
 
 
-def stream() -> Stream:
+def create_stream() -> Stream:
     client = redis.Redis.from_url(settings.REDIS_URL)
     name = f"orders.events.{os.getpid()}"
     client.xgroup_create(name, "payment-workers", mkstream=True)
     return Stream(client, name)
 
 
-def source(of: Integration, topic: str, *, by: Person, **more: Any) -> DeadLetterSource:
+def create_source(integration: Integration, topic: str, *, by: Person, **overrides: Any) -> DeadLetterSource:
     """Create a source whose topic is this stream."""
     production = Environment.objects.get(slug="production")
-    at = letters.broker(production, url=settings.REDIS_URL)
-    return letters.source(of, at, by=by, topic=topic, **more)
+    broker = letters.create_broker(production, url=settings.REDIS_URL)
+    return letters.create_source(integration, broker, by=by, topic=topic, **overrides)
 
 
-def begun(of: DeadLetterSource, *chosen: DeadLetter, by: Person, key: str = "", **more: Any) -> RedriveJob:
+def start_redrive(of: DeadLetterSource, *chosen: DeadLetter, by: Person, key: str = "", **more: Any) -> RedriveJob:
     """Start a redrive of these messages, or of all messages if none are given."""
-    selector = {"letters": [each.pk for each in chosen]}
-    given = {"reason": "The provider is back", "idempotency_key": key or f"key-{next(_numbers)}"}
-    return jobs.start(jobs.create_draft(of, selector, by=by, **given | more), by=by)
+    selector = {"letters": [letter.pk for letter in chosen]}
+    defaults = {"reason": "The provider is back", "idempotency_key": key or f"key-{next(_numbers)}"}
+    return jobs.start(jobs.create_draft(of, selector, by=by, **defaults | more), by=by)
 
 
-Begin = Callable[..., RedriveJob]
+StartRedrive = Callable[..., RedriveJob]
 
 
-def states(of: DeadLetterSource) -> list[str]:
+def list_states(source: DeadLetterSource) -> list[str]:
     """Return the states of the source's messages, oldest first."""
-    return list(of.letters.order_by("pk").values_list("state", flat=True))
+    return list(source.letters.order_by("pk").values_list("state", flat=True))
 
 
-def over(days: int = 1) -> datetime:
+def get_future_time(days: int = 1) -> datetime:
     """Return a time at which all current leases have expired."""
     return timezone.now() + timedelta(days=days)
 
 
-def freed(job: RedriveJob) -> RedriveJob:
+def release_lease(job: RedriveJob) -> RedriveJob:
     """Release the redrive, as if its worker had been killed long ago."""
     RedriveJob.objects.filter(pk=job.pk).update(lease_until=None, next_send_at=None)
-    recovery.expire_attempts(at=over())
+    recovery.expire_attempts(at=get_future_time())
     return job
 
 
-def driven(job: RedriveJob, *, limit: int = 60) -> RedriveJob:
+def drive(job: RedriveJob, *, limit: int = 60) -> RedriveJob:
     """Advance the redrive until it ends or waits for something. Sent messages immediately count as processed."""
     idle_rounds = 0
     for _ in range(limit):
         RedriveJob.objects.filter(pk=job.pk).update(next_send_at=None, rate_per_minute=60_000)
         idle_rounds = 0 if sending.advance(job.pk, seconds=1) else idle_rounds + 1
-        recovery.presume_resolved(at=over())
+        recovery.presume_resolved(at=get_future_time())
         job.refresh_from_db()
         if job not in RedriveJob.objects.needing_worker() or idle_rounds == 8:
             break
     return job
 
 
-class Killed(BaseException):
+class WorkerKilled(BaseException):
     """Simulates a worker that is killed."""
 
 
-def dies(*_: Any, **__: Any) -> NoReturn:
-    raise Killed
+def kill_worker(*_: Any, **__: Any) -> NoReturn:
+    raise WorkerKilled
 
 
-def reported(of: DeadLetterSource, breaker: str) -> InstanceReport:
+def create_breaker_report(source: DeadLetterSource, breaker: str) -> InstanceReport:
     """Create a report in which an instance of the consumer has a circuit breaker in this state."""
     system, now = System.objects.get(slug="order-service"), timezone.now()
-    place = of.broker.environment
+    environment = source.broker.environment
     instance = Instance.objects.create(
-        system=system, environment=place, name="pod-1", sdk="python/7", started_at=now, seen_at=now
+        system=system, environment=environment, name="pod-1", sdk="python/7", started_at=now, seen_at=now
     )
-    told = {"payments-api": {"state": breaker, "since": now.isoformat()}}
+    breakers = {"payments-api": {"state": breaker, "since": now.isoformat()}}
     return InstanceReport.objects.create(
-        instance=instance, integration=of.integration, environment=place, reported_at=now, breakers=told
+        instance=instance, integration=source.integration, environment=environment, reported_at=now, breakers=breakers
     )
 
 
-def without_guards(statements: str) -> None:
+def execute_without_triggers(statements: str) -> None:
     """Change rows directly, to reach a state that would otherwise take long."""
     with database.without_triggers() as cursor:
         cursor.execute(statements)

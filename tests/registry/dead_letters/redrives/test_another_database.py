@@ -11,9 +11,9 @@ from registry.dead_letters.redrives import jobs, sending
 from registry.models import DatabaseMark, DeadLetterSource, Event, Person, RedriveJob
 from server.embedded import build_server_environment, find_postgres_bin
 from tests import database
-from tests import letters as made
+from tests import letters as factories
 from tests.database import owner_url
-from tests.registry.dead_letters.redrives.redriving import Begin, Stream, driven, states
+from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream, drive, list_states
 
 
 @pytest.fixture
@@ -24,12 +24,12 @@ def copied() -> Iterator[Callable[[], None]]:
 
     def restore() -> None:
         dump = [str(find_postgres_bin() / "pg_dump"), "--no-owner", "-d", owner_url()]
-        kept = subprocess.run(dump, check=True, capture_output=True, env=build_server_environment())
-        with database.owner() as server:
+        dumped = subprocess.run(dump, check=True, capture_output=True, env=build_server_environment())
+        with database.connect_as_owner() as server:
             server.execute(f'CREATE DATABASE "{copy}" TEMPLATE template0')
         move(copy)
         fill = [str(find_postgres_bin() / "psql"), "-qX", "-v", "ON_ERROR_STOP=1", "-d", owner_url()]
-        subprocess.run(fill, check=True, capture_output=True, input=kept.stdout, env=build_server_environment())
+        subprocess.run(fill, check=True, capture_output=True, input=dumped.stdout, env=build_server_environment())
 
     def move(name: str) -> None:
         database.disconnect()
@@ -37,16 +37,16 @@ def copied() -> Iterator[Callable[[], None]]:
 
     yield restore
     move(first)
-    with database.owner() as server:
+    with database.connect_as_owner() as server:
         server.execute(f'DROP DATABASE IF EXISTS "{copy}" WITH (FORCE)')
 
 
 @pytest.mark.django_db(transaction=True)
-def test_in_a_restored_database_nothing_is_sent_before_somebody_says_so(
-    source: DeadLetterSource, stream: Stream, begun: Begin, oncall: Person, copied: Callable[[], None]
+def test_restored_database_pauses_redrives_until_resumed(
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person, copied: Callable[[], None]
 ) -> None:
     for _ in range(3):
-        made.letter(source)
+        factories.create_letter(source)
     restore_detection.pause_if_restored()
     job = begun()
     copied()
@@ -54,14 +54,14 @@ def test_in_a_restored_database_nothing_is_sent_before_somebody_says_so(
     job = RedriveJob.objects.get(pk=job.pk)
     assert (job.state, job.paused_because) == ("paused", restore_detection.RESTORED_REASON)
     assert Event.objects.filter(kind="redrive.paused", actor=None).count() == 1
-    assert (stream.ids(), sending.drive()) == ([], 0)
+    assert (stream.read_ids(), sending.drive()) == ([], 0)
     jobs.resume(job, by=oncall)
-    assert driven(job).state == "finished"
-    assert {"open", "queued", "uncertain"}.isdisjoint(states(source))
+    assert drive(job).state == "finished"
+    assert {"open", "queued", "uncertain"}.isdisjoint(list_states(source))
 
 
-def test_the_same_database_is_known_again(source: DeadLetterSource, begun: Begin) -> None:
-    made.letter(source)
+def test_only_a_changed_database_mark_pauses_redrives(source: DeadLetterSource, begun: StartRedrive) -> None:
+    factories.create_letter(source)
     assert not restore_detection.pause_if_restored(), "at first there is nothing to compare with"
     job = begun()
     assert not restore_detection.pause_if_restored()
@@ -72,15 +72,15 @@ def test_the_same_database_is_known_again(source: DeadLetterSource, begun: Begin
     assert not restore_detection.pause_if_restored()
 
 
-def test_where_the_platform_tells_nothing_of_its_server_redrives_go_on(
-    source: DeadLetterSource, stream: Stream, begun: Begin, monkeypatch: pytest.MonkeyPatch
+def test_redrives_continue_when_the_server_identity_is_unavailable(
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Amazon Aurora, for example, refuses these queries."""
     monkeypatch.setattr(
         restore_detection, "MARK_QUERIES", ("SELECT no_such_function()", *restore_detection.MARK_QUERIES[2:])
     )
-    made.letter(source)
-    assert driven(begun()).state == "finished"
-    assert len(stream.ids()) == 1
+    factories.create_letter(source)
+    assert drive(begun()).state == "finished"
+    assert len(stream.read_ids()) == 1
     assert not restore_detection.pause_if_restored()
     assert DatabaseMark.objects.get().mark.count("/") == 1

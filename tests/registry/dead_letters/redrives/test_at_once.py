@@ -21,8 +21,8 @@ from registry.errors import DomainError
 from registry.models import DeadLetter, DeadLetterSource, Event, Person, RedriveAttempt, RedriveItem, RedriveJob
 from registry.services.audit import events
 from tests import database
-from tests import letters as made
-from tests.registry.dead_letters.redrives.redriving import Begin, Stream, over, states
+from tests import letters as factories
+from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream, get_future_time, list_states
 
 pytestmark = pytest.mark.django_db(transaction=True)
 
@@ -31,24 +31,24 @@ pytestmark = pytest.mark.django_db(transaction=True)
 def together() -> Callable[..., None]:
     """`together(…)` runs these functions at the same time, each with its own connection."""
 
-    def run(*acts: Callable[[], object]) -> None:
-        barrier = threading.Barrier(len(acts), timeout=30)
+    def run(*actions: Callable[[], object]) -> None:
+        barrier = threading.Barrier(len(actions), timeout=30)
 
-        def one(act: Callable[[], object]) -> None:
+        def run_action(act: Callable[[], object]) -> None:
             barrier.wait()
             try:
                 act()
             finally:
                 connection.close()
 
-        with ThreadPoolExecutor(len(acts)) as pool:
-            for each in [pool.submit(one, act) for act in acts]:
-                each.result(timeout=60)
+        with ThreadPoolExecutor(len(actions)) as pool:
+            for future in [pool.submit(run_action, act) for act in actions]:
+                future.result(timeout=60)
 
     return run
 
 
-def running(job: RedriveJob) -> RedriveJob:
+def fast_forward(job: RedriveJob) -> RedriveJob:
     """Let the redrive select its messages, skip its first waves, and send as fast as possible."""
     job.refresh_from_db()
     sending.advance(job.pk, seconds=0)
@@ -56,48 +56,48 @@ def running(job: RedriveJob) -> RedriveJob:
     return job
 
 
-def moved_on(job: RedriveJob) -> Callable[[], None]:
-    def go_on() -> None:
+def make_worker(job: RedriveJob) -> Callable[[], None]:
+    def work() -> None:
         deadline = time.monotonic() + 50
         while time.monotonic() < deadline and RedriveJob.objects.needing_worker().filter(pk=job.pk).exists():
             sending.advance(job.pk, seconds=0.2)
             # `advance` returns immediately if another worker holds the redrive.
             time.sleep(0.005)
 
-    return go_on
+    return work
 
 
 def test_two_workers_send_each_letter_once_and_each_key_in_order(
-    source: DeadLetterSource, stream: Stream, begun: Begin, together: Callable[..., None]
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, together: Callable[..., None]
 ) -> None:
-    letters = [made.letter(source, key=b"key-%d" % (number % 4)) for number in range(40)]
-    job = running(begun())
-    together(moved_on(job), moved_on(job), sending.drive)
+    letters = [factories.create_letter(source, key=b"key-%d" % (number % 4)) for number in range(40)]
+    job = fast_forward(begun())
+    together(make_worker(job), make_worker(job), sending.drive)
     job.refresh_from_db()
-    assert sorted(stream.ids()) == sorted(each.wire_id for each in letters), (job.state, job.paused_because)
-    of_key = {each.wire_id: each.ordering_key for each in letters}
-    for key in set(of_key.values()):
-        assert [each for each in stream.ids() if of_key[each] == key] == [
-            each.wire_id for each in letters if each.ordering_key == key
+    assert sorted(stream.read_ids()) == sorted(letter.wire_id for letter in letters), (job.state, job.paused_because)
+    keys_by_id = {letter.wire_id: letter.ordering_key for letter in letters}
+    for key in set(keys_by_id.values()):
+        assert [wire_id for wire_id in stream.read_ids() if keys_by_id[wire_id] == key] == [
+            letter.wire_id for letter in letters if letter.ordering_key == key
         ]
     assert jobs.get_progress(job).sent == 40
 
 
-def test_two_redrives_never_have_one_key_on_its_way_twice(
-    source: DeadLetterSource, stream: Stream, begun: Begin, together: Callable[..., None]
+def test_concurrent_redrives_send_each_letter_once(
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, together: Callable[..., None]
 ) -> None:
-    letters = [made.letter(source, key=b"key-%d" % (number % 2)) for number in range(20)]
-    jobs = [running(begun(*letters[start::2])) for start in (0, 1)]
-    together(*map(moved_on, jobs))
-    assert sorted(stream.ids()) == sorted(each.wire_id for each in letters)
+    letters = [factories.create_letter(source, key=b"key-%d" % (number % 2)) for number in range(20)]
+    jobs = [fast_forward(begun(*letters[start::2])) for start in (0, 1)]
+    together(*map(make_worker, jobs))
+    assert sorted(stream.read_ids()) == sorted(letter.wire_id for letter in letters)
 
 
-def test_who_cancels_while_it_is_sent_knows_exactly_what_was(
-    source: DeadLetterSource, stream: Stream, begun: Begin, together: Callable[..., None], oncall: Person
+def test_cancelling_during_sending_keeps_exact_counts(
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, together: Callable[..., None], oncall: Person
 ) -> None:
     for _ in range(60):
-        made.letter(source, key=b"one after the other")
-    job = running(begun())
+        factories.create_letter(source, key=b"one after the other")
+    job = fast_forward(begun())
 
     def interrupt() -> None:
         with suppress(DomainError):
@@ -107,83 +107,83 @@ def test_who_cancels_while_it_is_sent_knows_exactly_what_was(
         with suppress(DomainError):
             jobs.cancel(job, reason="Enough", by=oncall)
 
-    together(moved_on(job), interrupt)
-    told = jobs.get_progress(job)
-    assert told.sent == len(stream.ids()) == states(source).count("published")
-    assert told.cancelled == states(source).count("open") == 60 - told.sent
-    assert set(stream.ids()) == set(DeadLetter.objects.of_state("published").values_list("wire_id", flat=True))
+    together(make_worker(job), interrupt)
+    progress = jobs.get_progress(job)
+    assert progress.sent == len(stream.read_ids()) == list_states(source).count("published")
+    assert progress.cancelled == list_states(source).count("open") == 60 - progress.sent
+    assert set(stream.read_ids()) == set(DeadLetter.objects.of_state("published").values_list("wire_id", flat=True))
 
 
-def test_an_edit_that_is_saved_while_its_letter_is_gathered_goes_out(
+def test_edit_saved_during_selection_is_used(
     source: DeadLetterSource,
-    begun: Begin,
+    begun: StartRedrive,
     together: Callable[..., None],
     oncall: Person,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """The selection waits for the lock of the message's row. What it read before is then outdated."""
-    letter = made.letter(source)
+    letter = factories.create_letter(source)
     job = begun()
     record, is_locked = events.record, threading.Event()
 
-    def when_waited_for(kind: str, **more: Any) -> Event:
+    def record_when_blocked(kind: str, **kwargs: Any) -> Event:
         if kind == "letter.edited":
             is_locked.set()
-            until(somebody_waits)
-        return record(kind, **more)
+            wait_until(has_waiting_lock)
+        return record(kind, **kwargs)
 
     def gather() -> None:
         assert is_locked.wait(timeout=30)
         sending.advance(job.pk)
 
-    monkeypatch.setattr(events, "record", when_waited_for)
-    fixed = functools.partial(edits.edit, letter, body=b'{"order": 2}', headers=[], reason="Wrong order", by=oncall)
-    together(fixed, gather)
+    monkeypatch.setattr(events, "record", record_when_blocked)
+    save_edit = functools.partial(edits.edit, letter, body=b'{"order": 2}', headers=[], reason="Wrong order", by=oncall)
+    together(save_edit, gather)
     assert RedriveItem.objects.get().edit == letter.edits.get()
     job.refresh_from_db()
     assert (job.state, job.second_because) == ("awaiting_approval", "it contains an edited message")
 
 
-def somebody_waits() -> bool:
+def has_waiting_lock() -> bool:
     with connection.cursor() as cursor:
         cursor.execute("SELECT EXISTS (SELECT FROM pg_locks WHERE NOT granted)")
         [waits] = cursor.fetchone()
     return bool(waits)
 
 
-def until(holds: Callable[[], bool]) -> None:
+def wait_until(condition: Callable[[], bool]) -> None:
     for _ in range(600):
-        if holds():
+        if condition():
             return
         time.sleep(0.05)
     raise AssertionError("it did not come about in time")
 
 
-def test_a_database_that_went_away_after_sending_hears_of_it(
-    source: DeadLetterSource, stream: Stream, begun: Begin, monkeypatch: pytest.MonkeyPatch
+def test_send_is_recorded_after_losing_the_database_connection(
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    letter = made.letter(source)
+    letter = factories.create_letter(source)
     job = begun()
     send = sending._send_all
 
-    def without_database(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
-        told = send(broker, claims, lease)
+    def send_and_disconnect(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
+        outcomes = send(broker, claims, lease)
         with connection.cursor() as cursor:
             cursor.execute("SELECT pg_backend_pid()")
             [number] = cursor.fetchone()
-        with database.owner() as other:
+        with database.connect_as_owner() as other:
             other.execute("SELECT pg_terminate_backend(%s)", [number])
-        return told
+        return outcomes
 
-    monkeypatch.setattr(sending, "_send_all", without_database)
+    monkeypatch.setattr(sending, "_send_all", send_and_disconnect)
     assert sending.advance(job.pk) == 1
-    assert (states(source), stream.ids()) == (["published"], [letter.wire_id])
+    assert (list_states(source), stream.read_ids()) == (["published"], [letter.wire_id])
     assert RedriveAttempt.objects.get().state == "confirmed"
 
 
 def test_a_report_that_arrives_while_a_batch_is_settled_counts(
     source: DeadLetterSource,
-    begun: Begin,
+    begun: StartRedrive,
     together: Callable[..., None],
     monkeypatch: pytest.MonkeyPatch,
     oncall: Person,
@@ -191,45 +191,48 @@ def test_a_report_that_arrives_while_a_batch_is_settled_counts(
     """The processes wait for each other where necessary, and no update is lost."""
     count = 60
     for _ in range(count):
-        made.letter(source)
-    job = running(begun())
+        factories.create_letter(source)
+    job = fast_forward(begun())
     RedriveJob.objects.filter(pk=job.pk).update(needs_second=False)
     settle = settling.settle
 
-    def at_once(told: Sequence[SendResult]) -> None:
-        attempts = [each.claim.attempt.pk for each in told]
+    def settle_concurrently(outcomes: Sequence[SendResult]) -> None:
+        attempts = [outcome.claim.attempt.pk for outcome in outcomes]
         together(
-            lambda: settle(told),
+            lambda: settle(outcomes),
             lambda: returns.resolve(source.integration, reversed(attempts)),
             lambda: returns.resolve(source.integration, attempts[::2]),
-            lambda: recovery.expire_attempts(at=over()),
+            lambda: recovery.expire_attempts(at=get_future_time()),
         )
 
-    monkeypatch.setattr(settling, "settle", at_once)
-    moved_on(job)()
-    assert (set(states(source)), ledger.count_imbalance()) == ({"resolved"}, 0)
+    monkeypatch.setattr(settling, "settle", settle_concurrently)
+    make_worker(job)()
+    assert (set(list_states(source)), ledger.count_imbalance()) == ({"resolved"}, 0)
     job.refresh_from_db()
     assert job.state == "finished"
 
 
-def test_a_letter_expires_or_is_sent_whoever_comes_first(
-    source: DeadLetterSource, stream: Stream, begun: Begin, together: Callable[..., None], oncall: Person
+def test_letter_either_expires_or_is_sent_in_a_race(
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, together: Callable[..., None], oncall: Person
 ) -> None:
     """The redrive is resumed at the same time as the retention of its messages ends."""
     for _ in range(40):
-        made.letter(source)
-    job = running(begun())
+        factories.create_letter(source)
+    job = fast_forward(begun())
     RedriveJob.objects.filter(pk=job.pk).update(state="paused")
 
-    def resumed() -> None:
+    def resume() -> None:
         with suppress(DomainError):
             jobs.resume(job, by=oncall)
-        moved_on(job)()
+        make_worker(job)()
 
     together(
-        resumed, lambda: collecting.prune(at=over(days=31)), moved_on(job), lambda: collecting.prune(at=over(days=31))
+        resume,
+        lambda: collecting.prune(at=get_future_time(days=31)),
+        make_worker(job),
+        lambda: collecting.prune(at=get_future_time(days=31)),
     )
     job.refresh_from_db()
     assert (job.state, ledger.count_imbalance()) == ("finished", 0)
-    assert states(source).count("expired") == 40 - len(stream.ids())
-    assert len(set(stream.ids())) == len(stream.ids())
+    assert list_states(source).count("expired") == 40 - len(stream.read_ids())
+    assert len(set(stream.read_ids())) == len(stream.read_ids())

@@ -16,174 +16,194 @@ from registry.dead_letters.redrives.claiming import Claim
 from registry.dead_letters.redrives.leases import Lease
 from registry.dead_letters.redrives.settling import SendResult
 from registry.models import DeadLetterSource, Person, RedriveAttempt, RedriveItem, RedriveJob
-from tests import letters as made
-from tests.registry.dead_letters.redrives.redriving import Begin, Killed, Stream, dies, driven, freed, states
-from tests.registry.dead_letters.redrives.wire import Line, line
+from tests import letters as factories
+from tests.registry.dead_letters.redrives.redriving import (
+    StartRedrive,
+    Stream,
+    WorkerKilled,
+    drive,
+    kill_worker,
+    list_states,
+    release_lease,
+)
+from tests.registry.dead_letters.redrives.wire import ValkeyProxy, run_proxy
 
 Policy = DeadLetterSource.UnknownPolicy
 
 
 @pytest.fixture
-def cut(source: DeadLetterSource) -> Iterator[Line]:
+def cut(source: DeadLetterSource) -> Iterator[ValkeyProxy]:
     """A connection to the source's broker that the test can interrupt."""
-    with line(settings.REDIS_URL) as one:
-        type(source.broker).objects.filter(pk=source.broker_id).update(url=one.url)
-        yield one
+    with run_proxy(settings.REDIS_URL) as proxy:
+        type(source.broker).objects.filter(pk=source.broker_id).update(url=proxy.url)
+        yield proxy
 
 
-def having(source: DeadLetterSource, policy: str) -> None:
+def set_policy(source: DeadLetterSource, policy: str) -> None:
     DeadLetterSource.objects.filter(pk=source.pk).update(unknown_policy=policy)
 
 
-def killed(job: RedriveJob) -> None:
-    with pytest.raises(Killed):
+def advance_until_killed(job: RedriveJob) -> None:
+    with pytest.raises(WorkerKilled):
         sending.advance(job.pk)
 
 
-def tried(job: RedriveJob) -> list[str]:
+def list_attempt_states(job: RedriveJob) -> list[str]:
     return list(
         RedriveAttempt.objects.filter(item__job=job).order_by("letter", "number").values_list("state", flat=True)
     )
 
 
-def test_a_worker_that_dies_while_gathering_is_followed_by_another(
-    source: DeadLetterSource, stream: Stream, begun: Begin, monkeypatch: pytest.MonkeyPatch
+def test_selection_resumes_after_a_worker_crash(
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for _ in range(5):
-        made.letter(source)
+        factories.create_letter(source)
     job = begun()
     monkeypatch.setattr(gathering, "CHUNK", 2)
     moves = iter([ledger.move_all])
     with monkeypatch.context() as patch:
-        patch.setattr(ledger, "move_all", lambda *given, **more: next(moves, dies)(*given, **more))
-        killed(job)
-    assert states(source) == ["queued", "queued", "open", "open", "open"]
+        patch.setattr(ledger, "move_all", lambda *args, **kwargs: next(moves, kill_worker)(*args, **kwargs))
+        advance_until_killed(job)
+    assert list_states(source) == ["queued", "queued", "open", "open", "open"]
     assert RedriveItem.objects.count() == 2
-    assert driven(freed(job)).state == "finished"
-    assert len(set(stream.ids())) == len(stream.ids()) == 5
+    assert drive(release_lease(job)).state == "finished"
+    assert len(set(stream.read_ids())) == len(stream.read_ids()) == 5
 
 
 @pytest.mark.parametrize("policy", Policy.values)
-def test_a_worker_that_dies_before_it_sends(
-    source: DeadLetterSource, stream: Stream, begun: Begin, monkeypatch: pytest.MonkeyPatch, policy: str
+def test_crash_before_sending_follows_the_unknown_policy(
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch, policy: str
 ) -> None:
-    having(source, policy)
-    letter = made.letter(source)
+    set_policy(source, policy)
+    letter = factories.create_letter(source)
     job = begun()
     with monkeypatch.context() as patch:
-        patch.setattr(sending, "_send_all", dies)
-        killed(job)
-    assert (states(source), tried(job), stream.ids()) == (["publishing"], ["claimed"], [])
+        patch.setattr(sending, "_send_all", kill_worker)
+        advance_until_killed(job)
+    assert (list_states(source), list_attempt_states(job), stream.read_ids()) == (["publishing"], ["claimed"], [])
     assert recovery.expire_attempts() == 0, "its lease is not over"
-    job = driven(freed(job))
+    job = drive(release_lease(job))
     if policy == Policy.RESEND:
-        assert (tried(job), stream.ids()) == (["unknown", "confirmed"], [letter.wire_id])
+        assert (list_attempt_states(job), stream.read_ids()) == (["unknown", "confirmed"], [letter.wire_id])
         assert job.state == "finished"
     else:
-        assert (states(source), tried(job), stream.ids()) == (["uncertain"], ["unknown"], [])
+        assert (list_states(source), list_attempt_states(job), stream.read_ids()) == (["uncertain"], ["unknown"], [])
         assert job.trouble == "Needs a decision: it is unknown whether 1 message was delivered."
 
 
 @pytest.mark.parametrize("policy", Policy.values)
-def test_a_confirmation_that_never_came(
-    source: DeadLetterSource, stream: Stream, begun: Begin, cut: Line, policy: str, oncall: Person
+def test_lost_confirmation_follows_the_unknown_policy(
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, cut: ValkeyProxy, policy: str, oncall: Person
 ) -> None:
-    having(source, policy)
-    letter = made.letter(source)
+    set_policy(source, policy)
+    letter = factories.create_letter(source)
     job = begun()
     cut.swallows = True
     sending.advance(job.pk)
-    assert (states(source), tried(job), stream.ids()) == (["uncertain"], ["unknown"], [letter.wire_id])
+    assert (list_states(source), list_attempt_states(job), stream.read_ids()) == (
+        ["uncertain"],
+        ["unknown"],
+        [letter.wire_id],
+    )
     cut.swallows = False
-    job = driven(freed(job))
+    job = drive(release_lease(job))
     if policy == Policy.RESEND:
-        assert (tried(job), stream.ids()) == (["unknown", "confirmed"], [letter.wire_id] * 2)
+        assert (list_attempt_states(job), stream.read_ids()) == (["unknown", "confirmed"], [letter.wire_id] * 2)
     else:
-        assert stream.ids() == [letter.wire_id]
+        assert stream.read_ids() == [letter.wire_id]
         actions.settle_uncertain(letter, arrived=True, reason="I saw it in the topic", by=oncall)
-        assert states(source) == ["published"]
-    assert driven(job).state == "finished"
+        assert list_states(source) == ["published"]
+    assert drive(job).state == "finished"
 
 
-def test_a_person_who_said_it_did_not_arrive_is_corrected_by_a_late_confirmation(
-    source: DeadLetterSource, stream: Stream, begun: Begin, oncall: Person, monkeypatch: pytest.MonkeyPatch
+def test_late_confirmation_overrides_a_manual_not_arrived_decision(
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    having(source, Policy.HOLD)
-    letter = made.letter(source)
+    set_policy(source, Policy.HOLD)
+    letter = factories.create_letter(source)
     job = begun()
     send = sending._send_all
 
-    def said_meanwhile(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
-        told = send(broker, claims, lease)
-        freed(job)
+    def send_and_settle_manually(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
+        outcomes = send(broker, claims, lease)
+        release_lease(job)
         actions.settle_uncertain(letter, arrived=False, reason="I did not see it", by=oncall)
-        return told
+        return outcomes
 
-    monkeypatch.setattr(sending, "_send_all", said_meanwhile)
+    monkeypatch.setattr(sending, "_send_all", send_and_settle_manually)
     sending.advance(job.pk)
-    assert (states(source), tried(job), stream.ids()) == (["published"], ["confirmed"], [letter.wire_id])
-    assert driven(job).state == "finished"
-    assert stream.ids() == [letter.wire_id]
+    assert (list_states(source), list_attempt_states(job), stream.read_ids()) == (
+        ["published"],
+        ["confirmed"],
+        [letter.wire_id],
+    )
+    assert drive(job).state == "finished"
+    assert stream.read_ids() == [letter.wire_id]
 
 
-def test_what_nobody_ever_knows_is_not_sent_for_ever(
-    source: DeadLetterSource, stream: Stream, begun: Begin, cut: Line
+def test_unconfirmed_message_is_resent_a_limited_number_of_times(
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, cut: ValkeyProxy
 ) -> None:
-    having(source, Policy.RESEND)
-    made.letter(source)
+    set_policy(source, Policy.RESEND)
+    factories.create_letter(source)
     job = begun()
     cut.swallows = True
     for _ in range(waves.MAX_RESENDS + 2):
-        sending.advance(freed(job).pk)
-    assert tried(job) == ["unknown"] * waves.MAX_RESENDS
-    assert len(stream.ids()) == waves.MAX_RESENDS
-    assert states(source) == ["uncertain"]
+        sending.advance(release_lease(job).pk)
+    assert list_attempt_states(job) == ["unknown"] * waves.MAX_RESENDS
+    assert len(stream.read_ids()) == waves.MAX_RESENDS
+    assert list_states(source) == ["uncertain"]
 
 
-def test_a_worker_that_dies_after_the_confirmation(
-    source: DeadLetterSource, stream: Stream, begun: Begin, monkeypatch: pytest.MonkeyPatch
+def test_crash_after_confirmation_leaves_the_letter_uncertain(
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    having(source, Policy.HOLD)
-    letter = made.letter(source)
+    set_policy(source, Policy.HOLD)
+    letter = factories.create_letter(source)
     job = begun()
     with monkeypatch.context() as patch:
-        patch.setattr(settling, "settle", dies)
-        killed(job)
-    assert (states(source), stream.ids()) == (["publishing"], [letter.wire_id])
-    driven(freed(job))
-    assert (states(source), tried(job), stream.ids()) == (["uncertain"], ["unknown"], [letter.wire_id])
+        patch.setattr(settling, "settle", kill_worker)
+        advance_until_killed(job)
+    assert (list_states(source), stream.read_ids()) == (["publishing"], [letter.wire_id])
+    drive(release_lease(job))
+    assert (list_states(source), list_attempt_states(job), stream.read_ids()) == (
+        ["uncertain"],
+        ["unknown"],
+        [letter.wire_id],
+    )
 
 
 @pytest.mark.parametrize("policy", Policy.values)
-def test_what_a_worker_paused_past_its_lease_knows_still_counts(
-    source: DeadLetterSource, stream: Stream, begun: Begin, monkeypatch: pytest.MonkeyPatch, policy: str
+def test_confirmation_from_a_worker_with_an_expired_lease_counts(
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch, policy: str
 ) -> None:
-    having(source, policy)
-    letter = made.letter(source)
+    set_policy(source, policy)
+    letter = factories.create_letter(source)
     job = begun()
     send = sending._send_all
 
-    def paused_after_sending(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
-        told = send(broker, claims, lease)
+    def send_and_lose_lease(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
+        outcomes = send(broker, claims, lease)
         monkeypatch.setattr(sending, "_send_all", send)
-        driven(freed(job), limit=1)
-        return told
+        drive(release_lease(job), limit=1)
+        return outcomes
 
-    monkeypatch.setattr(sending, "_send_all", paused_after_sending)
+    monkeypatch.setattr(sending, "_send_all", send_and_lose_lease)
     sending.advance(job.pk)
     if policy == Policy.RESEND:
-        assert (tried(job), stream.ids()) == (["confirmed", "confirmed"], [letter.wire_id] * 2)
+        assert (list_attempt_states(job), stream.read_ids()) == (["confirmed", "confirmed"], [letter.wire_id] * 2)
     else:
-        assert (tried(job), stream.ids()) == (["confirmed"], [letter.wire_id])
-    assert driven(job).state == "finished"
-    assert states(source) == ["presumed_resolved"]
+        assert (list_attempt_states(job), stream.read_ids()) == (["confirmed"], [letter.wire_id])
+    assert drive(job).state == "finished"
+    assert list_states(source) == ["presumed_resolved"]
 
 
 def test_a_worker_that_lost_its_redrive_claims_nothing_more(
-    source: DeadLetterSource, stream: Stream, begun: Begin, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for _ in range(3):
-        made.letter(source)
+        factories.create_letter(source)
     job = begun()
     sending.advance(job.pk)
     lease = leases.take(job.pk)
@@ -191,122 +211,124 @@ def test_a_worker_that_lost_its_redrive_claims_nothing_more(
     RedriveJob.objects.update(fence=lease.fence + 1, wave=2, state="running")
     with pytest.raises(leases.LostLease):
         claiming.claim(lease, resends=True)
-    assert states(source) == ["published", "queued", "queued"]
+    assert list_states(source) == ["published", "queued", "queued"]
 
 
-def test_what_was_not_sent_when_the_lease_ends_waits_again(
-    source: DeadLetterSource, stream: Stream, begun: Begin, monkeypatch: pytest.MonkeyPatch
+def test_unsent_letter_is_requeued_when_the_lease_ends(
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    made.letter(source)
+    factories.create_letter(source)
     job = begun()
     with monkeypatch.context() as patch:
         patch.setattr(Lease, "may_send", property(lambda _: False))
         assert sending.advance(job.pk) == 0
-    assert (states(source), tried(job), stream.ids()) == (["queued"], ["refused"], [])
-    assert driven(job).state == "finished"
-    assert len(stream.ids()) == 1
+    assert (list_states(source), list_attempt_states(job), stream.read_ids()) == (["queued"], ["refused"], [])
+    assert drive(job).state == "finished"
+    assert len(stream.read_ids()) == 1
 
 
-def test_what_no_topic_takes_is_open_again_and_stops_the_redrive(
-    source: DeadLetterSource, stream: Stream, begun: Begin
+def test_missing_topic_reopens_the_letter_and_pauses_the_redrive(
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive
 ) -> None:
     for _ in range(3):
-        made.letter(source)
+        factories.create_letter(source)
     stream.client.delete(stream.name)
-    job = driven(begun())
-    assert states(source) == ["open", "queued", "queued"]
+    job = drive(begun())
+    assert list_states(source) == ["open", "queued", "queued"]
     assert (job.state, job.paused_because) == ("paused", "The last message was refused.")
     item = RedriveItem.objects.order_by("position").first()
     assert item is not None
     assert (item.state, item.note) == ("refused", f"There is no stream {stream.name}.")
 
 
-def test_a_refusal_says_nothing_of_an_earlier_attempt(
-    source: DeadLetterSource, stream: Stream, begun: Begin, cut: Line
+def test_refused_resend_leaves_an_earlier_attempt_uncertain(
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, cut: ValkeyProxy
 ) -> None:
-    having(source, Policy.RESEND)
-    made.letter(source)
+    set_policy(source, Policy.RESEND)
+    factories.create_letter(source)
     job = begun()
     cut.swallows = True
     sending.advance(job.pk)
     cut.swallows = False
     stream.client.delete(stream.name)
-    sending.advance(freed(job).pk)
-    assert tried(job)[:2] == ["unknown", "refused"]
-    assert states(source) == ["uncertain"], "it may have arrived before the stream went"
+    sending.advance(release_lease(job).pk)
+    assert list_attempt_states(job)[:2] == ["unknown", "refused"]
+    assert list_states(source) == ["uncertain"], "it may have arrived before the stream went"
 
 
-def test_a_broker_that_is_away_costs_no_attempt(source: DeadLetterSource, stream: Stream, begun: Begin) -> None:
-    made.letter(source)
-    kept = source.broker.url
+def test_unreachable_broker_uses_no_attempt(source: DeadLetterSource, stream: Stream, begun: StartRedrive) -> None:
+    factories.create_letter(source)
+    original_url = source.broker.url
     type(source.broker).objects.update(url="redis://127.0.0.1:1/0")
     job = begun()
     for _ in range(2):
         assert sending.advance(job.pk) == 0
     job.refresh_from_db()
-    assert (job.state, job.setbacks, tried(job)) == ("canary", 2, [])
+    assert (job.state, job.setbacks, list_attempt_states(job)) == ("canary", 2, [])
     assert job.trouble.startswith("Redis is not responding")
     assert job.next_send_at is not None
     assert sending.drive() == 0, "it waits a little"
-    type(source.broker).objects.update(url=kept)
-    assert driven(job).state == "finished"
+    type(source.broker).objects.update(url=original_url)
+    assert drive(job).state == "finished"
 
 
-def test_after_a_restore_nothing_is_sent_by_itself(
+def test_restore_pauses_all_redrives(
     source: DeadLetterSource,
     stream: Stream,
-    begun: Begin,
+    begun: StartRedrive,
     zoe: Person,
     oncall: Person,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    having(source, Policy.RESEND)
+    set_policy(source, Policy.RESEND)
     for _ in range(3):
-        made.letter(source, key=b"same")
+        factories.create_letter(source, key=b"same")
     job = begun()
     with monkeypatch.context() as patch:
-        patch.setattr(settling, "settle", dies)
-        killed(job)
-    waiting = begun(made.letter(source))
+        patch.setattr(settling, "settle", kill_worker)
+        advance_until_killed(job)
+    waiting = begun(factories.create_letter(source))
     before = source.letters.latest("pk").pk
     assert recovery.recover_after_restore(by=zoe) == (3, 2)
-    assert states(source) == ["uncertain", "uncertain", "uncertain", "open"]
-    for each in (job, waiting):
-        each.refresh_from_db()
-        assert (each.state, each.paused_because) == ("paused", "The database was restored from a backup.")
+    assert list_states(source) == ["uncertain", "uncertain", "uncertain", "open"]
+    for redrive in (job, waiting):
+        redrive.refresh_from_db()
+        assert (redrive.state, redrive.paused_because) == ("paused", "The database was restored from a backup.")
     assert sending.drive() == 0
-    assert len(stream.ids()) == 1
+    assert len(stream.read_ids()) == 1
     jobs.resume(waiting, by=oncall)
-    driven(waiting)
-    assert made.letter(source).pk > before + recovery.SKIPPED_NUMBERS, "numbers under way are not given again"
+    drive(waiting)
+    assert factories.create_letter(source).pk > before + recovery.SKIPPED_NUMBERS, (
+        "numbers under way are not given again"
+    )
 
 
-def test_after_a_restore_letters_of_one_key_do_not_wait_for_each_other(
-    source: DeadLetterSource, stream: Stream, begun: Begin, zoe: Person, oncall: Person
+def test_letters_with_the_same_key_do_not_deadlock_after_restore(
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, zoe: Person, oncall: Person
 ) -> None:
-    having(source, Policy.RESEND)
-    same = [made.letter(source, key=b"same") for _ in range(3)]
-    other = made.letter(source, key=b"other")
+    set_policy(source, Policy.RESEND)
+    same = [factories.create_letter(source, key=b"same") for _ in range(3)]
+    other = factories.create_letter(source, key=b"other")
     job = begun()
-    while states(source) != ["queued"] * 4 or not RedriveJob.objects.get().total:
+    while list_states(source) != ["queued"] * 4 or not RedriveJob.objects.get().total:
         sending.advance(job.pk, seconds=0)
     assert recovery.recover_after_restore(by=zoe) == (4, 1)
-    younger = made.letter(source, key=b"same")
+    younger = factories.create_letter(source, key=b"same")
     jobs.resume(job, by=oncall)
-    assert driven(job).state == "finished"
-    assert [each for each in stream.ids() if each != other.wire_id] == [each.wire_id for each in same]
-    assert driven(begun(younger)).state == "finished"
+    assert drive(job).state == "finished"
+    assert [wire_id for wire_id in stream.read_ids() if wire_id != other.wire_id] == [letter.wire_id for letter in same]
+    assert drive(begun(younger)).state == "finished"
 
 
-def test_an_uncertain_letter_holds_all_of_its_key_but_older_ones_that_are_uncertain_too() -> None:
+def test_uncertain_letter_blocks_its_key_except_older_uncertain_letters() -> None:
     now = timezone.now()
-    older, mine, younger = ((now + timedelta(seconds=step), step + 2) for step in (-1, 0, 1))
-    held = {
-        (name, state): claiming.Blockers({}, set(), {"same": age}, {}).blocks("same", state, *mine)
+    older, current, younger = ((now + timedelta(seconds=step), step + 2) for step in (-1, 0, 1))
+    blocked = {
+        (name, state): claiming.Blockers({}, set(), {"same": age}, {}).blocks("same", state, *current)
         for name, age in (("older", older), ("younger", younger))
         for state in ("waiting", "uncertain")
     }
-    assert not claiming.Blockers({}, set(), {"same": mine}, {}).blocks("same", "uncertain", *mine)
-    assert {which for which, holds in held.items() if holds} == {
+    assert not claiming.Blockers({}, set(), {"same": current}, {}).blocks("same", "uncertain", *current)
+    assert {which for which, holds in blocked.items() if holds} == {
         *(("older", "waiting"), ("older", "uncertain"), ("younger", "waiting")),
     }

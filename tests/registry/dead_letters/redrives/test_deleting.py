@@ -7,21 +7,21 @@ from django.utils import timezone
 
 from registry.dead_letters import deleting, ledger, payloads
 from registry.models import DeadLetter, Event, RedriveJob
-from tests import letters as made
-from tests.registry.dead_letters.redrives.redriving import driven
+from tests import letters as factories
+from tests.registry.dead_letters.redrives.redriving import drive
 
 
-def test_only_what_is_closed_and_old_is_deleted(as_owner, source, begun):
+def test_only_old_closed_letters_are_deleted(as_owner, source, begun):
     def close(letter, state):
         letter.refresh_from_db()
         assert ledger.move(letter, state)
         payloads.delete([letter.pk])
 
-    sent = made.letter(source)
-    assert driven(begun(sent)).state == "finished"
-    close(sent, "returned")
-    again = made.letter(source, root=sent, parent=sent, redrive_count=1)
-    discarded, with_payload, waiting = (made.letter(source) for _ in range(3))
+    redriven = factories.create_letter(source)
+    assert drive(begun(redriven)).state == "finished"
+    close(redriven, "returned")
+    again = factories.create_letter(source, root=redriven, parent=redriven, redrive_count=1)
+    discarded, with_payload, waiting = (factories.create_letter(source) for _ in range(3))
     close(discarded, "discarded")
     ledger.move(with_payload, "discarded")
     now, day = timezone.now(), timedelta(days=1)

@@ -15,7 +15,7 @@ from registry.models import DeadLetter, DeadLetterSource, Person
 from tests import letters
 from tests.console.browsing import browse, text
 from tests.registry.dead_letters.redrives import redriving
-from tests.registry.dead_letters.redrives.redriving import Begin, Stream
+from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream
 
 
 def collect(source: DeadLetterSource, *origins: str) -> list[DeadLetter]:
@@ -23,7 +23,7 @@ def collect(source: DeadLetterSource, *origins: str) -> list[DeadLetter]:
         BrokerMessage(f"{number}-0", json.dumps(origin).encode(), (("topic_poisoned", origin),) if origin else ())
         for number, origin in enumerate(origins)
     ]
-    return letters.taken(source, *messages)
+    return letters.collect(source, *messages)
 
 
 def list_bodies(stream: Stream) -> list[str]:
@@ -31,7 +31,7 @@ def list_bodies(stream: Stream) -> list[str]:
 
 
 def test_the_plan_counts_other_origins_and_the_redrive_skips_them(
-    source: DeadLetterSource, stream: Stream, begun: Begin, oncall: Person
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person
 ) -> None:
     collect(source, stream.name, "payments", "payments", "shipping", f"{stream.name}-retry-0", "")
     page = text(browse(oncall).get(reverse("redrive-new", args=[source.pk])))
@@ -39,16 +39,18 @@ def test_the_plan_counts_other_origins_and_the_redrive_skips_them(
         assert sentence in page
     job = begun()
     assert "Each entry gets a new entry id." in text(browse(oncall).get(reverse("redrive", args=[job.pk])))
-    redriving.driven(job)
+    redriving.drive(job)
     assert job.plan["other_origins"] == [{"origin": "payments", "letters": 2}, {"origin": "shipping", "letters": 1}]
     assert list_bodies(stream) == [stream.name, f"{stream.name}-retry-0", ""]
-    assert redriving.states(source)[1:4] == ["open"] * 3
+    assert redriving.list_states(source)[1:4] == ["open"] * 3
     assert (
         job.items.filter(state="skipped")[0].note == f"It failed in payments, but this source sends to {stream.name}."
     )
 
 
-def test_no_reason_sends_a_message_from_elsewhere(source: DeadLetterSource, begun: Begin) -> None:
+def test_override_reason_cannot_send_a_message_from_another_origin(
+    source: DeadLetterSource, begun: StartRedrive
+) -> None:
     collect(source, "payments")
     with pytest.raises(Conflict, match="All of these messages failed elsewhere"):
         begun(override_reason="I am sure")
@@ -56,34 +58,34 @@ def test_no_reason_sends_a_message_from_elsewhere(source: DeadLetterSource, begu
 
 @pytest.mark.parametrize("is_edited", [False, True])
 def test_the_origin_is_checked_again_right_before_sending(
-    source: DeadLetterSource, stream: Stream, begun: Begin, oncall: Person, zoe: Person, is_edited: bool
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person, zoe: Person, is_edited: bool
 ) -> None:
     """An earlier version queued such messages, without looking at their origin."""
-    foreign = letters.letter(source, body=b'"payment"', headers=[("topic_poisoned", "payments")])
-    letters.letter(source, body=b'"order"')
+    foreign = letters.create_letter(source, body=b'"payment"', headers=[("topic_poisoned", "payments")])
+    letters.create_letter(source, body=b'"order"')
     if is_edited:
         edits.edit(foreign, body='"edited"', headers=[("topic_poisoned", "payments")], reason="Fixed", by=oncall)
     job = jobs.resume(jobs.pause(begun(), by=oncall), by=oncall)
-    if redriving.driven(job).state == "awaiting_approval":
-        redriving.driven(jobs.approve(job, by=zoe))
-    assert (list_bodies(stream), redriving.states(source)) == (["order"], ["open", "presumed_resolved"])
+    if redriving.drive(job).state == "awaiting_approval":
+        redriving.drive(jobs.approve(job, by=zoe))
+    assert (list_bodies(stream), redriving.list_states(source)) == (["order"], ["open", "presumed_resolved"])
 
 
 def test_the_origin_is_read_from_an_entry_without_a_body_field(source: DeadLetterSource) -> None:
     DeadLetterSource.objects.update(place_kind="*")
-    [letter] = letters.taken(source, BrokerMessage("1-0", b'{"order": "1", "topic_poisoned": "payments"}'))
+    [letter] = letters.collect(source, BrokerMessage("1-0", b'{"order": "1", "topic_poisoned": "payments"}'))
     assert letter.origin_conflict == "payments"
 
 
 def test_the_owner_can_accept_another_origin_for_stored_messages(
-    source: DeadLetterSource, stream: Stream, begun: Begin, paul: Person
+    source: DeadLetterSource, stream: Stream, begun: StartRedrive, paul: Person
 ) -> None:
     collect(source, "slow-lane", "payments")
     settings: dict[str, Any] = {"masked": [], "searchable": [], "retention_days": 30, "max_redrives": 3}
     sources.change(
         source, **settings, unknown_policy="", returns_within_seconds=60, origin_aliases=["slow-lane"], by=paul
     )
-    redriving.driven(begun())
+    redriving.drive(begun())
     assert list_bodies(stream) == ["slow-lane"]
 
 
@@ -113,30 +115,30 @@ def test_messages_of_an_earlier_version_are_checked_before_they_are_planned(
         ("redis-streams", ("body", b"twice"), "The header body has the name of the body's field"),
     ],
 )
-def test_the_plan_names_what_cannot_be_kept(
+def test_plan_lists_parts_that_cannot_be_preserved(
     source: DeadLetterSource, oncall: Person, kind: str, header: Any, difference: str
 ) -> None:
-    broker = letters.broker(source.broker.environment, kind=kind)
-    other = letters.source(source.integration, broker, by=oncall, topic=source.topic)
-    letters.taken(other, BrokerMessage("1", b"{}", (header,), b"key"))
+    broker = letters.create_broker(source.broker.environment, kind=kind)
+    other = letters.create_source(source.integration, broker, by=oncall, topic=source.topic)
+    letters.collect(other, BrokerMessage("1", b"{}", (header,), b"key"))
     differences = plan.make_plan(other, Selector(), by=oncall).differences
     assert [entry.letters for entry in differences if entry.text.startswith(difference)] == [1]
 
 
 @pytest.fixture
-def presumed(source: DeadLetterSource, begun: Begin) -> DeadLetter:
+def presumed(source: DeadLetterSource, begun: StartRedrive) -> DeadLetter:
     collect(source, "")
-    redriving.driven(begun())
+    redriving.drive(begun())
     return source.letters.get(state="presumed_resolved")
 
 
 def test_a_presumably_resolved_message_is_reopened_and_sent_again(
-    presumed: DeadLetter, stream: Stream, begun: Begin, oncall: Person
+    presumed: DeadLetter, stream: Stream, begun: StartRedrive, oncall: Person
 ) -> None:
     client, url = browse(oncall), reverse("letter", args=[presumed.pk])
     assert 'value="reopen"' in client.get(url).text
     assert "Reopened" in text(client.post(url, {"act": "reopen", "why": "Its consumer was down"}, follow=True))
-    assert redriving.driven(begun()).state == "finished"
+    assert redriving.drive(begun()).state == "finished"
     assert [message["x-registry-no"] for message in stream.messages()] == ["1", "2"]
 
 
@@ -144,7 +146,7 @@ def test_a_late_report_resolves_a_reopened_message(presumed: DeadLetter, oncall:
     source = presumed.source
     actions.reopen(source, [presumed.pk], reason="Its consumer was down", by=oncall)
     assert returns.resolve(source.integration, [presumed.redrive_attempts.get().pk]) == 1
-    assert redriving.states(source) == ["resolved"]
+    assert redriving.list_states(source) == ["resolved"]
 
 
 def test_a_message_without_content_is_not_reopened(presumed: DeadLetter, oncall: Person) -> None:

@@ -16,18 +16,18 @@ from registry.dead_letters.redrives.selector import Selector
 from registry.errors import Invalid, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, Integration, PayloadEdit, Person, Release
 from registry.services.live import overrides
-from tests import letters as made
-from tests.registry.dead_letters.redrives.redriving import reported, without_guards
+from tests import letters as factories
+from tests.registry.dead_letters.redrives.redriving import create_breaker_report, execute_without_triggers
 
 
-def test_a_plan_says_all_that_is_known(source: DeadLetterSource, oncall: Person, approved: Integration) -> None:
+def test_plan_reports_counts_warnings_and_rate(source: DeadLetterSource, oncall: Person, approved: Integration) -> None:
     now = timezone.now()
-    made.letter(source, died_at=now - timedelta(days=20), schema_problem="total is missing")
-    made.letter(source, schema_problem="")
-    made.letter(source, message="status code: 400")
-    first = made.letter(source, key=b"order-1", died_at=now - timedelta(hours=2))
-    later = made.letter(source, key=b"order-1", died_at=now - timedelta(hours=1))
-    without_guards(f"UPDATE registry_deadletter SET state = 'resolved' WHERE id = {later.pk}")
+    factories.create_letter(source, died_at=now - timedelta(days=20), schema_problem="total is missing")
+    factories.create_letter(source, schema_problem="")
+    factories.create_letter(source, message="status code: 400")
+    first = factories.create_letter(source, key=b"order-1", died_at=now - timedelta(hours=2))
+    later = factories.create_letter(source, key=b"order-1", died_at=now - timedelta(hours=1))
+    execute_without_triggers(f"UPDATE registry_deadletter SET state = 'resolved' WHERE id = {later.pk}")
     plan = make_plan(source, Selector(), by=oncall)
     assert (plan.broker, plan.topic, plan.version, plan.refusals) == (source.broker.slug, source.topic, "1.0", ())
     assert (plan.total, plan.others, plan.sending) == (4, 1, 3)
@@ -49,31 +49,36 @@ def test_a_plan_says_all_that_is_known(source: DeadLetterSource, oncall: Person,
     assert first.state == "open"
 
 
-def test_a_plan_holds_to_the_schema_what_would_be_sent(source: DeadLetterSource, oncall: Person) -> None:
+def test_plan_checks_the_latest_edit_against_the_schema(source: DeadLetterSource, oncall: Person) -> None:
     """The latest edit of each message is checked. Messages that weren't checked don't count as valid."""
     broken, sound, unknown, as_it_came = (
-        made.letter(source, schema_problem=each) for each in ("total is missing", "", None, "total is missing")
+        factories.create_letter(source, schema_problem=problem)
+        for problem in ("total is missing", "", None, "total is missing")
     )
     edits_of = {broken: ["still broken", ""], sound: ["", "now broken"], unknown: [""]}
     for letter, problems in edits_of.items():
-        for each in problems:
-            edited(letter, each, by=oncall)
+        for problem in problems:
+            create_edit(letter, problem, by=oncall)
     plan = make_plan(source, Selector(), by=oncall)
     assert (plan.total, plan.edited, plan.failing_schema, plan.unchecked_schema) == (4, 3, 2, 0)
-    edited(sound, None, by=oncall)
+    create_edit(sound, None, by=oncall)
     plan = make_plan(source, Selector(), by=oncall)
     assert (plan.failing_schema, plan.checked_schema, plan.unchecked_schema) == (1, 3, 1)
     assert make_plan(source, Selector(letters=(as_it_came.pk,)), by=oncall).failing_schema == 1
 
 
-def test_what_is_left_out_counts_for_nothing_else(source: DeadLetterSource, oncall: Person) -> None:
+def test_skipped_letters_are_excluded_from_other_plan_counts(source: DeadLetterSource, oncall: Person) -> None:
     now = timezone.now()
-    sent = made.letter(source, died_at=now - timedelta(hours=2))
+    sendable = factories.create_letter(source, died_at=now - timedelta(hours=2))
     old: dict[str, Any] = {"key": b"k", "died_at": now - timedelta(days=20)}
     for message in ("HTTP 400 VALIDATION_ERROR", "VALIDATION_ERROR", "status code: 400"):
-        edited(made.letter(source, message=message, schema_problem="total is missing", **old), "wrong", by=oncall)
-    later = made.letter(source, key=b"k", died_at=now - timedelta(hours=1))
-    without_guards(f"UPDATE registry_deadletter SET state = 'resolved' WHERE id = {later.pk}")
+        create_edit(
+            factories.create_letter(source, message=message, schema_problem="total is missing", **old),
+            "wrong",
+            by=oncall,
+        )
+    later = factories.create_letter(source, key=b"k", died_at=now - timedelta(hours=1))
+    execute_without_triggers(f"UPDATE registry_deadletter SET state = 'resolved' WHERE id = {later.pk}")
     plan = make_plan(source, Selector(), by=oncall)
     assert (plan.total, plan.sending, plan.not_sent) == (4, 1, 3)
     assert (plan.older_than_window, plan.failing_schema, plan.checked_schema, plan.edited, plan.keyed) == (
@@ -83,42 +88,42 @@ def test_what_is_left_out_counts_for_nothing_else(source: DeadLetterSource, onca
         0,
         0,
     )
-    assert (plan.oldest_at, plan.newest_at, plan.overtaken) == (sent.died_at, sent.died_at, Overtaken())
-    keyed = made.letter(source, key=b"k", died_at=now - timedelta(hours=3), message="Timed out")
+    assert (plan.oldest_at, plan.newest_at, plan.overtaken) == (sendable.died_at, sendable.died_at, Overtaken())
+    keyed = factories.create_letter(source, key=b"k", died_at=now - timedelta(hours=3), message="Timed out")
     assert make_plan(source, Selector(), by=oncall).overtaken == Overtaken(1, 1, ("k",))
     plan = make_plan(source, Selector(), by=oncall, sends_forbidden=True)
     assert (plan.sending, plan.failing_schema, plan.edited, plan.overtaken) == (5, 3, 3, Overtaken(1, 4, ("k",)))
-    assert (plan.oldest_at, plan.newest_at, keyed.state) == (old["died_at"], sent.died_at, "open")
+    assert (plan.oldest_at, plan.newest_at, keyed.state) == (old["died_at"], sendable.died_at, "open")
 
 
-def edited(letter: DeadLetter, problem: str | None, *, by: Person) -> None:
-    kept = payloads.encrypt_edit(letter, b"{}", ())
-    at = {"by": by, "at": timezone.now(), "reason": "Mended", "wire_id": letter.wire_id}
-    PayloadEdit.objects.create(letter=letter, schema_problem=problem, **at, **kept)
+def create_edit(letter: DeadLetter, problem: str | None, *, by: Person) -> None:
+    sealed = payloads.encrypt_edit(letter, b"{}", ())
+    fields = {"by": by, "at": timezone.now(), "reason": "Mended", "wire_id": letter.wire_id}
+    PayloadEdit.objects.create(letter=letter, schema_problem=problem, **fields, **sealed)
 
 
-def test_more_than_one_redrive_sends_are_refused_before_anything_else_is_looked_at(
+def test_oversized_selection_is_refused_before_further_queries(
     source: DeadLetterSource, oncall: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for _ in range(3):
-        made.letter(source, message="HTTP 400", key=b"k", schema_problem="total is missing")
-        made.letter(source, state="parked")
+        factories.create_letter(source, message="HTTP 400", key=b"k", schema_problem="total is missing")
+        factories.create_letter(source, state="parked")
     monkeypatch.setattr("registry.dead_letters.redrives.plan.MAX_LETTERS", 2)
     with CaptureQueriesContext(connection) as captured:
         plan = make_plan(source, Selector(), by=oncall)
     assert plan.refusals == ("One redrive sends at most 2 messages; choose fewer.",)
     assert (plan.total, plan.others, plan.sending) == (3, 3, 0)
     assert (plan.forbidden, plan.failing_schema, plan.keyed, plan.overtaken) == ((), 0, 0, Overtaken())
-    read = [each["sql"] for each in captured if 'FROM "registry_deadletter"' in each["sql"]]
-    assert len(read) == 2
-    assert all("LIMIT 3" in each and "substring" not in each for each in read)
+    statements = [query["sql"] for query in captured if 'FROM "registry_deadletter"' in query["sql"]]
+    assert len(statements) == 2
+    assert all("LIMIT 3" in sql and "substring" not in sql for sql in statements)
 
 
 @pytest.mark.django_db(transaction=True)
-def test_a_plan_that_takes_too_long_is_given_up_with_a_word_of_how_to_ask(
+def test_slow_plan_times_out_with_a_hint(
     source: DeadLetterSource, oncall: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    made.letter(source)
+    factories.create_letter(source)
     monkeypatch.setattr("registry.dead_letters.redrives.plan.MAX_PLAN_MS", 50)
     with psycopg.connect(**connection.get_connection_params() | {"cursor_factory": None}) as another:
         another.execute("LOCK TABLE registry_deadletter")
@@ -128,7 +133,7 @@ def test_a_plan_that_takes_too_long_is_given_up_with_a_word_of_how_to_ask(
     assert make_plan(source, Selector(), by=oncall).total == 1
 
 
-def test_a_plan_needs_the_second_by_what_it_holds(source: DeadLetterSource, oncall: Person) -> None:
+def test_size_edits_or_criticality_require_a_second_approver(source: DeadLetterSource, oncall: Person) -> None:
     route = load_route(source)
     assert explain_second_person(route, 100, 0, by=oncall) == ""
     many = explain_second_person(route, 101, 2, by=oncall)
@@ -137,29 +142,29 @@ def test_a_plan_needs_the_second_by_what_it_holds(source: DeadLetterSource, onca
     assert explain_second_person(route, 1, 0, by=oncall) == "Orders to payments is critical"
 
 
-def test_an_override_of_the_rate_counts(source: DeadLetterSource, oncall: Person) -> None:
+def test_rate_limit_override_lowers_the_redrive_rate(source: DeadLetterSource, oncall: Person) -> None:
     patch = {"contracts": {"payments-api": {"rate_limit": {"requests_per_minute": 120}}}}
     place = source.broker.environment
     overrides.begin(source.integration, place, patch=patch, reason="Overload", by=oncall)
     assert load_route(source).rate_per_minute == 60
 
 
-def test_an_open_breaker_is_told(source: DeadLetterSource, oncall: Person) -> None:
-    made.letter(source)
-    reported(source, "forced_open")
+def test_plan_reports_an_open_breaker(source: DeadLetterSource, oncall: Person) -> None:
+    factories.create_letter(source)
+    create_breaker_report(source, "forced_open")
     plan = make_plan(source, Selector(), by=oncall)
     assert plan.waits_for_breaker == "The breaker of payments-api is open in 1 of 1 instance."
     assert plan.kept()["breakers"]["payments-api"][0]["state"] == "forced_open"
 
 
 def test_nothing_is_planned_where_no_design_is_served(source: DeadLetterSource, oncall: Person) -> None:
-    without_guards("DELETE FROM registry_release")
+    execute_without_triggers("DELETE FROM registry_release")
     assert not Release.objects.exists()
     [refusal, *_] = make_plan(source, Selector(), by=oncall).refusals
     assert refusal.startswith("Nothing of Orders to payments is served in Production")
 
 
-def test_who_may_not_redrive_plans_nothing(source: DeadLetterSource, mallory: Person) -> None:
+def test_planning_requires_redrive_permission(source: DeadLetterSource, mallory: Person) -> None:
     with pytest.raises(NotAllowed):
         make_plan(source, Selector(), by=mallory)
 
@@ -183,40 +188,46 @@ FAILURES = {
 }
 
 
-def test_what_failed_is_told_by_its_words(source: DeadLetterSource, oncall: Person) -> None:
-    letters = {made.letter(source, error_class=name, message=words).pk: (name, words) for name, words in FAILURES}
+def test_error_text_is_matched_to_design_clauses(source: DeadLetterSource, oncall: Person) -> None:
+    letters = {
+        factories.create_letter(source, error_class=name, message=words).pk: (name, words) for name, words in FAILURES
+    }
     route = load_route(source)
     read: Any = source.letters.annotate(**route.build_failure_annotations())
-    told = {letters[each.pk]: route.find_forbidding_clause(each.failed_status, each.failed_code) for each in read}
-    assert {case: clause is not None for case, clause in told.items()} == FAILURES
+    clauses = {
+        letters[letter.pk]: route.find_forbidding_clause(letter.failed_status, letter.failed_code) for letter in read
+    }
+    assert {case: clause is not None for case, clause in clauses.items()} == FAILURES
 
 
-def test_a_selector_is_kept_and_read_again(source: DeadLetterSource) -> None:
+def test_selector_round_trips_and_filters_letters(source: DeadLetterSource) -> None:
     now = timezone.now()
-    chosen = Selector(letters=(1, 2), group=3, q="holiday", since=now)
-    assert Selector.read(chosen.kept()) == chosen
-    wanted = made.letter(source, message="Bank holiday", event_type="order.placed", key=b"k")
-    made.letter(source)
+    selector = Selector(letters=(1, 2), group=3, q="holiday", since=now)
+    assert Selector.read(selector.kept()) == selector
+    target = factories.create_letter(source, message="Bank holiday", event_type="order.placed", key=b"k")
+    factories.create_letter(source)
     choices: list[dict[str, Any]] = [
         {"q": "HOLIDAY"},
-        {"q": wanted.wire_id},
+        {"q": target.wire_id},
         {"event_type": "order.placed"},
         {"ordering_key": "k"},
-        {"letters": (wanted.pk,)},
+        {"letters": (target.pk,)},
     ]
-    for given in choices:
-        assert list(Selector(**given).select(source)) == [wanted]
+    for criteria in choices:
+        assert list(Selector(**criteria).select(source)) == [target]
     assert Selector(since=now).select(source).count() == 2
     assert Selector(until=now).select(source).count() == 0
 
 
-def test_a_plan_costs_the_same_for_many(source: DeadLetterSource, oncall: Person) -> None:
-    letter = made.letter(source, message="HTTP 400 for order 1", key=b"order-1")
+def test_plan_query_count_is_constant(source: DeadLetterSource, oncall: Person) -> None:
+    letter = factories.create_letter(source, message="HTTP 400 for order 1", key=b"order-1")
     with CaptureQueriesContext(connection) as few:
         make_plan(source, Selector(), by=oncall)
-    own = ("id", "identity", "ordering_key")
-    columns = ", ".join(each.column or "" for each in letter._meta.concrete_fields if each.column not in own)
-    without_guards(
+    unique_columns = ("id", "identity", "ordering_key")
+    columns = ", ".join(
+        field.column or "" for field in letter._meta.concrete_fields if field.column not in unique_columns
+    )
+    execute_without_triggers(
         f"INSERT INTO registry_deadletter ({columns}, identity, ordering_key)"
         f" SELECT {columns}, 'n' || n, 'key-' || n % 500 FROM registry_deadletter, generate_series(1, 3000) n"
     )

@@ -12,10 +12,10 @@ from django.test.utils import CaptureQueriesContext
 from registry.dead_letters.redrives import waves
 from registry.models import DeadLetterSource, RedriveJob
 from tests import database
-from tests import letters as made
-from tests.registry.dead_letters.redrives.redriving import Begin, without_guards
+from tests import letters as factories
+from tests.registry.dead_letters.redrives.redriving import StartRedrive, execute_without_triggers
 
-SENT = 20_000
+SENT_COUNT = 20_000
 FILL = """
     INSERT INTO registry_redriveitem (job_id, letter_id, position, state, came_back, is_unfit, note, settled_at)
     SELECT {job}, 1000000 + n, n, CASE WHEN n < 5000 THEN 'skipped' ELSE 'sent' END, false, false, '',
@@ -25,38 +25,38 @@ FILL = """
 
 
 @pytest.fixture
-def job(source: DeadLetterSource, begun: Begin) -> RedriveJob:
+def job(source: DeadLetterSource, begun: StartRedrive) -> RedriveJob:
     """A redrive that skipped 5,000 messages and sent 20,000, none of which failed again."""
-    job = begun(made.letter(source))
+    job = begun(factories.create_letter(source))
     job.wave = 2
-    without_guards(FILL.format(job=job.pk))
+    execute_without_triggers(FILL.format(job=job.pk))
     with database.as_owner() as cursor:
         cursor.execute("ANALYZE registry_redriveitem")
     return job
 
 
 @pytest.mark.parametrize("nth", [0, 1, 10_000, 15_000], ids=lambda nth: f"failed {nth} from the last")
-def test_one_that_failed_is_found_without_reading_what_was_sent(job: RedriveJob, nth: int) -> None:
-    without_guards(
+def test_stop_check_reads_only_its_window(job: RedriveJob, nth: int) -> None:
+    execute_without_triggers(
         f"UPDATE registry_redriveitem SET came_back = true WHERE job_id = {job.pk} AND position = {25000 - nth}"
     )
     assert waves.find_stop_reason(job) == ""
-    assert rows_read(job) <= 1 + job.stop_window
+    assert count_rows_read(job) <= 1 + job.stop_window
 
 
-def test_where_none_failed_nothing_is_read(job: RedriveJob) -> None:
+def test_stop_check_reads_no_rows_without_failures(job: RedriveJob) -> None:
     assert waves.find_stop_reason(job) == ""
-    assert rows_read(job) == 0
+    assert count_rows_read(job) == 0
 
 
-def test_what_was_refused_for_what_it_is_is_not_counted(job: RedriveJob) -> None:
+def test_unsendable_letters_do_not_count_toward_stopping(job: RedriveJob) -> None:
     change = f"UPDATE registry_redriveitem SET {{}} WHERE job_id = {job.pk} AND position"
-    without_guards(change.format("state = 'refused', is_unfit = true") + " > 24900")
-    without_guards(change.format("came_back = true") + " BETWEEN 24891 AND 24896")
+    execute_without_triggers(change.format("state = 'refused', is_unfit = true") + " > 24900")
+    execute_without_triggers(change.format("came_back = true") + " BETWEEN 24891 AND 24896")
     assert waves.find_stop_reason(job) == "Of the last 50 messages 6 failed again."
 
 
-def test_it_says_in_words_what_stopped_it() -> None:
+def test_stop_reason_names_returned_and_refused_counts() -> None:
     assert waves.describe_failures(1, returned_count=1, refused_count=0) == "The last message failed again."
     assert waves.describe_failures(1, returned_count=0, refused_count=1) == "The last message was refused."
     assert (
@@ -65,22 +65,22 @@ def test_it_says_in_words_what_stopped_it() -> None:
     )
 
 
-def rows_read(job: RedriveJob) -> int:
+def count_rows_read(job: RedriveJob) -> int:
     """Return the number of rows that all statements of the check read, including those that were filtered out."""
     with CaptureQueriesContext(connection) as captured:
         waves.find_stop_reason(job)
     read = 0
     with connection.cursor() as cursor:
-        for statement in [each["sql"] for each in captured]:
+        for statement in [query["sql"] for query in captured]:
             cursor.execute(f"EXPLAIN (ANALYZE, FORMAT JSON) {statement}")
-            [(told,)] = cursor.fetchall()
-            [plan] = json.loads(told) if isinstance(told, str) else told
-            read += _scanned(plan["Plan"])
+            [(explained,)] = cursor.fetchall()
+            [plan] = json.loads(explained) if isinstance(explained, str) else explained
+            read += _count_scanned_rows(plan["Plan"])
     return read
 
 
-def _scanned(node: dict[str, Any]) -> int:
+def _count_scanned_rows(node: dict[str, Any]) -> int:
     inner = node.get("Plans", [])
     if inner:
-        return sum(map(_scanned, inner))
+        return sum(map(_count_scanned_rows, inner))
     return int((node["Actual Rows"] + node.get("Rows Removed by Filter", 0)) * node["Actual Loops"])

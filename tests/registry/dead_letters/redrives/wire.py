@@ -10,7 +10,7 @@ from tests.registry.dead_letters.brokers.lines import Port
 COMMAND = b"XADD"
 
 
-class Line(Port):
+class ValkeyProxy(Port):
     """A port that forwards to Valkey. While `swallows` is set, requests arrive but their responses are dropped."""
 
     def __init__(self, behind: str) -> None:
@@ -23,18 +23,18 @@ class Line(Port):
     def _carry(self, near: socket.socket) -> None:
         with near, socket.socket(socket.AF_UNIX) as far, suppress(OSError):
             far.connect(self.path)
-            while asked := near.recv(65_536):
-                far.sendall(asked)
-                answer = far.recv(65_536)
-                if self.swallows and COMMAND in asked:
+            while request := near.recv(65_536):
+                far.sendall(request)
+                response = far.recv(65_536)
+                if self.swallows and COMMAND in request:
                     return
-                near.sendall(answer)
+                near.sendall(response)
 
 
 @contextmanager
-def line(behind: str) -> Iterator[Line]:
-    made = Line(behind)
+def run_proxy(behind: str) -> Iterator[ValkeyProxy]:
+    proxy = ValkeyProxy(behind)
     try:
-        yield made
+        yield proxy
     finally:
-        made.close()
+        proxy.close()

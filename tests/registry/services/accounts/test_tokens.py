@@ -17,16 +17,16 @@ def speaking_for(catalog: landscape.Catalog) -> dict[str, Any]:
     return {"system": catalog.systems["order-service"], "environment": catalog.environments["production"]}
 
 
-def test_a_service_token_opens_for_its_system_and_environment(speaking_for: dict[str, Any], ada: Person) -> None:
-    token, plain = tokens.issue_service(name="orders", by=ada, **speaking_for)
-    assert plain.startswith(f"reg_{token.prefix}_")
-    assert len(plain) == len("reg_12345678_") + 43
-    found = tokens.find(plain)
-    assert found == token
-    assert (found.system, found.environment, found.person) == (*speaking_for.values(), None)
-    kept = {str(value) for value in Token.objects.values().get().values()}
-    assert not any(plain.removeprefix(f"reg_{token.prefix}_") in value for value in kept)
-    assert plain not in Event.objects.filter(kind="token.issued").get().data
+def test_service_token_resolves_to_its_system_and_environment(speaking_for: dict[str, Any], ada: Person) -> None:
+    token, secret = tokens.issue_service(name="orders", by=ada, **speaking_for)
+    assert secret.startswith(f"reg_{token.prefix}_")
+    assert len(secret) == len("reg_12345678_") + 43
+    resolved = tokens.find(secret)
+    assert resolved == token
+    assert (resolved.system, resolved.environment, resolved.person) == (*speaking_for.values(), None)
+    stored = {str(value) for value in Token.objects.values().get().values()}
+    assert not any(secret.removeprefix(f"reg_{token.prefix}_") in value for value in stored)
+    assert secret not in Event.objects.filter(kind="token.issued").get().data
 
 
 def test_only_an_administrator_issues_service_tokens(speaking_for: dict[str, Any], ann: Person) -> None:
@@ -35,33 +35,33 @@ def test_only_an_administrator_issues_service_tokens(speaking_for: dict[str, Any
 
 
 def test_a_personal_token_is_issued_by_its_person(ann: Person, ada: Person) -> None:
-    token, plain = tokens.issue_personal(name="laptop", person=ann, by=ann)
-    assert tokens.find(plain) == token
+    token, secret = tokens.issue_personal(name="laptop", person=ann, by=ann)
+    assert tokens.find(secret) == token
     with pytest.raises(NotAllowed):
         tokens.issue_personal(name="laptop", person=ann, by=ada)
 
 
 @pytest.mark.parametrize(
-    "plain", ["", "reg_", "Bearer x", "reg_12345678_" + "x" * 43, "\x00", "reg_12345678_ü", "x" * 9999]
+    "secret", ["", "reg_", "Bearer x", "reg_12345678_" + "x" * 43, "\x00", "reg_12345678_ü", "x" * 9999]
 )
 @pytest.mark.django_db
-def test_what_is_no_token_opens_nothing(plain: str) -> None:
-    assert tokens.find(plain) is None
+def test_malformed_token_is_not_found(secret: str) -> None:
+    assert tokens.find(secret) is None
 
 
-def test_revoked_expired_and_closed_tokens_open_nothing(ann: Person) -> None:
+def test_revoked_expired_and_deactivated_tokens_are_not_found(ann: Person) -> None:
     soon = timezone.now() + timedelta(minutes=5)
-    token, plain = tokens.issue_personal(name="a", person=ann, by=ann, expires_at=soon)
-    assert tokens.find(plain) is not None
+    token, secret = tokens.issue_personal(name="a", person=ann, by=ann, expires_at=soon)
+    assert tokens.find(secret) is not None
     Token.objects.update(expires_at=timezone.now())
-    assert tokens.find(plain) is None
+    assert tokens.find(secret) is None
     Token.objects.update(expires_at=None)
     Person.objects.update(is_active=False)
-    assert tokens.find(plain) is None
+    assert tokens.find(secret) is None
     Person.objects.update(is_active=True)
-    assert tokens.find(plain) is not None
+    assert tokens.find(secret) is not None
     assert tokens.revoke(token, by=ann).revoked_at is not None
-    assert tokens.find(plain) is None
+    assert tokens.find(secret) is None
 
 
 def test_revoking_again_changes_nothing(ann: Person, mallory: Person) -> None:
@@ -73,18 +73,18 @@ def test_revoking_again_changes_nothing(ann: Person, mallory: Person) -> None:
     assert Event.objects.filter(kind="token.revoked").count() == 1
 
 
-def test_use_is_noted_to_the_minute(ann: Person, django_assert_num_queries: Any) -> None:
-    _, plain = tokens.issue_personal(name="a", person=ann, by=ann)
+def test_last_use_is_recorded_once_a_minute(ann: Person, django_assert_num_queries: Any) -> None:
+    _, secret = tokens.issue_personal(name="a", person=ann, by=ann)
     with django_assert_num_queries(2):
-        tokens.find(plain)
+        tokens.find(secret)
     with django_assert_num_queries(1):
-        tokens.find(plain)
+        tokens.find(secret)
     Token.objects.update(last_used_at=timezone.now() - timedelta(minutes=2))
     with django_assert_num_queries(2):
-        tokens.find(plain)
+        tokens.find(secret)
 
 
-def test_a_token_needs_a_name_and_a_future(ann: Person) -> None:
+def test_token_needs_a_name_and_a_future_expiry(ann: Person) -> None:
     with pytest.raises(Invalid) as refusal:
         tokens.issue_personal(name="\x00", person=ann, by=ann, expires_at=timezone.now())
-    assert [each.path for each in refusal.value.problems] == ["name", "expires_at"]
+    assert [problem.path for problem in refusal.value.problems] == ["name", "expires_at"]

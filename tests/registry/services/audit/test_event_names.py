@@ -9,38 +9,38 @@ from registry.services.audit import announcements, event_names
 
 HOME = Path(registry.__file__).parent
 DEAD_LETTERS = HOME / "dead_letters"
-ITS_PARTS = (DEAD_LETTERS, DEAD_LETTERS / "edits", DEAD_LETTERS / "redrives")
-SERVICES = [*(HOME / "services").rglob("*.py"), *(path for part in ITS_PARTS for path in part.glob("*.py"))]
+DEAD_LETTER_FOLDERS = (DEAD_LETTERS, DEAD_LETTERS / "edits", DEAD_LETTERS / "redrives")
+SERVICES = [*(HOME / "services").rglob("*.py"), *(path for part in DEAD_LETTER_FOLDERS for path in part.glob("*.py"))]
 PLACES = [*SERVICES, HOME / "admin.py", HOME / "models" / "audit.py"]
-WITHOUT_ACTS = {"event_names.py", "announcements.py", "notices.py"}
+WITHOUT_EVENTS = {"event_names.py", "announcements.py", "notices.py"}
 """Modules that only refer to the events of others, or that define kinds of notices."""
 FILES = {"json", "jsonl", "py", "yaml"}
-MADE = {
+DYNAMIC_KINDS = {
     "entries.py": {f"{noun}.{verb}" for noun in ("team", "system", "environment") for verb in ("added", "changed")},
     "admin.py": {f"{noun}.{verb}" for noun in ("person", "group") for verb in ("added", "changed")},
 }
 """Modules that build the kind of an event at run time, and the possible results."""
 
 
-def test_every_act_that_is_recorded_has_words_and_no_other_has() -> None:
-    found: set[str] = set()
-    made: set[str] = set()
+def test_exactly_the_recorded_event_kinds_have_descriptions() -> None:
+    literal_kinds: set[str] = set()
+    dynamic_modules: set[str] = set()
     for path in PLACES:
-        if path.name in WITHOUT_ACTS:
+        if path.name in WITHOUT_EVENTS:
             continue
         tree = ast.parse(path.read_text(encoding="utf-8"))
-        found |= set(kinds(tree))
-        made |= {path.name for _ in put_together(tree)}
-    assert made == MADE.keys()
-    assert found | set().union(*MADE.values()) == event_names.LABELS.keys()
+        literal_kinds |= set(find_kinds(tree))
+        dynamic_modules |= {path.name for _ in find_dynamic_kinds(tree)}
+    assert dynamic_modules == DYNAMIC_KINDS.keys()
+    assert literal_kinds | set().union(*DYNAMIC_KINDS.values()) == event_names.LABELS.keys()
 
 
-def test_webhooks_may_ask_for_whatever_becomes_of_dead_letters() -> None:
+def test_webhooks_can_subscribe_to_all_dead_letter_events() -> None:
     about = {kind for kind in event_names.LABELS if kind.partition(".")[0] in ("letter", "redrive", "source")}
     assert about <= announcements.KINDS.keys()
 
 
-def kinds(tree: ast.AST) -> Iterator[str]:
+def find_kinds(tree: ast.AST) -> Iterator[str]:
     """Yield all strings that consist of two words with a dot between them."""
     for node in ast.walk(tree):
         if isinstance(node, ast.Constant) and isinstance(node.value, str):
@@ -49,17 +49,17 @@ def kinds(tree: ast.AST) -> Iterator[str]:
                 yield node.value
 
 
-def put_together(tree: ast.AST) -> Iterator[ast.JoinedStr]:
+def find_dynamic_kinds(tree: ast.AST) -> Iterator[ast.JoinedStr]:
     """Yield the f-strings that are used as the kind of an event."""
     for node in ast.walk(tree):
-        told: list[ast.expr] = []
+        expressions: list[ast.expr] = []
         if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute) and node.func.attr.startswith("record"):
-            told = node.args[:1]
-        elif isinstance(node, ast.Assign) and any(isinstance(each, ast.Name) for each in node.targets):
-            names = {each.id for each in node.targets if isinstance(each, ast.Name)}
-            told = [node.value] if names & {"kind", "act"} else []
-        for each in told:
-            yield from (part for part in ast.walk(each) if isinstance(part, ast.JoinedStr))
+            expressions = node.args[:1]
+        elif isinstance(node, ast.Assign) and any(isinstance(target, ast.Name) for target in node.targets):
+            names = {target.id for target in node.targets if isinstance(target, ast.Name)}
+            expressions = [node.value] if names & {"kind", "act"} else []
+        for expression in expressions:
+            yield from (part for part in ast.walk(expression) if isinstance(part, ast.JoinedStr))
 
 
 def is_word(text: str) -> bool:

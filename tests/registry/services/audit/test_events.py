@@ -22,21 +22,26 @@ def told(integration: Integration, ann: Person) -> Integration:
     return integration
 
 
-def faults(chain: str = "orders-to-payments") -> list[tuple[int, str]]:
-    return [(each.sequence, each.message) for each in events.verify(chain=chain).faults]
+def list_faults(chain: str = "orders-to-payments") -> list[tuple[int, str]]:
+    return [(fault.sequence, fault.message) for fault in events.verify(chain=chain).faults]
 
 
-def test_an_event_says_who_what_when_and_from_where(integration: Integration, ann: Person) -> None:
+def test_event_records_actor_subject_time_and_origin(integration: Integration, ann: Person) -> None:
     mark = origin.current.set(origin.Origin(ip="192.0.2.7", request_id="r-1"))
     event = events.record("test.done", by=ann, integration=integration, subject="test/1", data={"b": 1, "a": "ä"})
     origin.current.reset(mark)
-    kept = Event.objects.get(pk=event.pk)
-    assert (kept.actor, kept.actor_name, kept.origin_ip, kept.request_id) == (ann, "Ann Archer", "192.0.2.7", "r-1")
-    assert (kept.kind, kept.subject, kept.data) == ("test.done", "test/1", '{"a":"ä","b":1}')
-    assert (event.sequence, event.hash, event.at) == (kept.sequence, kept.hash, kept.at)
+    stored = Event.objects.get(pk=event.pk)
+    assert (stored.actor, stored.actor_name, stored.origin_ip, stored.request_id) == (
+        ann,
+        "Ann Archer",
+        "192.0.2.7",
+        "r-1",
+    )
+    assert (stored.kind, stored.subject, stored.data) == ("test.done", "test/1", '{"a":"ä","b":1}')
+    assert (event.sequence, event.hash, event.at) == (stored.sequence, stored.hash, stored.at)
 
 
-def test_an_act_without_a_person_is_the_registry_s() -> None:
+def test_origin_is_empty_by_default() -> None:
     assert origin.current.get() == origin.NO_ORIGIN
 
 
@@ -45,12 +50,12 @@ def test_python_computes_the_hash_that_the_database_computed(told: Integration) 
         assert events.compute_event_hash(event) == event.hash
 
 
-def test_fields_that_run_together_hash_apart() -> None:
+def test_field_boundaries_affect_the_hash() -> None:
     assert events.hash_fields("ab", "c") != events.hash_fields("a", "bc")
     assert events.hash_fields("1:a", "") != events.hash_fields("", "1:a")
 
 
-def test_a_whole_trail_has_no_faults(told: Integration) -> None:
+def test_intact_audit_log_has_no_faults(told: Integration) -> None:
     verdict = events.verify()
     assert (verdict.faults, verdict.chains, verdict.events) == ([], 2, Event.objects.count())
 
@@ -61,7 +66,7 @@ def test_a_whole_trail_has_no_faults(told: Integration) -> None:
 )
 def test_a_changed_event_is_found(told: Integration, without_triggers: Callable[[str], None], column: str) -> None:
     without_triggers(f"UPDATE registry_event SET {column} = 'forged' WHERE {SECOND}")
-    assert faults() == [(2, "was changed after it was written")]
+    assert list_faults() == [(2, "was changed after it was written")]
 
 
 def test_an_event_changed_with_its_hash_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
@@ -70,32 +75,32 @@ def test_an_event_changed_with_its_hash_is_found(told: Integration, without_trig
     without_triggers(
         f"UPDATE registry_event SET subject = 'forged', hash = '{events.compute_event_hash(event)}' WHERE {SECOND}"
     )
-    assert faults() == [(3, "does not continue from the event before it")]
+    assert list_faults() == [(3, "does not continue from the event before it")]
 
 
-def test_a_moved_moment_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
+def test_changed_timestamp_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
     without_triggers(f"UPDATE registry_event SET at = at - interval '1 day' WHERE {SECOND}")
-    assert faults() == [(2, "was changed after it was written")]
+    assert list_faults() == [(2, "was changed after it was written")]
 
 
 def test_a_removed_event_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
     without_triggers(f"DELETE FROM registry_event WHERE {SECOND}")
-    assert faults() == [(3, "follows a gap: 2 missing")]
+    assert list_faults() == [(3, "follows a gap: 2 missing")]
 
 
 def test_a_tail_that_was_cut_off_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
     without_triggers("DELETE FROM registry_event WHERE chain = 'orders-to-payments' AND sequence > 2")
-    assert faults() == [(4, "is missing: the chain ends at 2 and should end at 4")]
+    assert list_faults() == [(4, "is missing: the chain ends at 2 and should end at 4")]
 
 
 def test_a_chain_that_was_removed_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
     without_triggers("DELETE FROM registry_event WHERE chain = 'orders-to-payments'")
-    assert faults() == [(4, "is missing: the chain ends at 0 and should end at 4")]
+    assert list_faults() == [(4, "is missing: the chain ends at 0 and should end at 4")]
 
 
 def test_a_removed_head_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
     without_triggers("DELETE FROM registry_chainhead WHERE chain = 'orders-to-payments'")
-    assert faults() == [(4, "belongs to a chain whose last event is not recorded")]
+    assert list_faults() == [(4, "belongs to a chain whose last event is not recorded")]
 
 
 def test_a_last_event_that_was_replaced_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
@@ -105,10 +110,10 @@ def test_a_last_event_that_was_replaced_is_found(told: Integration, without_trig
         f"UPDATE registry_event SET subject = 'forged', hash = '{events.compute_event_hash(event)}' WHERE id "
         f"= {event.pk}"
     )
-    assert faults() == [(4, "is not the last event recorded for this chain")]
+    assert list_faults() == [(4, "is not the last event recorded for this chain")]
 
 
-def test_the_command_says_so(told: Integration, without_triggers: Callable[[str], None]) -> None:
+def test_verify_command_reports_faults(told: Integration, without_triggers: Callable[[str], None]) -> None:
     out, err = io.StringIO(), io.StringIO()
     call_command("verify_trail", stdout=out)
     assert out.getvalue().endswith("in 2 chains read; every hash is right.\n")
@@ -118,7 +123,7 @@ def test_the_command_says_so(told: Integration, without_triggers: Callable[[str]
     assert err.getvalue() == "orders-to-payments 2: was changed after it was written\n"
 
 
-def test_each_chain_counts_for_itself(told: Integration) -> None:
+def test_each_chain_has_its_own_sequence(told: Integration) -> None:
     assert dict(ChainHead.objects.values_list("chain", "sequence")) == {
         "orders-to-payments": 4,
         "registry": Event.objects.filter(chain="registry").count(),
@@ -130,14 +135,14 @@ def test_details_are_read_back(told: Integration) -> None:
     assert event.details == json.loads(event.data) == {"größe": 2}
 
 
-def test_a_chain_begun_while_the_trail_is_read_is_no_fault(
+def test_chain_started_during_verification_is_no_fault(
     told: Integration, ann: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     verdict = events.VerificationResult
 
-    def once_the_heads_are_read(chains: int) -> events.VerificationResult:
+    def start_chain_then_build_verdict(chains: int) -> events.VerificationResult:
         integrations.create(name="Begun meanwhile", slug="begun-meanwhile", by=ann)
         return verdict(chains=chains)
 
-    monkeypatch.setattr(events, "VerificationResult", once_the_heads_are_read)
+    monkeypatch.setattr(events, "VerificationResult", start_chain_then_build_verdict)
     assert events.verify().faults == []

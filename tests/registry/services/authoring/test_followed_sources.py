@@ -10,7 +10,7 @@ from registry.models import Description, Event, FollowedSource, Integration, Not
 from registry.services.authoring import descriptions, followed_sources, readiness
 from registry.services.authoring.description_updates import Selection
 from tests import landscape, states
-from tests.registry.importers.samples import ADDRESS, PAYMENTS, changed, zipped
+from tests.registry.importers.samples import ADDRESS, PAYMENTS, build_zip, edit_payments
 
 
 def follow(host, by, path="api/openapi.yaml", **options):
@@ -19,14 +19,14 @@ def follow(host, by, path="api/openapi.yaml", **options):
     )
 
 
-def an_hour_later(host, files):
+def publish_and_read(host, files):
     host.publish(files)
     FollowedSource.objects.update(due_at=timezone.now())
     tasks.read_followed_sources()
     return FollowedSource.objects.get()
 
 
-def newest():
+def get_newest_revision():
     return Revision.objects.latest("number")
 
 
@@ -38,41 +38,47 @@ def source(integration, file_host, ann):
 
 def test_a_change_waits_for_the_review_and_then_becomes_the_next_draft(source, file_host, ann, sign):
     assert (source.contract, source.outcome) == ("payments-api", "changed")
-    review, stricter = states.submitted(newest(), by=ann), changed("required: false", "required: true")
-    assert an_hour_later(file_host, stricter).outcome == "waiting"
-    states.approved(review, sign)
-    approved, events = newest(), Event.objects.count()
-    assert (an_hour_later(file_host, PAYMENTS).outcome, Event.objects.count()) == ("unchanged", events)
+    review, stricter = states.submit(get_newest_revision(), by=ann), edit_payments("required: false", "required: true")
+    assert publish_and_read(file_host, stricter).outcome == "waiting"
+    states.approve(review, sign)
+    approved, events = get_newest_revision(), Event.objects.count()
+    assert (publish_and_read(file_host, PAYMENTS).outcome, Event.objects.count()) == ("unchanged", events)
 
-    assert an_hour_later(file_host, stricter).outcome == "changed"
-    assert readiness.assess(newest()).verdict.breaking == ["POST /payments: dryRun (query) is now required."]
+    assert publish_and_read(file_host, stricter).outcome == "changed"
+    assert readiness.assess(get_newest_revision()).verdict.breaking == [
+        "POST /payments: dryRun (query) is now required."
+    ]
     assert Notice.objects.get(kind="description.changed").person == ann
-    an_hour_later(file_host, changed("type: integer", "type: string"))
-    assert not readiness.assess(newest()).is_ready
-    an_hour_later(file_host, changed("Reserve an", "Hold an"))
-    [operation] = newest().record.contracts[0].operations
-    assert (newest().version, operation.name, operation.summary) == ("1.1", "create-payment", "Hold an amount")
-    assert readiness.assess(newest()).is_ready
+    publish_and_read(file_host, edit_payments("type: integer", "type: string"))
+    assert not readiness.assess(get_newest_revision()).is_ready
+    publish_and_read(file_host, edit_payments("Reserve an", "Hold an"))
+    [operation] = get_newest_revision().record.contracts[0].operations
+    assert (get_newest_revision().version, operation.name, operation.summary) == (
+        "1.1",
+        "create-payment",
+        "Hold an amount",
+    )
+    assert readiness.assess(get_newest_revision()).is_ready
 
     followed_sources.unfollow(source, by=ann)
-    descriptions.remove(newest(), "payments-api", by=ann)
-    assert not Description.objects.for_revision(newest()).exists()
+    descriptions.remove(get_newest_revision(), "payments-api", by=ann)
+    assert not Description.objects.for_revision(get_newest_revision()).exists()
     assert descriptions.get_file(Description.objects.for_revision(approved).get()) == (
         "payments-api.zip",
-        zipped(PAYMENTS),
+        build_zip(PAYMENTS),
     )
     with pytest.raises(IntegrityError, match="description_changes_in_drafts_only"):
         Description.objects.filter(revision=approved).delete()
 
 
 def test_a_change_that_the_record_does_not_show_still_changes_the_etag(source, file_host):
-    before = newest()
-    an_hour_later(file_host, changed("required: false", "required: true"))
-    assert (newest().document, newest().etag == before.etag) == (before.document, False)
+    before = get_newest_revision()
+    publish_and_read(file_host, edit_payments("required: false", "required: true"))
+    assert (get_newest_revision().document, get_newest_revision().etag == before.etag) == (before.document, False)
 
 
 def test_failures_name_the_file_change_nothing_and_notify_once(source, file_host):
-    before = newest().etag, Event.objects.count()
+    before = get_newest_revision().etag, Event.objects.count()
     for path, response, message in (
         ("api/openapi.yaml", "<!DOCTYPE html><title>Sign in", "api/openapi.yaml: line 1: is a web page"),
         ("api/openapi.yaml", 302, "api/openapi.yaml: redirects (302)"),
@@ -82,9 +88,9 @@ def test_failures_name_the_file_change_nothing_and_notify_once(source, file_host
         ("api/schemas.yaml", 404, "api/paths/payments.yaml: line 7: refers to ../schemas.yaml"),
         ("api/schemas.yaml", "a: 1\n\tb: 2", "api/schemas.yaml: line 2"),
     ):
-        failed = an_hour_later(file_host, {**PAYMENTS, path: response})
+        failed = publish_and_read(file_host, {**PAYMENTS, path: response})
         assert (failed.outcome, failed.detail[: len(message)]) == ("failed", message)
-    assert (newest().etag, Event.objects.count()) == before
+    assert (get_newest_revision().etag, Event.objects.count()) == before
     assert Notice.objects.filter(kind="description.failed").count() == 1
     assert failed.due_at > timezone.now()
 
@@ -92,40 +98,40 @@ def test_failures_name_the_file_change_nothing_and_notify_once(source, file_host
 def test_the_token_is_sealed_and_only_used_while_its_owner_may_edit(source, file_host, ann, mallory):
     assert file_host.credentials == {"Bearer s3cret"}
     assert "s3cret" not in f"{list(FollowedSource.objects.values())}{list(Event.objects.values())}"
-    for act in (followed_sources.read_now, followed_sources.unfollow):
+    for action in (followed_sources.read_now, followed_sources.unfollow):
         with pytest.raises(NotAllowed):
-            act(source, by=mallory)
+            action(source, by=mallory)
     file_host.credentials.clear()
     ann.groups.clear()
-    assert "can no longer edit" in an_hour_later(file_host, PAYMENTS).detail
+    assert "can no longer edit" in publish_and_read(file_host, PAYMENTS).detail
     assert file_host.credentials == set()
 
 
-def test_a_contract_has_one_source_and_addresses_are_checked(source, file_host, ann, settings):
-    file_host.files["/all.zip"] = zipped(PAYMENTS)
+def test_contract_has_a_single_source_and_addresses_are_checked(source, file_host, ann, settings):
+    file_host.files["/all.zip"] = build_zip(PAYMENTS)
     for path, message in (("all.zip", "another source"), ("a?private_token=1", "contains a token"), ("gone", "404")):
         with pytest.raises(Invalid, match=message):
             follow(file_host, ann, path)
     settings.SOURCE_NETWORKS = []
-    assert "SOURCE_NETWORKS" in an_hour_later(file_host, PAYMENTS).detail
+    assert "SOURCE_NETWORKS" in publish_and_read(file_host, PAYMENTS).detail
 
 
 def test_another_commit_with_the_same_description_changes_nothing(integration, file_host, ann):
-    file_host.publish({"main.zip": zipped(PAYMENTS)})
+    file_host.publish({"main.zip": build_zip(PAYMENTS)})
     follow(file_host, ann, "main.zip")
     moved = {f"4f2a/{path}": text for path, text in (PAYMENTS | {"main.py": "pass"}).items()}
-    assert an_hour_later(file_host, {"main.zip": zipped(moved)}).outcome == "unchanged"
+    assert publish_and_read(file_host, {"main.zip": build_zip(moved)}).outcome == "unchanged"
 
 
 def test_a_schema_updates_its_event(integration, file_host, ann):
     file_host.publish({"address.avsc": ADDRESS})
     follow(file_host, ann, "address.avsc")
-    an_hour_later(file_host, {"address.avsc": ADDRESS.replace("zip", "postcode")})
-    [event] = newest().record.events
+    publish_and_read(file_host, {"address.avsc": ADDRESS.replace("zip", "postcode")})
+    [event] = get_newest_revision().record.events
     assert (event.published_by, event.consumed_by) == ("payment-service", ("order-service",))
     assert "postcode" in event.data_schema and "postcode" in event.example
 
 
-def test_nothing_is_saved_in_the_name_of_someone_who_became_an_auditor(source, file_host, ann):
-    ann.groups.add(landscape.group_of("auditors"))
-    assert "can no longer edit" in an_hour_later(file_host, PAYMENTS).detail
+def test_source_stops_when_its_owner_becomes_an_auditor(source, file_host, ann):
+    ann.groups.add(landscape.get_group("auditors"))
+    assert "can no longer edit" in publish_and_read(file_host, PAYMENTS).detail

@@ -48,7 +48,7 @@ MODELS = ("strong", "eventual", "causal")
 
 
 @dataclass
-class Signed:
+class Signature:
     """A valid signature: who signed, and on whose behalf."""
 
     by: str
@@ -62,7 +62,7 @@ class Model:
     state: str = "draft"
     writers: set[str] = field(default_factory=set)
     submitter: str = ""
-    signed: dict[str, Signed] = field(default_factory=dict)
+    signed: dict[str, Signature] = field(default_factory=dict)
     deputies: dict[str, str] = field(default_factory=dict)
     open_threads: int = 0
     approvals: int = 0
@@ -73,7 +73,9 @@ class Model:
 
     def may_sign(self, person: str, role: str) -> str:
         """Return on whose behalf this user may sign for the role at present, or "" if not at all."""
-        used = {each.by for each in self.signed.values()} | {each.name for each in self.signed.values()}
+        used = {signature.by for signature in self.signed.values()} | {
+            signature.name for signature in self.signed.values()
+        }
         if self.state != "in_review" or role in self.signed or person in used:
             return ""
         if role == "author":
@@ -97,7 +99,7 @@ def may_stand_in(deputy: str, role: str, holder: str) -> bool:
     return role.endswith("_lead") and (deputy in leads or (deputy, holder) == ("mia", "cora"))
 
 
-def roles_of(person: str) -> list[str]:
+def list_roles(person: str) -> list[str]:
     return [role for role, holder in HOLDERS.items() if holder == person] + ["approver"] * (person == "ben")
 
 
@@ -113,7 +115,7 @@ class LifeCycle(RuleBasedStateMachine):
         self.savepoint = transaction.atomic()
         self.savepoint.__enter__()
         self.integration = integrations.create(
-            name="Orders to payments", slug="life", document=landscape.document(), by=self.people["ann"]
+            name="Orders to payments", slug="life", document=landscape.build_document(), by=self.people["ann"]
         )
         self.model = Model(writers={"ann"})
 
@@ -134,11 +136,11 @@ class LifeCycle(RuleBasedStateMachine):
     def open_review(self) -> Review | None:
         return Review.objects.open().filter(integration=self.integration).first()
 
-    def refused(self, act: Any, *arguments: Any, **options: Any) -> bool:
+    def is_refused(self, action: Any, *arguments: Any, **options: Any) -> bool:
         """Return whether the action was refused. Any other exception is a bug."""
         try:
             with transaction.atomic():
-                act(*arguments, **options)
+                action(*arguments, **options)
         except DomainError:
             return True
         return False
@@ -150,26 +152,26 @@ class LifeCycle(RuleBasedStateMachine):
         draft = self.revision
         value = {"model": model, "max_lag_seconds": lag}
         changes = draft.document.get("consistency") != value
-        refused = self.refused(
+        was_refused = self.is_refused(
             revisions.save_section, draft, "consistency", value, by=self.people[by], if_match=draft.etag
         )
-        assert refused == (by not in ARCHITECTS or self.model.state != "draft")
-        if not refused and changes:
+        assert was_refused == (by not in ARCHITECTS or self.model.state != "draft")
+        if not was_refused and changes:
             self.model.writers.add(by)
 
     @rule(by=st.sampled_from(EVERYBODY))
     def write_over_a_stale_page(self, by: str) -> None:
-        assert self.refused(
+        assert self.is_refused(
             revisions.save_section, self.revision, "sla", {"rto": "PT9H"}, by=self.people[by], if_match='"0-stale"'
         )
 
     @rule(by=st.sampled_from(EVERYBODY))
     def submit(self, by: str) -> None:
         draft = self.revision
-        found = revisions.list_findings(draft)
-        justified = {each.key: "As agreed." for each in found}
-        blocked = any(str(each.severity) == "error" for each in found)
-        refused = self.refused(
+        findings = revisions.list_findings(draft)
+        justified = {finding.key: "As agreed." for finding in findings}
+        blocked = any(str(finding.severity) == "error" for finding in findings)
+        was_refused = self.is_refused(
             submitting.submit,
             draft,
             by=self.people[by],
@@ -177,8 +179,8 @@ class LifeCycle(RuleBasedStateMachine):
             change_note="Changed",
             justifications=justified,
         )
-        assert refused == (blocked or by not in ARCHITECTS or self.model.state != "draft")
-        if not refused:
+        assert was_refused == (blocked or by not in ARCHITECTS or self.model.state != "draft")
+        if not was_refused:
             self.model.state, self.model.submitter, self.model.signed = "in_review", by, {}
 
     @precondition(lambda self: self.open_review is not None)
@@ -189,17 +191,17 @@ class LifeCycle(RuleBasedStateMachine):
         self._sign(review, by, role, review.content_hash if fresh else "0" * 64)
 
     @rule(away=st.sampled_from((("cora", "mia"), ("zoe", "ben"), ("ben", "zoe"))))
-    def go_on_to_an_approval(self, away: tuple[str, str]) -> None:
+    def drive_to_approval(self, away: tuple[str, str]) -> None:
         """Create a delegation, resolve all threads, and sign with everyone who may. Random actions alone rarely reach
         an approval.
         """
-        self.go_away(*away)
+        self.delegate(*away)
         self.start_draft("ann")
         self.submit("ann")
-        self.settle_threads()
+        self.resolve_threads()
         for role in Role.values:
             review = self.open_review
-            able = [each for each in EVERYBODY if self.model.may_sign(each, role)]
+            able = [person for person in EVERYBODY if self.model.may_sign(person, role)]
             if review is not None and able:
                 self._sign(review, able[-1], role, review.content_hash)
 
@@ -207,10 +209,10 @@ class LifeCycle(RuleBasedStateMachine):
         name = self.model.may_sign(by, role)
         is_last = len(self.model.signed) == len(Role) - 1
         expected = bool(name) and seen == review.content_hash and not (is_last and self.model.open_threads)
-        refused = self.refused(reviews.sign, review, role=role, by=self.people[by], password=by, seen_hash=seen)
-        assert refused != expected, f"{by} as {role}: {self.model}"
+        was_refused = self.is_refused(reviews.sign, review, role=role, by=self.people[by], password=by, seen_hash=seen)
+        assert was_refused != expected, f"{by} as {role}: {self.model}"
         if expected:
-            self.model.signed[role] = Signed(by, name)
+            self.model.signed[role] = Signature(by, name)
             self.reached["in another's name"] += by != name
             if is_last:
                 self.reached["approved"] += 1
@@ -222,45 +224,45 @@ class LifeCycle(RuleBasedStateMachine):
     @precondition(lambda self: self.open_review is not None)
     @rule(by=st.sampled_from(EVERYBODY))
     def withdraw(self, by: str) -> None:
-        refused = self.refused(reviews.withdraw, self.open_review, by=self.people[by], reason="Better")
-        assert refused == (by not in ARCHITECTS)
-        if not refused:
+        was_refused = self.is_refused(reviews.withdraw, self.open_review, by=self.people[by], reason="Better")
+        assert was_refused == (by not in ARCHITECTS)
+        if not was_refused:
             self.model.state, self.model.signed = "draft", {}
 
     @precondition(lambda self: self.open_review is not None)
     @rule(by=st.sampled_from(EVERYBODY))
     def request_changes(self, by: str) -> None:
-        asked = any(self.model.may_sign(by, role) for role in HOLDERS)
-        signed = any(each.by == by for each in self.model.signed.values())
-        refused = self.refused(reviews.request_changes, self.open_review, by=self.people[by], comment="Not yet")
-        assert refused != (asked or signed)
-        if not refused:
+        may_sign = any(self.model.may_sign(by, role) for role in HOLDERS)
+        signed = any(signature.by == by for signature in self.model.signed.values())
+        was_refused = self.is_refused(reviews.request_changes, self.open_review, by=self.people[by], comment="Not yet")
+        assert was_refused != (may_sign or signed)
+        if not was_refused:
             self.model.state, self.model.signed = "draft", {}
 
     @rule(by=st.sampled_from(EVERYBODY))
     def start_draft(self, by: str) -> None:
-        held = Integration.objects.get(pk=self.integration.pk)
-        refused = self.refused(revisions.start_draft, held, by=self.people[by])
-        assert refused == (by not in ARCHITECTS or self.model.state != "approved")
-        if not refused:
+        integration = Integration.objects.get(pk=self.integration.pk)
+        was_refused = self.is_refused(revisions.start_draft, integration, by=self.people[by])
+        assert was_refused == (by not in ARCHITECTS or self.model.state != "approved")
+        if not was_refused:
             self.model.state, self.model.signed, self.model.open_threads = "draft", {}, 0
 
     @rule(by=st.sampled_from(EVERYBODY))
     def open_thread(self, by: str) -> None:
-        refused = self.refused(threads.open_thread, self.revision, path="sla", text="Why?", by=self.people[by])
-        assert refused == (by == "mallory" or self.model.state == "approved")
-        self.model.open_threads += not refused
+        was_refused = self.is_refused(threads.open_thread, self.revision, path="sla", text="Why?", by=self.people[by])
+        assert was_refused == (by == "mallory" or self.model.state == "approved")
+        self.model.open_threads += not was_refused
 
     @rule()
-    def settle_threads(self) -> None:
-        for each in Thread.objects.filter(revision=self.revision, resolved_at=None).select_related("opened_by"):
-            threads.resolve(each, by=each.opened_by)
+    def resolve_threads(self) -> None:
+        for thread in Thread.objects.filter(revision=self.revision, resolved_at=None).select_related("opened_by"):
+            threads.resolve(thread, by=thread.opened_by)
         self.model.open_threads = 0
 
     @rule(holder=st.sampled_from(EVERYBODY), deputy=st.sampled_from(EVERYBODY))
-    def go_away(self, holder: str, deputy: str) -> None:
+    def delegate(self, holder: str, deputy: str) -> None:
         now = timezone.now()
-        refused = self.refused(
+        was_refused = self.is_refused(
             delegations.delegate,
             to=self.people[deputy],
             by=self.people[holder],
@@ -268,46 +270,52 @@ class LifeCycle(RuleBasedStateMachine):
             ends_at=now + timedelta(days=1),
             reason="Leave",
         )
-        able = holder != deputy and any(may_stand_in(deputy, role, holder) for role in roles_of(holder))
-        assert refused == (not able or holder in self.model.deputies)
-        if not refused:
+        able = holder != deputy and any(may_stand_in(deputy, role, holder) for role in list_roles(holder))
+        assert was_refused == (not able or holder in self.model.deputies)
+        if not was_refused:
             self.model.deputies[holder] = deputy
 
     @rule(holder=st.sampled_from(EVERYBODY))
-    def come_back(self, holder: str) -> None:
-        held = Delegation.objects.filter(holder=self.people[holder], revoked_at=None).first()
-        assert (held is not None) == (holder in self.model.deputies)
-        if held:
-            delegations.end_delegation(held, by=self.people[holder])
+    def end_delegation(self, holder: str) -> None:
+        delegation = Delegation.objects.filter(holder=self.people[holder], revoked_at=None).first()
+        assert (delegation is not None) == (holder in self.model.deputies)
+        if delegation:
+            delegations.end_delegation(delegation, by=self.people[holder])
             del self.model.deputies[holder]
 
     # --- what always holds -------------------------------------------------------------------------------------------
 
     @invariant()
-    def the_revision_is_where_the_model_says(self) -> None:
+    def revision_state_matches_the_model(self) -> None:
         if hasattr(self, "model"):
             assert self.revision.state == self.model.state
             assert (self.open_review is not None) == (self.model.state == "in_review")
 
     @invariant()
-    def what_is_in_force_was_signed_by_five_people_on_these_very_bytes(self) -> None:
+    def version_in_force_has_five_signatures_on_its_content(self) -> None:
         if not hasattr(self, "model"):
             return
-        held = Integration.objects.select_related("in_force").get(pk=self.integration.pk)
-        assert (held.in_force is None) == (self.model.approvals == 0)
-        if held.in_force is None:
+        integration = Integration.objects.select_related("in_force").get(pk=self.integration.pk)
+        assert (integration.in_force is None) == (self.model.approvals == 0)
+        if integration.in_force is None:
             return
-        review = held.in_force.reviews.get(state="approved")
-        standing = list(review.sign_offs.filter(voided_at=None))
-        assert {each.role for each in standing} == set(Role.values)
-        assert len({each.person_id for each in standing} | {each.authority_id for each in standing}) >= len(Role)
-        assert {each.content_hash for each in standing} == {review.content_hash} == {held.in_force.content_hash}
+        review = integration.in_force.reviews.get(state="approved")
+        sign_offs = list(review.sign_offs.filter(voided_at=None))
+        assert {sign_off.role for sign_off in sign_offs} == set(Role.values)
+        assert len(
+            {sign_off.person_id for sign_off in sign_offs} | {sign_off.authority_id for sign_off in sign_offs}
+        ) >= len(Role)
+        assert (
+            {sign_off.content_hash for sign_off in sign_offs}
+            == {review.content_hash}
+            == {integration.in_force.content_hash}
+        )
 
     @invariant()
     def void_signatures_belong_to_ended_rounds(self) -> None:
         if hasattr(self, "model"):
-            standing = SignOff.objects.filter(review__integration=self.integration, voided_at=None)
-            assert not standing.filter(review__state__in=("withdrawn", "changes_requested")).exists()
+            sign_offs = SignOff.objects.filter(review__integration=self.integration, voided_at=None)
+            assert not sign_offs.filter(review__state__in=("withdrawn", "changes_requested")).exists()
 
     @invariant()
     def every_approval_released_everywhere_in_order(self) -> None:
@@ -317,15 +325,15 @@ class LifeCycle(RuleBasedStateMachine):
             assert counted == {slug: self.model.approvals for slug in everywhere if self.model.approvals}
 
 
-def test_no_walk_through_the_life_of_a_record_breaks_what_must_hold(
+def test_random_lifecycles_keep_all_invariants(
     catalog: landscape.Catalog, ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person, mallory: Person
 ) -> None:
     cache.clear()
-    ben = landscape.person("ben", "Ben Brook", group="lead-architects")
-    ben.groups.add(landscape.group_of("approvers"))
-    mia = landscape.person("mia", "Mia Marsh")
+    ben = landscape.create_person("ben", "Ben Brook", group="lead-architects")
+    ben.groups.add(landscape.get_group("approvers"))
+    mia = landscape.create_person("mia", "Mia Marsh")
     Membership.objects.create(team=catalog.teams["checkout"], person=mia)
-    LifeCycle.people = {each.username: each for each in (ann, ben, cora, paul, ivy, zoe, mia, mallory)}
+    LifeCycle.people = {person.username: person for person in (ann, ben, cora, paul, ivy, zoe, mia, mallory)}
     run_state_machine_as_test(
         LifeCycle,
         settings=settings(
@@ -336,7 +344,7 @@ def test_no_walk_through_the_life_of_a_record_breaks_what_must_hold(
             derandomize=True,
         ),
     )
-    assert min(LifeCycle.reached[each] for each in ("approved", "approved again", "in another's name")) > 0
+    assert min(LifeCycle.reached[outcome] for outcome in ("approved", "approved again", "in another's name")) > 0
 
 
 @pytest.fixture(autouse=True)

@@ -22,7 +22,7 @@ from registry.services.review import reviews, submitting
 from tests import landscape
 
 YEARS_LONG = {"authentication": {"type": "api_key", "header": "X-API-Key", "rotation_period": "P730D"}}
-WARNED = landscape.document(contracts=[landscape.DOCUMENT["contracts"][0] | YEARS_LONG])
+WARNED = landscape.build_document(contracts=[landscape.DOCUMENT["contracts"][0] | YEARS_LONG])
 
 
 def test_a_new_integration_begins_with_draft_0_1(catalog: landscape.Catalog, ann: Person) -> None:
@@ -52,12 +52,12 @@ def test_a_new_integration_begins_with_draft_0_1(catalog: landscape.Catalog, ann
         ("Orders", "orders-to-payments", "slug"),
     ],
 )
-def test_a_name_that_cannot_be_kept_is_refused_by_field(
+def test_invalid_name_or_slug_is_refused_by_field(
     integration: Integration, ann: Person, name: str, slug: str, path: str
 ) -> None:
     with pytest.raises(Invalid) as refusal:
         integrations.create(name=name, slug=slug, by=ann)
-    assert [each.path for each in refusal.value.problems] == [path]
+    assert [problem.path for problem in refusal.value.problems] == [path]
     assert Integration.objects.count() == 1
     assert Event.objects.exclude(chain="registry").count() == 1
 
@@ -65,7 +65,7 @@ def test_a_name_that_cannot_be_kept_is_refused_by_field(
 def test_only_an_architect_writes(draft: Revision, ann: Person, mallory: Person) -> None:
     mallory.is_superuser = mallory.is_staff = True
     mallory.save()
-    for act in (
+    for action in (
         lambda: integrations.create(name="x", slug="x", by=mallory),
         lambda: revisions.save(draft, {}, by=mallory, if_match=draft.etag),
         lambda: revisions.save_section(draft, "overview", {}, by=mallory, if_match=draft.etag),
@@ -74,17 +74,17 @@ def test_only_an_architect_writes(draft: Revision, ann: Person, mallory: Person)
         lambda: lifecycle.retire(draft.integration, by=mallory, reason="Replaced"),
     ):
         with pytest.raises(NotAllowed):
-            act()
+            action()
     assert list(Event.objects.exclude(chain="registry").values_list("kind", flat=True)) == ["integration.created"]
 
 
-def test_saving_replaces_the_document_and_tells_what_changed(draft: Revision, ann: Person, ada: Person) -> None:
+def test_saving_replaces_the_document_and_records_the_changes(draft: Revision, ann: Person, ada: Person) -> None:
     before = draft.etag
-    ada.groups.add(landscape.group_of("lead-architects"))
+    ada.groups.add(landscape.get_group("lead-architects"))
     overview = landscape.DOCUMENT["overview"] | {"criticality": "medium"}
-    saved = revisions.save(draft, landscape.document(overview=overview), by=ada, if_match=before)
+    saved = revisions.save(draft, landscape.build_document(overview=overview), by=ada, if_match=before)
     assert (saved.lock_version, saved.record.overview.criticality) == (2, "medium")
-    assert Revision.objects.get().document == landscape.document(overview=overview)
+    assert Revision.objects.get().document == landscape.build_document(overview=overview)
     assert Integration.objects.get().criticality == "medium"
     assert set(Contribution.objects.values_list("person__username", flat=True)) == {"ann", "ada"}
     event = Event.objects.exclude(chain="registry").first()
@@ -97,45 +97,45 @@ def test_saving_replaces_the_document_and_tells_what_changed(draft: Revision, an
     ]
 
 
-def test_saving_what_is_there_already_changes_nothing(draft: Revision, ada: Person) -> None:
-    ada.groups.add(landscape.group_of("lead-architects"))
-    moment = Integration.objects.get().updated_at
-    saved = revisions.save(draft, landscape.document(), by=ada, if_match=draft.etag)
+def test_saving_identical_content_changes_nothing(draft: Revision, ada: Person) -> None:
+    ada.groups.add(landscape.get_group("lead-architects"))
+    updated_at = Integration.objects.get().updated_at
+    saved = revisions.save(draft, landscape.build_document(), by=ada, if_match=draft.etag)
     assert saved.etag == draft.etag
-    assert Integration.objects.get().updated_at == moment
+    assert Integration.objects.get().updated_at == updated_at
     assert Event.objects.exclude(chain="registry").count() == 1
     assert not Contribution.objects.filter(person=ada).exists()
 
 
-def test_a_writer_who_saw_an_older_text_is_shown_the_newer_one(draft: Revision, ann: Person) -> None:
+def test_stale_save_is_refused_with_the_current_document(draft: Revision, ann: Person) -> None:
     seen = draft.etag
-    now = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=seen)
+    current = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=seen)
     for stale in (seen, "", "*", '"1-"'):
         with pytest.raises(Stale) as refusal:
             revisions.save(draft, {}, by=ann, if_match=stale)
-        assert refusal.value.current_etag == now.etag
-        assert refusal.value.current_document == landscape.document(sla={"rto": "PT4H"})
+        assert refusal.value.current_etag == current.etag
+        assert refusal.value.current_document == landscape.build_document(sla={"rto": "PT4H"})
 
 
 def test_one_section_is_saved_without_touching_the_others(draft: Revision, ann: Person) -> None:
     saved = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
-    assert saved.document == landscape.document(sla={"rto": "PT4H"})
+    assert saved.document == landscape.build_document(sla={"rto": "PT4H"})
     with pytest.raises(Invalid) as refusal:
         revisions.save_section(draft, "sla", {"rto": "soon"}, by=ann, if_match=saved.etag)
-    assert [each.path for each in refusal.value.problems] == ["sla.rto"]
+    assert [problem.path for problem in refusal.value.problems] == ["sla.rto"]
     with pytest.raises(Invalid):
         revisions.save_section(draft, "nonsense", {}, by=ann, if_match=saved.etag)
 
 
-def test_a_document_that_is_none_names_each_field(draft: Revision, ann: Person) -> None:
+def test_invalid_document_is_refused_by_field(draft: Revision, ann: Person) -> None:
     with pytest.raises(Invalid) as refusal:
         revisions.save(draft, {"overview": {"type": "magic"}, "colour": 1}, by=ann, if_match=draft.etag)
-    assert sorted(each.path for each in refusal.value.problems) == ["colour", "overview.type"]
+    assert sorted(problem.path for problem in refusal.value.problems) == ["colour", "overview.type"]
     assert Revision.objects.get().etag == draft.etag
 
 
-def test_the_index_says_what_the_record_says(draft: Revision, ann: Person, catalog: landscape.Catalog) -> None:
-    document = landscape.document(
+def test_index_matches_the_record(draft: Revision, ann: Person, catalog: landscape.Catalog) -> None:
+    document = landscape.build_document(
         parties=[{"role": "consumer", "system": "order-service", "team": "checkout"}, {"system": "unknown-system"}],
         topics=[{"name": "orders.events", "kind": "topic", "broker": "kafka", "partitions": 12, "key": "tenantId"}],
         events=[{"name": "order.PLACED", "type": "com.example.order.placed", "published_by": "order-service"}],
@@ -174,42 +174,42 @@ def test_errors_stop_a_submission_and_name_each_field(draft: Revision, ann: Pers
     with pytest.raises(Invalid) as refusal:
         submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x")
     assert {"overview.type", "overview.criticality", "overview.purpose"} <= {
-        each.path for each in refusal.value.problems
+        problem.path for problem in refusal.value.problems
     }
     assert Revision.objects.get().state == "draft"
     assert not Review.objects.exists()
 
 
-def test_a_change_note_is_asked_for(draft: Revision, ann: Person) -> None:
+def test_submission_needs_a_change_note(draft: Revision, ann: Person) -> None:
     with pytest.raises(Invalid) as refusal:
         submitting.submit(draft, by=ann, if_match=draft.etag, change_note=" ")
-    assert [each.path for each in refusal.value.problems] == ["change_note"]
+    assert [problem.path for problem in refusal.value.problems] == ["change_note"]
 
 
 def test_each_warning_needs_a_justification_that_reviewers_see(draft: Revision, ann: Person) -> None:
     draft = revisions.save(draft, WARNED, by=ann, if_match=draft.etag)
-    warnings = [each for each in revisions.list_findings(draft) if each.severity == "warning"]
-    errors = [each for each in revisions.list_findings(draft) if each.severity == "error"]
+    warnings = [finding for finding in revisions.list_findings(draft) if finding.severity == "warning"]
+    errors = [finding for finding in revisions.list_findings(draft) if finding.severity == "error"]
     assert (errors, bool(warnings)) == ([], True)
     with pytest.raises(Invalid) as refusal:
         submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x", justifications={"other": "x"})
-    assert [each.path for each in refusal.value.problems] == [each.key for each in warnings]
-    reasons = {each.key: "Agreed with the provider." for each in warnings}
+    assert [problem.path for problem in refusal.value.problems] == [warning.key for warning in warnings]
+    reasons = {warning.key: "Agreed with the provider." for warning in warnings}
     review = submitting.submit(
         draft, by=ann, if_match=draft.etag, change_note="x", justifications=reasons | {"unknown": "x"}
     )
     assert review.justifications == reasons
-    assert {each["key"] for each in review.findings if each["severity"] == "warning"} == set(reasons)
+    assert {finding["key"] for finding in review.findings if finding["severity"] == "warning"} == set(reasons)
 
 
 def test_a_text_in_review_is_saved_only_after_withdrawing(review: Review, ann: Person) -> None:
     revision = review.revision
-    for act in (
+    for action in (
         lambda: revisions.save(revision, {}, by=ann, if_match=revision.etag),
         lambda: submitting.submit(revision, by=ann, if_match=revision.etag, change_note="x"),
     ):
         with pytest.raises(Conflict) as refusal:
-            act()
+            action()
         assert "Withdraw the review" in refusal.value.fix
 
 
@@ -221,10 +221,10 @@ def test_each_reviewed_text_has_its_own_version(review: Review, ann: Person) -> 
     assert (second.version, second.round) == ("0.2", 2)
 
 
-def test_the_next_draft_is_a_copy_of_what_is_in_force(approved: Integration, ann: Person) -> None:
+def test_next_draft_copies_the_version_in_force(approved: Integration, ann: Person) -> None:
     draft = revisions.start_draft(approved, by=ann)
     assert (draft.version, draft.number, draft.based_on) == ("1.1", 2, approved.in_force)
-    assert draft.document == landscape.document()
+    assert draft.document == landscape.build_document()
     assert not Contribution.objects.filter(revision=draft).exists()
     assert Integration.objects.get().current == draft
     assert IndexedParty.objects.filter(revision=draft).count() == 2
@@ -239,7 +239,7 @@ def test_an_approved_text_is_never_saved(approved: Integration, ann: Person) -> 
     assert refusal.value.fix == "Start a new draft."
 
 
-def test_a_problem_is_the_record_s_own() -> None:
+def test_invalid_error_uses_the_fix_of_its_problem() -> None:
     assert Invalid([Problem("a", "is wrong", "Mend it.")]).fix == "Mend it."
 
 
@@ -254,7 +254,7 @@ def test_an_integration_is_deprecated_and_retired(approved: Integration, ann: Pe
     assert event.details == {"before": {"state": "active"}, "after": {"state": "deprecated"}, "reason": "Moved"}
 
 
-def test_a_draft_of_what_was_retired_is_neither_saved_nor_submitted(
+def test_draft_of_a_retired_integration_cannot_be_saved_or_submitted(
     integration: Integration, draft: Revision, ann: Person
 ) -> None:
     lifecycle.retire(integration, by=ann, reason="Replaced")

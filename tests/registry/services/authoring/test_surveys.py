@@ -15,10 +15,10 @@ from registry.tasks import survey as task
 from tests import landscape
 
 
-def told() -> list[tuple[str, str, str, list[str]]]:
+def list_survey_findings() -> list[tuple[str, str, str, list[str]]]:
     return [
-        (each.integration.slug, each.code, each.here.title, [other.title for other in each.others])
-        for each in SurveyFinding.objects.select_related("integration")
+        (finding.integration.slug, finding.code, finding.here.title, [other.title for other in finding.others])
+        for finding in SurveyFinding.objects.select_related("integration")
     ]
 
 
@@ -36,17 +36,17 @@ def feeds(catalog: landscape.Catalog, ann: Person) -> list[Integration]:
     ]
 
 
-def test_what_is_found_is_kept_with_both_sides(feeds: list[Integration]) -> None:
-    taken = surveys.run()
-    assert taken is not None
-    assert (taken.integrations, taken.found) == (2, 1)
-    assert told() == [("feed-12", "topic-differs", "draft 0.1 of feed-12", ["draft 0.1 of feed-6"])]
-    found = SurveyFinding.objects.get()
-    assert (found.severity, found.path) == ("warning", "topics[orders.events].partitions")
-    assert found.message == "orders.events has 12 partitions here, 6 in feed-6."
+def test_survey_stores_findings_with_both_sides(feeds: list[Integration]) -> None:
+    survey = surveys.run()
+    assert survey is not None
+    assert (survey.integrations, survey.found) == (2, 1)
+    assert list_survey_findings() == [("feed-12", "topic-differs", "draft 0.1 of feed-12", ["draft 0.1 of feed-6"])]
+    finding = SurveyFinding.objects.get()
+    assert (finding.severity, finding.path) == ("warning", "topics[orders.events].partitions")
+    assert finding.message == "orders.events has 12 partitions here, 6 in feed-6."
 
 
-def test_a_look_is_taken_again_only_after_a_change_or_a_while(feeds: list[Integration], ann: Person) -> None:
+def test_survey_repeats_only_after_a_change_or_an_interval(feeds: list[Integration], ann: Person) -> None:
     first = surveys.run()
     assert surveys.run() is None
     draft = feeds[1].current
@@ -62,14 +62,14 @@ def test_a_look_is_taken_again_only_after_a_change_or_a_while(feeds: list[Integr
     assert surveys.run() is not None
 
 
-def test_what_is_retired_is_looked_at_no_more(feeds: list[Integration], ann: Person) -> None:
+def test_survey_skips_retired_integrations(feeds: list[Integration], ann: Person) -> None:
     lifecycle.retire(feeds[0], by=ann, reason="Replaced")
-    taken = surveys.run()
-    assert taken is not None
-    assert (taken.integrations, told()) == (1, [])
+    survey = surveys.run()
+    assert survey is not None
+    assert (survey.integrations, list_survey_findings()) == (1, [])
 
 
-def test_two_workers_do_not_look_at_once(feeds: list[Integration]) -> None:
+def test_surveys_do_not_run_concurrently(feeds: list[Integration]) -> None:
     other: Any = connection.copy()
     try:
         with other.cursor() as cursor:
@@ -81,16 +81,18 @@ def test_two_workers_do_not_look_at_once(feeds: list[Integration]) -> None:
         other.close()
 
 
-def test_only_the_worst_are_kept(feeds: list[Integration], ann: Person, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_only_the_worst_findings_are_stored(
+    feeds: list[Integration], ann: Person, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(surveys, "MAX_STORED_FINDINGS", 1)
     event = {"name": "a", "type": "com.example", "data_schema": "{}"}
     integrations.create(name="Third", slug="third", document={"events": [event]}, by=ann)
     integrations.create(name="Fourth", slug="fourth", document={"events": [event | {"data_schema": "true"}]}, by=ann)
-    taken = surveys.run()
-    assert taken is not None
-    assert (taken.found, SurveyFinding.objects.count()) == (2, 1)
+    survey = surveys.run()
+    assert survey is not None
+    assert (survey.found, SurveyFinding.objects.count()) == (2, 1)
 
 
-def test_the_task_looks(feeds: list[Integration]) -> None:
+def test_task_runs_a_survey(feeds: list[Integration]) -> None:
     task()
     assert Survey.objects.get().found == 1

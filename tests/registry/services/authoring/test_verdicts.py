@@ -72,7 +72,7 @@ def judge_sync(integration, ann, sign, monkeypatch):
         with monkeypatch.context() as patch:
             # The findings of an imported contract are not the subject here.
             patch.setattr(submitting, "_refuse_errors", lambda findings: None)
-            states.approved(submit(sync(old, ann, **options), ann), sign)
+            states.approve(submit(sync(old, ann, **options), ann), sign)
         return readiness.assess(sync(new, ann, **options)).verdict
 
     return judge
@@ -261,7 +261,7 @@ def test_reviewers_see_the_verdict_of_sync(
         text = client.get(f"{PAGES}/{page}").text
         assert on_pages in text
         assert "No differences" not in text
-    assert states.approved(review, sign).revisions.latest("number").version == version
+    assert states.approve(review, sign).revisions.latest("number").version == version
 
 
 def test_description_that_an_earlier_release_saved_is_not_compared(judge_sync):

@@ -10,7 +10,7 @@ from registry.services.catalogue import entries as catalogs
 from tests import landscape
 
 
-def test_a_team_is_made_and_changed_by_its_slug(ada: Person, cora: Person, paul: Person) -> None:
+def test_team_is_created_and_updated_by_slug(ada: Person, cora: Person, paul: Person) -> None:
     catalogs.save_team(slug="checkout", name="Checkout", leads=[cora], by=ada)
     catalogs.save_team(slug="checkout", name="Checkout & basket", members=[paul], by=ada)
     assert list(Team.objects.values_list("slug", "name")) == [("checkout", "Checkout & basket")]
@@ -26,13 +26,13 @@ def test_a_team_is_made_and_changed_by_its_slug(ada: Person, cora: Person, paul:
     assert changed.details["after"]["people"] == ["cora (lead)", "paul"]
 
 
-def test_people_stay_where_none_are_given(ada: Person, cora: Person) -> None:
+def test_members_stay_if_none_are_given(ada: Person, cora: Person) -> None:
     catalogs.save_team(slug="checkout", name="Checkout", leads=[cora], by=ada)
     catalogs.save_team(slug="checkout", name="Checkout", contact="#checkout", by=ada)
     assert Membership.objects.get().is_lead
 
 
-def test_a_system_named_before_it_was_known_is_linked(integration: Integration, ann: Person, ada: Person) -> None:
+def test_new_system_is_linked_to_records_that_name_it(integration: Integration, ann: Person, ada: Person) -> None:
     draft = integration.current
     assert draft is not None
     parties = [{"role": "consumer", "system": "basket"}]
@@ -61,13 +61,13 @@ def test_only_an_administrator_changes_the_catalog(ann: Person, mallory: Person)
     assert System.objects.get().name == "An architect adds"
 
 
-def test_everything_wrong_is_said_at_once(ada: Person) -> None:
+def test_all_problems_are_reported_together(ada: Person) -> None:
     with pytest.raises(Invalid) as refusal:
         catalogs.save_environment(slug="Not Good", name="", position=-1, purpose="x" * 301, by=ada)
-    assert [each.path for each in refusal.value.problems] == ["name", "purpose", "slug", "position"]
+    assert [problem.path for problem in refusal.value.problems] == ["name", "purpose", "slug", "position"]
 
 
-def test_rules_are_given_of_the_names_in_a_record_those_the_catalog_has(catalog: landscape.Catalog) -> None:
+def test_only_catalog_names_used_by_the_record_are_loaded(catalog: landscape.Catalog) -> None:
     parties = [{"system": "order-service", "team": "checkout"}, {"system": "order-servcie", "team": "chekout"}, {}]
     names = catalogs.load_catalog(documents.parse({"parties": parties}))
     assert (names.systems, names.teams, names.environments) == (
@@ -77,7 +77,7 @@ def test_rules_are_given_of_the_names_in_a_record_those_the_catalog_has(catalog:
     )
 
 
-def test_saving_what_is_there_already_leaves_no_event(ada: Person, cora: Person) -> None:
+def test_unchanged_save_adds_no_event(ada: Person, cora: Person) -> None:
     for _ in range(2):
         team = catalogs.save_team(slug="checkout", name="Checkout", leads=[cora], by=ada)
         catalogs.save_system(slug="basket", name="Basket", team=team, by=ada)

@@ -19,20 +19,20 @@ SLUG = "orders-to-payments"
 
 @pytest.fixture
 def report(approved: Integration, catalog: Catalog) -> Any:
-    def reported(instance: str = "one", at: datetime = NOW, **given: Any) -> Instance:
-        asked: dict[str, Any] = {
+    def send_report(instance: str = "one", at: datetime = NOW, **overrides: Any) -> Instance:
+        defaults: dict[str, Any] = {
             "system": catalog.systems["order-service"],
             "environment": catalog.environments["production"],
             "sdk": "python 0.1",
             "started_at": NOW - timedelta(seconds=30),
             "integrations": {SLUG: IntegrationReport(release=1)},
         }
-        return instances.report(instance=instance, now=at, **asked | given)
+        return instances.report(instance=instance, now=at, **defaults | overrides)
 
-    return reported
+    return send_report
 
 
-def test_what_is_said_is_kept_and_said_again_is_replaced(report: Any) -> None:
+def test_report_is_stored_and_replaced_by_the_next(report: Any) -> None:
     since = NOW - timedelta(minutes=3)
     before = Event.objects.count()
     report(
@@ -47,33 +47,33 @@ def test_what_is_said_is_kept_and_said_again_is_replaced(report: Any) -> None:
             )
         }
     )
-    kept = InstanceReport.objects.select_related("instance").get()
-    assert (kept.release_number, kept.content_hash, kept.applied_at) == (1, "a" * 64, since)
-    assert (kept.refused_number, kept.refused_reason) == (2, "max_retries is 99")
-    assert kept.breakers == {"payments-api": {"state": "open", "since": "2026-11-24T11:57:10.000+00:00"}}
-    assert (kept.instance.name, kept.instance.sdk, kept.reported_at) == ("one", "python 0.1", NOW)
+    stored = InstanceReport.objects.select_related("instance").get()
+    assert (stored.release_number, stored.content_hash, stored.applied_at) == (1, "a" * 64, since)
+    assert (stored.refused_number, stored.refused_reason) == (2, "max_retries is 99")
+    assert stored.breakers == {"payments-api": {"state": "open", "since": "2026-11-24T11:57:10.000+00:00"}}
+    assert (stored.instance.name, stored.instance.sdk, stored.reported_at) == ("one", "python 0.1", NOW)
     later = NOW + timedelta(seconds=30)
     report(at=later, integrations={SLUG: IntegrationReport(release=2)})
-    kept = InstanceReport.objects.get()
-    assert (kept.release_number, kept.refused_number, kept.breakers, kept.reported_at) == (2, None, {}, later)
+    stored = InstanceReport.objects.get()
+    assert (stored.release_number, stored.refused_number, stored.breakers, stored.reported_at) == (2, None, {}, later)
     assert Event.objects.count() == before
 
 
 def test_calls_are_counted_by_how_much_totals_grew(report: Any) -> None:
-    def said(calls: int, at: datetime, instance: str = "one", started_at: datetime = NOW) -> None:
+    def report_calls(calls: int, at: datetime, instance: str = "one", started_at: datetime = NOW) -> None:
         counted = {
             SLUG: IntegrationReport(release=1, counters={"payments-api": Counters(calls=calls, failures=calls // 10)})
         }
         report(instance, at, started_at=started_at, integrations=counted)
 
-    said(100, NOW)
-    said(150, NOW + timedelta(seconds=30))
-    said(40, NOW + timedelta(seconds=20), "two")
-    said(250, NOW + timedelta(seconds=60))
+    report_calls(100, NOW)
+    report_calls(150, NOW + timedelta(seconds=30))
+    report_calls(40, NOW + timedelta(seconds=20), "two")
+    report_calls(250, NOW + timedelta(seconds=60))
     # After a restart, totals start at zero. The old totals of an instance that reports for the first time are ignored.
-    said(7, NOW + timedelta(seconds=90), started_at=NOW + timedelta(seconds=80))
-    said(9_000, NOW + timedelta(seconds=90), "old", started_at=NOW - timedelta(days=3))
-    said(3, NOW + timedelta(seconds=95), started_at=NOW + timedelta(seconds=80))
+    report_calls(7, NOW + timedelta(seconds=90), started_at=NOW + timedelta(seconds=80))
+    report_calls(9_000, NOW + timedelta(seconds=90), "old", started_at=NOW - timedelta(days=3))
+    report_calls(3, NOW + timedelta(seconds=95), started_at=NOW + timedelta(seconds=80))
     rows = TrafficMinute.objects.order_by("minute").values_list("contract", "minute", "calls", "failures")
     first = NOW.replace(second=0)
     assert list(rows) == [
@@ -82,7 +82,7 @@ def test_calls_are_counted_by_how_much_totals_grew(report: Any) -> None:
     ]
 
 
-def test_a_report_costs_the_same_for_one_integration_and_for_many(
+def test_query_count_is_independent_of_the_size_of_a_report(
     report: Any, approved: Integration, django_assert_num_queries: Any
 ) -> None:
     counted = IntegrationReport(release=1, counters={f"c{number}": Counters(calls=number + 1) for number in range(40)})
@@ -93,7 +93,7 @@ def test_a_report_costs_the_same_for_one_integration_and_for_many(
 
 
 @pytest.mark.parametrize(
-    ("given", "path"),
+    ("overrides", "path"),
     [
         ({"integrations": {"none-such": IntegrationReport()}}, "integrations.none-such"),
         ({"integrations": {"a\x00b": IntegrationReport()}}, "integrations.a\x00b"),
@@ -107,21 +107,21 @@ def test_a_report_costs_the_same_for_one_integration_and_for_many(
         ({"integrations": {SLUG: IntegrationReport(refused=Refusal(2, "  "))}}, f"integrations.{SLUG}.refused.reason"),
     ],
 )
-def test_what_cannot_be_kept_is_named(report: Any, given: dict[str, Any], path: str) -> None:
-    with pytest.raises(Invalid) as refused:
-        report(**given)
-    assert [each.path for each in refused.value.problems] == [path]
+def test_invalid_report_is_refused_by_field(report: Any, overrides: dict[str, Any], path: str) -> None:
+    with pytest.raises(Invalid) as raised:
+        report(**overrides)
+    assert [problem.path for problem in raised.value.problems] == [path]
     assert not Instance.objects.exists()
 
 
-def test_a_system_that_is_no_party_reports_nothing(report: Any, catalog: Catalog, ada: Any) -> None:
+def test_only_parties_can_report(report: Any, catalog: Catalog, ada: Any) -> None:
     stranger = catalogs.save_system(slug="newsletter", name="Newsletter", by=ada)
     with pytest.raises(Invalid, match="is not served to this system here"):
         report(system=stranger)
     report(system=catalog.systems["payment-service"])
 
 
-def test_a_process_that_takes_ever_new_names_is_told_so(report: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_number_of_instances_is_limited(report: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(instances, "MAX_INSTANCES", 2)
     report("one")
     report("two")
@@ -130,37 +130,37 @@ def test_a_process_that_takes_ever_new_names_is_told_so(report: Any, monkeypatch
     report("one")
 
 
-def test_what_is_long_gone_is_forgotten(report: Any) -> None:
+def test_old_instances_are_pruned(report: Any) -> None:
     counted = {SLUG: IntegrationReport(release=1, counters={"payments-api": Counters(calls=1)})}
     report("old", NOW - timedelta(hours=25), started_at=NOW - timedelta(hours=25), integrations=counted)
     report("new", NOW, started_at=NOW, integrations=counted)
     assert instances.prune(at=NOW) == 1
-    assert [each.name for each in Instance.objects.all()] == ["new"]
+    assert [instance.name for instance in Instance.objects.all()] == ["new"]
     assert InstanceReport.objects.count() == TrafficMinute.objects.count() == 1
 
 
 def test_totals_only_increase_and_only_for_contracts_of_the_design(report: Any) -> None:
-    def said(calls: int, at: datetime, latency: tuple[int, ...] = (), **given: Any) -> None:
+    def report_calls(calls: int, at: datetime, latency: tuple[int, ...] = (), **overrides: Any) -> None:
         counters = {name: Counters(calls=calls, latency=latency) for name in ("payments-api", "invented")}
-        report(at=at, integrations={SLUG: IntegrationReport(release=1, counters=counters)}, **given)
+        report(at=at, integrations={SLUG: IntegrationReport(release=1, counters=counters)}, **overrides)
 
     buckets = len(LATENCY_BUCKETS_MS)
-    said(10, NOW)
+    report_calls(10, NOW)
     assert TrafficTotal.objects.get().latency == []
-    said(15, NOW + timedelta(seconds=20), (15, *[0] * buckets, 45))
-    said(17, NOW + timedelta(seconds=40), (16, 1, *[0] * (buckets - 1), 55))
-    said(3, NOW + timedelta(hours=5), (3, *[0] * buckets, 5), started_at=NOW + timedelta(hours=5))
+    report_calls(15, NOW + timedelta(seconds=20), (15, *[0] * buckets, 45))
+    report_calls(17, NOW + timedelta(seconds=40), (16, 1, *[0] * (buckets - 1), 55))
+    report_calls(3, NOW + timedelta(hours=5), (3, *[0] * buckets, 5), started_at=NOW + timedelta(hours=5))
     instances.prune(at=NOW + timedelta(days=9))
     total = TrafficTotal.objects.get()
     assert (total.contract, total.calls) == ("payments-api", 20)
     assert total.latency == [19, 1, *[0] * (buckets - 1), 60]
 
 
-def test_durations_from_before_they_were_known_are_not_counted_at_once(report: Any) -> None:
+def test_latency_from_before_the_first_report_is_not_counted(report: Any) -> None:
     for at, latency in ((NOW, ()), (NOW + timedelta(seconds=30), (900, *[0] * len(LATENCY_BUCKETS_MS), 900))):
         counters = {"payments-api": Counters(calls=900, latency=latency)}
-        told = {SLUG: IntegrationReport(release=1, counters=counters)}
-        report(at=at, integrations=told, started_at=NOW - timedelta(days=1))
+        by_slug = {SLUG: IntegrationReport(release=1, counters=counters)}
+        report(at=at, integrations=by_slug, started_at=NOW - timedelta(days=1))
     assert not TrafficTotal.objects.exists()
 
 

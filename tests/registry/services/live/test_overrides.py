@@ -31,17 +31,17 @@ def override(approved: Integration, production: Environment, oncall: Person) -> 
     return overrides.begin(approved, production, patch=PATCH, reason="The bank is down", by=oncall)
 
 
-def served(integration: Integration, environment: Environment) -> dict[str, Any]:
+def get_served_settings(integration: Integration, environment: Environment) -> dict[str, Any]:
     newest = Release.objects.filter(integration=integration, environment=environment).order_by("-number").first()
     assert newest is not None
     body: dict[str, Any] = json.loads(bytes(newest.body))
     return body
 
 
-def test_an_override_is_a_release_with_other_values_and_says_so(
+def test_override_is_a_marked_release_with_patched_values(
     approved: Integration, production: Environment, override: Override, oncall: Person
 ) -> None:
-    body = served(approved, production)
+    body = get_served_settings(approved, production)
     assert body["release"] == 2
     assert body["override"] == {
         "id": override.pk,
@@ -64,16 +64,16 @@ def test_an_override_is_a_release_with_other_values_and_says_so(
     assert event.subject == "integration/orders-to-payments/production/2"
     assert event.details["patch"] == PATCH
     staging = Environment.objects.get(slug="staging")
-    assert "override" not in served(approved, staging)
+    assert "override" not in get_served_settings(approved, staging)
 
 
-def test_when_its_time_is_over_the_design_is_served_again(
+def test_design_is_served_again_after_expiry(
     approved: Integration, production: Environment, override: Override
 ) -> None:
     assert overrides.expire_due(at=override.expires_at - timedelta(seconds=1)) == 0
     assert overrides.expire_due(at=override.expires_at) == 1
     assert overrides.expire_due(at=override.expires_at) == 0
-    body = served(approved, production)
+    body = get_served_settings(approved, production)
     assert body["release"] == 3
     assert "override" not in body
     assert approved.in_force is not None
@@ -85,7 +85,7 @@ def test_when_its_time_is_over_the_design_is_served_again(
     assert (event.actor_name, event.details["after"]["number"]) == ("the registry", 3)
 
 
-def test_it_is_ended_by_hand_once(override: Override, oncall: Person, zoe: Person, mallory: Person) -> None:
+def test_override_can_be_ended_manually_once(override: Override, oncall: Person, zoe: Person, mallory: Person) -> None:
     with pytest.raises(NotAllowed):
         overrides.end(override, by=mallory)
     release = overrides.end(override, by=zoe, note="The bank is back")
@@ -95,7 +95,7 @@ def test_it_is_ended_by_hand_once(override: Override, oncall: Person, zoe: Perso
     assert overrides.expire_due(at=override.expires_at) == 0
 
 
-def test_there_is_one_at_a_time_and_the_second_hears_of_the_first(
+def test_second_override_is_refused_and_names_the_first(
     approved: Integration, production: Environment, override: Override, oncall: Person
 ) -> None:
     with pytest.raises(Conflict, match=r"Otto Oncall overrides Production until .*: The bank is down"):
@@ -103,7 +103,7 @@ def test_there_is_one_at_a_time_and_the_second_hears_of_the_first(
 
 
 @pytest.mark.parametrize("who", ["ann", "zoe", "ada", "mallory"])
-def test_only_who_is_on_call_overrides(
+def test_only_on_call_people_can_override(
     approved: Integration, production: Environment, request: pytest.FixtureRequest, who: str
 ) -> None:
     with pytest.raises(NotAllowed):
@@ -111,7 +111,7 @@ def test_only_who_is_on_call_overrides(
 
 
 @pytest.mark.parametrize(
-    ("given", "field"),
+    ("changes", "field"),
     [
         ({"reason": " "}, "reason"),
         ({"minutes": 0}, "minutes"),
@@ -122,30 +122,28 @@ def test_only_who_is_on_call_overrides(
         ),
     ],
 )
-def test_what_cannot_be_is_refused_and_nothing_is_released(
-    approved: Integration, production: Environment, oncall: Person, given: dict[str, Any], field: str
+def test_invalid_override_is_refused_without_a_release(
+    approved: Integration, production: Environment, oncall: Person, changes: dict[str, Any], field: str
 ) -> None:
-    asked: dict[str, Any] = {"patch": PATCH, "reason": "x", "minutes": 60} | given
-    with pytest.raises(Invalid) as refused:
-        overrides.begin(approved, production, **asked, by=oncall)
-    assert [each.path for each in refused.value.problems] == [field]
+    arguments: dict[str, Any] = {"patch": PATCH, "reason": "x", "minutes": 60} | changes
+    with pytest.raises(Invalid) as raised:
+        overrides.begin(approved, production, **arguments, by=oncall)
+    assert [problem.path for problem in raised.value.problems] == [field]
     assert Release.objects.filter(environment=production).count() == 1
 
 
-def test_whoever_saw_another_release_overrides_nothing(
-    approved: Integration, production: Environment, oncall: Person
-) -> None:
+def test_override_of_a_stale_release_is_refused(approved: Integration, production: Environment, oncall: Person) -> None:
     with pytest.raises(Conflict, match="serves release 1 now; you saw 7"):
         overrides.begin(approved, production, patch=PATCH, reason="x", by=oncall, seen=7)
 
 
-def test_another_person_looks_at_it_afterwards(override: Override, oncall: Person, zoe: Person, ann: Person) -> None:
+def test_another_person_reviews_an_ended_override(override: Override, oncall: Person, zoe: Person, ann: Person) -> None:
     with pytest.raises(Conflict, match="still active"):
         overrides.review(override, by=zoe)
     overrides.end(override, by=oncall)
-    for refused in (oncall, ann):
+    for person in (oncall, ann):
         with pytest.raises(NotAllowed):
-            overrides.review(override, by=refused)
+            overrides.review(override, by=person)
     reviewed = overrides.review(override, by=zoe, note="Right thing to do")
     assert (reviewed.reviewed_by, reviewed.review_note) == (zoe, "Right thing to do")
     assert not Override.objects.to_review().exists()
@@ -153,21 +151,21 @@ def test_another_person_looks_at_it_afterwards(override: Override, oncall: Perso
         overrides.review(override, by=zoe)
 
 
-def test_an_approval_meanwhile_keeps_the_override_over_the_new_revision(
+def test_override_carries_over_to_a_newly_approved_revision(
     approved: Integration, production: Environment, override: Override, ann: Person, sign: Any
 ) -> None:
     approve_next(approved, ann, sign, lambda document: document["timeouts"].update(total_ms=9_000))
-    body = served(approved, production)
+    body = get_served_settings(approved, production)
     contract = body["contracts"]["payments-api"]
     assert (body["revision"], body["override"]["id"]) == ("1.1", override.pk)
     assert (contract["timeouts"]["total_ms"], contract["circuit_breaker"]["forced"]) == (9_000, "open")
     assert overrides.expire_due(at=override.expires_at) == 1
-    body = served(approved, production)
+    body = get_served_settings(approved, production)
     assert body["contracts"]["payments-api"]["retry"]["max_retries"] == 2
     assert body["revision"] == "1.1"
 
 
-def test_where_it_does_not_fit_the_new_revision_it_ends(
+def test_override_ends_if_incompatible_with_the_new_revision(
     approved: Integration, production: Environment, oncall: Person, ann: Person, sign: Any
 ) -> None:
     patch = {"contracts": {"payments-api": {"rate_limit": {"requests_per_minute": 500}}}}
@@ -176,13 +174,13 @@ def test_where_it_does_not_fit_the_new_revision_it_ends(
     override.refresh_from_db()
     assert not override.is_running
     assert "It does not fit 1.1" in override.end_note
-    body = served(approved, production)
+    body = get_served_settings(approved, production)
     assert "override" not in body
     assert body["contracts"]["payments-api"]["rate_limit"]["requests_per_minute"] == 600
     assert Event.objects.filter(kind="override.ended", actor=None).count() == 1
 
 
-def test_rolling_back_meanwhile_keeps_it_too(
+def test_override_survives_a_rollback(
     approved: Integration, production: Environment, override: Override, ann: Person, zoe: Person, sign: Any
 ) -> None:
     approve_next(approved, ann, sign, lambda document: document["timeouts"].update(total_ms=9_000))
@@ -205,7 +203,7 @@ TAMPERING = [
 
 
 @pytest.mark.parametrize("statement", TAMPERING)
-def test_the_database_refuses_what_no_override_may_be(override: Override, as_owner: None, statement: str) -> None:
+def test_database_refuses_invalid_overrides(override: Override, as_owner: None, statement: str) -> None:
     with pytest.raises(IntegrityError), transaction.atomic(), connection.cursor() as cursor:
         cursor.execute(statement)
 
@@ -221,6 +219,6 @@ def approve_next(approved: Integration, ann: Person, sign: Any, change: Any, **c
     if change:
         change(document["contracts"][0]["policy"])
     saved = revisions.save(draft, document, by=ann, if_match=draft.etag)
-    problems = [each for each in revisions.list_findings(saved) if each.severity != "hint"]
-    notes = {each.key: "It is a test." for each in problems}
+    problems = [finding for finding in revisions.list_findings(saved) if finding.severity != "hint"]
+    notes = {finding.key: "It is a test." for finding in problems}
     sign(submitting.submit(saved, by=ann, if_match=saved.etag, change_note="Next", justifications=notes))

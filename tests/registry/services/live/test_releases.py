@@ -18,13 +18,13 @@ from registry.services.review import submitting
 from tests import landscape
 
 
-def body_of(release: Release) -> bytes:
+def get_body(release: Release) -> bytes:
     return bytes(Release.objects.get(pk=release.pk).body)
 
 
-def test_a_release_is_the_compiled_settings_with_where_they_come_from(approved: Integration) -> None:
+def test_release_contains_compiled_settings_and_provenance(approved: Integration) -> None:
     release = Release.objects.select_related("revision").get(environment__slug="production")
-    body = body_of(release)
+    body = get_body(release)
     revision = approved.in_force
     assert revision is not None
     assert json.loads(body) == {
@@ -48,7 +48,9 @@ def test_each_environment_is_served_its_own_values(approved: Integration) -> Non
         release.environment.slug: json.loads(bytes(release.body))["contracts"]["payments-api"]["endpoint"]
         for release in Release.objects.select_related("environment")
     }
-    assert endpoints == {each["environment"]: each["url"] for each in landscape.DOCUMENT["contracts"][0]["base_urls"]}
+    assert endpoints == {
+        base_url["environment"]: base_url["url"] for base_url in landscape.DOCUMENT["contracts"][0]["base_urls"]
+    }
 
 
 def test_publishing_an_older_revision_rolls_back_with_a_new_number(
@@ -68,11 +70,13 @@ def test_publishing_an_older_revision_rolls_back_with_a_new_number(
 
 def test_the_newest_release_of_each_environment_is_in_force(approved: Integration, zoe: Person) -> None:
     releases.publish(Revision.objects.get(), Environment.objects.get(slug="staging"), by=zoe)
-    in_force = {each.environment.slug: each.number for each in Release.objects.in_force().select_related("environment")}
+    in_force = {
+        release.environment.slug: release.number for release in Release.objects.in_force().select_related("environment")
+    }
     assert in_force == {"local": 1, "staging": 2, "production": 1}
 
 
-def test_only_an_approver_publishes_and_only_what_is_approved(approved: Integration, ann: Person, zoe: Person) -> None:
+def test_publishing_needs_an_approver_and_an_approved_version(approved: Integration, ann: Person, zoe: Person) -> None:
     environment = Environment.objects.get(slug="staging")
     with pytest.raises(NotAllowed):
         releases.publish(Revision.objects.get(), environment, by=ann)
@@ -85,45 +89,49 @@ def test_only_an_approver_publishes_and_only_what_is_approved(approved: Integrat
         releases.publish(approved.in_force, environment, by=zoe)
 
 
-def test_after_a_restore_all_that_is_in_force_is_released_again_in_a_higher_epoch(
-    approved: Integration, zoe: Person, ann: Person
-) -> None:
+def test_raising_the_epoch_releases_everything_in_force_again(approved: Integration, zoe: Person, ann: Person) -> None:
     with pytest.raises(NotAllowed):
         releases.raise_epoch(by=ann, at=timezone.now())
     first, second = (releases.raise_epoch(by=zoe, at=timezone.now()) for _ in range(2))
-    assert [(each.environment.slug, each.number, each.kind) for each in second] == [
-        (each.environment.slug, 3, "restored") for each in first
+    assert [(release.environment.slug, release.number, release.kind) for release in second] == [
+        (release.environment.slug, 3, "restored") for release in first
     ]
     assert len(second) == Environment.objects.count()
     for before, after in zip(first, second, strict=True):
-        old, new = (json.loads(body_of(each)) for each in (before, after))
+        old, new = (json.loads(get_body(release)) for release in (before, after))
         assert (new["epoch"], new["release"]) == (after.epoch, 3)
         assert new["epoch"] > old["epoch"] > 1_000_000
         assert (new["contracts"], new["content_hash"]) == (old["contracts"], old["content_hash"])
     assert Event.objects.filter(kind="release.restored").count() == 2 * len(first)
 
 
-def test_the_command_after_a_restore_names_who_releases(approved: Integration, zoe: Person, ann: Person) -> None:
-    told = StringIO()
-    call_command("raise_epoch", by="zoe", stdout=told)
-    assert told.getvalue().startswith("3 releases made again")
-    for nobody, said in (("ann", "Only approvers"), ("unknown", "No active user is called unknown")):
-        with pytest.raises(CommandError, match=said):
-            call_command("raise_epoch", by=nobody)
+def test_raise_epoch_command_needs_an_active_approver(approved: Integration, zoe: Person, ann: Person) -> None:
+    output = StringIO()
+    call_command("raise_epoch", by="zoe", stdout=output)
+    assert output.getvalue().startswith("3 releases made again")
+    for username, message in (("ann", "Only approvers"), ("unknown", "No active user is called unknown")):
+        with pytest.raises(CommandError, match=message):
+            call_command("raise_epoch", by=username)
 
 
-def served() -> set[tuple[str, str, str]]:
+def list_served() -> set[tuple[str, str, str]]:
     rows = Integration.objects.with_served().get().served
-    return {(each["environment"], each["version"], each["kind"]) for each in rows}
+    return {(row["environment"], row["version"], row["kind"]) for row in rows}
 
 
-def test_rolling_back_is_told_and_shown(approved: Integration, ann: Person, zoe: Person, sign: landscape.Signs) -> None:
+def test_rollback_is_shown_and_notifies_the_teams(
+    approved: Integration, ann: Person, zoe: Person, sign: landscape.Signs
+) -> None:
     draft = revisions.start_draft(approved, by=ann)
     draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x"))
-    assert served() == {("Production", "1.1", "approval"), ("Staging", "1.1", "approval"), ("Local", "1.1", "approval")}
+    assert list_served() == {
+        ("Production", "1.1", "approval"),
+        ("Staging", "1.1", "approval"),
+        ("Local", "1.1", "approval"),
+    }
     first = Release.objects.filter(environment__slug="production").earliest("number")
     releases.roll_back(first, by=zoe, reason="Too slow")
-    assert ("Production", "1.0", "rolled_back") in served()
-    told = Notice.objects.filter(kind="release.rolled_back").values_list("person__username", flat=True)
-    assert set(told) == {"ann", "cora", "paul", "ivy"}
+    assert ("Production", "1.0", "rolled_back") in list_served()
+    notified = Notice.objects.filter(kind="release.rolled_back").values_list("person__username", flat=True)
+    assert set(notified) == {"ann", "cora", "paul", "ivy"}

@@ -13,7 +13,7 @@ from registry.models import Event, IndexedParty, Instance, Integration, Notice, 
 from registry.services.accounts import tokens
 from registry.services.live import board, overrides, rollouts
 from registry.services.live.instances import IntegrationReport, Refusal
-from tests.api.conftest import with_token
+from tests.api.conftest import make_token_client
 from tests.console.browsing import browse, text
 from tests.fleet import SLUG, Fleet
 from tests.registry.services.live import test_safeguard
@@ -29,54 +29,56 @@ def fleet(just_now: None, approved: Integration, ann: Person, zoe: Person, sign:
     return Fleet(zoe)
 
 
-def watched(rollout: Rollout, *, is_due: bool = False) -> str:
+def watch_rollout(rollout: Rollout, *, is_due: bool = False) -> str:
     rollouts.watch(at=rollout.due_at if is_due else None)
     rollout.refresh_from_db()
     return rollout.state
 
 
 def test_a_healthy_version_reaches_some_instances_and_then_all(fleet: Fleet) -> None:
-    before = fleet.served()
+    before = fleet.read_served_settings()
     rollout = fleet.start(percent=50)
-    served = fleet.served()
+    served = fleet.read_served_settings()
     assert {name for name in served if served[name] != before.get(name)} == {"release", "published_at", "rollout"}
     assert served["rollout"].keys() == shapes.LiveRollout.model_fields.keys()
     assert served["rollout"]["contracts"]["payments-api"]["timeouts"]["total_ms"] == 9_000
     assert board.list_environment_statuses(fleet.integration)[-1].uptake.counts == {"on": 4}
     fleet.call(at=rollout.due_at, failures=1)
-    assert (watched(rollout), rollout.new, rollout.old) == ("running", Calls(200, 2), Calls(200, 0))
-    assert watched(rollout, is_due=True) == "completed"
-    assert (fleet.served()["revision"], "rollout" in fleet.served()) == ("1.1", False)
+    assert (watch_rollout(rollout), rollout.new, rollout.old) == ("running", Calls(200, 2), Calls(200, 0))
+    assert watch_rollout(rollout, is_due=True) == "completed"
+    assert (fleet.read_served_settings()["revision"], "rollout" in fleet.read_served_settings()) == ("1.1", False)
     last, first = Event.objects.order_by("-id")[:2]
     assert (first.kind, first.actor, last.kind, last.actor) == ("rollout.started", fleet.by, "release.published", None)
 
 
-def test_each_kind_of_trouble_rolls_it_back(fleet: Fleet, oncall: Person) -> None:
+def test_each_kind_of_trouble_rolls_the_rollout_back(fleet: Fleet, oncall: Person) -> None:
     troubles: list[tuple[str, Any]] = [
         ("30 of 100", lambda: fleet.call(failures=30)),
         ("50 of 150", lambda: fleet.call(rejected=50)),
         (
             "too low",
-            lambda: fleet.report("other", IntegrationReport(refused=Refusal(fleet.served()["release"], "too low"))),
+            lambda: fleet.report(
+                "other", IntegrationReport(refused=Refusal(fleet.read_served_settings()["release"], "too low"))
+            ),
         ),
         ("IntegrationErrorRate", lambda: test_safeguard.report(oncall, minutes=0)),
         (fleet.by.name, fleet.by.groups.clear),
     ]
     for reason, cause in troubles:
         rollout = fleet.start()
-        assert watched(rollout) == "running"
+        assert watch_rollout(rollout) == "running"
         cause()
-        assert watched(rollout) == "rolled_back" and reason in rollout.end_note
-        assert (fleet.served()["revision"], "rollout" in fleet.served()) == ("1.0", False)
+        assert watch_rollout(rollout) == "rolled_back" and reason in rollout.end_note
+        assert (fleet.read_served_settings()["revision"], "rollout" in fleet.read_served_settings()) == ("1.0", False)
         fleet.call()
     assert Notice.objects.filter(kind="release.rolled_back", person=fleet.by).count() == len(troubles)
 
 
-def test_an_outage_that_began_earlier_does_not_roll_it_back(fleet: Fleet, oncall: Person) -> None:
+def test_earlier_outage_does_not_roll_the_rollout_back(fleet: Fleet, oncall: Person) -> None:
     test_safeguard.report(oncall, minutes=-10)
     rollout = fleet.start()
     test_safeguard.report(oncall, minutes=0)
-    assert watched(rollout) == "running"
+    assert watch_rollout(rollout) == "running"
 
 
 def test_the_timeline_names_the_version_that_is_rolled_out(fleet: Fleet) -> None:
@@ -84,19 +86,19 @@ def test_the_timeline_names_the_version_that_is_rolled_out(fleet: Fleet) -> None
     assert "Rollout started: 1.1" in text(browse(fleet.by).get(reverse("monitoring", args=[fleet.integration.slug])))
 
 
-def test_it_is_rolled_back_if_its_instances_fell_silent(fleet: Fleet) -> None:
+def test_rollout_is_rolled_back_if_its_instances_stop_reporting(fleet: Fleet) -> None:
     rollout = fleet.start()
     fleet.call()
-    assert watched(rollout, is_due=True) == "rolled_back"
+    assert watch_rollout(rollout, is_due=True) == "rolled_back"
 
 
-def test_another_release_replaces_it(fleet: Fleet, oncall: Person) -> None:
+def test_another_release_replaces_a_rollout(fleet: Fleet, oncall: Person) -> None:
     first = fleet.start()
     with pytest.raises(Conflict, match="is running"):
         fleet.start()
     emergency: dict[str, Any] = {"patch": PATCH, "reason": "Slow", "minutes": 5, "by": oncall}
     override = overrides.begin(fleet.integration, fleet.environment, **emergency)
-    assert "rollout" not in fleet.served()
+    assert "rollout" not in fleet.read_served_settings()
     with pytest.raises(Conflict, match="ended"):
         rollouts.complete(first, by=fleet.by)
     with pytest.raises(Conflict, match="override"):
@@ -105,20 +107,20 @@ def test_another_release_replaces_it(fleet: Fleet, oncall: Person) -> None:
     fleet.call()
     second = fleet.start()
     overrides.begin(fleet.integration, fleet.environment, **emergency)
-    assert (watched(first), watched(second, is_due=True)) == ("replaced", "replaced")
+    assert (watch_rollout(first), watch_rollout(second, is_due=True)) == ("replaced", "replaced")
 
 
 def test_only_instances_that_make_calls_and_support_rollouts_are_chosen(fleet: Fleet) -> None:
     Instance.objects.update(follows_rollouts=False)
-    fleet.report("idle", IntegrationReport(fleet.served()["release"]))
+    fleet.report("idle", IntegrationReport(fleet.read_served_settings()["release"]))
     with pytest.raises(Conflict, match="two instances"):
         fleet.start()
     Instance.objects.filter(name="orders-2").update(follows_rollouts=True)
     assert fleet.start(percent=50).total_instances == 4
-    assert fleet.served()["rollout"]["instances"] == [hash_instance_name("orders-2")]
+    assert fleet.read_served_settings()["rollout"]["instances"] == [hash_instance_name("orders-2")]
 
 
-def test_a_system_that_the_version_removes_must_not_receive_it(fleet: Fleet) -> None:
+def test_rollout_is_refused_if_the_version_removes_a_system(fleet: Fleet) -> None:
     IndexedParty.objects.filter(revision=fleet.new, system_slug="payment-service").delete()
     with pytest.raises(Conflict, match="removes a system"):
         fleet.start()
@@ -128,21 +130,25 @@ def test_clients_of_other_protocols_only_see_the_previous_version(fleet: Fleet, 
     fleet.start()
     system = System.objects.get(slug="order-service")
     _, token = tokens.issue_service(name="spring", system=system, environment=fleet.environment, by=ada)
-    properties = with_token(token).get(f"/spring/{SLUG}/production").json()["propertySources"][0]["source"]
+    properties = make_token_client(token).get(f"/spring/{SLUG}/production").json()["propertySources"][0]["source"]
     assert [value for name, value in properties.items() if name.endswith(".revision")] == ["1.0"]
 
 
-def test_in_the_api(fleet: Fleet, oncall: Person, ann: Person, django_assert_num_queries: Any) -> None:
+def test_rollouts_are_managed_through_the_api(
+    fleet: Fleet, oncall: Person, ann: Person, django_assert_num_queries: Any
+) -> None:
     approver, on_call, architect = (
-        with_token(
-            tokens.issue_personal(name="ci", person=each, by=each, expires_at=fleet.started_at + timedelta(days=1))[1]
+        make_token_client(
+            tokens.issue_personal(name="ci", person=person, by=person, expires_at=fleet.started_at + timedelta(days=1))[
+                1
+            ]
         )
-        for each in (fleet.by, oncall, ann)
+        for person in (fleet.by, oncall, ann)
     )
     url, body = reverse("api-rollouts", args=[SLUG]), {"environment": "production", "revision": "1.1"}
 
-    def post(client: Any, path: str, sent: Any) -> Any:
-        return client.post(url + path, sent, content_type="application/json")
+    def post(client: Any, path: str, payload: Any) -> Any:
+        return client.post(url + path, payload, content_type="application/json")
 
     assert post(on_call, "", body).status_code == 403
     for name, value in (("percent", 51), ("minutes", 1), ("revision", "7.0")):
@@ -150,10 +156,10 @@ def test_in_the_api(fleet: Fleet, oncall: Person, ann: Person, django_assert_num
     assert post(approver, "", body | {"revision": "1.0"}).status_code == 409
     key = post(approver, "", body).json()["id"]
     with django_assert_num_queries(3):
-        [listed] = approver.get(url).json()["items"]
+        [entry] = approver.get(url).json()["items"]
     with django_assert_num_queries(2):
-        assert approver.get(f"{url}/{key}").json() == listed
-    assert listed["previous"] == {"revision": "1.0", "instances": 3, "calls": 0, "errors": 0}
+        assert approver.get(f"{url}/{key}").json() == entry
+    assert entry["previous"] == {"revision": "1.0", "instances": 3, "calls": 0, "errors": 0}
     assert post(on_call, f"/{key}/complete", {}).status_code == 403
     assert post(architect, f"/{key}/roll-back", {}).status_code == 403
     with django_assert_num_queries(22):
@@ -165,7 +171,7 @@ def test_in_the_api(fleet: Fleet, oncall: Person, ann: Person, django_assert_num
         assert post(approver, f"/{key}/complete", {}).json()["state"] == "completed"
 
 
-def test_in_the_console(fleet: Fleet, mallory: Person, django_assert_num_queries: Any) -> None:
+def test_rollouts_are_managed_in_the_console(fleet: Fleet, mallory: Person, django_assert_num_queries: Any) -> None:
     approver, release = browse(fleet.by), f"{reverse('release', args=[SLUG])}?environment=production"
     form = {"when": "gradually", "percent": "10", "minutes": "5", "tolerance_percent": "0"}
     assert 'id="minutes-error"' in approver.post(release, form | {"minutes": "soon"}).content.decode()
@@ -180,5 +186,5 @@ def test_in_the_console(fleet: Fleet, mallory: Person, django_assert_num_queries
     assert browse(mallory).post(page, {"act": "roll-back"}).status_code == 403
     assert "3.0%" in text(approver.get(page, headers={"HX-Target": "progress"}))
     approver.post(page, {"act": "complete"})
-    assert fleet.served()["revision"] == "1.1"
+    assert fleet.read_served_settings()["revision"] == "1.1"
     assert approver.get(page, headers={"HX-Target": "progress"})["HX-Refresh"] == "true"

@@ -32,7 +32,9 @@ def design_document(agreed: bool) -> dict[str, Any]:
     latency = {"name": "integration_latency_p99_ms", "condition": "above", "threshold": "900", "lasting": "PT5M"}
     latency |= {"type": "histogram", "unit": "ms", "severity": "critical"}
     route = {"condition": "Latency", "channel": "pagerduty", "target": "on-call", "escalation": "At once"}
-    return landscape.document(monitoring={"roll_back_on_alert": agreed, "metrics": [latency], "alert_routes": [route]})
+    return landscape.build_document(
+        monitoring={"roll_back_on_alert": agreed, "metrics": [latency], "alert_routes": [route]}
+    )
 
 
 @shared_fixture
@@ -41,14 +43,14 @@ def second(just_now: None, approved: Integration, ann: Person, sign: landscape.S
     draft = revisions.start_draft(approved, by=ann)
     draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x"))
-    assert served() == "1.1"
+    assert get_served_version() == "1.1"
     return approved
 
 
-def served() -> str:
-    found = releases.get_in_force(Integration.objects.get(), Environment.objects.get(slug="production"))
-    assert found is not None
-    return found.revision.version
+def get_served_version() -> str:
+    release = releases.get_in_force(Integration.objects.get(), Environment.objects.get(slug="production"))
+    assert release is not None
+    return release.revision.version
 
 
 def report(
@@ -60,7 +62,7 @@ def report(
     name: str = "IntegrationErrorRate",
 ) -> None:
     started_at = timezone.now() + timedelta(minutes=minutes)
-    found = AlertReport(
+    alert = AlertReport(
         integration="orders-to-payments",
         environment=environment,
         fingerprint=f"f{minutes}",
@@ -70,21 +72,21 @@ def report(
         started_at=started_at,
         ended_at=None,
     )
-    alerts.receive([found], by=by)
+    alerts.receive([alert], by=by)
 
 
 @AGREED
 def test_a_critical_alert_rolls_back_once(second: Integration, oncall: Person, zoe: Person) -> None:
     report(oncall)
-    assert served() == "1.0"
+    assert get_served_version() == "1.0"
     report(oncall, minutes=5)
-    assert served() == "1.0"
-    made = Release.objects.filter(kind="rolled_back").get()
-    assert (made.environment.slug, made.released_by) == ("production", zoe)
+    assert get_served_version() == "1.0"
+    rollback = Release.objects.filter(kind="rolled_back").get()
+    assert (rollback.environment.slug, rollback.released_by) == ("production", zoe)
     event = Event.objects.filter(kind="release.rolled_back").get()
     assert (event.actor, event.details["alert"]) == (None, "IntegrationErrorRate")
-    told = Notice.objects.filter(kind="release.rolled_back").values_list("person__username", flat=True)
-    assert "zoe" in told, "who released it did not roll it back"
+    notified = Notice.objects.filter(kind="release.rolled_back").values_list("person__username", flat=True)
+    assert "zoe" in notified, "who released it did not roll it back"
 
 
 @AGREED
@@ -95,25 +97,25 @@ def test_a_critical_alert_rolls_back_once(second: Integration, oncall: Person, z
 )
 def test_other_alerts_roll_nothing_back(second: Integration, oncall: Person, alert: dict[str, Any]) -> None:
     report(oncall, **alert)
-    assert served() == "1.1"
+    assert get_served_version() == "1.1"
 
 
 @AGREED
-def test_a_first_version_has_nothing_to_return_to(approved: Integration, oncall: Person) -> None:
+def test_first_version_is_not_rolled_back(approved: Integration, oncall: Person) -> None:
     report(oncall)
-    assert served() == "1.0"
+    assert get_served_version() == "1.0"
 
 
 def test_without_agreement_the_page_offers_to_roll_back(
     second: Integration, oncall: Person, zoe: Person, mallory: Person
 ) -> None:
     report(oncall)
-    assert served() == "1.1"
+    assert get_served_version() == "1.1"
     page = reverse("live", args=[second.slug])
     link = f"{reverse('roll-back', args=[second.slug])}?environment=production&amp;to=1"
-    shown = browse(zoe).get(page)
-    assert link in shown.content.decode()
-    assert "release 2 (1.1)" in text(shown)
+    response = browse(zoe).get(page)
+    assert link in response.content.decode()
+    assert "release 2 (1.1)" in text(response)
     assert link not in browse(mallory).get(page).content.decode()
 
 
@@ -137,16 +139,16 @@ def test_a_release_during_an_outage_is_not_rolled_back(
     if ended_minutes_ago:
         Alert.objects.update(ended_at=timezone.now() - timedelta(minutes=ended_minutes_ago))
     report(oncall)
-    assert served() == expected
+    assert get_served_version() == expected
 
 
 @AGREED
 @pytest.mark.parametrize(("minutes", "expected"), [(2, "1.1"), (6, "1.0")])
-def test_the_time_that_an_alert_waited_counts_as_trouble(
+def test_alert_waiting_period_counts_as_earlier_trouble(
     second: Integration, oncall: Person, minutes: int, expected: str
 ) -> None:
     report(oncall, minutes=minutes, name="IntegrationLatency")
-    assert served() == expected
+    assert get_served_version() == expected
 
 
 @AGREED
@@ -160,7 +162,7 @@ def test_calls_that_failed_before_any_alert_count_as_trouble(
         integration=second, environment=release.environment, contract="api", minute=minute, calls=100, failures=failures
     )
     report(oncall)
-    assert served() == expected
+    assert get_served_version() == expected
 
 
 @AGREED
@@ -170,7 +172,7 @@ def test_an_alert_that_arrives_after_the_30_minutes_rolls_nothing_back(
     later = timezone.now() + timedelta(minutes=31)
     monkeypatch.setattr(timezone, "now", lambda: later)
     report(oncall, minutes=-27)
-    assert served() == "1.1"
+    assert get_served_version() == "1.1"
 
 
 @AGREED

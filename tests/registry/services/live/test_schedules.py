@@ -27,7 +27,7 @@ def place(approved: Integration, ada: Person) -> dict[str, Environment]:
     catalogs.save_environment(
         slug="production", name="Production", position=2, is_production=True, promoted_from=staging, by=ada
     )
-    return {each.slug: each for each in Environment.objects.select_related("promoted_from")}
+    return {environment.slug: environment for environment in Environment.objects.select_related("promoted_from")}
 
 
 @pytest.fixture
@@ -37,13 +37,13 @@ def second(approved: Integration, place: dict[str, Environment], ann: Person, si
     return Revision.objects.get(integration=approved, major=1, minor=1)
 
 
-def served(environment: Environment) -> str:
+def get_served_version(environment: Environment) -> str:
     newest = Release.objects.filter(environment=environment).select_related("revision").order_by("-number").first()
     return newest.revision.version if newest else ""
 
 
 def test_an_approval_releases_only_where_approval_is_enough(second: Revision, place: dict[str, Environment]) -> None:
-    assert {slug: served(each) for slug, each in place.items()} == {
+    assert {slug: get_served_version(environment) for slug, environment in place.items()} == {
         "local": "1.1",
         "staging": "1.1",
         "production": "1.0",
@@ -52,7 +52,7 @@ def test_an_approval_releases_only_where_approval_is_enough(second: Revision, pl
     assert approval.details["releases"] == {"local": 2, "staging": 2}
 
 
-def test_promoting_serves_what_the_environment_before_serves(
+def test_promotion_serves_the_previous_environments_version(
     second: Revision, place: dict[str, Environment], zoe: Person, ann: Person, approved: Integration
 ) -> None:
     with pytest.raises(NotAllowed):
@@ -67,7 +67,7 @@ def test_promoting_serves_what_the_environment_before_serves(
         releases.promote(approved, place["staging"], by=zoe)
 
 
-def test_what_was_never_served_before_it_is_not_published_past_the_policy(
+def test_publishing_cannot_bypass_the_promotion_policy(
     approved: Integration, place: dict[str, Environment], ann: Person, ada: Person, zoe: Person, sign: Any
 ) -> None:
     later = catalogs.save_environment(slug="later", name="Later", promoted_from=place["production"], by=ada)
@@ -107,49 +107,51 @@ def test_rolling_back_is_a_new_release_with_a_reason(
         releases.roll_back(first, by=zoe, reason="Again")
 
 
-def test_a_scheduled_release_is_made_when_its_time_has_come(
-    second: Revision, place: dict[str, Environment], zoe: Person
-) -> None:
+def test_scheduled_release_is_made_when_due(second: Revision, place: dict[str, Environment], zoe: Person) -> None:
     due_at = timezone.now() + SOON
-    made = schedules.schedule(second, place["production"], due_at=due_at, by=zoe, reason="After the sale")
+    scheduled = schedules.schedule(second, place["production"], due_at=due_at, by=zoe, reason="After the sale")
     assert schedules.release_due(at=due_at - timedelta(seconds=1)) == 0
-    assert served(place["production"]) == "1.0"
+    assert get_served_version(place["production"]) == "1.0"
     assert schedules.release_due(at=due_at) == 1
     assert schedules.release_due(at=due_at) == 0
-    made.refresh_from_db()
-    assert made.state == "released"
-    assert made.release is not None
-    assert (made.release.kind, made.release.released_by, made.release.reason) == ("scheduled", zoe, "After the sale")
-    assert served(place["production"]) == "1.1"
+    scheduled.refresh_from_db()
+    assert scheduled.state == "released"
+    assert scheduled.release is not None
+    assert (scheduled.release.kind, scheduled.release.released_by, scheduled.release.reason) == (
+        "scheduled",
+        zoe,
+        "After the sale",
+    )
+    assert get_served_version(place["production"]) == "1.1"
     event = Event.objects.filter(kind="release.published").latest("id")
     assert (event.actor, event.details["scheduled_by"]) == (None, "zoe")
 
 
-def test_it_can_be_called_off_until_then(
+def test_scheduled_release_can_be_cancelled(
     second: Revision, place: dict[str, Environment], zoe: Person, ann: Person
 ) -> None:
     due_at = timezone.now() + SOON
-    made = schedules.schedule(second, place["production"], due_at=due_at, by=zoe)
+    scheduled = schedules.schedule(second, place["production"], due_at=due_at, by=zoe)
     with pytest.raises(Conflict, match=r"1\.1 is scheduled for Production"):
         schedules.schedule(second, place["production"], due_at=due_at, by=zoe)
     with pytest.raises(NotAllowed):
-        schedules.cancel(made, by=ann)
-    schedules.cancel(made, by=zoe, note="Not this week")
+        schedules.cancel(scheduled, by=ann)
+    schedules.cancel(scheduled, by=zoe, note="Not this week")
     assert schedules.release_due(at=due_at) == 0
     with pytest.raises(Conflict, match="cancelled already"):
-        schedules.cancel(made, by=zoe)
+        schedules.cancel(scheduled, by=zoe)
     schedules.schedule(second, place["production"], due_at=due_at, by=zoe)
 
 
-@pytest.mark.parametrize("away", [timedelta(0), -SOON, timedelta(days=93)])
-def test_a_moment_that_is_past_or_far_is_refused(
-    second: Revision, place: dict[str, Environment], zoe: Person, away: timedelta
+@pytest.mark.parametrize("offset", [timedelta(0), -SOON, timedelta(days=93)])
+def test_past_or_distant_due_time_is_refused(
+    second: Revision, place: dict[str, Environment], zoe: Person, offset: timedelta
 ) -> None:
     with pytest.raises(Invalid, match="due_at"):
-        schedules.schedule(second, place["production"], due_at=timezone.now() + away, by=zoe)
+        schedules.schedule(second, place["production"], due_at=timezone.now() + offset, by=zoe)
 
 
-def test_it_never_goes_back_behind_what_was_released_meanwhile(
+def test_scheduled_release_never_replaces_a_newer_version(
     approved: Integration, second: Revision, place: dict[str, Environment], ann: Person, zoe: Person, sign: Any
 ) -> None:
     releases.roll_back(Release.objects.get(environment=place["staging"], number=1), by=zoe, reason="Slow")
@@ -163,22 +165,22 @@ def test_it_never_goes_back_behind_what_was_released_meanwhile(
     assert schedules.release_due(at=due_at) == 0
     promoted.refresh_from_db()
     assert (promoted.state, promoted.outcome_note) == ("refused", "1.2 is served there since, which is newer.")
-    assert served(place["production"]) == "1.2"
+    assert get_served_version(place["production"]) == "1.2"
 
 
 @pytest.mark.parametrize("meanwhile", ["retired", "no longer an approver"])
-def test_what_is_no_longer_right_when_its_time_comes_is_refused(
+def test_scheduled_release_is_refused_if_no_longer_valid_when_due(
     approved: Integration, second: Revision, place: dict[str, Environment], ann: Person, zoe: Person, meanwhile: str
 ) -> None:
     due_at = timezone.now() + SOON
-    made = schedules.schedule(second, place["production"], due_at=due_at, by=zoe)
+    scheduled = schedules.schedule(second, place["production"], due_at=due_at, by=zoe)
     if meanwhile == "retired":
         lifecycle.retire(approved, by=ann, reason="Replaced")
     else:
         zoe.groups.clear()
     assert schedules.release_due(at=due_at) == 0
-    made.refresh_from_db()
-    assert made.state == "refused"
+    scheduled.refresh_from_db()
+    assert scheduled.state == "refused"
     assert Event.objects.filter(kind="release.schedule_refused").count() == 1
     with pytest.raises(IntegrityError, match="scheduled_ended_never_changes"), transaction.atomic():
         ScheduledRelease.objects.update(state="waiting", ended_at=None)

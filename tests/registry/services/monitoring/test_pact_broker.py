@@ -19,43 +19,43 @@ TITLE = "Pact of order-service with payment-service"
 
 @pytest.fixture
 def design_document() -> dict[str, Any]:
-    document = landscape.document(testing={"pact": {"broker_url": "https://pact.example.com/"}}, events=[])
+    document = landscape.build_document(testing={"pact": {"broker_url": "https://pact.example.com/"}}, events=[])
     [contract] = document["contracts"]
     contract["operations"][0]["responses"] = [{"status": 201}]
     return document
 
 
-def row(*, success: bool | None) -> dict[str, Any]:
+def build_matrix_row(*, success: bool | None) -> dict[str, Any]:
     verified = None if success is None else {"success": success, "verifiedAt": "2026-03-01T10:00:00+00:00"}
     return {"provider": {"name": "payment-service", "version": {"number": "4.5.6"}}, "verificationResult": verified}
 
 
-def answer(monkeypatch: pytest.MonkeyPatch, status: int, body: str) -> list[str]:
-    asked: list[str] = []
+def stub_broker(monkeypatch: pytest.MonkeyPatch, status: int, body: str) -> list[str]:
+    requests: list[str] = []
 
     def send(method: str, url: str, *_: Any, **__: Any) -> outgoing_http.Response:
-        asked.append(f"{method} {url}")
+        requests.append(f"{method} {url}")
         return outgoing_http.Response(status, body.encode())
 
     monkeypatch.setattr(outgoing_http, "send", send)
-    return asked
+    return requests
 
 
-def outcome(integration: Integration) -> str | None:
+def get_outcome(integration: Integration) -> str | None:
     assert integration.in_force is not None
-    found = scenario_results.load_last_results(to_version(integration.in_force)).get(TITLE)
-    return found.outcome if found else None
+    last_result = scenario_results.load_last_results(to_version(integration.in_force)).get(TITLE)
+    return last_result.outcome if last_result else None
 
 
 def test_only_changes_are_stored(approved: Integration, monkeypatch: pytest.MonkeyPatch) -> None:
     for success, changed, stored in ((None, 0, None), (True, 1, "passed"), (True, 0, "passed"), (False, 1, "failed")):
-        answer(monkeypatch, 200, json.dumps({"matrix": [row(success=success)]}))
+        stub_broker(monkeypatch, 200, json.dumps({"matrix": [build_matrix_row(success=success)]}))
         assert pact_broker.read_all() == changed
-        assert outcome(approved) == stored
+        assert get_outcome(approved) == stored
 
 
 def test_the_main_branches_of_both_sides_are_compared(approved: Integration, monkeypatch: pytest.MonkeyPatch) -> None:
-    requests = answer(monkeypatch, 200, json.dumps({"matrix": [row(success=True)]}))
+    requests = stub_broker(monkeypatch, 200, json.dumps({"matrix": [build_matrix_row(success=True)]}))
     pact_broker.read_all()
     assert [unquote(request) for request in requests] == [
         "GET https://pact.example.com/matrix?q[][pacticipant]=order-service&q[][latest]=true&q[][mainBranch]=true"
@@ -73,14 +73,14 @@ def test_the_main_branches_of_both_sides_are_compared(approved: Integration, mon
 def test_the_latest_versions_only_count_if_they_have_no_branch(
     approved: Integration, monkeypatch: pytest.MonkeyPatch, branch: str | None, expected: str | None, problem: str
 ) -> None:
-    latest = row(success=True) | {"consumer": {"version": {"number": "1", "branch": branch}}}
+    latest = build_matrix_row(success=True) | {"consumer": {"version": {"number": "1", "branch": branch}}}
 
     def send(method: str, url: str, *_: Any, **__: Any) -> outgoing_http.Response:
         return outgoing_http.Response(200, json.dumps({"matrix": [] if "mainBranch" in url else [latest]}).encode())
 
     monkeypatch.setattr(outgoing_http, "send", send)
     pact_broker.read_all()
-    assert (outcome(approved), pact_broker.find_problem(approved)) == (expected, problem)
+    assert (get_outcome(approved), pact_broker.find_problem(approved)) == (expected, problem)
 
 
 @pytest.mark.parametrize(
@@ -97,7 +97,7 @@ def test_the_page_shows_a_refusal_until_the_secret_is_there(
 ) -> None:
     def send(method: str, url: str, body: bytes, headers: dict[str, str], **_: Any) -> outgoing_http.Response:
         status = 200 if headers.get("Authorization") == header else 401
-        return outgoing_http.Response(status, json.dumps({"matrix": [row(success=True)]}).encode())
+        return outgoing_http.Response(status, json.dumps({"matrix": [build_matrix_row(success=True)]}).encode())
 
     def read_page() -> str:
         pact_broker.read_all()
@@ -109,7 +109,7 @@ def test_the_page_shows_a_refusal_until_the_secret_is_there(
     (tmp_path / approved.slug).mkdir()
     (tmp_path / approved.slug / "pact-broker").write_text(secret)
     assert "Pact broker" not in read_page()
-    assert outcome(approved) == "passed"
+    assert get_outcome(approved) == "passed"
 
 
 @pytest.mark.parametrize(
@@ -118,14 +118,14 @@ def test_the_page_shows_a_refusal_until_the_secret_is_there(
 def test_other_answers_change_nothing(
     approved: Integration, monkeypatch: pytest.MonkeyPatch, status: int, body: str
 ) -> None:
-    answer(monkeypatch, status, body)
+    stub_broker(monkeypatch, status, body)
     assert pact_broker.read_all() == 0
     with pytest.raises(pact_broker.PactBrokerError):
         pact_broker.read(approved)
 
 
-@pytest.mark.parametrize("design_document", [landscape.document()], ids=["no broker"])
+@pytest.mark.parametrize("design_document", [landscape.build_document()], ids=["no broker"])
 def test_records_without_a_broker_are_not_read(approved: Integration, monkeypatch: pytest.MonkeyPatch) -> None:
-    asked = answer(monkeypatch, 200, '{"matrix": []}')
+    requests = stub_broker(monkeypatch, 200, '{"matrix": []}')
     assert pact_broker.read_all() == 0
-    assert asked == []
+    assert requests == []

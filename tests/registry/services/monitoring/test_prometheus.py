@@ -14,19 +14,19 @@ from tests.console.browsing import browse, text
 from tests.registry.dead_letters.brokers.servers import find_free_port
 
 
-def answer(monkeypatch: pytest.MonkeyPatch, status: int, body: str) -> list[dict[str, Any]]:
+def stub_prometheus(monkeypatch: pytest.MonkeyPatch, status: int, body: str) -> list[dict[str, Any]]:
     """Let Prometheus respond like this, and return the requests."""
-    asked: list[dict[str, Any]] = []
+    requests: list[dict[str, Any]] = []
 
-    def request(method: str, url: str, **sent: Any) -> httpcore.Response:
-        asked.append(sent)
+    def request(method: str, url: str, **kwargs: Any) -> httpcore.Response:
+        requests.append(kwargs)
         response = httpcore.Response(status, content=body.encode())
         response.read()
         return response
 
     monkeypatch.setattr(httpcore, "request", request)
     cache.clear()
-    return asked
+    return requests
 
 
 @pytest.mark.parametrize(
@@ -34,26 +34,26 @@ def answer(monkeypatch: pytest.MonkeyPatch, status: int, body: str) -> list[dict
     [(503, ""), (200, "<html>Sign in</html>"), (200, '{"data": []}'), (200, '{"data": {"result": [{"value": 1}]}}')],
     ids=["status", "sign-in page", "list", "no metric"],
 )
-def test_anything_but_values_is_no_answer(
+def test_malformed_response_raises_no_answer(
     settings: Any, monkeypatch: pytest.MonkeyPatch, status: int, body: str
 ) -> None:
     settings.PROMETHEUS_URL = "http://prometheus.example.com"
-    answer(monkeypatch, status, body)
+    stub_prometheus(monkeypatch, status, body)
     with pytest.raises(prometheus.PrometheusError):
         prometheus.fetch_current_values("orders", ["orders_lag"])
 
 
-def test_only_names_of_metrics_are_sent_and_the_answer_is_kept(settings: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_only_metric_names_are_sent_and_responses_are_cached(settings: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     settings.PROMETHEUS_URL, settings.PROMETHEUS_TOKEN = "http://prometheus.example.com/", "secret"
     value = '{"metric": {"__name__": "orders_lag", "environment": "production"}, "value": [1, "%s"]}'
-    asked = answer(monkeypatch, 200, f'{{"data": {{"result": [{value % 7}, {value % "NaN"}]}}}}')
+    requests = stub_prometheus(monkeypatch, 200, f'{{"data": {{"result": [{value % 7}, {value % "NaN"}]}}}}')
     for _ in range(2):
         assert prometheus.fetch_current_values("orders", ["orders_lag", '"} or up{a="']) == {
             ("orders_lag", "production"): 7
         }
-    [sent] = asked
-    assert b"up" not in sent["content"]
-    assert sent["headers"]["Authorization"] == "Bearer secret"
+    [request] = requests
+    assert b"up" not in request["content"]
+    assert request["headers"]["Authorization"] == "Bearer secret"
     assert prometheus.fetch_current_values("orders", ["no metric"]) == {}
 
 
@@ -78,6 +78,6 @@ def test_an_invalid_address_is_named_as_the_problem(settings: Any, url: str) -> 
 
 def test_only_the_values_of_the_integration_are_requested(settings: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     settings.PROMETHEUS_URL = "http://prometheus.example.com"
-    requests = answer(monkeypatch, 200, '{"data": {"result": []}}')
+    requests = stub_prometheus(monkeypatch, 200, '{"data": {"result": []}}')
     prometheus.fetch_current_values("orders", ["lag"])
     assert '{__name__=~"lag", integration=~"orders|"}' in unquote_plus(requests[0]["content"].decode())

@@ -24,31 +24,39 @@ SCENARIOS = [
 
 @pytest.fixture
 def design_document() -> dict[str, Any]:
-    return landscape.document(testing={"scenarios": SCENARIOS})
+    return landscape.build_document(testing={"scenarios": SCENARIOS})
 
 
 def report(revision: Revision, *results: Reported, by: Any) -> None:
     scenario_results.report(revision.integration, to_version(revision), results, by=by)
 
 
-def outcomes(revision: Revision) -> dict[str, str]:
-    return {title: each.outcome for title, each in scenario_results.load_last_results(to_version(revision)).items()}
+def get_outcomes(revision: Revision) -> dict[str, str]:
+    return {
+        title: scenario_result.outcome
+        for title, scenario_result in scenario_results.load_last_results(to_version(revision)).items()
+    }
 
 
-def test_the_last_result_of_each_scenario_is_kept_with_one_event_for_a_report(
+def test_last_result_per_scenario_is_stored_with_an_event_per_report(
     draft: Revision, ann: Person, catalog: Catalog
 ) -> None:
-    assert outcomes(draft) == {}
+    assert get_outcomes(draft) == {}
     report(draft, Reported(PAID, "passed"), Reported(FAILS, "failed", " It\nstayed closed ", "https://ci/7#L1"), by=ann)
-    kept = scenario_results.load_last_results(to_version(draft))[FAILS]
-    assert (kept.detail, kept.url, kept.person, kept.system) == ("It stayed closed", "https://ci/7#L1", ann, None)
+    stored = scenario_results.load_last_results(to_version(draft))[FAILS]
+    assert (stored.detail, stored.url, stored.person, stored.system) == (
+        "It stayed closed",
+        "https://ci/7#L1",
+        ann,
+        None,
+    )
     event = Event.objects.filter(kind="scenario.reported").get()
     assert (event.chain, event.details["version"]) == ("orders-to-payments", "0.1")
     assert event.details["results"] == {PAID: "passed", FAILS: "failed"}
     report(draft, Reported(FAILS, "passed"), by=catalog.systems["order-service"])
-    assert outcomes(draft) == {PAID: "passed", FAILS: "passed"}
-    kept = scenario_results.load_last_results(to_version(draft))[FAILS]
-    assert (kept.detail, kept.url, kept.person, kept.system) == ("", "", None, catalog.systems["order-service"])
+    assert get_outcomes(draft) == {PAID: "passed", FAILS: "passed"}
+    stored = scenario_results.load_last_results(to_version(draft))[FAILS]
+    assert (stored.detail, stored.url, stored.person, stored.system) == ("", "", None, catalog.systems["order-service"])
     event = Event.objects.filter(kind="scenario.reported").latest("id")
     assert (event.actor, event.actor_name) == (None, "Order Service")
 
@@ -70,14 +78,14 @@ def test_the_last_result_of_each_scenario_is_kept_with_one_event_for_a_report(
 def test_an_invalid_result_is_named_and_none_is_stored(
     draft: Revision, ann: Person, result: Reported, path: str, message: str
 ) -> None:
-    with pytest.raises(Invalid) as refused:
+    with pytest.raises(Invalid) as raised:
         report(draft, Reported(PAID, "passed"), result, by=ann)
-    assert [each.path for each in refused.value.problems] == [path]
-    assert message in refused.value.problems[0].message
+    assert [problem.path for problem in raised.value.problems] == [path]
+    assert message in raised.value.problems[0].message
     assert not ScenarioResult.objects.exists()
 
 
-def test_only_who_may_comment_and_the_parties_report(
+def test_only_commenters_and_party_systems_can_report(
     draft: Revision, mallory: Person, mia: Person, ada: Person, catalog: Catalog
 ) -> None:
     newsletter = catalogs.save_system(slug="newsletter", name="Newsletter", by=ada)
@@ -92,12 +100,12 @@ def test_results_survive_the_approval_and_stay_with_their_version(approved: Inte
     assert approved.in_force
     report(approved.in_force, Reported(PAID, "passed"), by=ann)
     draft = revisions.start_draft(approved, by=ann)
-    assert outcomes(draft) == {}
+    assert get_outcomes(draft) == {}
     report(draft, Reported(PAID, "failed"), by=ann)
-    assert (outcomes(draft), outcomes(approved.in_force)) == ({PAID: "failed"}, {PAID: "passed"})
+    assert (get_outcomes(draft), get_outcomes(approved.in_force)) == ({PAID: "failed"}, {PAID: "passed"})
 
 
-def test_a_result_for_a_reviewed_text_also_counts_once_it_is_approved(
+def test_result_for_a_reviewed_text_counts_after_approval(
     review: Review, draft: Revision, ann: Person, sign: landscape.Signs
 ) -> None:
     report(draft, Reported(PAID, "passed"), by=ann)
@@ -112,7 +120,7 @@ def test_an_edited_draft_is_not_checked(draft: Revision, ann: Person) -> None:
     report(draft, Reported(PAID, "passed"), by=ann)
     document = draft.document | {"overview": draft.document["overview"] | {"purpose": "Another one."}}
     edited = revisions.save(draft, document, by=ann, if_match=draft.etag)
-    assert outcomes(edited) == {}
+    assert get_outcomes(edited) == {}
 
 
 def test_old_results_are_deleted(draft: Revision, ann: Person) -> None:
@@ -120,4 +128,4 @@ def test_old_results_are_deleted(draft: Revision, ann: Person) -> None:
     now = timezone.now()
     assert scenario_results.prune(at=now + timedelta(days=89)) == 0
     assert scenario_results.prune(at=now + timedelta(days=91)) == 1
-    assert outcomes(draft) == {}
+    assert get_outcomes(draft) == {}

@@ -14,14 +14,16 @@ from tests.landscape import Catalog
 FAST, SLOW = LATENCY_BUCKETS_MS.index(100), LATENCY_BUCKETS_MS.index(1_000)
 
 
-def latency(fast: int, slow: int) -> list[int]:
+def build_latency(fast: int, slow: int) -> list[int]:
     """Return counts for calls that take up to 100 ms and up to 1,000 ms, and the sum of all durations."""
     counts = [0] * (len(LATENCY_BUCKETS_MS) + 1)
     counts[FAST], counts[SLOW] = fast, slow
     return [*counts, 75 * fast + 750 * slow]
 
 
-def grow(integration: Integration, catalog: Catalog, at: datetime, *, calls: int, failures: int, slow: int) -> None:
+def record_traffic(
+    integration: Integration, catalog: Catalog, at: datetime, *, calls: int, failures: int, slow: int
+) -> None:
     TrafficTotal.objects.update_or_create(
         integration=integration,
         environment=catalog.environments["production"],
@@ -30,41 +32,41 @@ def grow(integration: Integration, catalog: Catalog, at: datetime, *, calls: int
             "calls": calls,
             "failures": failures,
             "rejected": 0,
-            "latency": latency(calls - slow, slow),
+            "latency": build_latency(calls - slow, slow),
         },
     )
     service_levels.take_snapshot(at=at)
 
 
-def test_the_budget_is_that_of_a_month_and_latency_that_of_the_last_hour(
-    approved: Integration, catalog: Catalog
-) -> None:
+def test_error_budget_covers_a_month_and_latency_the_last_hour(approved: Integration, catalog: Catalog) -> None:
     assert service_levels.load_by_environment(approved) == {}
     now = timezone.now()
-    grow(approved, catalog, now - timedelta(days=30, hours=2), calls=1_000, failures=900, slow=1_000)
-    grow(approved, catalog, now - timedelta(hours=2), calls=9_000, failures=905, slow=1_000)
-    grow(approved, catalog, now, calls=11_000, failures=910, slow=1_100)
-    found = service_levels.load_by_environment(approved)[catalog.environments["production"].pk]
-    assert (found.attempted, found.failed) == (10_000, 10)
-    assert found.budget_left(Decimal("0.005")) == 80
-    assert found.budget_left(Decimal("0.0005")) == -100
-    assert found.budget_left(None) is None
+    record_traffic(approved, catalog, now - timedelta(days=30, hours=2), calls=1_000, failures=900, slow=1_000)
+    record_traffic(approved, catalog, now - timedelta(hours=2), calls=9_000, failures=905, slow=1_000)
+    record_traffic(approved, catalog, now, calls=11_000, failures=910, slow=1_100)
+    levels = service_levels.load_by_environment(approved)[catalog.environments["production"].pk]
+    assert (levels.attempted, levels.failed) == (10_000, 10)
+    assert levels.budget_left(Decimal("0.005")) == 80
+    assert levels.budget_left(Decimal("0.0005")) == -100
+    assert levels.budget_left(None) is None
     # 1,900 of the last 2,000 calls took 50 to 100 ms, the others 500 to 1,000 ms.
-    assert (found.p50_ms, found.p99_ms) == (76, 900)
+    assert (levels.p50_ms, levels.p99_ms) == (76, 900)
 
 
 def test_hourly_snapshots_are_kept_for_two_days_and_daily_ones_for_a_month(
     approved: Integration, catalog: Catalog
 ) -> None:
     midnight = timezone.now().replace(hour=0, minute=5)
-    grow(approved, catalog, midnight - timedelta(days=40), calls=1, failures=0, slow=0)
+    record_traffic(approved, catalog, midnight - timedelta(days=40), calls=1, failures=0, slow=0)
     for hours in range(0, 24 * 5, 6):
         service_levels.take_snapshot(at=midnight - timedelta(days=5) + timedelta(hours=hours))
         service_levels.take_snapshot(at=midnight - timedelta(days=5) + timedelta(hours=hours, minutes=10))
     service_levels.take_snapshot(at=midnight)
-    kept = list(TrafficSnapshot.objects.order_by("at").values_list("at", flat=True))
-    assert [each.hour for each in kept] == [0, 0, 0, 0, 6, 12, 18, 0, 6, 12, 18, 0][-len(kept) :]
-    assert len(kept) == 12
+    snapshot_times = list(TrafficSnapshot.objects.order_by("at").values_list("at", flat=True))
+    assert [taken_at.hour for taken_at in snapshot_times] == [0, 0, 0, 0, 6, 12, 18, 0, 6, 12, 18, 0][
+        -len(snapshot_times) :
+    ]
+    assert len(snapshot_times) == 12
 
 
 @pytest.mark.parametrize(

@@ -71,14 +71,14 @@ def provider(server: Provider, settings: Any, monkeypatch: pytest.MonkeyPatch) -
 
 @pytest.fixture
 def design_document(provider: Provider) -> dict[str, Any]:
-    document = landscape.document()
+    document = landscape.build_document()
     [contract] = document["contracts"]
     schema = json.dumps({"type": "object", "properties": {"state": {"enum": ["captured", "failed"]}}})
     responses = [{"status": 200, "body_schema": schema, "body_example": '{"state": "captured"}'}]
     reads = {"name": "read", "method": "GET", "path": "/payments/{paymentId}", "responses": responses}
     production = {"environment": "production", "url": f"{provider.url}/v1"}
     contract["operations"] = [*contract["operations"], reads]
-    contract["base_urls"] = [each for each in contract["base_urls"] if each["environment"] != "production"]
+    contract["base_urls"] = [base_url for base_url in contract["base_urls"] if base_url["environment"] != "production"]
     contract["base_urls"].append(production)
     return document
 
@@ -96,23 +96,23 @@ def run_again(check: SyntheticCheck) -> SyntheticCheck:
     return check
 
 
-def state(integration: Integration) -> str:
+def get_release_check_state(integration: Integration) -> str:
     place = SyntheticCheck.objects.get().environment
     assert integration.in_force is not None
     checks = release_checks.check_release(integration, integration.in_force, place)
-    return next(each.state for each in checks if each.name == "synthetic_checks")
+    return next(release_check.state for release_check in checks if release_check.name == "synthetic_checks")
 
 
 def test_an_outage_lasts_from_the_first_failure_to_the_next_success(
     check: SyntheticCheck, approved: Integration, provider: Provider
 ) -> None:
-    assert state(approved) == "not_checked"
+    assert get_release_check_state(approved) == "not_checked"
     assert synthetic_runs.run_due() == 1
     assert synthetic_runs.run_due() == 0, "the next run is not due yet"
     check.refresh_from_db()
     assert (check.outcome, check.detail) == ("passed", "")
     assert [(method, path) for method, path, _ in provider.requests] == [("GET", "/v1/payments/pay_1")]
-    assert state(approved) == "passed"
+    assert get_release_check_state(approved) == "passed"
 
     provider.status = 503
     assert run_again(check).outcome == "failed"
@@ -121,18 +121,20 @@ def test_an_outage_lasts_from_the_first_failure_to_the_next_success(
     [outage] = SyntheticCheckOutage.objects.all()
     assert "503" in outage.detail
     assert outage.ended_at is None
-    assert state(approved) == "failed"
+    assert get_release_check_state(approved) == "failed"
 
     provider.status = 200
     run_again(check)
     assert SyntheticCheckOutage.objects.get().ended_at is not None
     hours = SyntheticCheckHour.objects.all()
-    assert (sum(each.passed for each in hours), sum(each.failed for each in hours)) == (2, 2)
-    told = Event.objects.filter(kind__startswith="check.").order_by("id").values_list("kind", flat=True)
-    assert list(told) == ["check.started", "check.failed", "check.recovered"]
+    assert (sum(hour.passed for hour in hours), sum(hour.failed for hour in hours)) == (2, 2)
+    kinds = Event.objects.filter(kind__startswith="check.").order_by("id").values_list("kind", flat=True)
+    assert list(kinds) == ["check.started", "check.failed", "check.recovered"]
     assert approved.in_force is not None
-    found = next(each for each in synthetic_checks.list_targets(approved, approved.in_force.record) if each.check)
-    assert (found.day_percent, found.month_percent) == (50, 50)
+    summary = next(
+        candidate for candidate in synthetic_checks.list_targets(approved, approved.in_force.record) if candidate.check
+    )
+    assert (summary.day_percent, summary.month_percent) == (50, 50)
 
 
 @pytest.mark.parametrize(
@@ -161,12 +163,14 @@ def test_the_credential_is_read_from_the_integrations_own_folder(
 ) -> None:
     settings.CHECK_SECRETS = str(tmp_path)
     production = catalog.environments["production"]
-    made = synthetic_checks.start(approved, production, CONTRACT, path="/payments/pay_1", secret="reader", by=ada)
-    assert "reader" in run_again(made).detail
+    secret_check = synthetic_checks.start(
+        approved, production, CONTRACT, path="/payments/pay_1", secret="reader", by=ada
+    )
+    assert "reader" in run_again(secret_check).detail
     assert provider.requests == []
     (tmp_path / approved.slug).mkdir()
     (tmp_path / approved.slug / "reader").write_text("abc\n")
-    assert run_again(made).outcome == "passed"
+    assert run_again(secret_check).outcome == "passed"
     assert provider.requests[0][2]["Authorization"] == "Bearer abc"
     for outside in ("../other/reader", "/etc/hostname", ".."):
         with pytest.raises(Invalid):
@@ -182,8 +186,8 @@ def test_internal_addresses_are_not_called(check: SyntheticCheck, provider: Prov
 
 def test_a_slow_response_fails(provider: Provider, settings: Any, tmp_path: Path) -> None:
     access = probes.Access(tuple(settings.CHECK_NETWORKS), tmp_path)
-    found = probes.run(SyntheticRequest("GET", provider.url, "", "", limit_ms=0), access)
-    assert found.problem
+    outcome = probes.run(SyntheticRequest("GET", provider.url, "", "", limit_ms=0), access)
+    assert outcome.problem
 
 
 def test_a_stopped_check_runs_no_more_and_keeps_its_results(
@@ -201,7 +205,7 @@ def test_a_stopped_check_runs_no_more_and_keeps_its_results(
     assert not SyntheticCheckOutage.objects.exists()
 
 
-def test_what_may_not_be_started_is_refused(
+def test_starting_needs_permission_a_valid_path_and_an_unretired_integration(
     approved: Integration, integration: Integration, catalog: Catalog, ada: Person, ann: Person
 ) -> None:
     production = catalog.environments["production"]
@@ -216,28 +220,30 @@ def test_what_may_not_be_started_is_refused(
         synthetic_checks.start(approved, production, CONTRACT, path="/payments/1", by=ada)
 
 
-def with_amqp() -> dict[str, Any]:
-    document = letters.document()
+def build_amqp_document() -> dict[str, Any]:
+    document = letters.build_document()
     published = {"name": "published", "protocol": "amqp", "definition": {"exchange": "orders", "routing_key": "a"}}
-    document["contracts"] = [landscape.document()["contracts"][0] | published | {"base_urls": [], "operations": []}]
+    document["contracts"] = [
+        landscape.build_document()["contracts"][0] | published | {"base_urls": [], "operations": []}
+    ]
     document["overview"]["type"] = "asynchronous"
     return document
 
 
-@pytest.mark.parametrize("design_document", [with_amqp()], ids=["AMQP"])
+@pytest.mark.parametrize("design_document", [build_amqp_document()], ids=["AMQP"])
 def test_an_amqp_contract_is_checked_at_the_broker_of_its_environment(
     approved: Integration, catalog: Catalog, ada: Person, provider: Provider, settings: Any
 ) -> None:
     production, settings.CHECK_NETWORKS = catalog.environments["production"], []
     with pytest.raises(Invalid):
         synthetic_checks.start(approved, production, "published", by=ada)
-    letters.broker(production, kind="rabbitmq", slug="main", url=provider.url.replace("http", "amqp"))
+    letters.create_broker(production, kind="rabbitmq", slug="main", url=provider.url.replace("http", "amqp"))
     assert "127.0.0.1" in run_again(synthetic_checks.start(approved, production, "published", by=ada)).detail
-    found = synthetic_checks.find(approved, "production", "published")
-    assert found and found.request and found.request.url == "broker:main"
+    summary = synthetic_checks.find(approved, "production", "published")
+    assert summary and summary.request and summary.request.url == "broker:main"
 
 
 def test_failed_checks_raise_an_alert_for_integrations_without_calls_too() -> None:
     record = DesignRecord.model_validate({"overview": {"type": "asynchronous"}})
-    found = list_alerts(Subject("orders", "Orders", "1.0", record, (), ""))
-    assert [each.name for each in found if isinstance(each, Alert)] == ["IntegrationCheckFailed"]
+    planned = list_alerts(Subject("orders", "Orders", "1.0", record, (), ""))
+    assert [entry.name for entry in planned if isinstance(entry, Alert)] == ["IntegrationCheckFailed"]

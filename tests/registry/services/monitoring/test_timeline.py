@@ -29,10 +29,10 @@ def test_releases_overrides_alerts_and_outages_are_in_order(
         synthetic_check=check, started_at=now + timedelta(hours=2), detail="Responded 500."
     )
 
-    found = timeline.list_latest(approved, environment=production)
-    assert [each.kind for each in found] == ["outage", "alert", "release", "release"]
-    assert [each.row.kind for each in found[2:]] == ["overridden", "approval"]
-    assert {each.environment for each in found} == {production}
-    assert [each.kind for each in timeline.list_latest(approved, limit=2)] == ["outage", "alert"]
+    entries = timeline.list_latest(approved, environment=production)
+    assert [entry.kind for entry in entries] == ["outage", "alert", "release", "release"]
+    assert [entry.row.kind for entry in entries[2:]] == ["overridden", "approval"]
+    assert {entry.environment for entry in entries} == {production}
+    assert [entry.kind for entry in timeline.list_latest(approved, limit=2)] == ["outage", "alert"]
     earlier = timeline.list_latest(approved, environment=production, until=timezone.now() + timedelta(minutes=1))
-    assert [each.kind for each in earlier] == ["release", "release"]
+    assert [entry.kind for entry in earlier] == ["release", "release"]

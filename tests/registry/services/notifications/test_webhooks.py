@@ -55,7 +55,7 @@ class Receiver:
 
 
 @pytest.fixture
-def made(db: None) -> states.Made:
+def made(db: None) -> states.Fixtures:
     """Disables the shared states, so that their events happen after the webhook is created."""
     return {}
 
@@ -63,10 +63,10 @@ def made(db: None) -> states.Made:
 @pytest.fixture
 def receiver(settings: Any) -> Iterator[Receiver]:
     settings.WEBHOOK_NETWORKS = [ipaddress.ip_network("127.0.0.0/8")]
-    made = Receiver()
-    yield made
-    made.server.shutdown()
-    made.server.server_close()
+    server = Receiver()
+    yield server
+    server.server.shutdown()
+    server.server.server_close()
 
 
 @pytest.fixture
@@ -76,11 +76,11 @@ def hook(receiver: Receiver, ada: Person) -> tuple[Webhook, str]:
     )
 
 
-def later(delivery: Delivery) -> None:
+def make_due(delivery: Delivery) -> None:
     Delivery.objects.filter(pk=delivery.pk).update(next_attempt_at=timezone.now() - timedelta(seconds=1))
 
 
-def test_an_act_arrives_as_a_signed_cloud_event(
+def test_event_is_delivered_as_a_signed_cloud_event(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, sign: Callable[..., None]
 ) -> None:
     sign(review, "consumer_lead")
@@ -91,15 +91,15 @@ def test_an_act_arrives_as_a_signed_cloud_event(
     ]
     headers, body = receiver.got[-1]
     event = Event.objects.filter(kind="review.signed").get()
-    told = json.loads(body)
-    assert {name: told[name] for name in ("specversion", "id", "subject", "datacontenttype")} == {
+    payload = json.loads(body)
+    assert {name: payload[name] for name in ("specversion", "id", "subject", "datacontenttype")} == {
         "specversion": "1.0",
         "id": event.hash,
         "subject": event.subject,
         "datacontenttype": "application/json",
     }
-    assert told["source"].endswith("/registry")
-    assert (told["data"]["by"], told["data"]["role"]) == ("Cora Cole", "consumer_lead")
+    assert payload["source"].endswith("/registry")
+    assert (payload["data"]["by"], payload["data"]["role"]) == ("Cora Cole", "consumer_lead")
     assert headers["content-type"] == "application/cloudevents+json; charset=utf-8"
     assert headers["webhook-id"] == event.hash
     _, secret = hook
@@ -110,18 +110,18 @@ def test_an_act_arrives_as_a_signed_cloud_event(
     assert abs(int(headers["webhook-timestamp"]) - timezone.now().timestamp()) < 60
 
 
-def test_what_nobody_asked_for_is_not_sent(hook: tuple[Webhook, str], integration: Integration) -> None:
+def test_unsubscribed_events_are_not_sent(hook: tuple[Webhook, str], integration: Integration) -> None:
     assert not Delivery.objects.exists()
 
 
-def test_an_act_that_is_rolled_back_is_not_told(hook: tuple[Webhook, str], review: Review, cora: Person) -> None:
+def test_rolled_back_event_is_not_sent(hook: tuple[Webhook, str], review: Review, cora: Person) -> None:
     before = Delivery.objects.count()
     with pytest.raises(NotAllowed):
         reviews.sign(review, role="approver", by=cora, password="cora", seen_hash=review.content_hash)
     assert Delivery.objects.count() == before
 
 
-def test_what_fails_is_tried_again_later_and_each_attempt_is_written_down(
+def test_failed_delivery_is_retried_and_attempts_are_recorded(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review
 ) -> None:
     receiver.status = 503
@@ -131,7 +131,7 @@ def test_what_fails_is_tried_again_later_and_each_attempt_is_written_down(
     assert delivery.next_attempt_at > timezone.now() + timedelta(seconds=5)
     assert deliveries.deliver() == 0
     receiver.status = 200
-    later(delivery)
+    make_due(delivery)
     assert deliveries.deliver() == 1
     delivery.refresh_from_db()
     assert (delivery.state, delivery.attempts) == ("delivered", 2)
@@ -139,7 +139,7 @@ def test_what_fails_is_tried_again_later_and_each_attempt_is_written_down(
     assert [headers["webhook-id"] for headers, _ in receiver.got] == [delivery.event_id] * 2
 
 
-def test_one_that_never_answers_is_given_up_and_sent_again_by_hand(
+def test_delivery_is_given_up_and_can_be_resent_manually(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, ada: Person, ann: Person
 ) -> None:
     receiver.status = 500
@@ -178,7 +178,7 @@ def test_an_address_that_fails_does_not_hold_up_the_others(
     assert len(receiver.got) == 2
 
 
-def test_an_address_inside_is_never_connected_to(
+def test_internal_address_is_never_contacted(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, settings: Any
 ) -> None:
     settings.WEBHOOK_NETWORKS = []
@@ -189,28 +189,28 @@ def test_an_address_inside_is_never_connected_to(
     assert receiver.got == []
 
 
-def test_the_secret_is_told_once_and_kept_sealed(hook: tuple[Webhook, str], ada: Person) -> None:
-    made, secret = hook
+def test_secret_is_returned_once_and_stored_sealed(hook: tuple[Webhook, str], ada: Person) -> None:
+    webhook, secret = hook
     assert secret.startswith("whsec_")
-    assert secret not in made.sealed_secret
-    assert deliveries.decrypt_secret(made) == secret
+    assert secret not in webhook.sealed_secret
+    assert deliveries.decrypt_secret(webhook) == secret
     changed, again = webhooks.save(
-        name="Chat", url=made.url, kinds=["review.signed"], is_active=False, by=ada, webhook=made
+        name="Chat", url=webhook.url, kinds=["review.signed"], is_active=False, by=ada, webhook=webhook
     )
     assert (again, changed.kinds, changed.is_active) == ("", ["review.signed"], False)
     assert deliveries.decrypt_secret(changed) == secret
     assert secret not in "".join(Event.objects.values_list("data", flat=True))
 
 
-def test_a_webhook_says_what_is_wrong_with_it(receiver: Receiver, ada: Person, ann: Person) -> None:
-    with pytest.raises(Invalid) as refused:
+def test_invalid_webhook_is_refused_by_field(receiver: Receiver, ada: Person, ann: Person) -> None:
+    with pytest.raises(Invalid) as raised:
         webhooks.save(name=" ", url="http://hooks.example.com/", kinds=["nonsense"], by=ada)
-    assert [each.path for each in refused.value.problems] == ["name", "url", "kinds"]
+    assert [problem.path for problem in raised.value.problems] == ["name", "url", "kinds"]
     with pytest.raises(NotAllowed):
         webhooks.save(name="Mine", url=receiver.url, kinds=["review.signed"], by=ann)
 
 
-def test_old_deliveries_are_forgotten_and_those_on_their_way_never(hook: tuple[Webhook, str], review: Review) -> None:
+def test_old_deliveries_are_pruned_unless_pending(hook: tuple[Webhook, str], review: Review) -> None:
     old = timezone.now() - timedelta(days=31)
     Delivery.objects.update(created_at=old)
     assert deliveries.prune() == 0
@@ -218,25 +218,25 @@ def test_old_deliveries_are_forgotten_and_those_on_their_way_never(hook: tuple[W
     assert deliveries.prune() == 1
 
 
-def test_a_receiver_that_is_gone_for_good_is_told_nothing_more(
+def test_status_410_deactivates_the_webhook(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, ada: Person
 ) -> None:
     receiver.status = 410
     assert deliveries.deliver() == 0
-    made = Webhook.objects.get()
-    assert (made.is_active, Delivery.objects.get().state) == (False, "given_up")
+    webhook = Webhook.objects.get()
+    assert (webhook.is_active, Delivery.objects.get().state) == (False, "given_up")
     assert Event.objects.get(kind="webhook.changed").details["after"] == {"is_active": False}
     assert Notice.objects.get(kind="webhook.gone").person == ada
 
 
 @pytest.mark.parametrize(
-    ("said", "minimum", "maximum"),
+    ("retry_after", "minimum", "maximum"),
     [("1800", 1_800, 1_800), ("Wed, 21 Oct 2099 07:28:00 GMT", 86_400, 86_400), ("soon", 10, 11), ("", 10, 11)],
 )
-def test_a_receiver_is_left_alone_as_long_as_it_asks(
-    hook: tuple[Webhook, str], receiver: Receiver, review: Review, said: str, minimum: float, maximum: float
+def test_retry_after_delays_the_next_attempt(
+    hook: tuple[Webhook, str], receiver: Receiver, review: Review, retry_after: str, minimum: float, maximum: float
 ) -> None:
-    receiver.status, receiver.retry_after = 429, said
+    receiver.status, receiver.retry_after = 429, retry_after
     before = timezone.now()
     deliveries.deliver()
     after = timezone.now()
@@ -244,17 +244,17 @@ def test_a_receiver_is_left_alone_as_long_as_it_asks(
     assert before + timedelta(seconds=minimum) <= next_at <= after + timedelta(seconds=maximum)
 
 
-def test_while_a_secret_is_replaced_both_sign(
+def test_both_secrets_sign_during_rotation(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, ada: Person, ann: Person
 ) -> None:
-    made, old = hook
-    _, new = webhooks.replace_secret(made, by=ada)
+    webhook, old = hook
+    _, new = webhooks.replace_secret(webhook, by=ada)
     assert new != old
     deliveries.deliver()
     headers, body = receiver.got[-1]
     at = datetime.fromtimestamp(int(headers["webhook-timestamp"]), UTC)
-    by_each = [deliveries.build_signed_headers(each, headers["webhook-id"], body, at) for each in (new, old)]
-    assert headers["webhook-signature"].split() == [each["Webhook-Signature"] for each in by_each]
+    expected = [deliveries.build_signed_headers(secret, headers["webhook-id"], body, at) for secret in (new, old)]
+    assert headers["webhook-signature"].split() == [signed["Webhook-Signature"] for signed in expected]
 
     Webhook.objects.update(replaced_until=timezone.now())
     webhooks.redeliver(Delivery.objects.get(), by=ada)
@@ -262,15 +262,15 @@ def test_while_a_secret_is_replaced_both_sign(
     assert len(receiver.got[-1][0]["webhook-signature"].split()) == 1
     assert not {old, new} & set("".join(Event.objects.values_list("data", flat=True)).split('"'))
     with pytest.raises(NotAllowed):
-        webhooks.replace_secret(made, by=ann)
+        webhooks.replace_secret(webhook, by=ann)
 
 
 @pytest.fixture
 def chats(receiver, ada, catalog, settings):
     settings.PUBLIC_URL = "https://registry.example.com"
     same = {"name": "Chat", "url": f"{receiver.url}?sig=s3cret", "kinds": ["revision.submitted"], "by": ada}
-    chosen = (("slack", "payments"), ("teams", "payments"), ("slack", "platform"))
-    return [webhooks.save(**same, format=name, team=catalog.teams[team])[0] for name, team in chosen]
+    targets = (("slack", "payments"), ("teams", "payments"), ("slack", "platform"))
+    return [webhooks.save(**same, format=name, team=catalog.teams[team])[0] for name, team in targets]
 
 
 def test_the_chats_of_a_party_get_a_link_to_the_review(chats, receiver, review):

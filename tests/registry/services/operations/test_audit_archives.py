@@ -48,7 +48,7 @@ def test_deleted_events_do_not_pass_as_archived(approved, as_owner, tmp_path):
     oldest = Event.objects.get(chain=approved.slug, sequence=1)
     ChainCheckpoint.objects.create(chain=oldest.chain, sequence=1, hash=oldest.hash)
     oldest.delete()
-    assert [(each.chain, each.sequence) for each in events.verify().faults] == [(approved.slug, 1)]
+    assert [(fault.chain, fault.sequence) for fault in events.verify().faults] == [(approved.slug, 1)]
     with pytest.raises(CommandError, match="verify_trail"):
         call_command("archive_events", tmp_path / "new", "--older-than=0")
 

@@ -25,7 +25,7 @@ def empty_database():
 
 
 @pytest.mark.django_db(transaction=True)
-def test_the_drill(approved, zoe, empty_database, settings, tmp_path):
+def test_backup_is_restored_into_another_database(approved, zoe, empty_database, settings, tmp_path):
     settings.PG_BIN, folder = str(find_postgres_bin()), tmp_path / "backup"
     call_command("backup", folder)
     with pytest.raises(CommandError, match="File exists"):
@@ -34,8 +34,8 @@ def test_the_drill(approved, zoe, empty_database, settings, tmp_path):
     same = {name: getattr(settings, name) for name in ("SECRET_KEY", "SIGNING_KEY", "REDIS_URL", "PG_BIN")}
     urls = {"DATABASE_URL": empty_database, "APP_DATABASE_URL": "postgresql://registry_app@/"}
     command = [sys.executable, "-m", "server", "restore", str(folder), "--by", zoe.username]
-    done = subprocess.run(command, cwd=PROJECT, env=os.environ | same | urls, capture_output=True, text=True)
-    assert done.returncode == 0, done.stderr
+    process = subprocess.run(command, cwd=PROJECT, env=os.environ | same | urls, capture_output=True, text=True)
+    assert process.returncode == 0, process.stderr
     with psycopg.connect(empty_database) as restored:
         with pytest.raises(psycopg.IntegrityError), restored.transaction():
             restored.execute("DELETE FROM registry_event")
@@ -44,18 +44,18 @@ def test_the_drill(approved, zoe, empty_database, settings, tmp_path):
     before = Release.objects.latest("pk")
     assert newest[0] == before.content_hash and newest[1] > before.epoch
 
-    def refusal() -> str:
-        with pytest.raises(CommandError) as refused:
+    def get_restore_error() -> str:
+        with pytest.raises(CommandError) as raised:
             call_command("restore", folder, "--drill")
-        return str(refused.value)
+        return str(raised.value)
 
-    assert "not empty" in refusal()
+    assert "not empty" in get_restore_error()
     settings.SECRET_KEY = "another"
-    assert "SECRET_KEY" in refusal()
+    assert "SECRET_KEY" in get_restore_error()
     os.truncate(folder / "pg-database.dump", 1_000)
-    assert "pg-database.dump" in refusal()
+    assert "pg-database.dump" in get_restore_error()
     settings.SIGNING_KEY = "ab" * 32
-    assert "SIGNING_KEY" in refusal()
+    assert "SIGNING_KEY" in get_restore_error()
 
     settings.PG_BIN = str(tmp_path)
     with pytest.raises(CommandError, match="PG_BIN"):

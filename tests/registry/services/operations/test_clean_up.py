@@ -9,7 +9,7 @@ from registry.models import Notice, SignIn
 from registry.services.operations import clean_up
 
 
-def test_each_is_kept_for_its_time(ann, settings, tmp_path):
+def test_sessions_mail_files_and_notices_expire_on_schedule(ann, settings, tmp_path):
     settings.STATE_DIR, now = tmp_path, timezone.now()
     mail = tmp_path / "mail" / "1.log"
     mail.parent.mkdir()
@@ -17,7 +17,7 @@ def test_each_is_kept_for_its_time(ann, settings, tmp_path):
     Session.objects.create(session_key="one", expire_date=now + timedelta(hours=12))
     SignIn.objects.create(person=ann, session_key="one", method="password", created_at=now - timedelta(days=1))
     Notice.objects.create(person=ann, at=now)
-    for days, left in {0: (1, 1, 1), 29: (0, 1, 1), 179: (0, 0, 1), 181: (0, 0, 0)}.items():
+    for days, remaining in {0: (1, 1, 1), 29: (0, 1, 1), 179: (0, 0, 1), 181: (0, 0, 0)}.items():
         clean_up.prune(at=now + timedelta(days=days))
-        assert (Session.objects.count(), mail.exists(), Notice.objects.count()) == left
+        assert (Session.objects.count(), mail.exists(), Notice.objects.count()) == remaining
         assert SignIn.objects.count() == Session.objects.count()

@@ -6,7 +6,9 @@ from django.db import OperationalError, connection, transaction
 
 from registry.services.operations import migration_locks
 
-HELD = "SELECT relation::regclass::text FROM pg_locks WHERE pid = pg_backend_pid() AND mode = 'AccessExclusiveLock'"
+EXCLUSIVE_LOCKS_QUERY = (
+    "SELECT relation::regclass::text FROM pg_locks WHERE pid = pg_backend_pid() AND mode = 'AccessExclusiveLock'"
+)
 
 
 @pytest.mark.django_db(transaction=True)
@@ -15,11 +17,11 @@ def test_the_next_attempt_locks_first():
     with connection.execute_wrapper(locks), connection.cursor() as cursor:
         with psycopg.connect(**connection.get_connection_params()) as request:
             request.execute("SELECT FROM registry_team")
-            with pytest.raises(OperationalError) as refused, connection.schema_editor() as editor:
+            with pytest.raises(OperationalError) as raised, connection.schema_editor() as editor:
                 editor.deferred_sql += ["LOCK registry_tag", "LOCK registry_team NOWAIT"]
-        locks.prepare_retry(refused.value)
-        assert migration_locks.is_busy(refused.value)
+        locks.prepare_retry(raised.value)
+        assert migration_locks.is_busy(raised.value)
         for expected in ([("registry_tag",), ("registry_team",)], []):
             with transaction.atomic():
-                cursor.execute(HELD)
+                cursor.execute(EXCLUSIVE_LOCKS_QUERY)
                 assert sorted(cursor.fetchall()) == expected

@@ -36,26 +36,26 @@ def _no_tries_so_far() -> None:
     cache.clear()
 
 
-def rule(by: Person, **fields: Any) -> ApprovalRule:
-    stated: dict[str, Any] = {"name": "Light", "weight": 10, "minimums": LIGHT}
-    return approvals.save_rule(by=by, **(stated | fields))
+def save_rule(by: Person, **fields: Any) -> ApprovalRule:
+    defaults: dict[str, Any] = {"name": "Light", "weight": 10, "minimums": LIGHT}
+    return approvals.save_rule(by=by, **(defaults | fields))
 
 
-def away(holder: Person, to: Person, **fields: Any) -> Delegation:
+def delegate(holder: Person, to: Person, **fields: Any) -> Delegation:
     now = timezone.now()
-    stated: dict[str, Any] = {"to": to, "starts_at": now, "ends_at": now + timedelta(days=7), "reason": "On leave"}
-    return delegations.delegate(by=holder, **(stated | fields))
+    defaults: dict[str, Any] = {"to": to, "starts_at": now, "ends_at": now + timedelta(days=7), "reason": "On leave"}
+    return delegations.delegate(by=holder, **(defaults | fields))
 
 
-def submitted(draft: Revision, by: Person, **justifications: str) -> Review:
+def submit(draft: Revision, by: Person, **justifications: str) -> Review:
     return submitting.submit(draft, by=by, if_match=draft.etag, change_note="x", justifications=justifications)
 
 
-def roles_waiting_for(person: Person) -> list[str]:
-    return [vars(each)["role"] for each in Review.objects.waiting_for(person)]
+def list_waiting_roles(person: Person) -> list[str]:
+    return [vars(review)["role"] for review in Review.objects.waiting_for(person)]
 
 
-def signs(review: Review, role: str, by: Person) -> SignOff:
+def sign_as(review: Review, role: str, by: Person) -> SignOff:
     return reviews.sign(review, role=role, by=by, password=by.username, seen_hash=review.content_hash)
 
 
@@ -70,65 +70,68 @@ def test_without_a_rule_all_five_sign(review: Review) -> None:
     }
 
 
-def test_the_heaviest_rule_that_applies_says_what_a_review_needs(draft: Revision, ann: Person, ada: Person) -> None:
-    rule(ada, name="Low", criticalities=["low"])
-    rule(ada, name="Two approvers", weight=20, types=["synchronous"], minimums=LIGHT | {"approver": 2})
-    rule(ada, name="Critical", weight=30, criticalities=["critical"], minimums=LIGHT | {"approver": 3})
-    rule(ada, name="Off", weight=40, is_active=False)
-    review = submitted(draft, ann)
+def test_heaviest_matching_rule_sets_the_requirement(draft: Revision, ann: Person, ada: Person) -> None:
+    save_rule(ada, name="Low", criticalities=["low"])
+    save_rule(ada, name="Two approvers", weight=20, types=["synchronous"], minimums=LIGHT | {"approver": 2})
+    save_rule(ada, name="Critical", weight=30, criticalities=["critical"], minimums=LIGHT | {"approver": 3})
+    save_rule(ada, name="Off", weight=40, is_active=False)
+    review = submit(draft, ann)
     assert (review.requirement["rule"], review.minimums) == (
         "Two approvers",
         {"author": 1, "platform": 1, "approver": 2},
     )
 
 
-def test_conditions_on_what_a_change_touches(ada: Person) -> None:
+def test_rule_conditions_match_the_changed_sections(ada: Person) -> None:
     touching, only = (
-        rule(ada, name="Touches", touches=["contracts", "topics"]),
-        rule(ada, name="Only", weight=11, within=["monitoring", "testing"]),
+        save_rule(ada, name="Touches", touches=["contracts", "topics"]),
+        save_rule(ada, name="Only", weight=11, within=["monitoring", "testing"]),
     )
     about = {"criticality": "low", "type": "synchronous"}
-    assert [touching.applies(**about, sections=each) for each in (["contracts", "sla"], ["sla"])] == [True, False]
-    assert [only.applies(**about, sections=each) for each in (["testing"], ["testing", "sla"])] == [True, False]
+    assert [touching.applies(**about, sections=sections) for sections in (["contracts", "sla"], ["sla"])] == [
+        True,
+        False,
+    ]
+    assert [only.applies(**about, sections=sections) for sections in (["testing"], ["testing", "sla"])] == [True, False]
 
 
-def test_a_light_rule_approves_with_fewer_and_a_changed_rule_does_not_touch_open_reviews(
+def test_light_rule_needs_fewer_signatures_and_is_frozen_per_review(
     draft: Revision, ann: Person, ivy: Person, zoe: Person, ada: Person, cora: Person
 ) -> None:
-    light = rule(ada)
-    review = submitted(draft, ann)
+    light = save_rule(ada)
+    review = submit(draft, ann)
     approvals.save_rule(rule=light, name="Light", weight=10, minimums=LIGHT | {"approver": 2}, by=ada)
     with pytest.raises(NotAllowed, match="doesn't need a signature as consumer team lead"):
-        signs(review, "consumer_lead", cora)
-    signs(review, "author", ann)
-    signs(review, "platform", ivy)
+        sign_as(review, "consumer_lead", cora)
+    sign_as(review, "author", ann)
+    sign_as(review, "platform", ivy)
     assert list(Review.objects.waiting_for(zoe)) == [review]
-    signs(review, "approver", zoe)
+    sign_as(review, "approver", zoe)
     assert Integration.objects.get().in_force is not None
 
 
 def test_two_approvers_are_two_people(
     draft: Revision, ann: Person, ivy: Person, zoe: Person, ada: Person, mallory: Person
 ) -> None:
-    rule(ada, minimums=LIGHT | {"approver": 2})
-    mallory.groups.add(landscape.group_of("approvers"))
-    review = submitted(draft, ann)
-    signs(review, "author", ann)
-    signs(review, "platform", ivy)
-    signs(review, "approver", zoe)
+    save_rule(ada, minimums=LIGHT | {"approver": 2})
+    mallory.groups.add(landscape.get_group("approvers"))
+    review = submit(draft, ann)
+    sign_as(review, "author", ann)
+    sign_as(review, "platform", ivy)
+    sign_as(review, "approver", zoe)
     assert list(Review.objects.waiting_for(zoe)) == []
-    assert roles_waiting_for(mallory) == ["approver"]
+    assert list_waiting_roles(mallory) == ["approver"]
     with pytest.raises(NotAllowed, match="No one can sign for two roles"):
-        signs(review, "approver", zoe)
-    signs(review, "approver", mallory)
+        sign_as(review, "approver", zoe)
+    sign_as(review, "approver", mallory)
     assert Integration.objects.get().in_force is not None
 
 
-def test_a_rule_says_what_is_wrong_with_it(ada: Person, ann: Person) -> None:
-    rule(ada)
-    with pytest.raises(Invalid) as refused:
-        rule(ada, minimums={"author": 0, "approver": 0, "platform": 9}, criticalities=["huge"], within=["nothing"])
-    assert [each.path for each in refused.value.problems] == [
+def test_invalid_rule_is_refused_by_field(ada: Person, ann: Person) -> None:
+    save_rule(ada)
+    with pytest.raises(Invalid) as raised:
+        save_rule(ada, minimums={"author": 0, "approver": 0, "platform": 9}, criticalities=["huge"], within=["nothing"])
+    assert [problem.path for problem in raised.value.problems] == [
         "criticalities",
         "within",
         "minimums.author",
@@ -138,7 +141,7 @@ def test_a_rule_says_what_is_wrong_with_it(ada: Person, ann: Person) -> None:
         "weight",
     ]
     with pytest.raises(NotAllowed):
-        rule(ann, name="Mine", weight=11)
+        save_rule(ann, name="Mine", weight=11)
     assert Event.objects.filter(kind="approval_rule.added").count() == 1
 
 
@@ -149,9 +152,9 @@ def test_a_delegate_signs_in_the_holders_name_and_both_are_printed(
     review: Review, cora: Person, mia: Person, sign: Sign
 ) -> None:
     assert list(Review.objects.waiting_for(mia)) == []
-    away(cora, mia)
-    assert roles_waiting_for(mia) == ["consumer_lead"]
-    signed = signs(review, "consumer_lead", mia)
+    delegate(cora, mia)
+    assert list_waiting_roles(mia) == ["consumer_lead"]
+    signed = sign_as(review, "consumer_lead", mia)
     assert (signed.person, signed.authority, signed.printed_name) == (mia, cora, "Mia Marsh")
     assert signed.on_behalf_of.startswith("Cora Cole (cora), who is away until ")
     assert signed.statement["on_behalf_of"] == signed.on_behalf_of
@@ -166,38 +169,38 @@ def test_a_delegation_gives_no_second_role(
     """cora leads both teams and delegates to mia. paul also delegates to mia."""
     Membership.objects.create(team=catalog.teams["payments"], person=cora, is_lead=True)
     Membership.objects.create(team=catalog.teams["payments"], person=mia)
-    away(cora, mia)
-    away(paul, mia)
-    signs(review, "consumer_lead", mia)
+    delegate(cora, mia)
+    delegate(paul, mia)
+    sign_as(review, "consumer_lead", mia)
     with pytest.raises(NotAllowed, match="No one can sign for two roles"):
-        signs(review, "provider_lead", mia)
+        sign_as(review, "provider_lead", mia)
     with pytest.raises(NotAllowed, match="Mia Marsh signed as consumer team lead on your behalf"):
-        signs(review, "provider_lead", cora)
+        sign_as(review, "provider_lead", cora)
     assert list(Review.objects.waiting_for(mia)) == []
-    signs(review, "provider_lead", paul)
+    sign_as(review, "provider_lead", paul)
 
 
-def test_a_delegate_cannot_approve_what_either_wrote(draft: Revision, ann: Person, zoe: Person, mia: Person) -> None:
-    mia.groups.add(landscape.group_of("approvers"))
-    for each in (zoe, mia):
-        each.groups.add(landscape.group_of("lead-architects"))
-    away(zoe, mia)
+def test_delegate_cannot_approve_own_or_holders_edits(draft: Revision, ann: Person, zoe: Person, mia: Person) -> None:
+    mia.groups.add(landscape.get_group("approvers"))
+    for person in (zoe, mia):
+        person.groups.add(landscape.get_group("lead-architects"))
+    delegate(zoe, mia)
     draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=mia, if_match=draft.etag)
-    review = submitted(draft, ann)
+    review = submit(draft, ann)
     with pytest.raises(NotAllowed):
-        signs(review, "approver", mia)
+        sign_as(review, "approver", mia)
     assert list(Review.objects.waiting_for(mia)) == []
 
 
-def test_a_submitters_own_roles_cannot_be_handed_on(
+def test_submitters_roles_cannot_be_delegated(
     draft: Revision, ann: Person, catalog: landscape.Catalog, mia: Person
 ) -> None:
     Membership.objects.create(team=catalog.teams["checkout"], person=ann, is_lead=True)
-    away(ann, mia)
-    review = submitted(draft, ann)
+    delegate(ann, mia)
+    review = submit(draft, ann)
     for role in ("author", "consumer_lead"):
         with pytest.raises(NotAllowed):
-            signs(review, role, mia)
+            sign_as(review, role, mia)
     assert list(Review.objects.waiting_for(mia)) == []
 
 
@@ -205,39 +208,39 @@ def test_a_submitters_own_roles_cannot_be_handed_on(
 def test_a_delegation_counts_from_its_start_to_its_end(
     review: Review, cora: Person, mia: Person, days: tuple[int, int]
 ) -> None:
-    start, end = (timezone.now() + timedelta(days=each) for each in days)
+    start, end = (timezone.now() + timedelta(days=offset) for offset in days)
     Delegation.objects.create(
         holder=cora, delegate=mia, starts_at=start, ends_at=end, reason="x", created_at=timezone.now()
     )
     with pytest.raises(NotAllowed):
-        signs(review, "consumer_lead", mia)
+        sign_as(review, "consumer_lead", mia)
     assert list(Review.objects.waiting_for(mia)) == []
 
 
-def test_a_delegation_that_was_ended_counts_no_more(review: Review, cora: Person, mia: Person, ann: Person) -> None:
-    given = away(cora, mia)
+def test_ended_delegation_no_longer_applies(review: Review, cora: Person, mia: Person, ann: Person) -> None:
+    delegation = delegate(cora, mia)
     with pytest.raises(NotAllowed):
-        delegations.end_delegation(given, by=ann)
-    delegations.end_delegation(given, by=mia)
+        delegations.end_delegation(delegation, by=ann)
+    delegations.end_delegation(delegation, by=mia)
     with pytest.raises(Conflict):
-        delegations.end_delegation(given, by=cora)
+        delegations.end_delegation(delegation, by=cora)
     with pytest.raises(NotAllowed):
-        signs(review, "consumer_lead", mia)
+        sign_as(review, "consumer_lead", mia)
 
 
-def test_a_delegation_says_what_is_wrong_with_it(cora: Person, mia: Person) -> None:
+def test_invalid_delegation_is_refused_by_field(cora: Person, mia: Person) -> None:
     now = timezone.now()
 
-    def paths(**fields: Any) -> list[str]:
-        with pytest.raises(Invalid) as refused:
-            away(cora, **({"to": mia} | fields))
-        return [each.path for each in refused.value.problems]
+    def list_problem_paths(**fields: Any) -> list[str]:
+        with pytest.raises(Invalid) as raised:
+            delegate(cora, **({"to": mia} | fields))
+        return [problem.path for problem in raised.value.problems]
 
-    assert paths(to=cora, reason=" ") == ["reason", "delegate"]
-    assert paths(ends_at=now - timedelta(days=1)) == ["ends_at"]
-    assert paths(ends_at=now + timedelta(days=200)) == ["ends_at"]
-    away(cora, mia)
-    assert paths(starts_at=now + timedelta(days=6), ends_at=now + timedelta(days=8)) == ["starts_at"]
+    assert list_problem_paths(to=cora, reason=" ") == ["reason", "delegate"]
+    assert list_problem_paths(ends_at=now - timedelta(days=1)) == ["ends_at"]
+    assert list_problem_paths(ends_at=now + timedelta(days=200)) == ["ends_at"]
+    delegate(cora, mia)
+    assert list_problem_paths(starts_at=now + timedelta(days=6), ends_at=now + timedelta(days=8)) == ["starts_at"]
 
 
 def test_a_deputy_needs_the_right_they_use(
@@ -245,66 +248,68 @@ def test_a_deputy_needs_the_right_they_use(
 ) -> None:
     """A user without rights can't be chosen as a deputy, and an existing delegation to such a user has no effect."""
     for holder in (cora, zoe, ivy):
-        with pytest.raises(Invalid) as refused:
-            away(holder, mallory)
-        assert [each.path for each in refused.value.problems] == ["delegate"]
+        with pytest.raises(Invalid) as raised:
+            delegate(holder, mallory)
+        assert [problem.path for problem in raised.value.problems] == ["delegate"]
     now = timezone.now()
     for holder in (zoe, ivy):
         days = {"starts_at": now, "ends_at": now + timedelta(days=1)}
         Delegation.objects.create(holder=holder, delegate=mia, reason="x", created_at=now, **days)
     for role in ("approver", "platform"):
         with pytest.raises(NotAllowed):
-            signs(review, role, mia)
-    assert roles_waiting_for(mia) == []
+            sign_as(review, role, mia)
+    assert list_waiting_roles(mia) == []
 
 
 def test_only_people_who_may_sign_are_offered_as_deputies(
     catalog: landscape.Catalog, cora: Person, paul: Person, ivy: Person, zoe: Person, mia: Person, mallory: Person
 ) -> None:
-    def offered(holder: Person) -> set[str]:
-        return {each.username for each in permissions.select_deputies(holder)}
+    def list_deputies(holder: Person) -> set[str]:
+        return {person.username for person in permissions.select_deputies(holder)}
 
-    mallory.groups.add(landscape.group_of("approvers"))
-    assert (offered(cora), offered(paul)) == ({"paul", "ivy", "mia"}, {"cora", "ivy"})
-    assert (offered(zoe), offered(ivy), offered(mia)) == ({"mallory"}, {"cora", "paul"}, set())
+    mallory.groups.add(landscape.get_group("approvers"))
+    assert (list_deputies(cora), list_deputies(paul)) == ({"paul", "ivy", "mia"}, {"cora", "ivy"})
+    assert (list_deputies(zoe), list_deputies(ivy), list_deputies(mia)) == ({"mallory"}, {"cora", "paul"}, set())
 
 
-def test_both_hear_when_a_delegation_is_made_begins_and_is_used(review: Review, cora: Person, mia: Person) -> None:
-    def told(kind: str) -> list[str]:
+def test_both_people_are_notified_when_a_delegation_is_created_starts_and_is_used(
+    review: Review, cora: Person, mia: Person
+) -> None:
+    def list_notified(kind: str) -> list[str]:
         return list(
             Notice.objects.filter(kind=kind).order_by("person__username").values_list("person__username", flat=True)
         )
 
     now = timezone.now()
-    given = away(cora, mia, starts_at=now + timedelta(days=1))
-    assert told("delegation.given") == ["cora", "mia"]
+    delegation = delegate(cora, mia, starts_at=now + timedelta(days=1))
+    assert list_notified("delegation.given") == ["cora", "mia"]
     assert delegations.announce_started(now=now) == 0
-    assert delegations.announce_started(now=given.starts_at) == 1
-    assert delegations.announce_started(now=given.starts_at) == 0
-    assert told("delegation.given") == ["cora", "cora", "mia", "mia"]
-    delegations.end_delegation(given, by=cora)
-    away(cora, mia)
+    assert delegations.announce_started(now=delegation.starts_at) == 1
+    assert delegations.announce_started(now=delegation.starts_at) == 0
+    assert list_notified("delegation.given") == ["cora", "cora", "mia", "mia"]
+    delegations.end_delegation(delegation, by=cora)
+    delegate(cora, mia)
     assert delegations.announce_started() == 0
-    signs(review, "consumer_lead", mia)
-    assert told("delegation.used") == ["cora", "mia"]
+    sign_as(review, "consumer_lead", mia)
+    assert list_notified("delegation.used") == ["cora", "mia"]
 
 
 # --- carrying over --------------------------------------------------------------------------------------------------
 
 
-def again(review: Review, by: Person, section: str, value: Any) -> Review:
+def start_next_round(review: Review, by: Person, section: str, value: Any) -> Review:
     """Start the next round, with a change in only this section."""
     reviews.withdraw(review, by=by, reason="A better text")
     draft = Revision.objects.select_related("integration").get(pk=review.revision_id)
-    return submitted(revisions.save_section(draft, section, value, by=by, if_match=draft.etag), by)
+    return submit(revisions.save_section(draft, section, value, by=by, if_match=draft.etag), by)
 
 
-def test_a_signature_is_carried_over_where_its_sections_are_as_they_were(
+def test_signature_is_carried_over_if_its_sections_are_unchanged(
     review: Review, ann: Person, cora: Person, paul: Person, sign: Sign
 ) -> None:
     sign(review, "consumer_lead", "provider_lead")
     first = SignOff.objects.get(role="consumer_lead")
-    second = again(review, ann, "consistency", {"model": "strong", "notes": "One ledger."})
+    second = start_next_round(review, ann, "consistency", {"model": "strong", "notes": "One ledger."})
     carried = reviews.carry_over(second, role="consumer_lead", by=cora, password="cora", seen_hash=second.content_hash)
     assert (carried.carried_from, carried.carried_signature) == (first, first.signature)
     assert (carried.content_hash, carried.section_hashes) == (second.content_hash, first.section_hashes)
@@ -315,27 +320,27 @@ def test_a_signature_is_carried_over_where_its_sections_are_as_they_were(
         reviews.carry_over(second, role="provider_lead", by=paul, password="paul", seen_hash=second.content_hash)
 
 
-def test_only_ones_own_signature_is_carried_over(
+def test_only_the_signer_can_carry_over_a_signature(
     review: Review, ann: Person, cora: Person, catalog: landscape.Catalog, mallory: Person, sign: Sign
 ) -> None:
     Membership.objects.create(team=catalog.teams["checkout"], person=mallory, is_lead=True)
     sign(review, "consumer_lead")
-    second = again(review, ann, "consistency", {"model": "strong"})
+    second = start_next_round(review, ann, "consistency", {"model": "strong"})
     with pytest.raises(Conflict):
         reviews.carry_over(second, role="consumer_lead", by=mallory, password="mallory", seen_hash=second.content_hash)
 
 
-def test_a_lead_no_more_carries_nothing_over(review: Review, ann: Person, cora: Person, sign: Sign) -> None:
+def test_former_lead_cannot_carry_over_a_signature(review: Review, ann: Person, cora: Person, sign: Sign) -> None:
     sign(review, "consumer_lead")
-    second = again(review, ann, "consistency", {"model": "strong"})
+    second = start_next_round(review, ann, "consistency", {"model": "strong"})
     Membership.objects.filter(person=cora).delete()
     with pytest.raises(NotAllowed):
         reviews.carry_over(second, role="consumer_lead", by=cora, password="cora", seen_hash=second.content_hash)
 
 
-def test_moments_are_read_once(cora: Person, mia: Person) -> None:
+def test_delegation_uses_the_given_time(cora: Person, mia: Person) -> None:
     at = datetime(2026, 1, 1, tzinfo=timezone.get_default_timezone())
-    given = away(cora, mia, starts_at=at, ends_at=at + timedelta(days=3), now=at)
-    assert given.created_at == at
+    delegation = delegate(cora, mia, starts_at=at, ends_at=at + timedelta(days=3), now=at)
+    assert delegation.created_at == at
     assert not Delegation.objects.in_force(at + timedelta(days=3)).exists()
-    assert Delegation.objects.in_force(at).get() == given
+    assert Delegation.objects.in_force(at).get() == delegation

@@ -20,16 +20,16 @@ def _no_tries_so_far() -> None:
     cache.clear()
 
 
-def told(kind: str) -> list[str]:
+def list_notified(kind: str) -> list[str]:
     return sorted(Notice.objects.filter(kind=kind).values_list("person__username", flat=True))
 
 
-def after(days: float, review: Review) -> int:
+def remind_after(days: float, review: Review) -> int:
     return reminders.remind(now=review.submitted_at + timedelta(days=days))
 
 
-def test_those_asked_hear_of_a_new_review_on_the_page_and_by_mail(review: Review, zoe: Person) -> None:
-    assert told("review.opened") == ["cora", "ivy", "paul"]  # zoe was added later
+def test_reviewers_get_a_notice_and_an_email_for_a_new_review(review: Review, zoe: Person) -> None:
+    assert list_notified("review.opened") == ["cora", "ivy", "paul"]  # zoe was added later
     notice = Notice.objects.filter(person__username="cora").get()
     assert (notice.title, notice.url) == (
         "To sign: Orders to payments 0.1",
@@ -39,86 +39,84 @@ def test_those_asked_hear_of_a_new_review_on_the_page_and_by_mail(review: Review
     assert sorted(mail) == ["cora@example.com", "ivy@example.com", "paul@example.com"]
 
 
-def test_who_wants_no_mail_gets_none(draft: object, review: Review, cora: Person) -> None:
+def test_person_who_opted_out_gets_no_email(draft: object, review: Review, cora: Person) -> None:
     cora.wants_mail = False
     cora.save()
     OutboxMessage.objects.all().delete()
-    after(3, review)
-    assert "cora" in told("review.reminded")
+    remind_after(3, review)
+    assert "cora" in list_notified("review.reminded")
     assert "cora@example.com" not in OutboxMessage.objects.values_list("payload__to", flat=True)
 
 
-def test_those_who_have_not_signed_are_reminded_every_three_days_once(
-    review: Review, zoe: Person, sign: Callable[..., None]
-) -> None:
+def test_missing_signers_are_reminded_every_three_days(review: Review, zoe: Person, sign: Callable[..., None]) -> None:
     sign(review, "consumer_lead")
-    assert after(2.9, review) == 0
-    assert after(3, review) == 1
-    assert after(3.5, review) == 0
-    assert told("review.reminded") == ["ann", "ivy", "paul", "zoe"]
-    assert after(6, review) == 1
-    assert told("review.reminded") == sorted(["ann", "ivy", "paul", "zoe"] * 2)
+    assert remind_after(2.9, review) == 0
+    assert remind_after(3, review) == 1
+    assert remind_after(3.5, review) == 0
+    assert list_notified("review.reminded") == ["ann", "ivy", "paul", "zoe"]
+    assert remind_after(6, review) == 1
+    assert list_notified("review.reminded") == sorted(["ann", "ivy", "paul", "zoe"] * 2)
     event = Event.objects.filter(kind="review.reminded").earliest("id")
     assert (event.actor, event.details["missing"]) == (None, "author, provider team lead, platform/infra, approver")
 
 
-def test_past_the_due_date_the_teams_other_members_hear_of_it(
+def test_overdue_review_is_escalated_to_other_team_members(
     review: Review, catalog: landscape.Catalog, mallory: Person, zoe: Person, sign: Callable[..., None]
 ) -> None:
     Membership.objects.create(team=catalog.teams["payments"], person=mallory)
     sign(review, "consumer_lead")
-    after(7.1, review)
-    assert told("review.escalated") == ["ann", "ivy", "mallory", "paul", "zoe"]
+    remind_after(7.1, review)
+    assert list_notified("review.escalated") == ["ann", "ivy", "mallory", "paul", "zoe"]
     assert "still needs: author, provider team lead" in Notice.objects.filter(kind="review.escalated")[0].text
     count = Notice.objects.count()
-    assert after(7.2, review) == 0
+    assert remind_after(7.2, review) == 0
     assert Notice.objects.count() == count
 
 
 def test_a_review_that_ended_reminds_nobody(review: Review, ann: Person) -> None:
     reviews.withdraw(review, by=ann, reason="x")
-    assert after(30, review) == 0
+    assert remind_after(30, review) == 0
 
 
-def test_whoever_signs_for_somebody_away_hears_of_it_too(review: Review, cora: Person, mia: Person) -> None:
+def test_delegates_are_reminded_too(review: Review, cora: Person, mia: Person) -> None:
     now = timezone.now()
     delegations.delegate(to=mia, starts_at=now, ends_at=now + timedelta(days=9), reason="Leave", by=cora)
-    after(3, review)
-    assert {"cora", "mia"} <= set(told("review.reminded"))
+    remind_after(3, review)
+    assert {"cora", "mia"} <= set(list_notified("review.reminded"))
 
 
-def test_notices_are_read_by_whose_they_are(review: Review, cora: Person, paul: Person) -> None:
-    mine = list(Notice.objects.filter(person=cora).values_list("pk", flat=True))
-    assert notices.mark_read(paul, mine) == 0
-    assert notices.mark_read(cora, mine) == 1
+def test_only_the_recipient_marks_a_notice_as_read(review: Review, cora: Person, paul: Person) -> None:
+    notice_ids = list(Notice.objects.filter(person=cora).values_list("pk", flat=True))
+    assert notices.mark_read(paul, notice_ids) == 0
+    assert notices.mark_read(cora, notice_ids) == 1
     assert notices.mark_read(paul) == 1
     assert notices.mark_read(paul) == 0
 
 
-def unread(person: Person) -> list[str]:
+def list_unread(person: Person) -> list[str]:
     return list(Notice.objects.filter(person=person, read_at__isnull=True).values_list("kind", flat=True))
 
 
-def test_what_asked_for_a_signature_is_read_when_it_is_given_or_no_longer_wanted(
+def test_signature_request_is_marked_read_after_signing_or_withdrawal(
     review: Review, ann: Person, cora: Person, paul: Person, sign: landscape.Signs
 ) -> None:
-    assert unread(cora) == unread(paul) == ["review.opened"]
+    assert list_unread(cora) == list_unread(paul) == ["review.opened"]
     sign(review, "consumer_lead")
-    assert (unread(cora), unread(paul)) == ([], ["review.opened"])
+    assert (list_unread(cora), list_unread(paul)) == ([], ["review.opened"])
     reviews.withdraw(review, by=ann, reason="x")
-    assert unread(cora) == unread(paul) == ["review.withdrawn"]
+    assert list_unread(cora) == list_unread(paul) == ["review.withdrawn"]
 
 
-def test_a_lead_added_during_a_review_hears_of_it(
+def test_lead_added_during_a_review_is_notified(
     review: Review, catalog: landscape.Catalog, ada: Person, mallory: Person
 ) -> None:
     catalogs.save_team(slug="checkout", name="Checkout", members=[mallory], by=ada)
-    assert unread(mallory) == []
+    assert list_unread(mallory) == []
     catalogs.save_team(slug="checkout", name="Checkout", leads=[mallory], by=ada)
-    assert unread(mallory) == ["review.opened"]
+    assert list_unread(mallory) == ["review.opened"]
 
 
-def test_nobody_whose_name_stands_on_a_review_is_asked_again(
+def test_signer_is_not_asked_again_for_another_role(
     review: Review, catalog: landscape.Catalog, cora: Person, sign: landscape.Signs
 ) -> None:
     Membership.objects.create(team=catalog.teams["payments"], person=cora, is_lead=True)

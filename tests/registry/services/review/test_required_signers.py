@@ -21,7 +21,7 @@ REVIEW_PAGE = "/integrations/orders-to-payments/review/"
 @pytest.fixture
 def tess(catalog, ada):
     """The lead of the team treasury, which owns the system ledger."""
-    lead = landscape.person("tess", "Tess Trent")
+    lead = landscape.create_person("tess", "Tess Trent")
     team = entries.save_team(slug="treasury", name="Treasury", leads=[lead], by=ada)
     entries.save_system(slug="ledger", name="Ledger", team=team, by=ada)
     return lead
@@ -61,7 +61,7 @@ def give_payments_to_treasury():
     ],
     ids=["criticality", "type"],
 )
-def test_change_that_selects_a_lighter_rule_needs_the_signatures_of_the_old_one(approved, ann, ada, condition, change):
+def test_change_that_selects_a_lighter_rule_also_needs_the_old_rules_signatures(approved, ann, ada, condition, change):
     minimums = {"author": 1, "approver": 2}
     approvals.save_rule(name="Light", weight=10, minimums=minimums, threads_block=False, by=ada, **condition)
     draft = revisions.start_draft(approved, by=ann)
@@ -74,7 +74,7 @@ def test_change_that_selects_a_lighter_rule_needs_the_signatures_of_the_old_one(
     }
 
 
-def test_owner_in_the_catalogue_signs_instead_of_the_named_team(draft, ann, paul, tess):
+def test_owner_in_the_catalog_signs_instead_of_the_named_team(draft, ann, paul, tess):
     give_payments_to_treasury()
     review = submit(ann)
     assert "team-not-owner" in [finding["code"] for finding in review.findings]
@@ -88,7 +88,7 @@ def test_owner_in_the_catalogue_signs_instead_of_the_named_team(draft, ann, paul
 
 
 def test_removed_team_and_its_successor_both_sign(approved, ann, ada, paul, tess, sign, client):
-    second_lead = landscape.person("tom", "Tom Trent")
+    second_lead = landscape.create_person("tom", "Tom Trent")
     Membership.objects.create(team=Team.objects.get(slug="treasury"), person=second_lead, is_lead=True)
     give_payments_to_treasury()
     review = submit(ann, parties=[CONSUMER, PROVIDER | {"team": "treasury"}])
@@ -115,7 +115,7 @@ def test_added_team_cannot_sign_in_place_of_the_team_that_stays(approved, ann, p
 def test_spare_signature_can_come_from_a_team_that_has_signed(approved, ann, ada, paul, tess):
     approvals.save_rule(name="Three", weight=10, minimums={"author": 1, "provider_lead": 3, "approver": 1}, by=ada)
     team = Team.objects.get(slug="treasury")
-    others = [landscape.person(name, name.title()) for name in ("tom", "tim")]
+    others = [landscape.create_person(name, name.title()) for name in ("tom", "tim")]
     Membership.objects.bulk_create(Membership(team=team, person=person, is_lead=True) for person in others)
     review = submit(ann, parties=[CONSUMER, PROVIDER, TREASURY])
     sign_as(review, "provider_lead", tess)
@@ -139,7 +139,7 @@ def test_removed_team_without_a_lead_is_named_and_does_not_block(approved, ann, 
 
 
 @pytest.mark.parametrize("role_of_team", ["owner", "removed"])
-def test_external_lead_who_is_asked_can_give_the_last_signature(approved, ann, paul, tess, sign, role_of_team):
+def test_external_lead_can_give_the_last_signature(approved, ann, paul, tess, sign, role_of_team):
     give_payments_to_treasury()
     if role_of_team == "owner":
         signer, review = tess, submit(ann, sla={"support_hours": "24/7"})
@@ -163,7 +163,7 @@ def test_draft_that_lowers_the_criticality_does_not_remove_the_second_person(dra
     monkeypatch.setattr(submitting, "_refuse_errors", lambda findings: None)
     sign(submit(ann, overview=draft.document["overview"] | {"criticality": "critical"}))
     lowered = revisions.start_draft(Integration.objects.get(), by=ann)
-    revisions.save(lowered, landscape.document(), by=ann, if_match=lowered.etag)
-    source = letters.source(Integration.objects.get(), letters.broker(catalog.environments["production"]))
+    revisions.save(lowered, landscape.build_document(), by=ann, if_match=lowered.etag)
+    source = letters.create_source(Integration.objects.get(), letters.create_broker(catalog.environments["production"]))
     assert source.integration.criticality == "low"
     assert actions.explain_second_person(source, 1, by=ann) == "Orders to payments is critical"

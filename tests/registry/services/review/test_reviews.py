@@ -34,7 +34,7 @@ def _no_tries_so_far() -> None:
     cache.clear()
 
 
-def events_of(review: Review) -> list[str]:
+def list_event_kinds(review: Review) -> list[str]:
     return list(Event.objects.filter(chain=review.integration.slug).order_by("id").values_list("kind", flat=True))
 
 
@@ -57,7 +57,7 @@ def test_the_fifth_signature_approves_and_releases_everywhere(review: Review, si
     ]
     review.refresh_from_db()
     assert (review.state, review.ended_by and review.ended_by.username) == ("approved", "zoe")
-    assert events_of(review) == [
+    assert list_event_kinds(review) == [
         "integration.created",
         "revision.submitted",
         *["review.signed"] * 4,
@@ -75,7 +75,7 @@ def test_the_fifth_signature_approves_and_releases_everywhere(review: Review, si
     assert OutboxMessage.objects.filter(kind="release.published").count() == 3
 
 
-def test_a_signature_says_what_was_signed_and_can_be_checked_with_the_public_key(review: Review, sign: Sign) -> None:
+def test_signature_records_the_signed_content_and_verifies(review: Review, sign: Sign) -> None:
     sign(review, "consumer_lead")
     signed = SignOff.objects.get()
     assert (signed.printed_name, signed.username, signed.content_hash) == ("Cora Cole", "cora", review.content_hash)
@@ -88,7 +88,7 @@ def test_a_signature_says_what_was_signed_and_can_be_checked_with_the_public_key
     assert not signing.verify(signed.signed_bytes, key_id=signed.key_id, signature=signed.signature)
 
 
-def test_each_signs_only_the_role_that_is_theirs(
+def test_each_person_can_sign_only_their_own_role(
     review: Review, ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person, mallory: Person, ada: Person
 ) -> None:
     allowed = {
@@ -106,7 +106,7 @@ def test_each_signs_only_the_role_that_is_theirs(
     }
 
 
-def test_a_superuser_has_no_back_door(review: Review, mallory: Person) -> None:
+def test_superuser_cannot_sign(review: Review, mallory: Person) -> None:
     mallory.is_superuser = mallory.is_staff = True
     mallory.save()
     for role in ("author", "consumer_lead", "provider_lead", "platform", "approver"):
@@ -115,34 +115,32 @@ def test_a_superuser_has_no_back_door(review: Review, mallory: Person) -> None:
     assert not SignOff.objects.exists()
 
 
-def test_neither_superusers_nor_administrators_have_another_way_in(
+def test_superusers_and_administrators_have_no_other_review_rights(
     review: Review, cora: Person, mallory: Person, ada: Person, sign: Sign
 ) -> None:
     """They also can't carry over signatures, request changes, withdraw, resolve threads, accept values or release."""
     thread = threads.open_thread(review.revision, path="sla.rto", text="Longer.", proposal="PT2H", by=cora)
     sign(review, "consumer_lead")
-    for each in (mallory, ada):
-        each.is_superuser = each.is_staff = True
-        each.save()
-        for act in (
-            lambda by=each: reviews.carry_over(
+    for person in (mallory, ada):
+        person.is_superuser = person.is_staff = True
+        person.save()
+        for action in (
+            lambda by=person: reviews.carry_over(
                 review, role="consumer_lead", by=by, password=by.username, seen_hash=review.content_hash
             ),
-            lambda by=each: reviews.request_changes(review, by=by, comment="No"),
-            lambda by=each: reviews.withdraw(review, by=by, reason="No"),
-            lambda by=each: threads.resolve(thread, by=by),
-            lambda by=each: threads.accept(thread.comments.get(), by=by),
+            lambda by=person: reviews.request_changes(review, by=by, comment="No"),
+            lambda by=person: reviews.withdraw(review, by=by, reason="No"),
+            lambda by=person: threads.resolve(thread, by=by),
+            lambda by=person: threads.accept(thread.comments.get(), by=by),
         ):
             with pytest.raises(DomainError):
-                act()
-        assert not permissions.may_release(each)
+                action()
+        assert not permissions.may_release(person)
     assert Review.objects.get(pk=review.pk).is_open
     assert SignOff.objects.filter(voided_at=None).count() == 1
 
 
-def test_a_member_who_does_not_lead_signs_nothing_for_the_team(
-    review: Review, catalog: landscape.Catalog, mallory: Person
-) -> None:
+def test_ordinary_member_cannot_sign_for_the_team(review: Review, catalog: landscape.Catalog, mallory: Person) -> None:
     Membership.objects.create(team=catalog.teams["checkout"], person=mallory)
     with pytest.raises(NotAllowed, match="Only a lead of the consumer's team signs this"):
         reviews.sign(review, role="consumer_lead", by=mallory, password="mallory", seen_hash=review.content_hash)
@@ -155,12 +153,12 @@ def test_nobody_signs_for_two_roles(review: Review, catalog: landscape.Catalog, 
         reviews.sign(review, role="provider_lead", by=cora, password="cora", seen_hash=review.content_hash)
 
 
-def test_whoever_wrote_since_the_last_approval_does_not_approve(
+def test_contributor_since_the_last_approval_cannot_approve(
     draft: Revision, ann: Person, zoe: Person, ada: Person
 ) -> None:
     """ann edits, zoe edits and ann submits. zoe is an approver, but can't approve her own changes."""
-    zoe.groups.add(landscape.group_of("lead-architects"))
-    ada.groups.add(landscape.group_of("approvers"))
+    zoe.groups.add(landscape.get_group("lead-architects"))
+    ada.groups.add(landscape.get_group("approvers"))
     draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=zoe, if_match=draft.etag)
     draft = revisions.save_section(draft, "sla", {"rto": "PT2H"}, by=ann, if_match=draft.etag)
     review = submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x")
@@ -179,18 +177,18 @@ def restore_the_first(draft: Revision, by: Person) -> object:
 WAYS_TO_WRITE: dict[str, Callable[[Revision, Person], object]] = {
     "a section": lambda draft, by: revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=by, if_match=draft.etag),
     "the whole document": lambda draft, by: revisions.save(
-        draft, landscape.document(sla={"rto": "PT4H"}), by=by, if_match=draft.etag
+        draft, landscape.build_document(sla={"rto": "PT4H"}), by=by, if_match=draft.etag
     ),
     "an older version": restore_the_first,
 }
 
 
 @pytest.mark.parametrize("write", WAYS_TO_WRITE.values(), ids=WAYS_TO_WRITE)
-def test_whoever_wrote_in_any_round_by_any_way_does_not_approve_a_later_one(
+def test_contributor_to_any_earlier_round_cannot_approve(
     review: Review, ann: Person, zoe: Person, write: Callable[[Revision, Person], object]
 ) -> None:
     """This also applies if nothing of the text remains, and another user edited and submitted it afterwards."""
-    zoe.groups.add(landscape.group_of("lead-architects"))
+    zoe.groups.add(landscape.get_group("lead-architects"))
     for rto in ("PT8H", "PT9H"):
         reviews.withdraw(review, by=ann, reason="Better")
         draft = Revision.objects.select_related("integration").get(pk=review.revision_id)
@@ -204,8 +202,8 @@ def test_whoever_wrote_in_any_round_by_any_way_does_not_approve_a_later_one(
         reviews.sign(review, role="approver", by=zoe, password="zoe", seen_hash=review.content_hash)
 
 
-def test_whoever_takes_a_proposed_value_wrote_it(review: Review, cora: Person, zoe: Person) -> None:
-    zoe.groups.add(landscape.group_of("lead-architects"))
+def test_accepting_a_proposal_counts_as_a_contribution(review: Review, cora: Person, zoe: Person) -> None:
+    zoe.groups.add(landscape.get_group("lead-architects"))
     thread = threads.open_thread(review.revision, path="sla.rto", text="", proposal="PT2H", by=cora)
     threads.accept(thread.comments.get(), by=zoe)
     after = Review.objects.open().get(revision=review.revision)
@@ -214,21 +212,21 @@ def test_whoever_takes_a_proposed_value_wrote_it(review: Review, cora: Person, z
     assert permissions.select_contributions_since_approval(review.integration).filter(person=zoe).exists()
 
 
-def test_whoever_wrote_before_the_last_approval_may_approve_again(
+def test_contributor_before_the_last_approval_can_approve(
     approved: Integration, sign: Sign, ann: Person, zoe: Person, ada: Person
 ) -> None:
-    zoe.groups.add(landscape.group_of("lead-architects"))
-    ada.groups.add(landscape.group_of("approvers"))
-    first = _next_review(approved, zoe, submit=ann)
+    zoe.groups.add(landscape.get_group("lead-architects"))
+    ada.groups.add(landscape.get_group("approvers"))
+    first = _submit_next_review(approved, zoe, submit=ann)
     sign(first, "author", "consumer_lead", "provider_lead", "platform")
     reviews.sign(first, role="approver", by=ada, password="ada", seen_hash=first.content_hash)
     approved.refresh_from_db()
-    second = _next_review(approved, ann, submit=ann, rto="PT1H")
+    second = _submit_next_review(approved, ann, submit=ann, rto="PT1H")
     assert [offer.allowed for offer in permissions.list_role_offers(zoe, second)][-1]
     assert list(Review.objects.waiting_for(zoe)) == [second]
 
 
-def test_signing_asks_for_the_password_and_forgets_nothing(review: Review, cora: Person) -> None:
+def test_signing_locks_after_too_many_wrong_passwords(review: Review, cora: Person) -> None:
     for _ in range(passwords.MAX_TRIES):
         with pytest.raises(NotAllowed, match="Wrong password"):
             reviews.sign(review, role="consumer_lead", by=cora, password="wrong", seen_hash=review.content_hash)
@@ -237,7 +235,7 @@ def test_signing_asks_for_the_password_and_forgets_nothing(review: Review, cora:
     assert not SignOff.objects.exists()
 
 
-def test_signing_works_while_the_cache_is_away(review: Review, cora: Person, settings: Any) -> None:
+def test_signing_works_without_the_cache(review: Review, cora: Person, settings: Any) -> None:
     settings.CACHES = {"default": settings.CACHES["default"] | {"LOCATION": "unix:///nowhere.sock"}}
     with pytest.raises(NotAllowed, match="Wrong password"):
         reviews.sign(review, role="consumer_lead", by=cora, password="wrong", seen_hash=review.content_hash)
@@ -295,13 +293,13 @@ def test_requested_changes_void_the_signatures_and_reopen_the_draft(
         reviews.withdraw(review, by=ann, reason="x")
 
 
-def test_only_those_who_are_asked_request_changes(review: Review, mallory: Person, ann: Person) -> None:
+def test_only_reviewers_can_request_changes(review: Review, mallory: Person, ann: Person) -> None:
     for person in (mallory, ann):
         with pytest.raises(NotAllowed):
             reviews.request_changes(review, by=person, comment="No")
 
 
-def test_somebody_who_signed_may_still_request_changes(review: Review, sign: Sign, cora: Person) -> None:
+def test_signer_can_still_request_changes(review: Review, sign: Sign, cora: Person) -> None:
     sign(review, "consumer_lead")
     assert reviews.request_changes(review, by=cora, comment="On second thoughts").state == "changes_requested"
 
@@ -318,7 +316,7 @@ def test_only_an_architect_withdraws(review: Review, cora: Person, ann: Person) 
     ("contract", "version"),
     [({"expected_requests_per_minute": 130}, "1.1"), ({"name": "payments-api-v2"}, "2.0")],
 )
-def test_approval_raises_the_version_by_what_changed(
+def test_approval_bumps_major_or_minor_version_by_kind_of_change(
     approved: Integration, sign: Sign, ann: Person, contract: dict[str, object], version: str
 ) -> None:
     draft = revisions.start_draft(approved, by=ann)
@@ -333,7 +331,7 @@ def test_approval_raises_the_version_by_what_changed(
     assert sorted(Release.objects.filter(environment__slug="production").values_list("number", flat=True)) == [1, 2]
 
 
-def test_what_waits_for_whom_takes_four_queries(
+def test_waiting_reviews_need_four_queries(
     review: Review,
     sign: Sign,
     ann: Person,
@@ -350,13 +348,13 @@ def test_what_waits_for_whom_takes_four_queries(
         assert list(Review.objects.waiting_for(person).values_list("role", flat=True)) == roles  # type: ignore[misc]
 
 
-def _next_review(integration: Integration, by: Person, *, submit: Person, rto: str = "PT4H") -> Review:
+def _submit_next_review(integration: Integration, by: Person, *, submit: Person, rto: str = "PT4H") -> Review:
     draft = revisions.start_draft(integration, by=by)
     draft = revisions.save_section(draft, "sla", {"rto": rto}, by=by, if_match=draft.etag)
     return submitting.submit(draft, by=submit, if_match=draft.etag, change_note="Again")
 
 
-def test_tries_made_at_the_same_moment_count_before_any_is_looked_at() -> None:
+def test_concurrent_attempts_count_before_they_are_checked() -> None:
     limit = attempts.Limit("sign:1", 5)
     for _ in range(5):
         limit.count_attempt()
@@ -366,9 +364,9 @@ def test_tries_made_at_the_same_moment_count_before_any_is_looked_at() -> None:
     limit.count_attempt()
 
 
-def test_what_is_deprecated_stays_so_when_its_record_is_mended(approved: Integration, ann: Person, sign: Sign) -> None:
+def test_deprecated_integration_stays_deprecated_after_approval(approved: Integration, ann: Person, sign: Sign) -> None:
     lifecycle.deprecate(approved, by=ann)
-    sign(_next_review(approved, ann, submit=ann))
+    sign(_submit_next_review(approved, ann, submit=ann))
     approved.refresh_from_db()
     assert (approved.state, approved.in_force and approved.in_force.version) == ("deprecated", "1.1")
 
@@ -378,6 +376,10 @@ def test_a_wrong_password_for_a_signature_leaves_an_event(review: Review, cora: 
     for _ in range(7):
         with pytest.raises(NotAllowed):
             reviews.sign(review, role="consumer_lead", by=cora, password="guess", seen_hash=review.content_hash)
-    found = Event.objects.filter(kind="review.password_refused")
-    assert found.count() == 5, "one for each password that was looked at"
-    assert (found[0].actor, found[0].chain, found[0].details) == (cora, "orders-to-payments", {"role": "consumer_lead"})
+    refusals = Event.objects.filter(kind="review.password_refused")
+    assert refusals.count() == 5, "one for each password that was looked at"
+    assert (refusals[0].actor, refusals[0].chain, refusals[0].details) == (
+        cora,
+        "orders-to-payments",
+        {"role": "consumer_lead"},
+    )

@@ -18,15 +18,15 @@ def _no_tries_so_far() -> None:
     cache.clear()
 
 
-def opened(review: Review, by: Person, path: str = RETRIES, **fields: Any) -> Thread:
-    stated: dict[str, Any] = {"text": "Why so few?"}
-    return threads.open_thread(review.revision, path=path, by=by, **(stated | fields))
+def open_thread(review: Review, by: Person, path: str = RETRIES, **fields: Any) -> Thread:
+    defaults: dict[str, Any] = {"text": "Why so few?"}
+    return threads.open_thread(review.revision, path=path, by=by, **(defaults | fields))
 
 
 def test_the_last_signature_waits_for_open_threads(
     review: Review, cora: Person, zoe: Person, sign: Callable[..., None]
 ) -> None:
-    thread = opened(review, cora)
+    thread = open_thread(review, cora)
     sign(review, "author", "consumer_lead", "provider_lead", "platform")
     with pytest.raises(Conflict, match="1 thread is still unresolved"):
         sign(review, "approver")
@@ -36,10 +36,10 @@ def test_the_last_signature_waits_for_open_threads(
     assert Integration.objects.get().in_force is not None
 
 
-def test_a_thread_is_settled_by_whoever_opened_it_or_an_approver_and_an_answer_opens_it_again(
+def test_opener_or_approver_resolves_a_thread_and_a_reply_reopens(
     review: Review, ann: Person, cora: Person, paul: Person, zoe: Person
 ) -> None:
-    thread = opened(review, cora)
+    thread = open_thread(review, cora)
     for by in (ann, paul):
         with pytest.raises(NotAllowed):
             threads.resolve(thread, by=by)
@@ -49,7 +49,7 @@ def test_a_thread_is_settled_by_whoever_opened_it_or_an_approver_and_an_answer_o
     threads.reply(thread, text="Not yet.", by=paul)
     thread.refresh_from_db()
     assert not thread.is_resolved
-    assert [each.text for each in thread.comments.all()] == ["Why so few?", "Not yet."]
+    assert [comment.text for comment in thread.comments.all()] == ["Why so few?", "Not yet."]
     assert list(Event.objects.filter(kind__startswith="thread").order_by("id").values_list("kind", flat=True)) == [
         "thread.opened",
         "thread.resolved",
@@ -57,11 +57,11 @@ def test_a_thread_is_settled_by_whoever_opened_it_or_an_approver_and_an_answer_o
     ]
 
 
-def test_a_proposed_value_is_taken_with_one_act_and_begins_the_next_round(
+def test_accepting_a_proposal_starts_the_next_round(
     review: Review, ann: Person, cora: Person, sign: Callable[..., None]
 ) -> None:
     sign(review, "consumer_lead")
-    thread = opened(review, cora, text="", proposal=1)
+    thread = open_thread(review, cora, text="", proposal=1)
     following = threads.accept(thread.comments.get(), by=ann)
     assert following is not None
     assert (following.round, following.version, following.submitted_by) == (2, "0.2", ann)
@@ -77,8 +77,8 @@ def test_a_proposed_value_is_taken_with_one_act_and_begins_the_next_round(
         threads.accept(thread.comments.get(), by=ann)
 
 
-def test_a_value_the_rules_refuse_leaves_a_draft(review: Review, ann: Person, cora: Person) -> None:
-    thread = opened(review, cora, path="contracts[payments-api].policy.timeouts.total_ms", proposal=10)
+def test_proposal_that_breaks_a_rule_leaves_a_draft(review: Review, ann: Person, cora: Person) -> None:
+    thread = open_thread(review, cora, path="contracts[payments-api].policy.timeouts.total_ms", proposal=10)
     assert threads.accept(thread.comments.get(), by=ann) is None
     revision = Revision.objects.get()
     assert (revision.state, revision.record.contracts[0].policy.timeouts.total_ms) == ("draft", 10)
@@ -93,7 +93,7 @@ def test_a_value_is_taken_into_a_draft_without_a_round(draft: Revision, ann: Per
 
 
 def test_a_proposal_may_clear_a_field_and_may_be_declined(review: Review, ann: Person, cora: Person) -> None:
-    thread = opened(review, cora, path="overview.project", proposal=None)
+    thread = open_thread(review, cora, path="overview.project", proposal=None)
     comment = thread.comments.get()
     threads.decline(comment, by=ann)
     comment.refresh_from_db()
@@ -114,32 +114,34 @@ def test_a_proposal_may_clear_a_field_and_may_be_declined(review: Review, ann: P
 def test_a_value_that_does_not_fit_is_refused(
     review: Review, cora: Person, path: str, proposal: Any, problem: str
 ) -> None:
-    with pytest.raises(Invalid) as refused:
-        opened(review, cora, path=path, proposal=proposal)
-    assert [(each.path, each.message) for each in refused.value.problems] == [("proposal", problem)]
+    with pytest.raises(Invalid) as raised:
+        open_thread(review, cora, path=path, proposal=proposal)
+    assert [(actual.path, actual.message) for actual in raised.value.problems] == [("proposal", problem)]
 
 
 @pytest.mark.parametrize("path", ["nothing", "contracts[#9]", "contracts[", "overview.purpose.x", "x" * 600])
-def test_a_place_that_is_not_there_is_refused(review: Review, cora: Person, path: str) -> None:
+def test_unknown_path_is_refused(review: Review, cora: Person, path: str) -> None:
     with pytest.raises(Invalid):
-        opened(review, cora, path=path)
+        open_thread(review, cora, path=path)
 
 
-def test_who_has_no_say(review: Review, cora: Person, mallory: Person, approved: Integration) -> None:
+def test_threads_need_permission_and_an_unapproved_version(
+    review: Review, cora: Person, mallory: Person, approved: Integration
+) -> None:
     with pytest.raises(Conflict, match="is approved and can't be changed"):
-        opened(review, cora)
+        open_thread(review, cora)
     with pytest.raises(NotAllowed):
-        opened(review, mallory)
+        open_thread(review, mallory)
 
 
-def test_those_concerned_hear_of_it(review: Review, ann: Person, cora: Person) -> None:
+def test_participants_are_notified_of_comments(review: Review, ann: Person, cora: Person) -> None:
     OutboxMessage.objects.all().delete()
-    thread = opened(review, cora)
+    thread = open_thread(review, cora)
     threads.reply(thread, text="Because.", by=ann)
-    told = OutboxMessage.objects.filter(kind="mail").order_by("id").values_list("payload__to", flat=True)
-    assert list(told) == ["ann@example.com", "cora@example.com"]
+    recipients = OutboxMessage.objects.filter(kind="mail").order_by("id").values_list("payload__to", flat=True)
+    assert list(recipients) == ["ann@example.com", "cora@example.com"]
 
 
-def test_changing_a_text_under_review_is_for_its_author(review: Review, cora: Person) -> None:
+def test_only_the_author_revises_a_text_in_review(review: Review, cora: Person) -> None:
     with pytest.raises(NotAllowed):
         reviews.revise(review, review.record, by=cora, reason="x")

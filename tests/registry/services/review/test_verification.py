@@ -33,7 +33,7 @@ def signed(approved: Integration) -> Review:
     return Review.objects.select_related("integration", "revision", "submitted_by").get()
 
 
-def said(*arguments: str) -> str:
+def run_verify(*arguments: str) -> str:
     out = io.StringIO()
     call_command("verify", *arguments, stdout=out, stderr=out)
     return out.getvalue()
@@ -42,18 +42,18 @@ def said(*arguments: str) -> str:
 # --- here -----------------------------------------------------------------------------------------------------------
 
 
-def test_an_approved_text_is_genuine_with_its_five_signatures_and_its_releases(signed: Review) -> None:
-    found = verification.verify(signed.content_hash)
-    assert (found.is_known, found.is_genuine, found.is_approved) == (True, True, True)
-    [review] = found.reviews
-    assert [each.sign_off.role for each in review.sign_offs] == [
+def test_approved_text_verifies_with_its_signatures_and_releases(signed: Review) -> None:
+    verified = verification.verify(signed.content_hash)
+    assert (verified.is_known, verified.is_genuine, verified.is_approved) == (True, True, True)
+    [review] = verified.reviews
+    assert [entry.sign_off.role for entry in review.sign_offs] == [
         "author",
         "consumer_lead",
         "provider_lead",
         "platform",
         "approver",
     ]
-    assert {(each.release.environment.slug, each.is_in_force) for each in found.releases} == {
+    assert {(entry.release.environment.slug, entry.is_in_force) for entry in verified.releases} == {
         ("local", True),
         ("staging", True),
         ("production", True),
@@ -62,19 +62,19 @@ def test_an_approved_text_is_genuine_with_its_five_signatures_and_its_releases(s
 
 def test_an_instances_etag_leads_to_the_same_text(signed: Review) -> None:
     release = Release.objects.filter(environment__slug="production").get()
-    for held in (release.etag, f"W/{release.etag}", release.etag.strip('"'), release.sha256.upper()):
-        found = verification.verify(verification.extract_hash(held))
-        assert (found.content_hash, found.requested_release) == (signed.content_hash, release)
+    for text in (release.etag, f"W/{release.etag}", release.etag.strip('"'), release.sha256.upper()):
+        verified = verification.verify(verification.extract_hash(text))
+        assert (verified.content_hash, verified.requested_release) == (signed.content_hash, release)
 
 
 @pytest.mark.parametrize("text", ["", "abc", "0" * 63, "x" * 64, "0" * 64 + "\x00", "1-2-" + "0" * 64])
-def test_what_is_no_hash_is_none(text: str) -> None:
+def test_text_without_a_hash_yields_none(text: str) -> None:
     assert verification.extract_hash(text) == ""
 
 
-def test_an_unknown_hash_is_known_to_nobody(signed: Review) -> None:
-    found = verification.verify("0" * 64)
-    assert (found.is_known, found.is_genuine, found.is_approved) == (False, False, False)
+def test_unknown_hash_is_not_verified(signed: Review) -> None:
+    verified = verification.verify("0" * 64)
+    assert (verified.is_known, verified.is_genuine, verified.is_approved) == (False, False, False)
 
 
 TAMPERING = {
@@ -91,97 +91,97 @@ TAMPERING = {
 
 
 @pytest.mark.parametrize("statement", TAMPERING.values(), ids=TAMPERING)
-def test_what_was_changed_behind_our_back_is_found(signed: Review, without_triggers: Break, statement: str) -> None:
+def test_tampering_in_the_database_is_detected(signed: Review, without_triggers: Break, statement: str) -> None:
     without_triggers(statement)
     assert not verification.verify(signed.content_hash).is_genuine
     with pytest.raises(CommandError, match="version differs from what was signed"):
-        said("--all")
+        run_verify("--all")
 
 
-def test_a_signature_taken_away_is_missed(signed: Review, without_triggers: Break) -> None:
+def test_deleted_signature_is_detected(signed: Review, without_triggers: Break) -> None:
     without_triggers("DELETE FROM registry_signoff WHERE role = 'approver'")
     [review] = verification.verify(signed.content_hash).reviews
-    assert [each.text for each in review.checks if not each.holds] == ["All required signatures are present."]
+    assert [entry.text for entry in review.checks if not entry.holds] == ["All required signatures are present."]
 
 
-def test_the_command_says_who_signed_with_what_meaning(signed: Review) -> None:
-    told = said(signed.content_hash)
-    assert "orders-to-payments 1.0, round 1: Approved" in told
-    assert "Approver: Zoe Zimmer" in told
-    assert "its settings may be served to running services" in told
-    assert "Release 1 in production, in force" in told
-    assert told.endswith("Unchanged since it was signed.\n")
-    assert said("--all") == "1 version, all unchanged since they were signed.\n"
+def test_command_lists_signers_and_meanings(signed: Review) -> None:
+    output = run_verify(signed.content_hash)
+    assert "orders-to-payments 1.0, round 1: Approved" in output
+    assert "Approver: Zoe Zimmer" in output
+    assert "its settings may be served to running services" in output
+    assert "Release 1 in production, in force" in output
+    assert output.endswith("Unchanged since it was signed.\n")
+    assert run_verify("--all") == "1 version, all unchanged since they were signed.\n"
 
 
-@pytest.mark.parametrize(("asked", "problem"), [("xyz", "64 hex digits"), ("0" * 64, "Nothing found for")])
-def test_the_command_says_what_it_cannot_check(db: None, asked: str, problem: str) -> None:
+@pytest.mark.parametrize(("argument", "problem"), [("xyz", "64 hex digits"), ("0" * 64, "Nothing found for")])
+def test_command_refuses_invalid_and_unknown_hashes(db: None, argument: str, problem: str) -> None:
     with pytest.raises(CommandError, match=problem):
-        said(asked)
+        run_verify(argument)
 
 
 # --- without us -----------------------------------------------------------------------------------------------------
 
 
-def unpacked(review: Review, into: Path) -> Path:
+def unpack_bundle(review: Review, into: Path) -> Path:
     with zipfile.ZipFile(io.BytesIO(evidence.build_bundle(review))) as archive:
         archive.extractall(into)
     return into / evidence.build_folder_name(review)
 
 
-def checked(folder: Path, *arguments: str) -> tuple[int, str]:
+def run_bundle_check(folder: Path, *arguments: str) -> tuple[int, str]:
     """Run the bundle's own check with an isolated Python, without any installed packages."""
     command = [sys.executable, "-I", "-S", str(folder / "check.py"), *arguments]
-    done = subprocess.run(command, capture_output=True, text=True, check=False, cwd="/")
-    assert done.stderr == ""
-    return done.returncode, done.stdout
+    process = subprocess.run(command, capture_output=True, text=True, check=False, cwd="/")
+    assert process.stderr == ""
+    return process.returncode, process.stdout
 
 
 def test_a_bundle_is_checked_with_python_and_the_public_key_alone(signed: Review, tmp_path: Path) -> None:
-    folder = unpacked(signed, tmp_path)
+    folder = unpack_bundle(signed, tmp_path)
     [key] = signing.export_public_keys().values()
-    code, told = checked(folder, "--key", key)
-    assert (code, told.count("  ok "), "WRONG" in told) == (0, 24, False)
-    assert told.endswith("Unchanged since it was signed.\n")
-    assert sorted(str(each.relative_to(folder)) for each in folder.rglob("*.*")) >= ["README.md", "check.py"]
+    code, output = run_bundle_check(folder, "--key", key)
+    assert (code, output.count("  ok "), "WRONG" in output) == (0, 24, False)
+    assert output.endswith("Unchanged since it was signed.\n")
+    assert sorted(str(path.relative_to(folder)) for path in folder.rglob("*.*")) >= ["README.md", "check.py"]
     assert (folder / "document" / "orders-to-payments.md").read_text().startswith("#")
     assert evidence.build_bundle(signed) == evidence.build_bundle(signed)
 
 
 def test_a_bundle_of_another_key_is_refused(signed: Review, tmp_path: Path) -> None:
-    code, told = checked(unpacked(signed, tmp_path), "--key", "00" * 32)
+    code, output = run_bundle_check(unpack_bundle(signed, tmp_path), "--key", "00" * 32)
     assert code == 1
-    assert told.count("not trusted here") == 6
+    assert output.count("not trusted here") == 6
 
 
-def pretty(value: Any) -> str:
+def format_json(value: Any) -> str:
     return json.dumps(value, indent=2, sort_keys=True, ensure_ascii=False) + "\n"
 
 
-def with_sums(folder: Path) -> None:
+def rewrite_checksums(folder: Path) -> None:
     """Recreate SHA256SUMS, as a forger would."""
-    files = sorted(each for each in folder.rglob("*") if each.is_file() and each.name != "SHA256SUMS")
-    lines = [f"{check.sha256(each.read_bytes())}  {each.relative_to(folder).as_posix()}\n" for each in files]
+    files = sorted(path for path in folder.rglob("*") if path.is_file() and path.name != "SHA256SUMS")
+    lines = [f"{check.sha256(path.read_bytes())}  {path.relative_to(folder).as_posix()}\n" for path in files]
     (folder / "SHA256SUMS").write_text("".join(lines))
 
 
-def in_review(**changes: Any) -> Callable[[Path], None]:
+def forge_review(**changes: Any) -> Callable[[Path], None]:
     def forge(folder: Path) -> None:
         review = json.loads((folder / "review.json").read_text())
         assert {name: review[name] for name in changes} != changes
-        (folder / "review.json").write_text(pretty(review | changes))
+        (folder / "review.json").write_text(format_json(review | changes))
 
     return forge
 
 
-def only_the_author_signed(folder: Path) -> None:
+def keep_only_the_authors_signature(folder: Path) -> None:
     review = json.loads((folder / "review.json").read_text())
-    signed = [each for each in review["sign_offs"] if each["statement"]["role"] == "author"]
+    signed = [sign_off for sign_off in review["sign_offs"] if sign_off["statement"]["role"] == "author"]
     review |= {"sign_offs": signed, "requirement": review["requirement"] | {"minimums": {"author": 1}}}
-    (folder / "review.json").write_text(pretty(review))
+    (folder / "review.json").write_text(format_json(review))
 
 
-def in_text(name: str, old: str, new: str) -> Callable[[Path], None]:
+def forge_text(name: str, old: str, new: str) -> Callable[[Path], None]:
     def forge(folder: Path) -> None:
         before = (folder / name).read_text()
         assert old in before
@@ -190,7 +190,7 @@ def in_text(name: str, old: str, new: str) -> Callable[[Path], None]:
     return forge
 
 
-def events_taken_away(keep: slice) -> Callable[[Path], None]:
+def forge_by_dropping_events(keep: slice) -> Callable[[Path], None]:
     def forge(folder: Path) -> None:
         lines = (folder / "trail.jsonl").read_text().splitlines(keepends=True)
         assert lines[keep] != lines
@@ -199,7 +199,7 @@ def events_taken_away(keep: slice) -> Callable[[Path], None]:
     return forge
 
 
-def log_written_anew(folder: Path) -> None:
+def rewrite_audit_log(folder: Path) -> None:
     """Change the name of the user in every event, and recompute all hashes of the chain."""
     events = [json.loads(line) for line in (folder / "trail.jsonl").read_text().splitlines()]
     previous = ""
@@ -209,92 +209,97 @@ def log_written_anew(folder: Path) -> None:
     (folder / "trail.jsonl").write_text("".join(json.dumps(event) + "\n" for event in events))
 
 
-def signed_with_another_key(folder: Path) -> None:
+def sign_with_another_key(folder: Path) -> None:
     """Change a file and the manifest, and sign the manifest with another key than the registry's."""
     (folder / "document" / "orders-to-payments.md").write_text("# Another text\n")
     manifest = json.loads((folder / "manifest.json").read_text())
     manifest["files"]["document/orders-to-payments.md"] = check.sha256(b"# Another text\n")
-    (folder / "manifest.json").write_text(pretty(manifest))
+    (folder / "manifest.json").write_text(format_json(manifest))
     key = Ed25519PrivateKey.from_private_bytes(bytes(32))
     signature = base64.b64encode(key.sign((folder / "manifest.json").read_bytes())).decode()
     key_id = check.sha256(key.public_key().public_bytes_raw())[:16]
-    (folder / "manifest.signature.json").write_text(pretty({"key_id": key_id, "signature": signature}))
+    (folder / "manifest.signature.json").write_text(format_json({"key_id": key_id, "signature": signature}))
 
 
 FORGERIES: dict[str, tuple[str, Callable[[Path], object]]] = {
-    "the record": ("overview", in_text("record.json", "Take the customer's money once", "Take it twice")),
-    "a statement": ("Somebody Else as approver", in_text("review.json", "Zoe Zimmer", "Somebody Else")),
-    "a release": ("production-1", in_text("releases/production-1.json", '"total_ms":10000', '"total_ms":10001')),
-    "signatures removed and not required": ("review.json", only_the_author_signed),
-    "the change note": ("review.json", in_review(change_note="Nothing of note")),
-    "justifications": ("review.json", in_review(justifications={"retry-storm": "It is fine."})),
-    "findings": ("review.json", in_review(findings=[])),
-    "the submitter": ("review.json", in_review(submitted_by="mallory")),
+    "the record": ("overview", forge_text("record.json", "Take the customer's money once", "Take it twice")),
+    "a statement": ("Somebody Else as approver", forge_text("review.json", "Zoe Zimmer", "Somebody Else")),
+    "a release": ("production-1", forge_text("releases/production-1.json", '"total_ms":10000', '"total_ms":10001')),
+    "signatures removed and not required": ("review.json", keep_only_the_authors_signature),
+    "the change note": ("review.json", forge_review(change_note="Nothing of note")),
+    "justifications": ("review.json", forge_review(justifications={"retry-storm": "It is fine."})),
+    "findings": ("review.json", forge_review(findings=[])),
+    "the submitter": ("review.json", forge_review(submitted_by="mallory")),
     "no review": ("review.json", lambda folder: (folder / "review.json").write_text("{}")),
-    "an event": ("event 1 of the log", in_text("trail.jsonl", "Ann Archer", "Somebody Else")),
-    "the first event": ("no event 1", events_taken_away(slice(1, None))),
-    "the last events": ("truncated or rewritten", events_taken_away(slice(None, -2))),
-    "the whole log": ("truncated or rewritten", log_written_anew),
-    "the web page": ("orders-to-payments.html", in_text("document/orders-to-payments.html", "Zoe Zimmer", "Somebody")),
+    "an event": ("event 1 of the log", forge_text("trail.jsonl", "Ann Archer", "Somebody Else")),
+    "the first event": ("no event 1", forge_by_dropping_events(slice(1, None))),
+    "the last events": ("truncated or rewritten", forge_by_dropping_events(slice(None, -2))),
+    "the whole log": ("truncated or rewritten", rewrite_audit_log),
+    "the web page": (
+        "orders-to-payments.html",
+        forge_text("document/orders-to-payments.html", "Zoe Zimmer", "Somebody"),
+    ),
     "a file removed": ("releases.json", lambda folder: (folder / "releases.json").unlink()),
     "a file added": ("minutes.txt", lambda folder: (folder / "minutes.txt").write_text("All agreed.")),
-    "the manifest": ("manifest", in_text("manifest.json", '"round": 1', '"round": 2')),
+    "the manifest": ("manifest", forge_text("manifest.json", '"round": 1', '"round": 2')),
     "no manifest": ("manifest.json", lambda folder: (folder / "manifest.json").unlink()),
     "no signature": ("manifest.signature.json", lambda folder: (folder / "manifest.signature.json").unlink()),
-    "another key": ("not trusted", signed_with_another_key),
+    "another key": ("not trusted", sign_with_another_key),
 }
 
 
-@pytest.mark.parametrize(("named", "forge"), FORGERIES.values(), ids=FORGERIES)
-def test_a_bundle_that_was_altered_fails_its_own_check_even_with_new_sums(
-    signed: Review, tmp_path: Path, named: str, forge: Callable[[Path], object]
+@pytest.mark.parametrize(("expected", "forge"), FORGERIES.values(), ids=FORGERIES)
+def test_altered_bundle_fails_its_check_even_with_new_checksums(
+    signed: Review, tmp_path: Path, expected: str, forge: Callable[[Path], object]
 ) -> None:
-    folder = unpacked(signed, tmp_path)
+    folder = unpack_bundle(signed, tmp_path)
     forge(folder)
-    with_sums(folder)
-    found = check.BundleCheck(folder, list(signing.export_public_keys().values()))
-    assert not found.run()
-    assert named in "\n".join(found.failures)
+    rewrite_checksums(folder)
+    checker = check.BundleCheck(folder, list(signing.export_public_keys().values()))
+    assert not checker.run()
+    assert expected in "\n".join(checker.failures)
 
 
-def test_a_list_of_hashes_that_was_altered_alone_fails_too(signed: Review, tmp_path: Path) -> None:
-    folder = unpacked(signed, tmp_path)
-    in_text("SHA256SUMS", "  check.py", "  other.py")(folder)
-    assert checked(folder)[0] == 1
+def test_altered_checksum_list_fails_the_check(signed: Review, tmp_path: Path) -> None:
+    folder = unpack_bundle(signed, tmp_path)
+    forge_text("SHA256SUMS", "  check.py", "  other.py")(folder)
+    assert run_bundle_check(folder)[0] == 1
 
 
-def test_a_bundle_from_before_manifests_verifies_and_says_what_it_cannot_prove(signed: Review, tmp_path: Path) -> None:
-    folder = unpacked(signed, tmp_path)
+def test_bundle_without_a_manifest_verifies_and_lists_its_limits(signed: Review, tmp_path: Path) -> None:
+    folder = unpack_bundle(signed, tmp_path)
     for name in ("manifest.json", "manifest.signature.json"):
         (folder / name).unlink()
-    with_sums(folder)
+    rewrite_checksums(folder)
     [key] = signing.export_public_keys().values()
-    code, told = checked(folder, "--key", key, "--no-manifest")
-    assert (code, "WRONG" in told) == (0, False)
-    assert all(text in told for text in check.UNPROVEN)
-    assert checked(folder, "--key", key)[0] == 1
+    code, output = run_bundle_check(folder, "--key", key, "--no-manifest")
+    assert (code, "WRONG" in output) == (0, False)
+    assert all(text in output for text in check.UNPROVEN)
+    assert run_bundle_check(folder, "--key", key)[0] == 1
 
 
 @pytest.mark.parametrize("key", ["xyz", "0" * 63, "0x" + "0" * 62])
-def test_a_key_that_is_none_is_named(signed: Review, key: str) -> None:
-    done = subprocess.run([sys.executable, check.__file__, "--key", key], capture_output=True, text=True, check=False)
-    assert done.returncode == 2
-    assert "64 hex digits" in done.stderr
-    assert key in done.stderr
+def test_invalid_key_is_reported(signed: Review, key: str) -> None:
+    process = subprocess.run(
+        [sys.executable, check.__file__, "--key", key], capture_output=True, text=True, check=False
+    )
+    assert process.returncode == 2
+    assert "64 hex digits" in process.stderr
+    assert key in process.stderr
 
 
 def test_void_signatures_stay_in_the_evidence(review: Review, sign: Callable[..., None], tmp_path: Path) -> None:
     sign(review, "author")
     reviews.withdraw(review, by=review.submitted_by, reason="A better text")
     ended = Review.objects.select_related("integration", "revision", "submitted_by").get()
-    code, told = checked(unpacked(ended, tmp_path))
-    assert code == 0, told
-    assert "Ann Archer as author (void)" in told
+    code, output = run_bundle_check(unpack_bundle(ended, tmp_path))
+    assert code == 0, output
+    assert "Ann Archer as author (void)" in output
     assert SignOff.objects.get().void_reason == "Withdrawn by Ann Archer: A better text"
 
 
 @given(seed=st.binary(min_size=32, max_size=32), message=st.binary(max_size=200), flip=st.integers(0, 511))
-def test_our_small_ed25519_agrees_with_a_library(seed: bytes, message: bytes, flip: int) -> None:
+def test_bundled_ed25519_agrees_with_a_library(seed: bytes, message: bytes, flip: int) -> None:
     key = Ed25519PrivateKey.from_private_bytes(seed)
     public, signature = key.public_key().public_bytes_raw(), key.sign(message)
     forged = bytearray(signature)
@@ -325,24 +330,26 @@ VECTORS = [
 
 
 @pytest.mark.parametrize(("key", "message", "signature"), VECTORS)
-def test_our_small_ed25519_knows_the_standards_own_examples(key: str, message: str, signature: str) -> None:
-    public, text, made = map(bytes.fromhex, (key, message, signature))
-    assert check.verify(public, text, made)
+def test_bundled_ed25519_passes_the_rfc_test_vectors(key: str, message: str, signature: str) -> None:
+    public, text, raw_signature = map(bytes.fromhex, (key, message, signature))
+    assert check.verify(public, text, raw_signature)
     assert not check.verify(
-        public, text, made[:32] + (int.from_bytes(made[32:], "little") + check.L).to_bytes(32, "little")
+        public,
+        text,
+        raw_signature[:32] + (int.from_bytes(raw_signature[32:], "little") + check.L).to_bytes(32, "little"),
     )
-    assert not check.verify(b"\xff" * 32, text, made)
-    assert not check.verify(public, text, made[:63])
+    assert not check.verify(b"\xff" * 32, text, raw_signature)
+    assert not check.verify(public, text, raw_signature[:63])
 
 
-def test_the_approval_table_says_who_signed_for_whom_when_and_what_it_means(
+def test_approval_table_shows_signer_holder_time_and_meaning(
     review: Review, cora: Person, mia: Person, sign: Callable[..., None]
 ) -> None:
     now = timezone.now()
     delegations.delegate(to=mia, starts_at=now, ends_at=now + timedelta(days=2), reason="On leave", by=cora)
     reviews.sign(review, role="consumer_lead", by=mia, password="mia", seen_hash=review.content_hash)
     signed = SignOff.objects.get()
-    [row] = [each for each in exports.build_cover(review.revision).signatures if each.name]
+    [row] = [signature for signature in exports.build_cover(review.revision).signatures if signature.name]
     assert (row.role, row.date) == ("Consumer team lead", f"{signed.signed_at:%Y-%m-%d %H:%M:%S} UTC")
     assert row.name.startswith("Mia Marsh, for Cora Cole (cora)")
     assert row.signature == f"{signed.meaning} Ed25519 {signed.signature}"
