@@ -30,7 +30,8 @@ def test_pages_show_invisible_characters_in_stored_data(client: Client, draft: R
 def test_form_fields_keep_their_raw_text() -> None:
     html = f'<p title="{BIDI_TEXT}">{BIDI_TEXT}</p><textarea name="a">{BIDI_TEXT}</textarea><input value="{BIDI_TEXT}">'
     assert reveal_invisible(html) == (
-        f'<p title="{VISIBLE_TEXT}">{VISIBLE_TEXT}</p><textarea name="a">{BIDI_TEXT}</textarea><input value="{BIDI_TEXT}">'
+        f'<p title="{VISIBLE_TEXT}">{VISIBLE_TEXT}</p><textarea name="a">{BIDI_TEXT}</textarea><input '
+        f'value="{BIDI_TEXT}">'
     )
 
 

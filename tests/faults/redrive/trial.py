@@ -222,7 +222,8 @@ class Trial:
                 connection.close()
             if time.monotonic() - started > TOO_LONG_S or time.monotonic() - self.moved_at > STUCK_S:
                 raise TimeoutError(
-                    f"Nothing moved any more: {self.last_progress}, {dict(self.count_states())}, {self.describe_trouble()}"
+                    f"Nothing moved any more: {self.last_progress}, {dict(self.count_states())}, "
+                    f"{self.describe_trouble()}"
                 )
             time.sleep(0.05 if time.monotonic() - self.moved_at < 0.5 else 0.25)
 
@@ -232,7 +233,8 @@ class Trial:
         if progress != self.last_progress:
             self.last_progress, self.moved_at = progress, time.monotonic()
             self.report_progress(
-                f"{progress[0]:,} harvested, {progress[1]:,} of {self.total:,} had their effect, {self.workers.killed} killed"
+                f"{progress[0]:,} harvested, {progress[1]:,} of {self.total:,} had their effect, "
+                f"{self.workers.killed} killed"
             )
         return (0.15 * progress[0] + 0.85 * progress[1]) / self.total
 
