@@ -11,12 +11,12 @@ from django.shortcuts import render
 from django.urls import reverse
 from django.utils import timezone
 
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from console.review import discussion
 from console.templatetags.editing import as_text
 from registry import permissions
-from registry.dead_letters import undecided
+from registry.dead_letters import waiting_sources
 from registry.models import Comment, Integration, Override, Person, RedriveJob, Review, Thread, Visit
 from registry.models import inbox as queries
 from registry.models.people import select_display_name
@@ -87,7 +87,9 @@ def inbox(request: PageRequest) -> HttpResponse:
         if present.has_visits
         else NO_ROWS,
     }
-    urgent_sources = undecided.list_longest_waiting(by, limit=MAX_URGENT_SOURCES) if present.has_dead_letters else []
+    urgent_sources = (
+        waiting_sources.list_longest_waiting(by, limit=MAX_URGENT_SOURCES) if present.has_dead_letters else []
+    )
     tasks = [
         *_build_dead_letter_tasks(urgent_sources, granted),
         *_build_signature_tasks(waiting["to_sign"].rows),
@@ -236,7 +238,9 @@ def _build_dead_letter_tasks(sources: Iterable[Any], granted: frozenset[str]) ->
         if not (source.is_mine or "redrive_letters" in granted):
             continue
         count_text = (
-            f"More than {undecided.MAX_COUNT:,}" if source.opened > undecided.MAX_COUNT else f"{source.opened:,}"
+            f"More than {waiting_sources.MAX_COUNT:,}"
+            if source.opened > waiting_sources.MAX_COUNT
+            else f"{source.opened:,}"
         )
         yield Task(
             NOW,

@@ -9,8 +9,8 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 
 from console import listings
+from console.current_user import get_user
 from console.listings import Listing, ListQuery
-from console.people import get_user
 from console.requests import PageRequest
 from registry.models import choices
 

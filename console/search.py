@@ -4,7 +4,7 @@ from django.http import HttpResponse
 from django.shortcuts import render
 
 from console import navigation
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from registry.search import finder, question
 

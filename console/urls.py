@@ -6,7 +6,7 @@ from django.http import HttpResponseBase
 from django.urls import URLPattern, path, register_converter
 from django.urls.converters import StringConverter
 
-from console import inbox, search, sheets
+from console import inbox, list_exports, search
 from console.accounts import access, account, links, people, security, session, sign_in, single_sign_on
 from console.audit import export, log
 from console.authoring import (
@@ -212,7 +212,7 @@ urlpatterns = [
     protected_path("environments/<plain:slug>/", environments.environment, "environment"),
     protected_path("environments/<plain:slug>/edit/", editing.edit_environment, "environment-edit"),
     protected_path("lists/integrations/labels/", labels.label, "labels"),
-    protected_path("lists/integrations/export.<str:format>", sheets.integrations, "integrations-export"),
+    protected_path("lists/integrations/export.<str:format>", list_exports.integrations, "integrations-export"),
     protected_path("lists/<plain:page>/views/", lists.views, "list-views"),
     protected_path("lists/<plain:page>/views/<int:key>/", lists.view, "list-view"),
     protected_path("lists/<plain:page>/default/", lists.set_default, "list-default"),

@@ -6,7 +6,7 @@ from registry.dead_letters import collecting, consumer_lag, depths, ledger
 from registry.dead_letters.redrives import jobs, sending
 from registry.services import outbox
 from registry.services.accounts import delegations
-from registry.services.audit import announcements
+from registry.services.audit import webhook_queue
 from registry.services.authoring import followed_sources, rechecks, surveys, uploads
 from registry.services.live import instances, overrides, rollouts, schedules
 from registry.services.monitoring import (
@@ -37,7 +37,7 @@ def recheck() -> None:
     rechecks.recheck()
 
 
-@shared_task(name=announcements.TASK)  # type: ignore[untyped-decorator]
+@shared_task(name=webhook_queue.TASK)  # type: ignore[untyped-decorator]
 def deliver_webhooks() -> None:
     deliveries.deliver()
 

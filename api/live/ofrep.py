@@ -10,7 +10,7 @@ from django.utils.decorators import method_decorator
 from django.views import View
 from django.views.decorators.csrf import csrf_exempt
 
-from api.live import holders
+from api.live import protocol_clients
 from registry.live import wire
 from registry.live.settings_query import Grant, ServedRelease
 
@@ -26,12 +26,12 @@ class Evaluation(View):
         if request.method != "POST":
             return error_response(405, "Send POST.", headers={"Allow": "POST"}, **place)
         try:
-            grant = holders.load_grant(holders.hash_request_token(request, "X-API-Key"))
-        except holders.AccessError as error:
+            grant = protocol_clients.load_grant(protocol_clients.hash_request_token(request, "X-API-Key"))
+        except protocol_clients.AccessError as error:
             challenge = {"WWW-Authenticate": 'Bearer realm="registry"'} if error.status == 401 else {}
             return error_response(error.status, error.detail, headers=challenge, **place)
         try:
-            body = holders.parse_body(request)
+            body = protocol_clients.parse_body(request)
         except ValueError as unreadable:
             return error_response(400, f"{str(unreadable).capitalize()}.", code="PARSE_ERROR", **place)
         if not isinstance(body.get("context", {}), dict):
@@ -46,12 +46,12 @@ class SingleEvaluation(Evaluation):
     def post(self, request: HttpRequest, key: str) -> HttpResponse:
         for release in self.grant.releases:
             if key == release.integration or key.startswith(f"{release.integration}."):
-                settings = holders.parse_settings(release)
+                settings = protocol_clients.parse_settings(release)
                 flag_value = next(
                     (value for name, value in list_flags(release.integration, settings) if name == key), None
                 )
                 if flag_value is not None:
-                    body = holders.dump_json(build_flag(key, flag_value, release, settings))
+                    body = protocol_clients.dump_json(build_flag(key, flag_value, release, settings))
                     return respond(request, self.grant, body)
         return error_response(404, "No such setting is served to this token.", code="FLAG_NOT_FOUND", key=key)
 
@@ -64,12 +64,12 @@ class BulkEvaluation(Evaluation):
     def post(self, request: HttpRequest) -> HttpResponse:
         grant, flags = self.grant, []
         for release in grant.releases:
-            settings = holders.parse_settings(release)
+            settings = protocol_clients.parse_settings(release)
             flags += [
                 build_flag(key, value, release, settings) for key, value in list_flags(release.integration, settings)
             ]
         metadata = {"system": grant.system, "environment": grant.environment}
-        body = holders.dump_json({"flags": flags, "metadata": metadata, "eventStreams": []})
+        body = protocol_clients.dump_json({"flags": flags, "metadata": metadata, "eventStreams": []})
         return respond(request, grant, body)
 
 
@@ -104,14 +104,14 @@ def build_flag(key: str, value: Any, release: ServedRelease, settings: dict[str,
 
 
 def respond(request: HttpRequest, grant: Grant, body: bytes) -> HttpResponse:
-    tag = wire.compute_document_etag(holders.get_newest_number(grant), body)
-    return holders.respond(request, grant, body, "application/json", tag, {"Vary": "Authorization, X-API-Key"})
+    tag = wire.compute_document_etag(protocol_clients.get_newest_number(grant), body)
+    return protocol_clients.respond(request, grant, body, "application/json", tag, {"Vary": "Authorization, X-API-Key"})
 
 
 def error_response(
     status: int, detail: str, *, code: str = "GENERAL", headers: dict[str, str] | None = None, **place: str
 ) -> HttpResponse:
     """Return an error in the protocol's format, with the flag's key if the request named one."""
-    body = holders.dump_json({**place, "errorCode": code, "errorDetails": detail})
+    body = protocol_clients.dump_json({**place, "errorCode": code, "errorDetails": detail})
     response_headers = {"Cache-Control": "private, no-store", "Vary": "Authorization, X-API-Key", **(headers or {})}
     return HttpResponse(body, status=status, content_type="application/json", headers=response_headers)

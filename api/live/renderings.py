@@ -3,7 +3,7 @@
 from django.http import HttpRequest, HttpResponse
 from django.http.response import HttpResponseBase
 
-from api.live import holders
+from api.live import protocol_clients
 from api.live.signed_settings import settings_view
 from api.problems import problem_response, token_needed_response
 from registry import dialects
@@ -26,7 +26,7 @@ def download(request: HttpRequest, slug: str, dialect: str) -> HttpResponseBase:
         "X-Settings-Losses": str(len(rendering.losses)),
     }
     content_type = f"{selected_dialect.media_type}; charset=utf-8"
-    return holders.respond(
+    return protocol_clients.respond(
         request, grant, body, content_type, wire.compute_document_etag(release.number, body), headers
     )
 
@@ -38,7 +38,7 @@ def losses(request: HttpRequest, slug: str, dialect: str) -> HttpResponseBase:
     if isinstance(resolved, HttpResponse):
         return resolved
     grant, release, selected_dialect, rendering = resolved
-    body = holders.dump_json(
+    body = protocol_clients.dump_json(
         {
             "dialect": selected_dialect.name,
             "applies": selected_dialect.applies,
@@ -50,15 +50,17 @@ def losses(request: HttpRequest, slug: str, dialect: str) -> HttpResponseBase:
             ],
         }
     )
-    return holders.respond(request, grant, body, "application/json", wire.compute_document_etag(release.number, body))
+    return protocol_clients.respond(
+        request, grant, body, "application/json", wire.compute_document_etag(release.number, body)
+    )
 
 
 def _resolve(
     request: HttpRequest, slug: str, dialect: str
 ) -> HttpResponse | tuple[Grant, ServedRelease, Dialect, Rendering]:
     try:
-        grant = holders.load_grant(holders.hash_request_token(request))
-    except holders.AccessError as error:
+        grant = protocol_clients.load_grant(protocol_clients.hash_request_token(request))
+    except protocol_clients.AccessError as error:
         if error.status == 401:
             return token_needed_response(request, error.detail)
         return problem_response(request, "not-allowed", error.detail)
@@ -69,7 +71,7 @@ def _resolve(
     if selected_dialect is None:
         fix = f"Valid values: {', '.join(option.name for option in dialects.DIALECTS)}."
         return problem_response(request, "not-found", "There is no such dialect.", fix=fix)
-    settings = holders.parse_settings(release)
+    settings = protocol_clients.parse_settings(release)
     contract = request.GET.get("contract", "")
     if contract:
         if contract not in settings["contracts"]:

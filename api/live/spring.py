@@ -13,7 +13,7 @@ from django.http import HttpRequest, HttpResponse
 from django.http.response import HttpResponseBase
 from django.views.decorators.csrf import csrf_exempt
 
-from api.live import holders
+from api.live import protocol_clients
 from registry.dialects import resilience4j
 from registry.live import wire
 from registry.live.settings_query import Grant, ServedRelease
@@ -77,8 +77,8 @@ def _handle(request: HttpRequest, candidate_names: list[list[str]], build_respon
     if request.method not in ("GET", "HEAD"):
         return _error_response(request, 405, "This URL is read-only.", {"Allow": "GET, HEAD"})
     try:
-        grant = holders.load_grant(holders.hash_request_token(request, "X-Config-Token"))
-    except holders.AccessError as error:
+        grant = protocol_clients.load_grant(protocol_clients.hash_request_token(request, "X-Config-Token"))
+    except protocol_clients.AccessError as error:
         challenge = {"WWW-Authenticate": 'Basic realm="registry"'} if error.status == 401 else {}
         return _error_response(request, error.status, error.detail, challenge)
     for names in candidate_names:
@@ -93,7 +93,7 @@ def _find_sources(grant: Grant, names: list[str]) -> list[Source]:
     selects all.
     """
     matching = [release for release in grant.releases if release.integration in names or grant.system in names]
-    parsed = [(release, holders.parse_settings(release)) for release in matching]
+    parsed = [(release, protocol_clients.parse_settings(release)) for release in matching]
     name_counts = Counter(contract for _, settings in parsed for contract in settings["contracts"])
     return [
         Source(
@@ -148,7 +148,7 @@ def _respond_with_environment(
     request: HttpRequest, grant: Grant, sources: list[Source], config_request: ConfigRequest, name: str
 ) -> HttpResponse:
     with_origins = WITH_ORIGINS in request.headers.get("Accept", "")
-    body = holders.dump_json(
+    body = protocol_clients.dump_json(
         {
             "name": name,
             "profiles": config_request.profiles,
@@ -270,11 +270,13 @@ def _restore_slashes(text: str) -> str:
 
 
 def _respond(request: HttpRequest, grant: Grant, body: bytes, content_type: str) -> HttpResponse:
-    tag = wire.compute_document_etag(holders.get_newest_number(grant), body)
-    return holders.respond(request, grant, body, content_type, tag, {"Vary": "Authorization, X-Config-Token, Accept"})
+    tag = wire.compute_document_etag(protocol_clients.get_newest_number(grant), body)
+    return protocol_clients.respond(
+        request, grant, body, content_type, tag, {"Vary": "Authorization, X-Config-Token, Accept"}
+    )
 
 
 def _error_response(request: HttpRequest, status: int, detail: str, headers: dict[str, str]) -> HttpResponse:
-    body = holders.dump_json({"status": status, "error": detail, "path": request.path})
+    body = protocol_clients.dump_json({"status": status, "error": detail, "path": request.path})
     response_headers = {"Cache-Control": "private, no-store", "Vary": "Authorization, X-Config-Token", **headers}
     return HttpResponse(body, status=status, content_type="application/json", headers=response_headers)

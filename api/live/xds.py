@@ -12,7 +12,7 @@ from django.utils.decorators import method_decorator
 from django.views import View
 from django.views.decorators.csrf import csrf_exempt
 
-from api.live import holders, xds_sent
+from api.live import protocol_clients, xds_sent
 from registry.dialects import envoy
 from registry.errors import Invalid
 from registry.live import wire
@@ -52,20 +52,21 @@ class Discovery(View):
 
     def post(self, request: HttpRequest, kind: str) -> HttpResponse:
         try:
-            body = holders.parse_body(request)
+            body = protocol_clients.parse_body(request)
             discovery = _parse_request(body, TYPES[kind])
         except ValueError as unreadable:
             return error_response(400, f"{str(unreadable).capitalize()}.")
         try:
             # Envoy's REST client can't send custom headers, but it sends the metadata of its node.
-            grant = holders.load_grant(
-                holders.hash_request_token(request) or holders.hash_token(_get_metadata(body, "registry_token"))
+            grant = protocol_clients.load_grant(
+                protocol_clients.hash_request_token(request)
+                or protocol_clients.hash_token(_get_metadata(body, "registry_token"))
             )
-        except holders.AccessError as error:
+        except protocol_clients.AccessError as error:
             challenge = {"WWW-Authenticate": 'Bearer realm="registry"'} if error.status == 401 else {}
             return error_response(error.status, error.detail, challenge)
         resources = _build_resources(grant, kind, discovery.authorities)
-        version = f"{holders.get_newest_number(grant)}-{hashlib.sha256(holders.dump_json(resources)).hexdigest()[:16]}"
+        version = f"{protocol_clients.get_newest_number(grant)}-{hashlib.sha256(protocol_clients.dump_json(resources)).hexdigest()[:16]}"
         try:
             _record_node(grant, kind, discovery, version)
         except Invalid as invalid:
@@ -73,7 +74,7 @@ class Discovery(View):
         if discovery.version == version and not discovery.refusal:
             return HttpResponse(status=304, headers=wire.CACHING)
         requested = [resource for resource in resources if not discovery.names or resource["name"] in discovery.names]
-        response_body = holders.dump_json(
+        response_body = protocol_clients.dump_json(
             {
                 "version_info": version,
                 "resources": requested,
@@ -82,7 +83,7 @@ class Discovery(View):
                 "control_plane": {"identifier": "integration-registry"},
             }
         )
-        return holders.respond(request, grant, response_body, "application/json", f'"{version}"')
+        return protocol_clients.respond(request, grant, response_body, "application/json", f'"{version}"')
 
 
 def _parse_request(body: dict[str, Any], type_url: str) -> DiscoveryRequest:
@@ -130,7 +131,9 @@ def _get_metadata(body: dict[str, Any], name: str) -> str:
 
 
 def _build_resources(grant: Grant, kind: str, authorities: str) -> list[dict[str, Any]]:
-    documents = [_keep_outgoing_contracts(grant, holders.parse_settings(release)) for release in grant.releases]
+    documents = [
+        _keep_outgoing_contracts(grant, protocol_clients.parse_settings(release)) for release in grant.releases
+    ]
     clusters, routes = envoy.build_resources(documents, authorities=authorities)
     return clusters if kind == "clusters" else routes
 
@@ -210,5 +213,8 @@ def error_response(status: int, detail: str, headers: dict[str, str] | None = No
     """Return an error with a message, which Envoy logs."""
     response_headers = {"Cache-Control": "private, no-store", "Vary": "Authorization", **(headers or {})}
     return HttpResponse(
-        holders.dump_json({"message": detail}), status=status, content_type="application/json", headers=response_headers
+        protocol_clients.dump_json({"message": detail}),
+        status=status,
+        content_type="application/json",
+        headers=response_headers,
     )

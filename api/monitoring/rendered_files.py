@@ -14,7 +14,7 @@ from api.openapi_decorators import ETAG, IF_NONE_MATCH, describe
 from api.problems import ApiError
 from registry import monitoring
 from registry.services.monitoring import designs
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 MEDIA_TYPES = ("application/yaml", "application/json")
 SHARED_SLACK = OpenApiParameter(

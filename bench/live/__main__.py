@@ -15,8 +15,8 @@ from pathlib import Path
 
 from bench import machine, performance
 from bench.live import followers, reads
-from bench.live.answers import fetch
 from bench.live.followers import FanOut
+from bench.live.http_client import fetch
 from bench.live.reads import ADDRESS, Target, compute_ratio
 from bench.servers import run_servers
 from server.places import PROJECT

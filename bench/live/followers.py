@@ -41,7 +41,7 @@ def measure(folder: Path, count: int, rounds: int) -> FanOut:
     hint = b'{"integration":"orders-to-payments","release":1000,"etag":"%b"}' % (b"x" * 73)
     event = encode_chunk(b"event: release\nid: 1000\ndata: %b\n\n" % hint)
     front_port, loop_port = find_free_port(), find_free_port()
-    front_command = [sys.executable, "-m", "bench.live.telling", str(front_port), TOKEN]
+    front_command = [sys.executable, "-m", "bench.live.front_server", str(front_port), TOKEN]
     loop_command = [str(folder / "loop"), str(loop_port), str(count), build_bookmark(1).decode(), event.decode()]
     with run_server(front_command) as front, run_server(loop_command) as loop:
         before = int(send_command(front, "memory"))

@@ -13,7 +13,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from bench.live.answers import fetch
+from bench.live.http_client import fetch
 from server.places import PROJECT
 from server.processes import find_free_port
 
@@ -131,7 +131,7 @@ def run_drf(folder: Path, token: str) -> Iterator[Target]:
         "--port",
         str(target.port),
     ]
-    command = [sys.executable, "-m", "granian", *options, "bench.live.plain:application"]
+    command = [sys.executable, "-m", "granian", *options, "bench.live.drf_baseline:application"]
     with run_target(command, target, folder, {"DATABASE_POOL_SIZE": "8"}):
         yield target
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from bench import machine, performance
 from bench.live import reads
-from bench.live.answers import fetch
+from bench.live.http_client import fetch
 from server.processes import find_free_port
 
 KINDS = ("200", "200, varied")
@@ -32,7 +32,7 @@ def main() -> int:
 
 def measure(size: int, rounds: int) -> tuple[reads.Target, reads.Target]:
     front = reads.Target("front", find_free_port(), "reg_bench")
-    command = [sys.executable, "-m", "bench.live.telling", str(front.port), front.token, str(size)]
+    command = [sys.executable, "-m", "bench.live.front_server", str(front.port), front.token, str(size)]
     with (
         tempfile.TemporaryDirectory(prefix="registry-bench-sizes-") as folder,
         reads.run_target(command, front, Path(folder), {}),

@@ -6,7 +6,7 @@ from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
 
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError

@@ -12,7 +12,7 @@ from django.views.decorators.http import require_POST
 
 from console.accounts import form_pages, people_forms
 from console.accounts.form_pages import FormData
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.models import AuthenticatorApp, Membership, Passkey, Person, paginate

@@ -14,7 +14,7 @@ from django.views.decorators.http import require_POST
 from console.accounts import form_pages, session, single_sign_on, user_agents
 from console.accounts.form_pages import FormData
 from console.accounts.sign_in_forms import AppForm, ChangePasswordForm, ConfirmForm, NewPasskeyForm
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from registry.models import AuthenticatorApp, Passkey, RecoveryCode, SignIn
 from registry.quantities.plurals import format_count

@@ -13,7 +13,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_GET, require_POST
 
 from console.accounts import session
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from registry.errors import DomainError, NotAllowed
 from registry.models import Person, SignIn

@@ -5,9 +5,9 @@ from datetime import UTC, datetime
 from django.http.response import HttpResponseBase
 
 from console.audit import log_filters
-from console.people import get_user
+from console.current_user import get_user
+from console.list_exports import Row, make_writer
 from console.requests import PageRequest
-from console.sheets import Row, make_writer
 from registry import permissions, streaming
 from registry.models import Event
 

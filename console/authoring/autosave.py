@@ -19,7 +19,7 @@ from console.authoring.editor import (
     parse_posted_sheet,
     save_valid_values,
 )
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from registry.errors import DomainError
 from registry.record import SECTIONS

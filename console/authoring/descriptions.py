@@ -11,13 +11,13 @@ from django.views.decorators.http import require_POST, require_safe
 
 from console import subject
 from console.comparison import build_comparison
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from registry import importers
 from registry.errors import Conflict
 from registry.models import Description, Revision, paginate
 from registry.services.authoring import descriptions, readiness
-from registry.services.text import truncate
+from registry.services.validation import truncate
 
 MAX_CHANGES = 30
 MAX_WORDS = 10

@@ -7,7 +7,7 @@ from django.utils.http import urlencode
 
 from console import subject
 from console.comparison import MAX_CHANGES, build_comparison
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from registry.models import Version, to_version
 from registry.record import SECTIONS

@@ -9,10 +9,10 @@ from django.views.decorators.http import require_POST
 
 from console import subject
 from console.authoring import outline
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
+from registry.exporters.html_page import build_page_css
 from registry.exporters.pact import build_pacts
-from registry.exporters.paper import build_page_css
 from registry.exporters.saga import render_saga_svg
 from registry.exporters.topology import render_topology_svg
 from registry.models import Review, Revision, Role, SignOff, Version

@@ -14,7 +14,7 @@ from django.views.decorators.http import require_http_methods
 from console import fields, subject
 from console.authoring import choices, presence, progress, saving
 from console.comparison import build_comparison
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import Conflict, DomainError

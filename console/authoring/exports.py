@@ -7,7 +7,7 @@ from django.http import Http404, HttpResponse
 from django.shortcuts import render
 
 from console import subject
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from registry import exporters
 from registry.exporters.markdown import Cover

@@ -7,8 +7,8 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console import subject
+from console.current_user import get_user
 from console.forms import add_form_errors
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import Conflict, DomainError, Invalid

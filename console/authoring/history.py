@@ -10,7 +10,7 @@ from console import subject
 from console.authoring import timeline
 from console.authoring.editor import render_no_draft
 from console.comparison import build_comparison
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError, Invalid, Stale

@@ -16,7 +16,7 @@ from console.authoring import import_preview, progress
 from console.authoring.editor import load_draft, render_no_draft
 from console.authoring.import_preview import Answers, FileLines, Preview
 from console.comparison import build_comparison
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from console.uploads import read_upload
 from registry import importers, permissions

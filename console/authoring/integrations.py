@@ -7,9 +7,9 @@ from typing import Any, get_args
 from django.http import HttpResponse
 
 from console import list_pages
+from console.current_user import get_user
 from console.list_pages import MAX_CHOICES, Choice
 from console.listings import INTEGRATIONS, ListQuery
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.models import ME, NOBODY, Integration, Revision, choices, paginate

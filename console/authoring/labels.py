@@ -11,8 +11,8 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 
 from console.authoring.integrations import MAX_COUNT
+from console.current_user import get_user
 from console.listings import INTEGRATIONS, MAX_CURSOR_LENGTH, ListQuery, clean_param
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions, scoping
 from registry.errors import Invalid

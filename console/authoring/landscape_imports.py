@@ -8,7 +8,7 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from console.uploads import read_upload
 from registry import permissions

@@ -8,7 +8,7 @@ from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
 
 from console import subject
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import Invalid

@@ -6,9 +6,9 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_POST
 
+from console.current_user import get_user
 from console.listings import LISTINGS, Listing, ListQuery
 from console.numbers import parse_number
-from console.people import get_user
 from console.requests import PageRequest
 from registry.errors import Conflict, Invalid
 from registry.models import ListPreference, SavedView

@@ -9,7 +9,7 @@ from django.views.decorators.http import require_http_methods
 
 from console.authoring import import_preview
 from console.authoring import imports as bringing
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from registry import importers, permissions, skeletons
 from registry.errors import Invalid

@@ -19,7 +19,7 @@ from console.authoring.editor import (
     render_conflict_page,
     render_no_draft,
 )
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from registry.errors import Conflict, DomainError
 from registry.models import Integration, Revision

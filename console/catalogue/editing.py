@@ -10,8 +10,8 @@ from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 
 from console.catalogue.forms import EnvironmentForm, SystemForm, TeamForm
+from console.current_user import get_user
 from console.forms import add_form_errors
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError, NotAllowed

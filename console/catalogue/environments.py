@@ -7,8 +7,8 @@ from django.db.models import Exists, OuterRef
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 
+from console.current_user import get_user
 from console.listings import MAX_CURSOR_LENGTH, clean_param
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.models import Environment, Integration, Page, Release, count_capped, paginate

@@ -8,8 +8,8 @@ from django.shortcuts import get_object_or_404, render
 from django.utils import timezone
 
 from console import list_pages
+from console.current_user import get_user
 from console.listings import SYSTEMS, ListQuery
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.models import (

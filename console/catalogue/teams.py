@@ -7,8 +7,8 @@ from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 
 from console import list_pages
+from console.current_user import get_user
 from console.listings import TEAMS, ListQuery
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.models import IndexedParty, Integration, Page, Review, System, Team, count_capped, paginate

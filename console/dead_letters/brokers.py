@@ -8,9 +8,9 @@ from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.cache import never_cache
 
+from console.current_user import get_user
 from console.dead_letters.forms import BrokerForm
 from console.forms import add_form_errors
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import connections

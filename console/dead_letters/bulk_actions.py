@@ -11,11 +11,11 @@ from django.urls import reverse
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
+from console.current_user import get_user
 from console.dead_letters.letter_filters import LetterFilters
 from console.dead_letters.letters import get_readable_source
 from console.error_pages import get_status
 from console.numbers import parse_number
-from console.people import get_user
 from console.requests import PageRequest
 from registry.dead_letters import bulk_actions
 from registry.dead_letters.bulk_actions import MAX_AT_ONCE, BulkPreview, Confirmation

@@ -7,8 +7,8 @@ from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 
 from console import charts
+from console.current_user import get_user
 from console.dead_letters.letters import MAX_COUNT, select_sources
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import actions, trends

@@ -14,12 +14,12 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
 from console import visible_text
+from console.current_user import get_user
 from console.dead_letters import causes, edit_diffs, letter_history
 from console.dead_letters.edit_diffs import EditDisplay
 from console.dead_letters.letters import ACTIONS
 from console.error_pages import get_status, list_problems
 from console.numbers import parse_number
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import actions, edits, sources
@@ -29,7 +29,7 @@ from registry.dead_letters.masking import MAX_SHOWN_LENGTH, MaskedHeader
 from registry.dead_letters.redrives.route import Clause, load_route
 from registry.errors import DomainError
 from registry.models import DeadLetter, Person
-from registry.services.text import normalize_like_browser
+from registry.services.validation import normalize_like_browser
 
 EDIT_TEMPLATE = "console/dead_letters/edit.html"
 MAX_COMPARED = 3

@@ -17,12 +17,12 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
 from console import charts
+from console.current_user import get_user
 from console.dead_letters import letter_filters, letters_export
 from console.dead_letters.letter_filters import LetterFilters
 from console.error_pages import get_status, list_problems
 from console.listings import MAX_CURSOR_LENGTH, clean_param
 from console.numbers import parse_number
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import actions, edits, guarantees, reading_modes, trends

@@ -5,8 +5,8 @@ from datetime import datetime
 from django.db.models import QuerySet
 from django.http.response import HttpResponseBase
 
+from console.list_exports import Row, make_writer
 from console.requests import PageRequest
-from console.sheets import Row, make_writer
 from registry import streaming
 from registry.models import DeadLetter
 

@@ -14,12 +14,12 @@ from django.utils import timezone
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
+from console.current_user import get_user
 from console.dead_letters import redrive_progress
 from console.dead_letters.letter_filters import LABELS, LetterFilters, describe_value
 from console.error_pages import describe_error, get_status, list_problems
 from console.listings import MAX_CURSOR_LENGTH, clean_param
 from console.numbers import parse_number
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import actions, edits

@@ -10,11 +10,11 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
 from console import subject
+from console.current_user import get_user
 from console.dead_letters.forms import EditSourceForm, SourceForm
 from console.error_pages import describe_error, get_status
 from console.forms import add_form_errors
 from console.numbers import parse_number
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import designs, failure_headers, guarantees, reading_modes

@@ -1,6 +1,5 @@
 """Converts record types to form controls, and typed text back to data. The code is the same for all sections."""
 
-from .acts import ActionResult, apply_action, fill_example
 from .controls import (
     Control,
     Field,
@@ -14,6 +13,7 @@ from .controls import (
     walk_with_labels,
 )
 from .form import build_form, find_control, find_focus
+from .form_actions import ActionResult, apply_action, fill_example
 from .merged_changes import MergedText, merge_into_text
 from .partial_save import restore_invalid_values
 from .pasting import paste

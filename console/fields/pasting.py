@@ -10,9 +10,9 @@ from registry.importers.phrases import find_choice
 from registry.quantities.plurals import format_count
 from registry.record.base import MAX_LIST_LENGTH
 
-from .acts import ActionResult, build_blank_item, find_items
 from .columns import Column, Header, parse_cell, parse_header
 from .controls import is_table
+from .form_actions import ActionResult, build_blank_item, find_items
 from .specs import Spec, get_specs
 from .text import OPEN, Text, parse_index
 

@@ -14,7 +14,7 @@ from registry.record import DesignRecord, documents, labels
 from registry.record.base import Code, Line, Part, Prose, Slug, format_duration, get_unit
 
 from . import lists
-from .known import CHOICES
+from .name_suggestions import CHOICES
 
 Kind = Literal["line", "prose", "code", "whole", "choice", "yesno", "words", "lines", "group", "items"]
 

@@ -13,7 +13,7 @@ from registry.record import DesignRecord, documents
 from registry.record.base import Part
 from registry.record.findings import InvalidRecord, Problem
 
-from . import known, lists, measured
+from . import lists, name_suggestions, quantity_fields
 from .specs import Kind, Spec, format_for_control, get_section_spec, get_specs
 
 Text = str | list["Text"] | dict[str, "Text"]
@@ -93,18 +93,18 @@ def _to_data(spec: Spec, text: Text) -> Any:
     if isinstance(text, dict):
         data = {child.name: _to_data(child, text[child.name]) for child in get_specs(spec.inner)}
         filled = {name: value for name, value in data.items() if value not in (None, "", {}, [])}
-        return known.strip_base_urls(spec.inner, known.split_method(spec.inner, filled))
+        return name_suggestions.strip_base_urls(spec.inner, name_suggestions.split_method(spec.inner, filled))
     if isinstance(text, list):
         return [_to_data(spec, item) for item in text]
     if spec.kind == "lines":
         return lists.split_values(text)
     if spec.kind == "words":
         if spec.quantity:
-            return measured.parse_values(spec.quantity, text)
+            return quantity_fields.parse_values(spec.quantity, text)
         return [_parse_scalar(spec.items_kind, word) for word in re.split(r"[,;\s]+", text) if word]
     if spec.quantity:
-        return measured.parse_value(spec.quantity, text)
-    return _parse_scalar(spec.kind, known.to_slug(text) if spec.is_slug else text)
+        return quantity_fields.parse_value(spec.quantity, text)
+    return _parse_scalar(spec.kind, name_suggestions.to_slug(text) if spec.is_slug else text)
 
 
 def _parse_scalar(kind: Kind, text: str) -> Any:
@@ -151,7 +151,9 @@ def _explain_problem(problem: Problem, section: str, data: Any) -> Problem:
         if isinstance(step, str) and step != section:
             spec = next((child for child in get_specs(spec.inner) if child.name == step), spec)
     return (
-        measured.explain_problem(spec.quantity, node, problem) if spec.quantity and isinstance(node, str) else problem
+        quantity_fields.explain_problem(spec.quantity, node, problem)
+        if spec.quantity and isinstance(node, str)
+        else problem
     )
 
 

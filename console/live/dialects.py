@@ -8,8 +8,8 @@ from django.http import Http404, HttpResponse
 from django.shortcuts import get_object_or_404, render
 
 from console import subject
+from console.current_user import get_user
 from console.live import library_settings
-from console.people import get_user
 from console.requests import PageRequest
 from registry.dialects import DIALECTS, Dialect, find
 from registry.live.document import compile_settings

@@ -7,8 +7,8 @@ from django.http import HttpResponse
 from django.shortcuts import render
 
 from console import subject
+from console.current_user import get_user
 from console.live import settings_table
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.models import Alert, Integration, Override, Person, Release

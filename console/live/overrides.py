@@ -11,14 +11,14 @@ from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
 from console import subject
+from console.current_user import get_user
 from console.error_pages import get_status, list_problems
-from console.fields.measured import explain_problem
+from console.fields.quantity_fields import explain_problem
 from console.fields.specs import Spec, format_for_control, get_specs
 from console.fields.text import parse_control
 from console.listings import clean_param
 from console.live.release_comparison import compare_releases
 from console.numbers import parse_number
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError

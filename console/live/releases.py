@@ -11,11 +11,11 @@ from django.urls import reverse
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console import subject
+from console.current_user import get_user
 from console.error_pages import get_status, list_problems
 from console.listings import MAX_CURSOR_LENGTH, clean_param
 from console.live.release_comparison import Difference, compare_releases
 from console.numbers import parse_number
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError, Invalid

@@ -9,9 +9,9 @@ from django.views.decorators.http import require_http_methods
 from django_htmx.http import HttpResponseClientRefresh
 
 from console import subject
+from console.current_user import get_user
 from console.error_pages import get_status, list_problems
 from console.live.release_comparison import compare_releases
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError

@@ -9,8 +9,8 @@ from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
 from console import subject
+from console.current_user import get_user
 from console.error_pages import get_status, list_problems
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError

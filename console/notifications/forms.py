@@ -5,7 +5,7 @@ from typing import Any
 from django import forms
 
 from registry.models import Team, Webhook
-from registry.services.audit.announcements import KINDS
+from registry.services.audit.webhook_queue import KINDS
 
 
 class WebhookForm(forms.Form):

@@ -9,8 +9,8 @@ from django.views.decorators.http import require_POST, require_safe
 
 from console.accounts.account import render_page as account_page
 from console.accounts.forms import AwayForm
+from console.current_user import get_user
 from console.forms import add_form_errors
-from console.people import get_user
 from console.requests import PageRequest
 from registry.errors import Invalid
 from registry.models import Delegation, Notice, paginate

@@ -6,14 +6,14 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST
 
+from console.current_user import get_user
 from console.forms import add_form_errors
 from console.notifications.forms import WebhookForm
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import Invalid
 from registry.models import Delivery, Webhook, paginate
-from registry.services.audit.announcements import KINDS
+from registry.services.audit.webhook_queue import KINDS
 from registry.services.notifications import webhooks as keeping
 
 

@@ -4,8 +4,8 @@ from django.contrib import messages
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 
+from console.current_user import get_user
 from console.forms import add_form_errors
-from console.people import get_user
 from console.requests import PageRequest
 from console.review.forms import ApprovalRuleForm
 from registry import permissions

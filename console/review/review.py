@@ -15,7 +15,7 @@ from console import subject
 from console.authoring import progress
 from console.authoring.editor import load_draft, render_no_draft
 from console.comparison import Comparison, build_comparison
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from console.review import discussion
 from registry import permissions, scoping

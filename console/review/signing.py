@@ -12,7 +12,7 @@ from django.views.decorators.http import require_http_methods
 from console import subject
 from console.accounts import single_sign_on
 from console.comparison import build_comparison
-from console.people import get_user
+from console.current_user import get_user
 from console.requests import PageRequest
 from console.review.review import describe_last_signature, judge_review, select_rounds
 from registry import permissions

@@ -11,8 +11,8 @@ from django.urls import reverse
 from django.views.decorators.http import require_POST
 
 from console import subject
+from console.current_user import get_user
 from console.numbers import parse_number
-from console.people import get_user
 from console.requests import PageRequest
 from console.review import discussion
 from console.review.review import render_with_error

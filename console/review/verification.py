@@ -4,8 +4,8 @@ from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
 
 from console import subject
+from console.current_user import get_user
 from console.numbers import parse_number
-from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions, signing
 from registry.models import Review

@@ -12,7 +12,7 @@ from django.utils.safestring import SafeString
 from console import navigation
 from console.icons import render_icon
 from console.listings import Column
-from console.templatetags.shown import NOT_STATED, ago, choice, level, state_badge
+from console.templatetags.formatting import NOT_STATED, ago, choice, level, state_badge
 
 register = template.Library()
 

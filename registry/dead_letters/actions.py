@@ -24,7 +24,7 @@ from registry.models import (
 )
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.text import MAX_REMARK_LENGTH, Validator, normalize_like_browser, truncate
+from registry.services.validation import MAX_REMARK_LENGTH, Validator, normalize_like_browser, truncate
 
 SECOND_PERSON_THRESHOLD = 100
 """The number of messages above which a redrive, or the discards of one day, need a second user."""

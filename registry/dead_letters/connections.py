@@ -23,7 +23,7 @@ from registry.dead_letters.brokers import BrokerError, NoSuchPlace, Place, Unrea
 from registry.errors import locate_error
 from registry.models import Broker, Environment, Person
 from registry.services.audit import events
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 log = logging.getLogger(__name__)
 

@@ -10,7 +10,7 @@ from registry.dead_letters.brokers import BrokerError
 from registry.dead_letters.leases import MAX_RUN_S, report_unexpected
 from registry.models import DeadLetterSource, DepthReading
 from registry.models.letters import select_open_since
-from registry.services.text import truncate
+from registry.services.validation import truncate
 
 
 def count_depths() -> int:

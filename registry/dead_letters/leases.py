@@ -12,7 +12,7 @@ from registry.dead_letters.masking import Mask
 from registry.dead_letters.parsing import TopicDesign
 from registry.errors import locate_error
 from registry.models import DeadLetterSource
-from registry.services.text import truncate
+from registry.services.validation import truncate
 
 log = logging.getLogger(__name__)
 LEASE = timedelta(minutes=2)

@@ -23,7 +23,7 @@ from registry.dead_letters.redrives import returns
 from registry.dead_letters.trends import truncate_to_hour
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, RedriveAttempt
 from registry.models.sources import READINGS_KEPT_DAYS
-from registry.services.text import truncate
+from registry.services.validation import truncate
 
 State = DeadLetter.State
 RETRY_WITHIN_S = 30

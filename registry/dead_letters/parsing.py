@@ -20,7 +20,7 @@ from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Redri
 from registry.record import DesignRecord
 from registry.record.findings import InvalidRecord
 from registry.sealing import SourceCipher
-from registry.services.text import truncate
+from registry.services.validation import truncate
 
 MAX_READ_SIZE = 200_000
 """The maximum size of a body that is parsed, in bytes. Larger ones are only stored."""

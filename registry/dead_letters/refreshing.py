@@ -13,7 +13,7 @@ from registry.dead_letters.parsing import TopicDesign
 from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Payload
 from registry.sealing import DecryptionError, SourceCipher
-from registry.services.text import truncate
+from registry.services.validation import truncate
 
 BATCH = 500
 MAX_BATCH_BYTES = 32_000_000

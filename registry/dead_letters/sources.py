@@ -8,14 +8,14 @@ from django.utils import timezone
 
 from registry import permissions, sealing
 from registry.dead_letters.designs import find_designed_topic, to_broker_slug
-from registry.dead_letters.hiding import hide_newly_masked
 from registry.dead_letters.masking import Mask
 from registry.dead_letters.parsing import ID
 from registry.dead_letters.reading_modes import describe_risk, list_modes
+from registry.dead_letters.remasking import hide_newly_masked
 from registry.models import Broker, DeadLetterSource, Integration, Person
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 Mode = DeadLetterSource.Mode
 Policy = DeadLetterSource.UnknownPolicy

@@ -61,7 +61,7 @@ from graphql.validation import (
 )
 from graphql.validation.specified_rules import specified_sdl_rules
 
-from .flaws import MAX_PROBLEMS, START, ParseError, Position, SyntaxProblem, locate, refuse
+from .syntax_problems import MAX_PROBLEMS, START, ParseError, Position, SyntaxProblem, locate, refuse
 
 __all__ = [
     "Argument",

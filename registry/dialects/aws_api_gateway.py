@@ -9,7 +9,7 @@ from .base import (
     Dialect,
 )
 from .parts import take_token_bucket
-from .shared import Target, make_proxy_writer
+from .shared_settings import Target, make_proxy_writer
 
 LIBRARY = "API Gateway"
 MIN_TIMEOUT_MS, MAX_TIMEOUT_MS = 50, 30_000

@@ -11,7 +11,7 @@ from .base import (
 )
 from .nginx import get_idle_timeout
 from .parts import take_breaker, take_limit
-from .shared import Target, make_proxy_writer
+from .shared_settings import Target, make_proxy_writer
 
 VERSION = "2023-05-01-preview"
 SERVICE = f"""\

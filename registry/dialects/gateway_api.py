@@ -15,7 +15,7 @@ from .base import (
     list_non_contract_losses,
     split_supported,
 )
-from .shared import Target, split_by_address
+from .shared_settings import Target, split_by_address
 from .units import format_compound
 from .waits import fit_curve
 

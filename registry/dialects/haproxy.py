@@ -12,7 +12,7 @@ from .base import (
 )
 from .nginx import get_idle_timeout, require_host_name
 from .parts import take_limit
-from .shared import Target, make_proxy_writer
+from .shared_settings import Target, make_proxy_writer
 
 STATUSES = (401, 403, 404, 408, 425, 500, 501, 502, 503, 504)
 """The statuses that retry-on supports in all versions since 2.6."""

@@ -18,7 +18,7 @@ from .base import (
     split_supported,
 )
 from .codes import list_envoy_reasons
-from .shared import Target, group_by_host, split_by_address
+from .shared_settings import Target, group_by_host, split_by_address
 from .waits import Curve, take_jitter
 
 API = "networking.istio.io/v1"

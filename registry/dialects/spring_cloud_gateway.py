@@ -16,7 +16,7 @@ from .base import (
 )
 from .nginx import get_idle_timeout
 from .resilience4j import build_breaker_properties, format_property_key
-from .shared import Target, make_proxy_writer
+from .shared_settings import Target, make_proxy_writer
 from .waits import fit_curve, take_jitter
 
 STATUSES = (*range(400, 413), 421, *range(423, 427), 428, 429, *range(500, 509))

@@ -12,7 +12,7 @@ from .base import (
 )
 from .nginx import get_idle_timeout
 from .parts import take_token_bucket
-from .shared import Target, make_proxy_writer
+from .shared_settings import Target, make_proxy_writer
 
 
 def _render(targets: list[Target]) -> str:

@@ -5,7 +5,7 @@ from .changes import Change, Kind, compare
 from .consequence import Consequence, Verdict
 from .consequences import assess, describe_consequences
 from .definitions import list_not_compared
-from .worst import WorstCase, compute_worst_case
+from .worst_cases import WorstCase, compute_worst_case
 
 __all__ = [
     "Change",

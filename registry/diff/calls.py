@@ -16,7 +16,7 @@ from .consequence import (
     format_ms,
     format_number,
 )
-from .worst import compute_first_failure_ms, compute_longest_ms, compute_opens_after_ms
+from .worst_cases import compute_first_failure_ms, compute_longest_ms, compute_opens_after_ms
 
 Calculation = Callable[[Contract, Policy], float | None]
 Formatter = Callable[[float], str]

@@ -10,13 +10,13 @@ from .archives import write_zip
 from .asyncapi import write_asyncapi
 from .backstage import write_backstage
 from .base import CannotExport, Exporter, File, list_files
+from .html_page import write_html
 from .markdown import Cover, write_markdown
 from .openapi import write_openapi
-from .paper import write_html
-from .plain import write_json, write_yaml
 from .saga import write_saga_mermaid
 from .schemas import write_json_schema
 from .topology import write_topology_mermaid
+from .yaml_json import write_json, write_yaml
 
 __all__ = ["ARCHIVE", "EVIDENCE", "EXPORTERS", "GROUPS", "CannotExport", "Exporter", "File", "find", "list_files"]
 

@@ -12,8 +12,8 @@ from ..record.topics import Topic
 from .base import to_identifier
 from .cloudevents import build_envelope_schema
 from .markdown import Cover
-from .plain import as_yaml, non_empty
 from .schemas import Schemas, parse_json
+from .yaml_json import as_yaml, non_empty
 
 PROTOCOLS = ("websocket", "amqp")
 

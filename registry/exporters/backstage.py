@@ -10,7 +10,7 @@ from .base import to_identifier
 from .definitions import write_graphql, write_proto
 from .markdown import Cover
 from .openapi import write_openapi
-from .plain import as_yaml, non_empty
+from .yaml_json import as_yaml, non_empty
 
 UNKNOWN = "unknown"
 """For the fields that Backstage requires and a record doesn't state."""

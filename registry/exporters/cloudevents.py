@@ -5,8 +5,8 @@ from typing import Any
 from ..record import DesignRecord
 from ..record.events import Event
 from .markdown import Cover
-from .plain import as_json, non_empty
 from .schemas import parse_json
+from .yaml_json import as_json, non_empty
 
 
 def write_batch(record: DesignRecord, cover: Cover) -> str:

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Literal
 
-from .glyphs import Text, escape_xml, format_coord
+from .svg_text import Text, escape_xml, format_coord
 
 Shape = Literal["box", "store", "queue", "files", "pill"]
 Point = tuple[float, float]

@@ -10,8 +10,8 @@ from ..record import DesignRecord, labels
 from ..record.contracts import Authentication, Contract, Operation
 from .base import CannotExport, to_identifier
 from .markdown import Cover
-from .plain import as_yaml, non_empty
 from .schemas import Schemas, parse_json
+from .yaml_json import as_yaml, non_empty
 
 IGNORED_HEADERS = ("accept", "authorization", "content-type")
 """OpenAPI doesn't allow these as parameters."""

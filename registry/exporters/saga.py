@@ -7,9 +7,9 @@ from typing import Literal
 
 from ..record import DesignRecord
 from ..record.saga import Saga, SagaStep
-from .glyphs import Text, format_coord
 from .grid import Edge, Point, render_svg
 from .mermaid import Mermaid
+from .svg_text import Text, format_coord
 
 __all__ = ["render_saga_svg", "write_saga_mermaid"]
 

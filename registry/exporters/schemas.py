@@ -7,7 +7,7 @@ from ..definitions import schemas
 from ..record import DesignRecord
 from .base import CannotExport, to_identifier
 from .markdown import Cover
-from .plain import as_json
+from .yaml_json import as_json
 
 DIALECT = "https://json-schema.org/draft/2020-12/schema"
 DATA_KEYWORDS = ("example", "examples", "default", "enum", "const")

@@ -20,9 +20,9 @@ from .flow import (
     summarize_breaker,
     summarize_retry,
 )
-from .glyphs import Text, format_coord
 from .grid import LABEL, LINE, MARGIN, TITLE, TRACK, ZONE_PAD, Box, Column, Edge, Grid, Node, Point, Shape, render_svg
 from .mermaid import write_flowchart
+from .svg_text import Text, format_coord
 
 __all__ = ["list_topology_boxes", "render_topology_svg", "write_topology_mermaid"]
 

@@ -12,9 +12,9 @@ from ..record.contracts import ExchangeType
 from ..record.findings import InvalidRecord, Problem
 from .base import Group, Importer, ImportOptions, ImportResult, Path, Role, accept_nothing
 from .bindings import get_consumer_group, read_channel_facts
+from .coercion import as_text, make_unique, to_choice, to_line, to_prose, to_slug, to_system_name, to_url
 from .environments import guess_environment
 from .files import MAX_FILE_SIZE
-from .fitting import as_text, make_unique, to_choice, to_line, to_prose, to_slug, to_system_name, to_url
 from .linking import read_linked_source
 from .messages import Messages, Use
 from .reference.asyncapi import iter_entries

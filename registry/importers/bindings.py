@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from .fitting import format_iso, pick_value, to_duration, to_line
+from .coercion import format_iso, pick_value, to_duration, to_line
 
 __all__ = ["Fact", "get_consumer_group", "read_channel_facts"]
 

@@ -7,7 +7,7 @@ from typing import Any
 
 from ..definitions import examples, schemas
 from ..record.events import Event
-from .fitting import as_text, to_kebab_case, to_slug
+from .coercion import as_text, to_kebab_case, to_slug
 from .schemas import find_example_problem
 
 __all__ = [

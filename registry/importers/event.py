@@ -11,7 +11,7 @@ from ..record.findings import InvalidRecord, Problem
 from .avro import get_full_name, to_json_schema
 from .base import Importer, ImportOptions, ImportReport, ImportResult, Path, Role, accept_nothing
 from .cloudevents import build_event_source, build_event_type, generate_example, guess_domain
-from .fitting import as_list, as_text, make_unique, to_line, to_slug
+from .coercion import as_list, as_text, make_unique, to_line, to_slug
 from .folders import Folder, get_stem, in_file
 from .linking import read_linked_source
 from .reference.interfaces import Interface

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from graphql.language import DocumentNode, Node, TypeDefinitionNode
 
 from ..definitions import graphql
-from ..definitions.flaws import ParseError
+from ..definitions.syntax_problems import ParseError
 from .base import Importer, ImportOptions, ImportReport, ImportResult, Path
+from .coercion import make_unique, to_kebab_case, to_line
 from .files import refuse
-from .fitting import make_unique, to_kebab_case, to_line
 from .reference.graphql import iter_entries
 
 __all__ = ["GRAPHQL", "read"]

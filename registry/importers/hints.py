@@ -8,7 +8,7 @@ from typing import Any
 
 from ..quantities import Quantity, UnclearQuantity
 from ..quantities.rates import parse_rate
-from .fitting import as_text, to_line
+from .coercion import as_text, to_line
 from .retries import list_retried_statuses
 
 __all__ = ["find_policy_hints"]

@@ -10,8 +10,8 @@ from ..record.base import MAX_LIST_LENGTH
 from ..record.documents import MAX_DOCUMENT_SIZE
 from ..record.findings import InvalidRecord
 from .base import MAX_GROUPS, MAX_NOTES, Description, ImportOptions, ImportResult, Note
+from .coercion import make_unique, to_slug, to_system_name
 from .files import MAX_FILE_SIZE, decode_text, refuse
-from .fitting import make_unique, to_slug, to_system_name
 from .folders import Folder, MainFile, get_stem, in_file
 from .formats import detect_importer
 from .one_file import IMPORTERS, read, report_hidden_characters

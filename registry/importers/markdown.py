@@ -11,9 +11,9 @@ from ..record import pointers
 from ..record.findings import InvalidRecord, Problem
 from .base import Importer, ImportOptions, ImportResult
 from .blocks import Block, Fence, Heading, Pair, Table, Text, split_blocks, split_list, strip_markdown
-from .copied import find_copied_blocks
-from .filling import NOTHING, PLACEHOLDER, DocumentBuilder
-from .flowing import join_continued_values
+from .continued_values import join_continued_values
+from .copied_text import find_copied_blocks
+from .document_builder import NOTHING, PLACEHOLDER, DocumentBuilder
 from .headings import find_place, parse_bare_heading, place_by_number
 from .measures import append_unit, build_window_parser
 from .parsed_values import ExplicitItem

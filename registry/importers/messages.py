@@ -14,7 +14,7 @@ from .cloudevents import (
     generate_example,
     guess_domain,
 )
-from .fitting import as_text, make_unique, pick_value, to_line
+from .coercion import as_text, make_unique, pick_value, to_line
 from .schemas import Schemas, find_example_problem
 
 __all__ = ["Messages", "Use"]

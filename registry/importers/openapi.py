@@ -9,9 +9,9 @@ from ..record.base import MAX_LIST_LENGTH
 from ..record.findings import InvalidRecord, Problem
 from . import swagger
 from .base import Importer, ImportOptions, ImportReport, ImportResult, Path, Role, accept_nothing
-from .failures import ErrorResponses
+from .coercion import as_text, make_unique, to_kebab_case, to_line, to_prose, to_slug, to_system_name, to_url
+from .error_responses import ErrorResponses
 from .files import MAX_FILE_SIZE
-from .fitting import as_text, make_unique, to_kebab_case, to_line, to_prose, to_slug, to_system_name, to_url
 from .hints import find_policy_hints
 from .linking import read_linked_source
 from .paths import Operation, build_groups, iter_callbacks, list_operations, select_operations

@@ -10,7 +10,7 @@ from typing import Any
 
 from ..record.base import MAX_LIST_LENGTH
 from .base import Group, ImportReport, Path
-from .fitting import METHODS, to_line
+from .coercion import METHODS, to_line
 from .schemas import Schemas, describe_broken_reference
 from .source import Source
 

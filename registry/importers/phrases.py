@@ -12,7 +12,7 @@ from ..record.monitoring import Channel
 from ..record.parties import PartyRole
 from ..record.policy import LimitAction
 from .blocks import strip_markdown
-from .fitting import to_kebab_case
+from .coercion import to_kebab_case
 
 LivePart = Literal["retry", "circuit_breaker", "rate_limit", "timeouts"]
 CHOICES: dict[str, Any] = {"role": PartyRole, "limit_action": LimitAction, "policy": LivePart}

@@ -10,8 +10,8 @@ from urllib.parse import parse_qsl
 from ..record.findings import InvalidRecord
 from ..untrusted import parse_untrusted
 from .base import Importer, ImportOptions, ImportResult, Path, accept_nothing
+from .coercion import as_dict, as_list, as_text, to_line
 from .files import MAX_FILE_SIZE, refuse
-from .fitting import as_dict, as_list, as_text, to_line
 from .openapi import read_parsed
 from .source import Source, read_source, strip_comments
 

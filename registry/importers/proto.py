@@ -7,7 +7,7 @@ from ..definitions import proto
 from ..definitions.proto import Method, Service
 from ..record.findings import InvalidRecord, Problem
 from .base import Importer, ImportOptions, ImportReport, ImportResult, Note
-from .fitting import MAX_CODE_LENGTH, make_unique, to_kebab_case, to_line, to_slug
+from .coercion import MAX_CODE_LENGTH, make_unique, to_kebab_case, to_line, to_slug
 from .proto_imports import ProtoSource, join_sources, read_with_imports
 from .reference.proto import build_interface, iter_entries
 

@@ -4,7 +4,7 @@ import re
 from dataclasses import dataclass, field
 
 from ..definitions import proto
-from ..definitions.flaws import ParseError
+from ..definitions.syntax_problems import ParseError
 from .files import refuse
 from .folders import MainFile
 

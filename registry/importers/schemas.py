@@ -7,7 +7,7 @@ from typing import Any
 
 from ..definitions import schemas
 from .base import ImportReport, Path
-from .fitting import make_unique, to_json_text
+from .coercion import make_unique, to_json_text
 from .source import Source, format_reference
 
 __all__ = ["Schemas", "find_example_problem"]

@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from .base import ImportReport, Path
+from .coercion import as_text, make_unique, to_line, to_url
 from .environments import guess_environment
-from .fitting import as_text, make_unique, to_line, to_url
 from .paths import Operation
 
 __all__ = ["read_base_urls"]

@@ -3,7 +3,7 @@
 from dataclasses import replace
 from typing import Any
 
-from .fitting import as_dict, as_list, as_text
+from .coercion import as_dict, as_list, as_text
 from .paths import Operation
 from .source import Source
 

@@ -11,7 +11,8 @@ from ..record.deduplication import Deduplication, DeduplicationStrategy
 from ..record.policy import CircuitBreaker, RateLimit, Retry, Timeouts
 from ..record.sla import ServiceLevels
 from .blocks import split_list, strip_markdown, to_short_text
-from .fitting import to_url
+from .checkboxes import find_selected
+from .coercion import to_url
 from .measures import (
     build_delays_parser,
     build_field_parser,
@@ -21,7 +22,6 @@ from .measures import (
     parse_rotation,
     parse_sampling,
 )
-from .options import find_selected
 from .parsed_values import AnnotatedValues, FieldParser
 from .phrases import (
     CHOICES,

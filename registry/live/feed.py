@@ -10,8 +10,8 @@ from typing import Any
 
 import psycopg
 
-from . import reading, snapshot_file
-from .reading import Database, FeedState, Marks
+from . import release_loading, snapshot_file
+from .release_loading import Database, FeedState, Marks
 from .snapshot import Change, Key
 from .wire import PreparedResponse, Release, prepare_release
 
@@ -83,7 +83,7 @@ class Feed(threading.Thread):
             try:
                 with _connect(self.url) as database:
                     self._follow(database)
-            except (psycopg.Error, reading.DatabaseBehindError, OSError) as error:
+            except (psycopg.Error, release_loading.DatabaseBehindError, OSError) as error:
                 if self.is_up or self.turn <= 1:
                     log.error("settings are served as last read: %s", _describe_error(error))
                 self.is_up = False
@@ -92,7 +92,7 @@ class Feed(threading.Thread):
                 self._save()
 
     def _follow(self, database: Database) -> None:
-        reading.require_same_history(database, self.state, reading.read_marks(database))
+        release_loading.require_same_history(database, self.state, release_loading.read_marks(database))
         while not self.stop_event.is_set():
             self.wake_event.clear()
             self.turn += 1
@@ -109,11 +109,11 @@ class Feed(threading.Thread):
         epoch.
         """
         now, turn = time.time(), self.turn
-        marks = reading.read_marks(database)
+        marks = release_loading.read_marks(database)
         if time.monotonic() >= self.reload_due_at or not self._continues_state(marks):
             return self._reload(database, now, turn)
         new_releases = tuple(self._read_newer(database, marks))
-        tokens = reading.read_tokens(database) if marks.tokens != self.state.marks.tokens else None
+        tokens = release_loading.read_tokens(database) if marks.tokens != self.state.marks.tokens else None
         self.is_unsaved |= marks != self.state.marks
         self.state.marks = marks
         self.state.releases |= {(release.environment, release.integration): release for release in new_releases}
@@ -123,8 +123,8 @@ class Feed(threading.Thread):
 
     def _reload(self, database: Database, now: float, turn: int) -> Change:
         before = self.state
-        reading.require_same_history(database, before, reading.read_marks(database))
-        new_state = reading.read_all(database, before)
+        release_loading.require_same_history(database, before, release_loading.read_marks(database))
+        new_state = release_loading.read_all(database, before)
         changed_releases = {
             (release.environment, release.number): release for release in _find_changed(before, new_state)
         }
@@ -161,7 +161,7 @@ class Feed(threading.Thread):
         for name, mark in marks.environments.items():
             above = known_marks[name].number if name in known_marks else 0
             if mark.number > above:
-                yield from reading.read_newer(database, name, above, mark.number)
+                yield from release_loading.read_newer(database, name, above, mark.number)
 
     def _do_housekeeping(self, database: Database) -> None:
         """Do the less urgent work: save the file, and record when tokens were used."""
@@ -174,7 +174,7 @@ class Feed(threading.Thread):
         if now >= self.note_due_at:
             self.note_due_at = now + NOTE_EVERY_S
             if ids := list(self.get_used_tokens()):
-                reading.note_use(database, ids)
+                release_loading.note_use(database, ids)
 
     def _save(self) -> None:
         """Write the file. The larger it is, the less often it is written."""
@@ -219,6 +219,6 @@ def _find_changed(before: FeedState, after: FeedState) -> Iterator[Release]:
 
 
 def _describe_error(error: Exception) -> str:
-    if isinstance(error, reading.DatabaseBehindError):
+    if isinstance(error, release_loading.DatabaseBehindError):
         return f"{error}. If the database was restored, run manage.py raise_epoch"
     return type(error).__name__

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from dataclasses import asdict
 from pathlib import Path
 
-from .reading import FeedState, Mark, Marks
+from .release_loading import FeedState, Mark, Marks
 from .snapshot import TokenRow
 from .wire import Release
 

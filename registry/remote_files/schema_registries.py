@@ -9,8 +9,8 @@ from urllib.parse import quote, unquote
 
 from ..importers import Folder
 from ..importers.archives import clean_path
+from ..importers.coercion import as_dict, as_list, as_text
 from ..importers.files import refuse
-from ..importers.fitting import as_dict, as_list, as_text
 from .client import Client
 
 _CONFLUENT = re.compile(r"(.+)/subjects/([^/]+)(?:/versions(?:/([^/]+)(?:/schema)?)?)?")

@@ -10,11 +10,11 @@ from . import (  # each import puts its rules on the list
     contracts,
     definitions,
     events,
+    invisible_characters,
     limits,
     monitoring,
     parties,
     privacy,
-    readable,
     retry,
     testing,
     timeouts,
@@ -51,7 +51,7 @@ __all__ = [
 
 _ = (
     *(availability, breaker, completeness, contracts, definitions, events, limits, monitoring),
-    *(parties, privacy, readable, retry, testing, timeouts, topics),
+    *(parties, privacy, invisible_characters, retry, testing, timeouts, topics),
 )
 
 

@@ -1,7 +1,7 @@
 """What each protocol needs: sources that can be read, exchanges and keys that agree, names and times of files."""
 
 from ..definitions import files, graphql, proto, routing, schedules, sources
-from ..definitions.flaws import SyntaxProblem
+from ..definitions.syntax_problems import SyntaxProblem
 from ..record import labels
 from ..record.contracts import Definition
 from ..record.findings import Severity

@@ -12,7 +12,7 @@ import httpcore
 from uvicorn._types import ASGIReceiveCallable, ASGISendCallable, HTTPScope
 
 from api.problems import MEDIA_TYPE, build_body
-from server.front import numbers
+from server.front import front_metrics
 from server.front.shared_state import FrontState
 from server.front.web_processes import WebProcesses
 
@@ -111,7 +111,7 @@ class ReverseProxy:
         headers = _drop_hop_by_hop(response.headers)
         extra_body = b""
         if scope["path"] == "/metrics" and response.status == 200 and scope["method"] == "GET":
-            extra_body = numbers.render(self.state)
+            extra_body = front_metrics.render(self.state)
             headers = [(name, value) for name, value in headers if name.lower() != b"content-length"]
         await send({"type": "http.response.start", "status": response.status, "headers": headers})
         async for part in response.aiter_stream():

@@ -30,7 +30,7 @@ COPIED = (
     *("manage.py", "pyproject.toml"),
 )
 SDK, SDK_TESTS = "sdk/python/src/integration_registry", "sdk/python/tests"
-REDRIVES, LEASE_TESTS = "tests/registry/dead_letters/redrives", "tests/registry/dead_letters/test_custody.py"
+REDRIVES, LEASE_TESTS = "tests/registry/dead_letters/redrives", "tests/registry/dead_letters/test_consuming.py"
 TOO_LONG_S = 300
 IGNORED_WARNINGS = ("-W", "ignore::pytest.PytestAssertRewriteWarning")
 """Hides the warning that plugins were imported before pytest could rewrite their assertions, which doesn't
@@ -107,7 +107,7 @@ BUGS = {
             effect(cursor)
             cursor.execute(*next(claim.list_statements(cursor)))
 """,
-        ("tests/sdk/test_events_at_once.py::test_exactly_one_concurrent_worker_processes_an_event",),
+        ("tests/sdk/test_concurrent_events.py::test_exactly_one_concurrent_worker_processes_an_event",),
     ),
     "a mover that does not wait whether the broker has it": Bug(
         "registry/dead_letters/brokers/redis_streams.py",

@@ -7,7 +7,7 @@ import pytest
 from console.authoring.import_preview import suggest_slug
 from registry import names
 from registry.importers import read
-from registry.importers.fitting import to_kebab_case, to_slug
+from registry.importers.coercion import to_kebab_case, to_slug
 
 
 @pytest.mark.parametrize(

@@ -140,7 +140,7 @@ def collect_value_names() -> dict[str, Iterable[str]]:
     from registry.dialects import DIALECTS
     from registry.exporters import EXPORTERS
 
-    events = importlib.import_module("registry.services.audit.announcements").KINDS
+    events = importlib.import_module("registry.services.audit.webhook_queue").KINDS
     for module in pkgutil.walk_packages([str(PROJECT / "registry")], "registry."):
         if module.name.endswith(".tasks"):
             importlib.import_module(module.name)

@@ -11,7 +11,7 @@ import yaml
 from django.test import Client
 
 from registry.models import Integration
-from server.front import numbers
+from server.front import front_metrics
 from server.places import PROJECT
 from tests.programs import find_program
 
@@ -83,7 +83,7 @@ def test_alerts_use_only_exported_metrics(approved: Integration, client: Client)
     used = {name for rule in ALERT_RULES for name in re.findall(r"registry_\w+", rule["expr"])}
     exposition = client.get("/metrics").content.decode()
     helped = {line.split()[2] for line in exposition.splitlines() if line.startswith("# HELP")}
-    of_front = Path(numbers.__file__).read_text(encoding="utf-8")
+    of_front = Path(front_metrics.__file__).read_text(encoding="utf-8")
     assert [name for name in used if name not in helped and f'"{name}"' not in of_front] == []
 
 

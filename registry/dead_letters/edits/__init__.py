@@ -22,7 +22,7 @@ from registry.errors import Conflict
 from registry.models import DeadLetter, PayloadEdit, Person
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.text import MAX_REMARK_LENGTH, Validator, normalize_like_browser, truncate
+from registry.services.validation import MAX_REMARK_LENGTH, Validator, normalize_like_browser, truncate
 
 ORIGINAL = 0
 """The base of an edit that starts from the original message."""

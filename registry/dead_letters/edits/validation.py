@@ -17,7 +17,7 @@ from registry.dead_letters.masking import HIDDEN, Mask, MaskedHeader, MaskedPayl
 from registry.dead_letters.parsing import CONTENT_TYPE, ID, TYPE
 from registry.dead_letters.payloads import PlainPayload
 from registry.record.findings import InvalidRecord
-from registry.services.text import Validator, is_storable, normalize_like_browser
+from registry.services.validation import Validator, is_storable, normalize_like_browser
 
 MAX_BODY_SIZE = 1_000_000
 MAX_HEADERS = 200

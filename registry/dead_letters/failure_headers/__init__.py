@@ -14,7 +14,7 @@ from . import amqp, clouds, dotnet, kafka, others
 from .base import Detail, Failure, Family, HeaderFields, build_name_set, parse_time, unpack_integer
 from .fingerprints import compute_group_key, normalize
 from .meanings import explain_reason
-from .places import guess_topic
+from .topic_guessing import guess_topic
 
 __all__ = [
     "FAMILIES",

@@ -17,7 +17,7 @@ from registry.dead_letters.brokers.base import (
 from registry.dead_letters.origins import Origin
 from registry.dead_letters.payloads import PlainPayload
 from registry.models import DeadLetterSource
-from registry.services.text import truncate
+from registry.services.validation import truncate
 
 MAX_DIFFERENCES = 20
 MAX_NAME_LENGTH = 100

@@ -18,7 +18,7 @@ from registry.errors import Conflict, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob, filter_by_permission
 from registry.services import locks, outbox
 from registry.services.audit import events
-from registry.services.text import MAX_REMARK_LENGTH, Validator, clean_remark
+from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 
 TASK = "registry.tasks.drive_redrives"
 MAX_RATE = 60_000

@@ -28,7 +28,7 @@ from registry.models import (
 )
 from registry.models.letters import SEARCH_TEXT, DeadLetterQuerySet
 from registry.record.findings import Problem
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 MAX_NAMED = 1_000
 """The maximum number of messages that can be selected one by one."""

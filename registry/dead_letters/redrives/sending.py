@@ -37,7 +37,7 @@ from registry.dead_letters.redrives.waves import (
 )
 from registry.errors import locate_error
 from registry.models import RedriveItem, RedriveJob
-from registry.services.text import truncate
+from registry.services.validation import truncate
 
 log = logging.getLogger(__name__)
 SLICE_S = 4.0

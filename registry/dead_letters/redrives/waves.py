@@ -11,7 +11,7 @@ from registry.dead_letters.redrives.leases import Lease, renew
 from registry.dead_letters.redrives.plan import get_grace_period
 from registry.models import DeadLetter, DeadLetterSource, RedriveItem, RedriveJob
 from registry.quantities.plurals import format_count
-from registry.services.text import truncate
+from registry.services.validation import truncate
 
 BATCH = 50
 WAVES = (1, 11)

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from functools import lru_cache
 
-from ..flaws import MAX_PROBLEMS, ParseError, SyntaxProblem
+from ..syntax_problems import MAX_PROBLEMS, ParseError, SyntaxProblem
 from .check import check
 from .parse import parse
 from .tree import Enum, Field, Import, Message, Method, ProtoFile, Service, Value

@@ -6,7 +6,7 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from ..flaws import START, Position, SyntaxProblem, quote_short
+from ..syntax_problems import START, Position, SyntaxProblem, quote_short
 from . import options, wellknown
 from .parse import EDITIONS, MAX_FIELD_NUMBER
 from .symbols import Symbol, Symbols

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from ..flaws import SyntaxProblem, quote_short
+from ..syntax_problems import SyntaxProblem, quote_short
 from .scan import parse_integer
 from .symbols import Symbols
 from .tree import SCALARS, Enum, Field, Message, Option, Options

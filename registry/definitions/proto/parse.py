@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from ..flaws import START, Position, quote_short, refuse
+from ..syntax_problems import START, Position, quote_short, refuse
 from .scan import DEFAULT_FIX, Token, parse_integer, scan
 from .tree import (
     SCALARS,

@@ -3,7 +3,7 @@
 import re
 from dataclasses import dataclass
 
-from ..flaws import ParseError, Position, SyntaxProblem, quote_short
+from ..syntax_problems import ParseError, Position, SyntaxProblem, quote_short
 
 _TOKENS = re.compile(
     r"""(?P<space>[ \t\r\f\v]+)|(?P<line>\n)|(?P<comment>//[^\n]*|/\*)

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Literal
 
-from ..flaws import Position, SyntaxProblem, quote_short
+from ..syntax_problems import Position, SyntaxProblem, quote_short
 from . import wellknown
 from .tree import Enum, Field, Message, ProtoFile
 

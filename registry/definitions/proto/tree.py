@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from ..flaws import START, Position
+from ..syntax_problems import START, Position
 
 SCALARS = frozenset(
     [

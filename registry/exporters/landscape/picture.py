@@ -3,9 +3,9 @@
 import json
 from collections.abc import Callable, Iterator
 
-from ..glyphs import Text, escape_xml, format_coord
 from ..grid import LINE, Box, Node, Point, Shape
 from ..mermaid import Mermaid
+from ..svg_text import Text, escape_xml, format_coord
 from .graph import LEVELS, Graph, Link, Place
 from .graphviz import Layout
 

@@ -12,8 +12,8 @@ from markdown_it.tree import SyntaxTreeNode
 from ...record import DesignRecord
 from ...record.characters import reveal_hidden
 from ..base import CannotExport
+from ..html_page import CSS, get_parser, render_diagrams
 from ..markdown import Cover, write_markdown
-from ..paper import CSS, get_parser, render_diagrams
 
 MAX_LINES = 20_000
 

@@ -10,8 +10,8 @@ from typing import Any
 from ...record import characters
 from ...record.findings import InvalidRecord
 from ..base import Description, ImportOptions, Sides
+from ..coercion import as_dict, as_list, as_text, to_prose
 from ..files import refuse
-from ..fitting import as_dict, as_list, as_text, to_prose
 from ..folders import Folder, MainFile
 from ..many_files import read_main_file
 from ..source import Source, is_json, read_source

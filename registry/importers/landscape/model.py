@@ -9,8 +9,8 @@ from ... import names
 from ...record import characters
 from ...record.base import is_slug
 from ..base import Description
+from ..coercion import to_line
 from ..files import refuse
-from ..fitting import to_line
 
 MAX_INTEGRATIONS = 1_000
 MAX_NAMES = 2_000

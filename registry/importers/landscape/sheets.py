@@ -6,8 +6,8 @@ from collections import defaultdict
 from collections.abc import Iterator
 
 from ...record.base import MAX_LIST_LENGTH
+from ..coercion import make_unique, to_line
 from ..files import refuse
-from ..fitting import make_unique, to_line
 from . import spellings
 from .model import Landscape, NewIntegration, Place, to_title
 from .spellings import identify_column, match_choice, score_header

@@ -13,8 +13,8 @@ from typing import Any
 from ...record import characters
 from ...record.findings import InvalidRecord
 from .. import archives
+from ..coercion import to_prose
 from ..files import decode_text, refuse
-from ..fitting import to_prose
 from .model import Landscape, Place
 from .spellings import score_header
 

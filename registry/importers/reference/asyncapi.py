@@ -5,7 +5,7 @@ from typing import Any
 
 from ..avro import to_json_schema
 from ..base import Path
-from ..fitting import as_dict, to_line, to_prose
+from ..coercion import as_dict, to_line, to_prose
 from ..messages import Use
 from ..source import Source
 from .entries import Entry, Row

@@ -6,7 +6,7 @@ from typing import Any
 
 from ...definitions.differences import MISSING
 from ...record.base import MAX_LIST_LENGTH
-from ..fitting import as_dict, as_list, as_text, to_line, to_prose
+from ..coercion import as_dict, as_list, as_text, to_line, to_prose
 from ..paths import Operation, get_tags
 from ..schemas import Schemas
 from ..source import Source

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from ..base import Path
-from ..fitting import as_dict, as_list, as_text, to_line, to_prose
+from ..coercion import as_dict, as_list, as_text, to_line, to_prose
 from ..source import Source, format_reference
 from .entries import Entry, Row
 

@@ -5,7 +5,7 @@ from typing import Any
 from django.core.management.base import BaseCommand, CommandParser
 
 from registry.dead_letters import deleting
-from registry.management.ages import add_age
+from registry.management.age_option import add_age
 from registry.management.refusals import explain_errors
 
 

@@ -12,7 +12,7 @@ from registry.record.findings import Problem
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.notifications import notices
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 MAX_DURATION = timedelta(days=92)
 

@@ -12,7 +12,7 @@ from registry.errors import NotAllowed
 from registry.models import Passkey, Person
 from registry.services import locks
 from registry.services.accounts import attempts, passwords, second_factors
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 if TYPE_CHECKING:
     from fido2.server import Fido2Server

@@ -17,7 +17,7 @@ from registry.services import locks
 from registry.services.accounts import links, mails, second_factors, sessions
 from registry.services.audit import events
 from registry.services.notifications import notices
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 ADMINISTRATORS = "administrators"
 

@@ -8,7 +8,7 @@ from django.utils import timezone
 from registry import origin
 from registry.models import Person, SignIn
 from registry.services.audit import events
-from registry.services.text import truncate
+from registry.services.validation import truncate
 
 
 def select_active(person: Person) -> QuerySet[SignIn]:

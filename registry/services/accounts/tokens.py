@@ -13,7 +13,7 @@ from registry import permissions
 from registry.errors import Conflict, NotAllowed
 from registry.models import Environment, Person, System, Token
 from registry.services.audit import events
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 USED_PRECISION = timedelta(minutes=1)
 _TOKEN_PATTERN = re.compile(r"reg_[0-9a-z]{8}_[A-Za-z0-9_-]{43}")

@@ -9,7 +9,7 @@ from typing import Any
 from registry import origin, signing, streaming
 from registry.models import ChainCheckpoint, ChainHead, Event, Integration, Person, System
 from registry.record.documents import to_canonical_bytes
-from registry.services.audit import announcements
+from registry.services.audit import webhook_queue
 
 REGISTRY = "registry"
 """The chain of events that belong to no integration."""
@@ -26,7 +26,7 @@ def record(
     """Record one event. Call this in the transaction of the change, after all other writes except outgoing messages."""
     event = _build_event(kind, by=by, integration=integration, subject=subject, data=data)
     event.save(force_insert=True)
-    announcements.queue_deliveries(event, integration)
+    webhook_queue.queue_deliveries(event, integration)
     return event
 
 

@@ -12,7 +12,7 @@ from registry.record import documents
 from registry.record.findings import Problem
 from registry.services import locks
 from registry.services.authoring import descriptions, revisions, uploads
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 
 @dataclass(frozen=True, slots=True)

@@ -19,7 +19,7 @@ from registry.services.audit import events
 from registry.services.authoring import description_updates, uploads
 from registry.services.authoring.description_updates import Selection
 from registry.services.notifications import notices
-from registry.services.text import Validator, truncate
+from registry.services.validation import Validator, truncate
 
 log = logging.getLogger(__name__)
 Outcome = FollowedSource.Outcome

@@ -13,7 +13,7 @@ from registry.record.findings import Problem
 from registry.services.audit import events
 from registry.services.authoring import revisions
 from registry.services.authoring.uploads import Source
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 RESERVED = frozenset({"new", "stream", events.REGISTRY})
 """Slugs that are used in URLs, or as the name of an audit chain."""

@@ -12,7 +12,7 @@ from registry.errors import Invalid
 from registry.models import Integration, Person, Tag, Tagging
 from registry.record.findings import Problem
 from registry.services.audit import events
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 MAX_AT_ONCE = 5_000
 MAX_TAGS = 20

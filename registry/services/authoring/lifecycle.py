@@ -15,7 +15,7 @@ from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import indexing
 from registry.services.notifications import notices
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 RECENT_USE_WINDOW = timedelta(hours=1)
 STATE_EVENTS = {

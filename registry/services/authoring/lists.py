@@ -8,7 +8,7 @@ from registry.models import ListPreference, Person, SavedView
 from registry.models.lists import LISTS, MAX_QUERY_LENGTH
 from registry.record.findings import Problem
 from registry.services.audit import events
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 MAX_VIEWS = 100
 MAX_NAME_LENGTH = 60

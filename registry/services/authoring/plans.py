@@ -13,7 +13,7 @@ from registry.record import documents
 from registry.record.findings import Finding, InvalidRecord, Severity
 from registry.rules import house
 from registry.services.authoring import integrations, readiness, revisions, uploads
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 INVALID = "invalid-file"
 FORMAT = "record file"

@@ -20,7 +20,7 @@ from registry.services.audit import events
 from registry.services.authoring import across, indexing
 from registry.services.authoring.uploads import Source
 from registry.services.catalogue import entries
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 MAX_LOGGED_CHANGES = 50
 MAX_LOGGED_VALUE_LENGTH = 200

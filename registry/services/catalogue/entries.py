@@ -14,7 +14,7 @@ from registry.rules import Catalog
 from registry.services import locks, search_entries
 from registry.services.audit import events
 from registry.services.notifications import notices
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 Row = TypeVar("Row", Team, System, Environment)
 

@@ -23,7 +23,7 @@ from registry.models import (
 from registry.models.instances import ATTEMPT_COUNTERS, COUNTERS, REPORT_EVERY_SECONDS, TRAFFIC_RETENTION
 from registry.services.live import totals
 from registry.services.live.totals import TOTALS, Growth
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 BreakerState = Literal["closed", "open", "half_open", "forced_open", "forced_closed"]
 MAX_INSTANCES = 5_000

@@ -18,7 +18,7 @@ from registry.record.findings import InvalidRecord
 from registry.services import locks, outbox
 from registry.services.audit import events
 from registry.services.notifications import notices
-from registry.services.text import MAX_REMARK_LENGTH, Validator, clean_remark
+from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 
 
 @transaction.atomic

@@ -21,7 +21,7 @@ from registry.services.audit import events
 from registry.services.live import releases
 from registry.services.live.safeguard import CRITICAL, had_trouble_before
 from registry.services.notifications import notices
-from registry.services.text import MAX_REMARK_LENGTH, Validator, clean_remark
+from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 
 RANGES = {"percent": (1, 50), "minutes": (2, 1_440), "tolerance_percent": (0, 50)}
 RELEASE_TO_ALL = "Release the version to all instances instead."

@@ -12,7 +12,7 @@ from registry.models import Environment, Integration, Person, Release, Revision,
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.live import releases
-from registry.services.text import MAX_REMARK_LENGTH, Validator, clean_remark
+from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 
 MAX_LEAD_TIME = timedelta(days=92)
 

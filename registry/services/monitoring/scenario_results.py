@@ -13,7 +13,7 @@ from registry import permissions
 from registry.exporters import pact
 from registry.models import Integration, Person, ScenarioResult, System, Version
 from registry.services.audit import events
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 Outcome = Literal["passed", "failed"]
 MAX_DETAIL_LENGTH = 500

@@ -33,7 +33,7 @@ from registry.monitoring.synthetic_requests import (
 from registry.record import DesignRecord
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 DAY, MONTH = timedelta(days=1), timedelta(days=30)
 _PATH = re.compile(r"/?[^\s<>\"`\\^{}|#]*")

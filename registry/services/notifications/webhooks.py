@@ -14,9 +14,9 @@ from registry import outgoing_http, permissions
 from registry.errors import Conflict
 from registry.models import Delivery, Person, Team, Webhook
 from registry.sealing import WEBHOOKS, get_cipher
-from registry.services.audit import announcements, events
-from registry.services.audit.announcements import KINDS
-from registry.services.text import Validator
+from registry.services.audit import events, webhook_queue
+from registry.services.audit.webhook_queue import KINDS
+from registry.services.validation import Validator
 
 OVERLAP = timedelta(days=1)
 HIDDEN = "…"
@@ -107,7 +107,7 @@ def redeliver(delivery: Delivery, *, by: Person) -> Delivery:
         subject=f"webhook/{locked_delivery.webhook_id}",
         data={"event": locked_delivery.event_id},
     )
-    transaction.on_commit(announcements.wake_worker)
+    transaction.on_commit(webhook_queue.wake_worker)
     return locked_delivery
 
 

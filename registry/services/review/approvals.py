@@ -15,7 +15,7 @@ from registry.record import SECTIONS
 from registry.record.overview import Criticality, IntegrationType, Overview
 from registry.services.audit import events
 from registry.services.review import signing_teams
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 MAX_SIGNATURES = 5
 

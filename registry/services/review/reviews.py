@@ -36,7 +36,7 @@ from registry.services.authoring.revisions import format_subject
 from registry.services.live import releases, schedules
 from registry.services.notifications import notices
 from registry.services.review import submitting
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 MAX_PATHS_SEEN = 500
 

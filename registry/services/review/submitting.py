@@ -22,7 +22,7 @@ from registry.services.authoring import verdicts
 from registry.services.authoring.revisions import check_record_unredacted, format_subject, require_fresh, require_open
 from registry.services.notifications import notices
 from registry.services.review import approvals
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 REVIEW_TIME = timedelta(days=7)
 

@@ -16,7 +16,7 @@ from registry.services.audit import events
 from registry.services.authoring.revisions import format_subject, parse, replace
 from registry.services.notifications import notices
 from registry.services.review import reviews
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 MISSING = object()
 """Means "no suggested value", because None suggests to clear the field."""

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from django.apps import apps
 
-from registry.dead_letters import designs, guarantees, hiding, payloads, reading_modes, sources
+from registry.dead_letters import designs, guarantees, payloads, reading_modes, remasking, sources
 from registry.dead_letters.masking import HIDDEN
 from registry.dead_letters.redrives.plan import explain_second_person
 from registry.dead_letters.redrives.route import Route, load_route
@@ -187,7 +187,7 @@ def test_new_mask_is_applied_to_stored_letters(define: Define, cora: Person) -> 
         letter.refresh_from_db()
     assert (with_email.facts, with_email.schema_problem, with_email.message) == (
         {"tenant": "nl"},
-        hiding.REDACTED_SCHEMA_PROBLEM,
+        remasking.REDACTED_SCHEMA_PROBLEM,
         "",
     )
     assert (without_email.facts, without_email.schema_problem) == ({"tenant": "nl"}, "")
@@ -216,7 +216,7 @@ def test_migration_hides_error_texts_of_masked_sources(define: Define) -> None:
     assert (masked.message, masked.error_class, masked.schema_problem) == (
         HIDDEN,
         HIDDEN,
-        hiding.REDACTED_SCHEMA_PROBLEM,
+        remasking.REDACTED_SCHEMA_PROBLEM,
     )
     assert DeadLetterGroup.objects.get(pk=masked.group_id).error_class == HIDDEN
     assert (unmasked.message, unmasked.error_class, unmasked.schema_problem) == (text, text, schema_problem)

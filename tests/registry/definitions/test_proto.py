@@ -7,8 +7,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from registry.definitions import proto
-from registry.definitions.flaws import ParseError
 from registry.definitions.proto import Field, Message, Method, wellknown
+from registry.definitions.syntax_problems import ParseError
 from tests.registry.importers.corpus import if_public, read_sample, sample
 
 from . import protoc

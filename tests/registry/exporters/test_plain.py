@@ -8,7 +8,7 @@ import yaml
 from hypothesis import given
 from jsonschema import Draft202012Validator
 
-from registry.exporters.plain import write_json, write_yaml
+from registry.exporters.yaml_json import write_json, write_yaml
 from registry.importers import read
 from registry.record import DesignRecord, documents
 from registry.untrusted import parse_untrusted

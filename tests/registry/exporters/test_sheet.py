@@ -6,12 +6,12 @@ from typing import Any
 
 import pytest
 
-from registry.exporters import sheet
+from registry.exporters import csv_rows
 
 
 @pytest.mark.parametrize("start", ["=", "+", "-", "@", "\t", "\r", "\n"])
 def test_formulas_are_escaped(start: str) -> None:
-    [[cell]] = read(sheet.format_row([f"{start}HYPERLINK(1)"]))
+    [[cell]] = read(csv_rows.format_row([f"{start}HYPERLINK(1)"]))
     assert cell == f"'{start}HYPERLINK(1)"
 
 
@@ -24,11 +24,11 @@ def test_formulas_are_escaped(start: str) -> None:
     ],
 )
 def test_other_cells_survive_a_round_trip(cells: list[Any]) -> None:
-    assert read(sheet.format_row(cells)) == [["" if cell is None else str(cell) for cell in cells]]
+    assert read(csv_rows.format_row(cells)) == [["" if cell is None else str(cell) for cell in cells]]
 
 
 def test_lines_end_with_crlf() -> None:
-    assert sheet.format_row(["a", "b"]) == "a,b\r\n"
+    assert csv_rows.format_row(["a", "b"]) == "a,b\r\n"
 
 
 def read(text: str) -> list[list[str]]:

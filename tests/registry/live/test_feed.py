@@ -8,7 +8,7 @@ import pytest
 from django.db import transaction
 
 from registry.live import feed as feeds
-from registry.live import reading, snapshot_file
+from registry.live import release_loading, snapshot_file
 from registry.live.feed import Feed
 from registry.live.snapshot import Change, Snapshot
 from registry.models import Integration, Person, Release, ReleaseCounter, Token
@@ -89,7 +89,7 @@ def test_tokens_are_reread_after_a_change_but_not_after_use(
     change = followed.poll()
     assert change.tokens is not None
     assert [(row.system, row.ends_at) for row in change.tokens] == [("order-service", float("inf"))]
-    reading.note_use(followed.database, [token.pk])
+    release_loading.note_use(followed.database, [token.pk])
     assert followed.poll().tokens is None
     token.refresh_from_db()
     assert token.last_used_at is not None
@@ -110,7 +110,7 @@ def test_an_older_database_is_refused_until_its_epoch_is_raised(
     with transaction.atomic():
         without_triggers("UPDATE registry_releasecounter SET number = 1")
         without_triggers("DELETE FROM registry_release WHERE number = 2")
-    with pytest.raises(reading.DatabaseBehindError, match="production is at 1, and was at 2"):
+    with pytest.raises(release_loading.DatabaseBehindError, match="production is at 1, and was at 2"):
         followed.poll()
     assert followed.snapshot.numbers["production"] == 2
     ReleaseCounter.objects.filter(environment=production.environment).update(epoch=2)
@@ -127,7 +127,7 @@ def test_diverged_database_is_refused_even_if_ahead(
     production = Release.objects.get(environment__slug="production")
     releases.publish(production.revision, production.environment, by=zoe)
     followed.feed.reload_due_at = 0.0
-    with pytest.raises(reading.DatabaseBehindError, match="another one than was served"):
+    with pytest.raises(release_loading.DatabaseBehindError, match="another one than was served"):
         followed.poll()
 
 

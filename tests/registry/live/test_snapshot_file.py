@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from registry.live import snapshot_file
-from registry.live.reading import FeedState, Mark, Marks
+from registry.live.release_loading import FeedState, Mark, Marks
 from registry.live.snapshot import TokenRow
 from tests.registry.live.test_snapshot import build_release
 

@@ -12,7 +12,7 @@ from registry.dead_letters.edits import edit_diff, validation
 from registry.dead_letters.masking import Mask
 from registry.dead_letters.payloads import PlainPayload
 from registry.errors import Invalid
-from registry.services.text import Validator
+from registry.services.validation import Validator
 
 NUMBERS = ("12345678901234567.89", "19.90", "1.234567890123456789", "1E+2", "-0", "1e-400", "18446744073709551615")
 BODY = (

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import registry
-from registry.services.audit import announcements, event_names
+from registry.services.audit import event_names, webhook_queue
 
 HOME = Path(registry.__file__).parent
 DEAD_LETTERS = HOME / "dead_letters"
@@ -37,7 +37,7 @@ def test_exactly_the_recorded_event_kinds_have_descriptions() -> None:
 
 def test_webhooks_can_subscribe_to_all_dead_letter_events() -> None:
     about = {kind for kind in event_names.LABELS if kind.partition(".")[0] in ("letter", "redrive", "source")}
-    assert about <= announcements.KINDS.keys()
+    assert about <= webhook_queue.KINDS.keys()
 
 
 def find_kinds(tree: ast.AST) -> Iterator[str]:

@@ -17,7 +17,7 @@ from django.utils import timezone
 
 from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import Delivery, DeliveryAttempt, Event, Integration, Notice, Person, Review, Webhook
-from registry.services.audit import announcements, chat_messages
+from registry.services.audit import chat_messages, webhook_queue
 from registry.services.notifications import deliveries, webhooks
 from registry.services.review import reviews
 from tests import states
@@ -294,7 +294,7 @@ def test_the_url_of_a_chat_is_never_shown_and_survives_an_edit(chats, client, ad
 
 def test_every_event_has_a_chat_message_in_which_names_stay_text():
     integration = Integration(slug="a", name="<!channel>")
-    for kind in announcements.KINDS:
+    for kind in webhook_queue.KINDS:
         message = chat_messages.build_message(Event(kind=kind, subject="integration/a", data="{}"), integration)
         assert message.to_slack()["text"].startswith("&lt;!channel&gt;: ")
         assert "/integrations/a/" in message.url

@@ -9,7 +9,7 @@ from django.utils.html import strip_tags
 from console import highlight
 from console.changes import Marker
 from console.live import settings_table
-from console.templatetags import shown
+from console.templatetags import formatting
 from console.templatetags.definitions import schema_rows
 from registry.definitions import properties
 from registry.diff import Change
@@ -28,14 +28,14 @@ from tests import states
     ],
 )
 def test_times_are_relative_with_the_exact_time_on_hover(age: timedelta, label: str) -> None:
-    html = shown.ago(timezone.now() - age)
+    html = formatting.ago(timezone.now() - age)
     assert f">{label}</time>" in html
     assert 'datetime="' in html
     assert 'title="' in html
 
 
 def test_durations_are_words_with_the_original_on_hover() -> None:
-    assert shown.duration("PT90M") == '<abbr title="PT90M">1 hour 30 minutes</abbr>'
+    assert formatting.duration("PT90M") == '<abbr title="PT90M">1 hour 30 minutes</abbr>'
 
 
 @pytest.mark.parametrize(
@@ -49,12 +49,12 @@ def test_durations_are_words_with_the_original_on_hover() -> None:
     ],
 )
 def test_values_have_their_units(value: object, unit: str, text: str) -> None:
-    assert shown.or_not_stated(value, unit) == text
+    assert formatting.or_not_stated(value, unit) == text
 
 
 @pytest.mark.parametrize("value", [None, "", ()])
 def test_empty_values_show_not_stated(value: object) -> None:
-    assert "Not stated" in shown.or_not_stated(value)
+    assert "Not stated" in formatting.or_not_stated(value)
 
 
 HOSTILE = '<img src=x onerror="alert(1)">'

@@ -9,11 +9,11 @@ from django.http import Http404, QueryDict, StreamingHttpResponse
 from django.http.response import HttpResponseBase
 from django.utils import timezone
 
+from console.current_user import get_user
 from console.listings import INTEGRATIONS, ListQuery
-from console.people import get_user
 from console.requests import PageRequest
 from registry import streaming
-from registry.exporters import sheet
+from registry.exporters import csv_rows
 from registry.models import Integration
 
 MAX_SELECTED = 200
@@ -89,8 +89,8 @@ def _format_version(row: Row, revision: str) -> str:
 def _write_csv(rows: Iterator[Row]) -> Iterator[str]:
     for number, row in enumerate(rows):
         if not number:
-            yield sheet.format_row(row)
-        yield sheet.format_row(row.values())
+            yield csv_rows.format_row(row)
+        yield csv_rows.format_row(row.values())
 
 
 def _write_json(rows: Iterator[Row]) -> Iterator[str]:

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from .base import ImportReport, Path
-from .fitting import as_text, to_line
+from .coercion import as_text, to_line
 from .schemas import Schemas
 
 __all__ = ["ErrorResponses"]

@@ -9,9 +9,9 @@ from markdown_it.token import Token
 
 from ..record import DesignRecord
 from ..record.documents import hash_content
-from .glyphs import escape_xml
 from .markdown import Cover, write_markdown
 from .saga import render_saga_svg
+from .svg_text import escape_xml
 from .topology import render_topology_svg
 
 __all__ = ["CSS", "build_page_css", "get_parser", "render_diagrams", "write_html"]

@@ -43,6 +43,6 @@ class PlainSettings(APIView):
 
 urlpatterns = [path("api/v1/settings/<slug:slug>", PlainSettings.as_view())]
 
-settings.ROOT_URLCONF = "bench.live.plain"
+settings.ROOT_URLCONF = "bench.live.drf_baseline"
 settings.MIDDLEWARE = []
 application = get_wsgi_application()
