@@ -66,7 +66,8 @@ class Discovery(View):
             challenge = {"WWW-Authenticate": 'Bearer realm="registry"'} if error.status == 401 else {}
             return error_response(error.status, error.detail, challenge)
         resources = _build_resources(grant, kind, discovery.authorities)
-        version = f"{protocol_clients.get_newest_number(grant)}-{hashlib.sha256(protocol_clients.dump_json(resources)).hexdigest()[:16]}"
+        digest = hashlib.sha256(protocol_clients.dump_json(resources)).hexdigest()
+        version = f"{protocol_clients.get_newest_number(grant)}-{digest[:16]}"
         try:
             _record_node(grant, kind, discovery, version)
         except Invalid as invalid:

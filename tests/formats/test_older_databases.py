@@ -54,7 +54,7 @@ for role, username in (("provider_lead", "paul"), ("approver", "zoe")):
     reviews.sign(review, role=role, by=signer, password=username, seen_hash=review.content_hash)
 call_command("verify", "--all")
 print("in force:", Integration.objects.get().in_force.version)
-print(payloads.opened(DeadLetter.objects.get()).body.decode())
+print(payloads.decrypt(DeadLetter.objects.get()).body.decode())
 """
 
 

@@ -60,7 +60,7 @@ BUGS = {
     ),
     "separation of duties by the submitter alone": Bug(
         "registry/permissions/signing.py",
-        "if wrote.filter(person=self.person).exists():",
+        "if contributions.filter(person=self.person).exists():",
         "if False:",
         ("tests/registry/services/review/test_reviews.py::test_contributor_since_the_last_approval_cannot_approve",),
     ),
@@ -70,7 +70,7 @@ BUGS = {
         "    from django.db import transaction\n\n    transaction.on_commit(lambda: event.save(force_insert=True))\n",
         ("tests/registry/services/review/test_reviews.py::test_the_fifth_signature_approves_and_releases_everywhere",),
     ),
-    "a signature on whatever is there now": Bug(
+    "a signature on another text than the one shown": Bug(
         "registry/services/review/reviews.py",
         "    if seen_hash != review.content_hash:\n",
         "    if False:\n",
@@ -78,12 +78,9 @@ BUGS = {
     ),
     "a role taken away while its holder signs": Bug(
         "registry/services/review/reviews.py",
-        "    by = locks.signer(by)\n",
+        "    by = locks.lock_signer(by)\n",
         "",
-        (
-            "tests/faults/test_races.py::"
-            "test_whoever_signs_while_the_role_is_taken_from_them_signed_before_or_not_at_all",
-        ),
+        ("tests/faults/test_races.py::test_signature_racing_role_removal_comes_first_or_is_refused",),
         races=400,
     ),
     "a sequence as the number of a release": Bug(
@@ -109,13 +106,13 @@ BUGS = {
 """,
         ("tests/sdk/test_concurrent_events.py::test_exactly_one_concurrent_worker_processes_an_event",),
     ),
-    "a mover that does not wait whether the broker has it": Bug(
+    "a redrive that takes a lost connection for a confirmation": Bug(
         "registry/dead_letters/brokers/redis_streams.py",
-        "return Outcome(Sent.UNKNOWN, str(lost))",
-        "return Outcome(Sent.CONFIRMED, str(lost))",
+        "return SendOutcome(SendStatus.UNKNOWN, str(connection_error))",
+        "return SendOutcome(SendStatus.CONFIRMED, str(connection_error))",
         (f"{REDRIVES}/test_crash_points.py::test_lost_confirmation_follows_the_unknown_policy[hold]",),
     ),
-    "a mover that sends what nobody takes": Bug(
+    "a redrive that creates a missing stream": Bug(
         "registry/dead_letters/brokers/redis_streams.py",
         '"NOMKSTREAM", ',
         "",
@@ -132,20 +129,20 @@ BUGS = {
     ),
     "a letter that was returned taken for another": Bug(
         "registry/dead_letters/deduplication.py",
-        "if expected[each] == found.delivered and batch_of[each] not in back",
-        "if expected[each] is None and batch_of[each] not in back",
+        "if expected[twin] == message.delivered and batch_by_id[twin] not in returned_batches",
+        "if expected[twin] is None and batch_by_id[twin] not in returned_batches",
         (f"{LEASE_TESTS}::test_identical_letters_survive_a_kill_between_commit_and_acknowledgement",),
         needs=RABBITMQ,
     ),
     "letters acknowledged before they are committed": Bug(
         "registry/dead_letters/collecting.py",
         """\
-        kept = keep_patiently(reader, taken)
-        is_heard = taken.settle()
+        stored_batch = store_with_retries(reader, batch)
+        is_acknowledged = batch.acknowledge()
 """,
         """\
-        is_heard = taken.settle()
-        kept = keep_patiently(reader, taken)
+        is_acknowledged = batch.acknowledge()
+        stored_batch = store_with_retries(reader, batch)
 """,
         (f"{LEASE_TESTS}::test_identical_letters_survive_a_kill_before_commit",),
         needs=RABBITMQ,
@@ -156,14 +153,14 @@ BUGS = {
                 claims = claim(lease, resends=resends)
                 if not claims:
                     break
-                told = _send_all(broker, claims, lease)
+                results = _send_all(broker, claims, lease)
 """,
         """\
                 from django.db import transaction
 
                 with transaction.atomic():
                     claims = claim(lease, resends=resends)
-                    told = _send_all(broker, claims, lease)
+                    results = _send_all(broker, claims, lease)
                 if not claims:
                     break
 """,
@@ -171,25 +168,25 @@ BUGS = {
     ),
     "a redrive that goes on after another worker has it": Bug(
         "registry/dead_letters/redrives/leases.py",
-        "held.fence != lease.fence or ",
+        "job.fence != lease.fence or ",
         "",
         (f"{REDRIVES}/test_crash_points.py::test_a_worker_that_lost_its_redrive_claims_nothing_more",),
     ),
-    "a harvest that writes after its lease is over": Bug(
+    "a reader that writes after its lease is over": Bug(
         "registry/dead_letters/leases.py",
-        "now.fence != self.fence or ",
+        "current.fence != self.fence or ",
         "",
         ("tests/registry/dead_letters/test_collecting.py::test_reader_with_an_expired_lease_writes_nothing",),
     ),
     "settings kept before they are judged": Bug(
         f"{SDK}/follower.py",
         """\
-            held = self._judged(answer, "server", self._remote.origin)
+            accepted = self._judge(answer, "server", self._remote.origin)
         except KeyUnknown:
 """,
         """\
-            self._keep(answer)
-            held = self._judged(answer, "server", self._remote.origin)
+            self._save(answer)
+            accepted = self._judge(answer, "server", self._remote.origin)
         except KeyUnknown:
 """,
         (f"{SDK_TESTS}/test_sdk_following.py",),
@@ -208,7 +205,7 @@ BUGS = {
     ),
     "a payment made twice by a retry": Bug(
         f"{SDK}/calls.py",
-        "    return asked.method in REPEATABLE and contract.idempotent is not False\n",
+        "    return traits.method in REPEATABLE and contract.idempotent is not False\n",
         "    return True\n",
         (f"{SDK_TESTS}/test_sdk_calls.py",),
     ),

@@ -87,7 +87,7 @@ def test_errors_have_reasons_and_exit_codes(
 def test_a_registry_that_is_starting_is_waited_for(
     registry: Registry, pull: Pull, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("integration_registry.pull.Backoff.failed", lambda *_: 0.01)
+    monkeypatch.setattr("integration_registry.pull.Backoff.record_failure", lambda *_: 0.01)
     registry.publish(1)
     registry.statuses.append(503)
     assert pull(INTEGRATION, "--wait", "5")[0] == 0

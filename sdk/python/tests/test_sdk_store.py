@@ -22,11 +22,11 @@ NURSERY = """
     import json, os, sys
     from pathlib import Path
     from integration_registry.acceptance import Answer
-    from integration_registry.store import Kept, Store, written
+    from integration_registry.store import Store, StoredRelease, serialize
 
     store = Store(Path(sys.argv[1]))
     rows = json.loads(Path(sys.argv[2]).read_text())
-    contents = [written(Kept(Answer(**row | {"body": row["body"].encode()}))) for row in rows]
+    contents = [serialize(StoredRelease(Answer(**row | {"body": row["body"].encode()}))) for row in rows]
     for _ in sys.stdin:
         writer = os.fork()
         while not writer:

@@ -99,7 +99,7 @@ def test_saved_view_is_linked_from_the_list(by_ann: Client, feeds: list[Integrat
     assert 'order=-findings&amp;columns=type" aria-current="true">Errors first</a>' in page
     assert "shared with everyone" in page
     by_ann.force_login(cora)
-    assert 'title="Shared by Ann Archer">Errors first</a>' in by_ann.get(LIST).content.decode()
+    assert 'title="Shared by Ann Archer">Errors first</a>' in markup(by_ann.get(LIST))
 
 
 def test_list_redirects_to_the_users_default_view(by_ann: Client, feeds: list[Integration], ann: Person) -> None:

@@ -129,6 +129,7 @@ def read_aws(text, requested):
 
 
 READERS = {
-    "haproxy": read_haproxy, "traefik": read_traefik, "spring-cloud-gateway": read_spring_cloud_gateway, "dapr": read_dapr,
+    "haproxy": read_haproxy, "traefik": read_traefik, "spring-cloud-gateway": read_spring_cloud_gateway,
+    "dapr": read_dapr,
     "envoy-gateway": read_envoy_gateway, "azure-api-management": read_azure, "aws-api-gateway": read_aws,
 }  # fmt: skip

@@ -236,7 +236,8 @@ def _read_envoy_retries(policy: Behavior, requested: Behavior) -> Behavior:
     first = parse_ms(backoff["base_interval"]) or 0
     longest = parse_ms(backoff.get("max_interval"), 10 * first) or 0
     return {
-        "retry.max_retries": retries, "retry.delays_ms": list_backoff_delays(first, 2, longest, retries), "retry.jitter": "full",
+        "retry.max_retries": retries, "retry.delays_ms": list_backoff_delays(first, 2, longest, retries),
+        "retry.jitter": "full",
         "retry.retry_on_statuses": set(policy.get("retriable_status_codes", [])),
         "retry.retry_on_network_errors": "reset" in reasons,
         "retry.attempt_timeout_ms": parse_ms(policy.get("per_try_timeout")),
@@ -273,7 +274,8 @@ def read_istio(text: str, requested: Behavior) -> Behavior:
         "retry.max_retries": attempts, "retry.delays_ms": list_backoff_delays(first, 2, 10 * first, attempts),
         "retry.jitter": "full",
         "retry.retry_on_statuses": statuses, "retry.retry_on_network_errors": "reset" in reasons,
-        "retry.attempt_timeout_ms": parse_ms(retries.get("perTryTimeout")), "timeouts.total_ms": parse_ms(route.get("timeout")),
+        "retry.attempt_timeout_ms": parse_ms(retries.get("perTryTimeout")),
+        "timeouts.total_ms": parse_ms(route.get("timeout")),
         "timeouts.connect_ms": parse_ms(traffic.get("connectionPool", {}).get("tcp", {}).get("connectTimeout"), 10_000),
     }  # fmt: skip
     if outliers := traffic.get("outlierDetection"):
@@ -338,7 +340,9 @@ def read_kong(text: str, requested: Behavior) -> Behavior:
 
 
 READERS: dict[str, Callable[[str, Behavior], Behavior]] = {
-    "resilience4j": read_resilience4j, "dotnet": read_dotnet, "opossum": read_opossum, "urllib3": read_urllib3, "smallrye": read_smallrye,
-    "grpc-service-config": read_grpc, "envoy": read_envoy, "istio": read_istio, "gateway-api": read_gateway_api, "nginx": read_nginx,
+    "resilience4j": read_resilience4j, "dotnet": read_dotnet, "opossum": read_opossum,
+    "urllib3": read_urllib3, "smallrye": read_smallrye,
+    "grpc-service-config": read_grpc, "envoy": read_envoy, "istio": read_istio,
+    "gateway-api": read_gateway_api, "nginx": read_nginx,
     "kong": read_kong,
 }  # fmt: skip

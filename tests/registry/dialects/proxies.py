@@ -21,7 +21,7 @@ from tests.programs import find_program
 from tests.tools import jars
 
 STARTS_WITHIN = 90
-T = TypeVar("Found")
+T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)

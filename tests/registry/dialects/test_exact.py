@@ -55,7 +55,8 @@ POLICIES = st.fixed_dictionaries({
     "rate_limit": optional_fields(
         requests_per_minute=integers(1, 100_000), burst_per_second=integers(1, 5_000), daily_quota=integers(1, 10**7)
     ),
-    "timeouts": optional_fields(connect_ms=integers(1, 60_000), read_ms=integers(1, 60_000), total_ms=integers(10, 600_000)),
+    "timeouts": optional_fields(connect_ms=integers(1, 60_000), read_ms=integers(1, 60_000),
+    total_ms=integers(10, 600_000)),
 })  # fmt: skip
 
 

@@ -25,7 +25,7 @@ from .listeners import Listeners
 from .remote import Away, CaughtUp, Remote, Unauthorized, connecting
 from .routes import Proxied
 from .settings import parse_defaults
-from .store import Store, read_kept
+from .store import Store, read_stored
 from .tokens import Token, TokenSource
 from .unusable_options import NoNetwork, check_access
 from .version import SDK
@@ -233,7 +233,7 @@ class Registry(forks.ForkAware):
         )
         if self._access_problem:
             follower.give_up(self._access_problem)
-        if self._bootstrap and (stored := read_kept(self._bootstrap.path(name))):
+        if self._bootstrap and (stored := read_stored(self._bootstrap.path(name))):
             follower.load_stored(stored, "bootstrap")
         if self._store and (stored := self._store.load(name)):
             follower.load_stored(stored, "last known good")

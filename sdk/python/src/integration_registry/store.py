@@ -43,7 +43,7 @@ class Store:
 
     def load(self, integration: str) -> StoredRelease | None:
         """Return the stored response without verifying it, or None if there is no complete file."""
-        return read_kept(self.path(integration))
+        return read_stored(self.path(integration))
 
     def save(self, integration: str, stored: StoredRelease) -> None:
         """Replace the file atomically. After a crash or a power failure, either the old or the new file exists."""
@@ -77,7 +77,7 @@ class Store:
 
     def _is_behind(self, path: Path, stored: StoredRelease) -> bool:
         """Whether another process that shares the folder has stored something newer in the meantime."""
-        existing = read_kept(path)
+        existing = read_stored(path)
         if existing is None:
             return False
         new_order, existing_order = _get_order(stored), _get_order(existing)
@@ -100,7 +100,7 @@ class Store:
             yield
 
 
-def read_kept(path: Path) -> StoredRelease | None:
+def read_stored(path: Path) -> StoredRelease | None:
     try:
         document = read_object(path.read_bytes())
     except (FileNotFoundError, Unusable):

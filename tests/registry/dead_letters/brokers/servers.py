@@ -256,7 +256,7 @@ def run_sqs(home: Path) -> Iterator[str]:
 
 @contextmanager
 def run_failing_sqs_proxy(url: str, operation: str, *, after: int) -> Iterator[str]:
-    """Yield the URL of a proxy for this SQS, in which the operation `operation` fails after `after` successful calls."""
+    """Yield the URL of a proxy for this SQS, in which `operation` fails after `after` successful calls."""
     host = url.split("@")[1].split("?")[0]
     operations: list[str] = []
 
