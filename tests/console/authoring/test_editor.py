@@ -426,7 +426,7 @@ def test_copy_source_is_a_text_field_with_many_integrations(
 ) -> None:
     assert '<option value="orders-to-payments">' in markup(browser.get("/integrations/new/"))
     landscape.create_integrations(200, by=ann, slug=seq("number-"), criticality="low", state="proposed")
-    page = browser.get("/integrations/new/?copy=orders-to-payments").content.decode()
+    page = markup(browser.get("/integrations/new/?copy=orders-to-payments"))
     assert '<option value="orders-to-payments"' not in page
     assert '<input class="control mono" type="text" name="copy" value="orders-to-payments"' in page
 
