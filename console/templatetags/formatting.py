@@ -28,7 +28,7 @@ register = template.Library()
 
 NOT_STATED = mark_safe('<span class="not-stated">Not stated<span class="yet"> yet</span></span>')
 
-register.simple_tag(icons.render_icon)
+register.simple_tag(icons.render_icon, name="icon")
 
 # State: (color, shape)
 _STATES = {
