@@ -28,8 +28,8 @@ public class Consumer {
         .build()
         .integration(arguments[2]);
     LiveHttpClient payments = integration.http(contract).withBaseUrl(arguments.length > 5 ? arguments[5] : null);
-    integration.onChange((previous, now) -> say("uses release " + now.release() + " now: version " + now.revision()));
-    say("uses release " + integration.settings().release() + " of " + integration.settings().environment());
+    integration.onChange((previous, now) -> log("uses release " + now.release() + " now: version " + now.revision()));
+    log("uses release " + integration.settings().release() + " of " + integration.settings().environment());
 
     var outcomes = new TreeMap<String, Integer>();
     String breaker = "closed";
@@ -38,12 +38,12 @@ public class Consumer {
       outcomes.merge(pay(payments), 1, Integer::sum);
       String state = integration.breakerState(contract).name().toLowerCase(Locale.ROOT);
       if (!state.equals(breaker)) {
-        say("circuit breaker: " + breaker + " \u2192 " + state);
+        log("circuit breaker: " + breaker + " \u2192 " + state);
         breaker = state;
       }
       if (Instant.now().isAfter(summaryAt)) {
         var parts = outcomes.keySet().stream().map(outcome -> outcomes.get(outcome) + " \u00d7 " + outcome).toList();
-        say(outcomes.values().stream().reduce(0, Integer::sum) + " calls: " + String.join(", ", parts));
+        log(outcomes.values().stream().reduce(0, Integer::sum) + " calls: " + String.join(", ", parts));
         outcomes.clear();
         summaryAt = Instant.now().plusSeconds(5);
       }
@@ -67,7 +67,7 @@ public class Consumer {
     }
   }
 
-  private static void say(String line) {
+  private static void log(String line) {
     System.out.writeBytes((line + "\n").getBytes(StandardCharsets.UTF_8));
   }
 }

@@ -1,8 +1,8 @@
 // Shows the API description with Swagger UI. To send requests, users enter a token under "Authorize".
-const place = document.getElementById("api-docs");
+const container = document.getElementById("api-docs");
 SwaggerUIBundle({
-  url: place.dataset.schema,
-  domNode: place,
+  url: container.dataset.schema,
+  domNode: container,
   deepLinking: true,
   defaultModelsExpandDepth: 0,
   presets: [SwaggerUIBundle.presets.apis],

@@ -2,7 +2,7 @@
 "use strict";
 
 (() => {
-  function show(bar) {
+  function showValue(bar) {
     const chart = bar.closest(".chart");
     chart.querySelector(".is-at")?.classList.remove("is-at");
     bar.classList.add("is-at");
@@ -10,16 +10,16 @@
   }
 
   document.addEventListener("pointerover", ({ target }) => {
-    if (target.matches?.(".chart rect")) show(target);
+    if (target.matches?.(".chart rect")) showValue(target);
   });
 
   document.addEventListener("keydown", (event) => {
     if (event.altKey || event.metaKey || !event.target.matches?.(".chart")) return;
     const bars = [...event.target.querySelectorAll("rect")];
-    const at = bars.findIndex((each) => each.matches(".is-at"));
-    const next = { ArrowLeft: (at < 0 ? bars.length : at) - 1, ArrowRight: at + 1, Home: 0, End: bars.length - 1 }[event.key];
+    const index = bars.findIndex((bar) => bar.matches(".is-at"));
+    const next = { ArrowLeft: (index < 0 ? bars.length : index) - 1, ArrowRight: index + 1, Home: 0, End: bars.length - 1 }[event.key];
     if (!bars[next]) return;
     event.preventDefault();
-    show(bars[next]);
+    showValue(bars[next]);
   });
 })();

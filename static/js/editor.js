@@ -5,14 +5,16 @@ const sheet = document.getElementById("sheet");
 
 // A block stores in a hidden field whether it is open, so that it is still open after the form is sent.
 document.addEventListener("toggle", (event) => {
-  const kept = event.target.querySelector?.(":scope > [data-open]");
-  if (kept) kept.value = event.target.open ? "1" : "0";
+  const openField = event.target.querySelector?.(":scope > [data-open]");
+  if (openField) openField.value = event.target.open ? "1" : "0";
 }, true);
 
 function reveal(id) {
   const target = id && document.getElementById(decodeURIComponent(id));
   if (!target) return;
-  for (let at = target; at; at = at.parentElement) if (at.tagName === "DETAILS") at.open = true;
+  for (let ancestor = target; ancestor; ancestor = ancestor.parentElement) {
+    if (ancestor.tagName === "DETAILS") ancestor.open = true;
+  }
   target.scrollIntoView({ block: "start" });
   if (target.matches("input, select, textarea")) target.focus({ preventScroll: true });
 }
@@ -24,16 +26,16 @@ document.addEventListener("click", (event) => {
 });
 
 // A click on a note with a line number selects that line.
-function goTo(link) {
+function goToLine(link) {
   const text = document.getElementById(link.hash.slice(1));
   if (!text || !("selectionStart" in text)) return;
   const [line, column] = link.dataset.at.split(":").map(Number);
   const lines = text.value.split("\n");
-  const before = lines.slice(0, line - 1).reduce((length, each) => length + each.length + 1, 0);
-  const at = Math.min(before + column - 1, text.value.length);
-  const word = /^\w+|^./.exec(text.value.slice(at));
+  const lineStart = lines.slice(0, line - 1).reduce((length, lineText) => length + lineText.length + 1, 0);
+  const position = Math.min(lineStart + column - 1, text.value.length);
+  const word = /^\w+|^./.exec(text.value.slice(position));
   text.focus({ preventScroll: true });
-  text.setSelectionRange(at, at + (word ? word[0].length : 0));
+  text.setSelectionRange(position, position + (word ? word[0].length : 0));
   text.scrollTop = Math.max(0, (text.scrollHeight / lines.length) * (line - 4));
   text.scrollIntoView({ block: "nearest" });
 }
@@ -42,13 +44,13 @@ document.addEventListener("click", (event) => {
   const link = event.target.closest?.("a[data-at]");
   if (!link) return;
   event.preventDefault();
-  goTo(link);
+  goToLine(link);
 });
 
 if (sheet) {
   // If the rail is horizontal, scroll it to the current section.
-  const here = document.querySelector(".rail [aria-current='page']");
-  if (here) here.closest("ol").scrollLeft = here.offsetLeft - 16;
+  const currentLink = document.querySelector(".rail [aria-current='page']");
+  if (currentLink) currentLink.closest("ol").scrollLeft = currentLink.offsetLeft - 16;
   document.addEventListener("keydown", (event) => {
     if ((event.ctrlKey || event.metaKey) && event.key === "s") {
       event.preventDefault();
@@ -64,14 +66,14 @@ const LETTERS = { ß: "ss", ø: "o", ł: "l", đ: "d", ð: "d", þ: "th", æ: "a
 const slug = document.querySelector("input[data-slug-of]");
 if (slug) {
   const name = document.getElementById(slug.dataset.slugOf);
-  let own = slug.value !== "";
-  slug.addEventListener("input", () => { own = slug.value !== ""; });
+  let isCustom = slug.value !== "";
+  slug.addEventListener("input", () => { isCustom = slug.value !== ""; });
   name.addEventListener("input", () => {
-    if (!own) {
-      const plain = name.value.replace(/→/g, " to ").normalize("NFKD").toLowerCase().replace(/[\u0300-\u036f]/g, "")
+    if (!isCustom) {
+      const normalizedName = name.value.replace(/→/g, " to ").normalize("NFKD").toLowerCase().replace(/[\u0300-\u036f]/g, "")
         .replace(/[ßøłđðþæœıħŋŧ]/g, (letter) => LETTERS[letter]);
-      slug.value = /[^\x00-\x7f]/.test(plain.replace(/\P{L}/gu, "")) ? ""
-        : plain.replace(/[^a-z0-9]+/g, "-").replace(/^-+|-+$/g, "").slice(0, 100).replace(/-+$/, "");
+      slug.value = /[^\x00-\x7f]/.test(normalizedName.replace(/\P{L}/gu, "")) ? ""
+        : normalizedName.replace(/[^a-z0-9]+/g, "-").replace(/^-+|-+$/g, "").slice(0, 100).replace(/-+$/, "");
     }
   });
 }

@@ -4,21 +4,21 @@
 const grid = {
   MAX_PASTE: 1000000,
   MAX_SETTLING: 500,
-  acting: Promise.resolve(),
+  lastAction: Promise.resolve(),
 
-  control: (cell) => cell?.querySelector("input:not([type='hidden']), select, textarea"),
-  body: (cell) => cell.closest("tbody"),
-  column: (cell) => [...cell.parentElement.children].indexOf(cell),
+  findControl: (cell) => cell?.querySelector("input:not([type='hidden']), select, textarea"),
+  findBody: (cell) => cell.closest("tbody"),
+  getColumnIndex: (cell) => [...cell.parentElement.children].indexOf(cell),
 
   // Returns the cell that is this many rows and columns away.
-  neighbour(cell, down, right) {
-    const row = this.body(cell).rows[cell.parentElement.sectionRowIndex + down];
-    const found = row?.cells[this.column(cell) + right];
-    return found?.matches("td.field") ? found : null;
+  findNeighbor(cell, down, right) {
+    const row = this.findBody(cell).rows[cell.parentElement.sectionRowIndex + down];
+    const neighbor = row?.cells[this.getColumnIndex(cell) + right];
+    return neighbor?.matches("td.field") ? neighbor : null;
   },
 
-  go(cell) {
-    const control = this.control(cell);
+  focusCell(cell) {
+    const control = this.findControl(cell);
     if (!control) return false;
     control.focus();
     if (control.matches("input")) control.select();
@@ -26,7 +26,7 @@ const grid = {
   },
 
   // Returns the direction of a key as [down, right], or null if the control handles the key itself.
-  step(event) {
+  readStep(event) {
     const { key, target, shiftKey } = event;
     if (event.ctrlKey || event.metaKey) return null;
     const isText = target.matches("input[type='text'], textarea");
@@ -44,7 +44,7 @@ const grid = {
   },
 
   // Returns the action for Alt and a key, which applies to the innermost row or block.
-  verb({ key, code, shiftKey }) {
+  readVerb({ key, code, shiftKey }) {
     if (key === "ArrowUp" && !shiftKey) return "up";
     if (key === "ArrowDown") return shiftKey ? "duplicate" : "down";
     if (key === "Enter") return "after";
@@ -61,48 +61,48 @@ const grid = {
 
   // Run actions one after another: each replaces the list, and a second request would cancel the first.
   queue(act) {
-    this.acting = this.acting.then(act);
-    return this.acting;
+    this.lastAction = this.lastAction.then(act);
+    return this.lastAction;
   },
 
   // Applies to the row that has the focus when the action starts.
   act(verb) {
     this.queue(() => {
       const item = document.activeElement?.closest("tr[data-item], .block");
-      return item && sheet.contains(item) ? this.shape(item, verb) : null;
+      return item && sheet.contains(item) ? this.applyVerb(item, verb) : null;
     });
   },
 
-  async shape(item, verb) {
+  async applyVerb(item, verb) {
     const list = item.closest("[data-list]");
     const button = item.querySelector(`:scope > .acts [value^='${verb}:'], :scope > .acts-cell [value^='${verb}:']`);
     if (button?.disabled) return;
     const cell = document.activeElement.closest("td.field");
-    const place = { id: list.id, column: cell ? this.column(cell) : -1, row: cell ? item.sectionRowIndex : -1, verb };
+    const position = { id: list.id, column: cell ? this.getColumnIndex(cell) : -1, row: cell ? item.sectionRowIndex : -1, verb };
     await this.send(list, `${verb}:${item.dataset.item}`);
-    this.settle(place);
+    this.restoreFocus(position);
   },
 
   // Resolves when the new rows are shown or the request has failed. Rows that are replaced before they settle send no
   // event.
-  send(list, act, more = {}) {
-    const done = new AbortController();
+  send(list, act, extraValues = {}) {
+    const listeners = new AbortController();
     return new Promise((resolve) => {
-      const options = { signal: done.signal };
+      const options = { signal: listeners.signal };
       sheet.addEventListener("htmx:afterSettle", resolve, options);
-      const answered = (event) => setTimeout(resolve, event.detail.successful ? this.MAX_SETTLING : 0);
-      document.addEventListener("htmx:afterRequest", answered, options);
-      htmx.ajax("POST", "", { source: list, values: { act, ...more } });
-    }).finally(() => done.abort());
+      const handleResponse = (event) => setTimeout(resolve, event.detail.successful ? this.MAX_SETTLING : 0);
+      document.addEventListener("htmx:afterRequest", handleResponse, options);
+      htmx.ajax("POST", "", { source: list, values: { act, ...extraValues } });
+    }).finally(() => listeners.abort());
   },
 
   // Keep the focus in the same column: in the moved or added row, or in the one that replaces a deleted row.
-  settle({ id, column, row, verb }) {
+  restoreFocus({ id, column, row, verb }) {
     const list = document.getElementById(id);
     if (column < 0 || !list) return;
     const rows = [...list.querySelectorAll(":scope > .table-wrap tbody > tr")];
-    const at = verb === "delete" ? rows[Math.min(row, rows.length - 1)] : document.activeElement.closest("tr");
-    if (at && list.contains(at)) this.go(at.cells[column]);
+    const targetRow = verb === "delete" ? rows[Math.min(row, rows.length - 1)] : document.activeElement.closest("tr");
+    if (targetRow && list.contains(targetRow)) this.focusCell(targetRow.cells[column]);
   },
 
   // Handles cells of a spreadsheet, including a single column. Anything else is pasted as text.
@@ -113,7 +113,7 @@ const grid = {
     return text.includes("\t") || text.trimEnd().includes("\n");
   },
 
-  say(list, message) {
+  showMessage(list, message) {
     const line = document.createElement("p");
     line.className = "said";
     line.setAttribute("role", "status");
@@ -127,14 +127,14 @@ const grid = {
     const list = event.target.closest("[data-list]");
     event.preventDefault();
     if (text.length > this.MAX_PASTE) {
-      this.say(list, "Nothing was pasted: there are too many rows for one list.");
+      this.showMessage(list, "Nothing was pasted: there are too many rows for one list.");
       return;
     }
     const { name } = event.target;
     const { id } = list;
     await this.queue(() => {
-      const here = document.getElementById(id);
-      return here && this.send(here, `paste:${name}`, { pasted: text });
+      const currentList = document.getElementById(id);
+      return currentList && this.send(currentList, `paste:${name}`, { pasted: text });
     });
   },
 };
@@ -143,7 +143,7 @@ if (sheet) {
   // After deleting the row with the focus, no element has it for a moment.
   document.addEventListener("keydown", (event) => {
     if (event.isComposing || !(sheet.contains(event.target) || event.target === document.body)) return;
-    const verb = event.altKey && !event.ctrlKey && !event.metaKey ? grid.verb(event) : null;
+    const verb = event.altKey && !event.ctrlKey && !event.metaKey ? grid.readVerb(event) : null;
     if (verb === "undo") {
       event.preventDefault();
       grid.undo();
@@ -152,15 +152,15 @@ if (sheet) {
       grid.act(verb);
     }
     const cell = event.target.closest(".edit-table td.field");
-    const step = !verb && cell && grid.step(event);
+    const step = !verb && cell && grid.readStep(event);
     if (!step) return;
-    const next = grid.neighbour(cell, ...step);
+    const next = grid.findNeighbor(cell, ...step);
     if (next) {
       event.preventDefault();
-      grid.go(next);
+      grid.focusCell(next);
     } else if (event.key === "Enter") {
       event.preventDefault();
-      const isBlank = [...cell.parentElement.cells].every((each) => !grid.control(each)?.value);
+      const isBlank = [...cell.parentElement.cells].every((rowCell) => !grid.findControl(rowCell)?.value);
       if (!event.shiftKey && !isBlank) grid.act("after");
     }
   });

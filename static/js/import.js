@@ -2,23 +2,23 @@
 "use strict";
 
 // Selecting an option checks the checkbox that the menu belongs to.
-const tick = (menu) => {
+const checkBoxOf = (menu) => {
   const box = document.getElementById(menu.dataset?.ticks ?? "");
   if (box && menu.value) box.checked = true;
 };
-document.addEventListener("change", (event) => tick(event.target));
+document.addEventListener("change", (event) => checkBoxOf(event.target));
 // An option may have been selected before this script was loaded. Ignore menus that still have their initial option.
 for (const menu of document.querySelectorAll("select[data-ticks]")) {
-  if (!menu.selectedOptions[0]?.defaultSelected) tick(menu);
+  if (!menu.selectedOptions[0]?.defaultSelected) checkBoxOf(menu);
 }
 
 // Open sections stay open when the preview is updated.
-const folds = () => [...document.querySelectorAll("#preview details")];
-const named = (fold) => fold.querySelector("summary .what, summary")?.textContent.replace(/\d+/g, "").trim();
-let opened = new Set();
+const listFolds = () => [...document.querySelectorAll("#preview details")];
+const getFoldTitle = (fold) => fold.querySelector("summary .what, summary")?.textContent.replace(/\d+/g, "").trim();
+let openTitles = new Set();
 document.addEventListener("htmx:beforeSwap", () => {
-  opened = new Set(folds().filter((fold) => fold.open).map(named));
+  openTitles = new Set(listFolds().filter((fold) => fold.open).map(getFoldTitle));
 });
 document.addEventListener("htmx:afterSwap", () => {
-  for (const fold of folds()) if (opened.has(named(fold))) fold.open = true;
+  for (const fold of listFolds()) if (openTitles.has(getFoldTitle(fold))) fold.open = true;
 });

@@ -2,32 +2,32 @@
 // image.
 "use strict";
 
-function landscape(frame) {
+function setUpMap(frame) {
   const map = frame.querySelector("svg.map");
   const tools = document.querySelector(".map-tools");
-  const natural = { width: map.viewBox.baseVal.width, height: map.viewBox.baseVal.height };
-  const smallest = 0.2;
-  const largest = 3;
+  const naturalSize = { width: map.viewBox.baseVal.width, height: map.viewBox.baseVal.height };
+  const minScale = 0.2;
+  const maxScale = 3;
   let scale = 1;
 
   // --- zoom ---
-  function zoomTo(wanted, x = frame.clientWidth / 2, y = frame.clientHeight / 2) {
-    const before = scale;
-    scale = Math.min(Math.max(wanted, smallest), largest);
-    map.setAttribute("width", natural.width * scale);
-    map.setAttribute("height", natural.height * scale);
-    frame.scrollLeft = (frame.scrollLeft + x) * (scale / before) - x;
-    frame.scrollTop = (frame.scrollTop + y) * (scale / before) - y;
+  function zoomTo(newScale, x = frame.clientWidth / 2, y = frame.clientHeight / 2) {
+    const oldScale = scale;
+    scale = Math.min(Math.max(newScale, minScale), maxScale);
+    map.setAttribute("width", naturalSize.width * scale);
+    map.setAttribute("height", naturalSize.height * scale);
+    frame.scrollLeft = (frame.scrollLeft + x) * (scale / oldScale) - x;
+    frame.scrollTop = (frame.scrollTop + y) * (scale / oldScale) - y;
   }
-  function fitted() {
-    return Math.min((frame.clientWidth - 24) / natural.width, (window.innerHeight * 0.78 - 24) / natural.height, 1);
+  function computeFitScale() {
+    return Math.min((frame.clientWidth - 24) / naturalSize.width, (window.innerHeight * 0.78 - 24) / naturalSize.height, 1);
   }
-  const acts = { in: () => zoomTo(scale * 1.25), out: () => zoomTo(scale / 1.25), fit: () => zoomTo(fitted()) };
+  const zoomActions = { in: () => zoomTo(scale * 1.25), out: () => zoomTo(scale / 1.25), fit: () => zoomTo(computeFitScale()) };
 
   tools.hidden = false;
   tools.addEventListener("click", (event) => {
     const button = event.target.closest("[data-zoom]");
-    if (button) acts[button.dataset.zoom]();
+    if (button) zoomActions[button.dataset.zoom]();
   });
   frame.addEventListener("wheel", (event) => {
     if (!event.ctrlKey && !event.metaKey) return;
@@ -36,44 +36,44 @@ function landscape(frame) {
     zoomTo(scale * (event.deltaY < 0 ? 1.1 : 1 / 1.1), event.clientX - box.left, event.clientY - box.top);
   }, { passive: false });
   frame.addEventListener("keydown", (event) => {
-    const act = { "+": "in", "=": "in", "-": "out", 0: "fit" }[event.key];
-    if (!act || event.ctrlKey || event.metaKey || event.altKey) return;
+    const action = { "+": "in", "=": "in", "-": "out", 0: "fit" }[event.key];
+    if (!action || event.ctrlKey || event.metaKey || event.altKey) return;
     event.preventDefault();
-    acts[act]();
+    zoomActions[action]();
   });
 
   // --- drag ---
-  let held = null;
+  let drag = null;
   frame.addEventListener("pointerdown", (event) => {
     if (event.button !== 0 || event.pointerType === "touch") return;
-    held = { x: event.clientX, y: event.clientY, left: frame.scrollLeft, top: frame.scrollTop, moved: false };
+    drag = { x: event.clientX, y: event.clientY, left: frame.scrollLeft, top: frame.scrollTop, moved: false };
   });
   window.addEventListener("pointermove", (event) => {
-    if (!held) return;
-    const [dx, dy] = [event.clientX - held.x, event.clientY - held.y];
-    if (!held.moved && Math.hypot(dx, dy) < 5) return;
-    held.moved = true;
+    if (!drag) return;
+    const [dx, dy] = [event.clientX - drag.x, event.clientY - drag.y];
+    if (!drag.moved && Math.hypot(dx, dy) < 5) return;
+    drag.moved = true;
     frame.classList.add("is-held");
-    frame.scrollLeft = held.left - dx;
-    frame.scrollTop = held.top - dy;
+    frame.scrollLeft = drag.left - dx;
+    frame.scrollTop = drag.top - dy;
   });
   window.addEventListener("pointerup", () => {
     // Ignore the click at the end of a drag, which would follow a link below the mouse.
-    if (held?.moved) window.addEventListener("click", (event) => { event.preventDefault(); event.stopPropagation(); }, { capture: true, once: true });
-    setTimeout(() => { held = null; frame.classList.remove("is-held"); });
+    if (drag?.moved) window.addEventListener("click", (event) => { event.preventDefault(); event.stopPropagation(); }, { capture: true, once: true });
+    setTimeout(() => { drag = null; frame.classList.remove("is-held"); });
   });
   map.addEventListener("dragstart", (event) => event.preventDefault());
 
   // --- the lines of a box ---
-  function light(place) {
-    const lit = (line) => place && (line.dataset.from === place.dataset.place || line.dataset.to === place.dataset.place);
-    map.querySelectorAll(".map-line").forEach((line) => line.classList.toggle("is-lit", Boolean(lit(line))));
+  function highlight(place) {
+    const isConnected = (line) => place && (line.dataset.from === place.dataset.place || line.dataset.to === place.dataset.place);
+    map.querySelectorAll(".map-line").forEach((line) => line.classList.toggle("is-lit", Boolean(isConnected(line))));
     map.classList.toggle("has-lit", Boolean(place));
   }
-  for (const kind of ["pointerover", "focusin"]) map.addEventListener(kind, (event) => light(event.target.closest(".map-place")));
-  for (const kind of ["pointerleave", "focusout"]) map.addEventListener(kind, () => light(null));
+  for (const kind of ["pointerover", "focusin"]) map.addEventListener(kind, (event) => highlight(event.target.closest(".map-place")));
+  for (const kind of ["pointerleave", "focusout"]) map.addEventListener(kind, () => highlight(null));
 
-  if (fitted() < 1) zoomTo(Math.max(fitted(), 0.75));
+  if (computeFitScale() < 1) zoomTo(Math.max(computeFitScale(), 0.75));
   const middle = (map.querySelector(".is-focus") ?? map).getBoundingClientRect();
   const box = frame.getBoundingClientRect();
   frame.scrollLeft += middle.x + middle.width / 2 - box.x - box.width / 2;
@@ -88,6 +88,6 @@ function unfold() {
   row.scrollIntoView({ block: "center" });
 }
 
-document.querySelectorAll(".map-frame").forEach(landscape);
+document.querySelectorAll(".map-frame").forEach(setUpMap);
 addEventListener("hashchange", unfold);
 unfold();

@@ -2,39 +2,39 @@
 "use strict";
 
 const BOX = "[data-rows] .choose input[type=checkbox]";
-const boxes = (form) => [...form.querySelectorAll(BOX)];
-let last = null;
+const listCheckboxes = (form) => [...form.querySelectorAll(BOX)];
+let lastCheckbox = null;
 
-function tell(form) {
-  const all = boxes(form);
-  const chosen = all.filter((box) => box.checked).length;
+function showSelection(form) {
+  const checkboxes = listCheckboxes(form);
+  const checkedCount = checkboxes.filter((box) => box.checked).length;
   const count = form.querySelector("[data-count]");
-  count.hidden = chosen === 0;
-  count.textContent = `${chosen} chosen`;
+  count.hidden = checkedCount === 0;
+  count.textContent = `${checkedCount} chosen`;
   const page = form.querySelector("[data-page]");
   page.hidden = false;
-  page.checked = chosen > 0 && chosen === all.length;
-  page.indeterminate = chosen > 0 && chosen < all.length;
+  page.checked = checkedCount > 0 && checkedCount === checkboxes.length;
+  page.indeterminate = checkedCount > 0 && checkedCount < checkboxes.length;
 }
 
-function choose(form, box, { through }) {
-  const all = boxes(form);
-  const from = through && last?.isConnected ? all.indexOf(last) : -1;
+function choose(form, box, { selectsRange }) {
+  const checkboxes = listCheckboxes(form);
+  const from = selectsRange && lastCheckbox?.isConnected ? checkboxes.indexOf(lastCheckbox) : -1;
   if (from >= 0) {
-    const at = all.indexOf(box);
-    all.slice(Math.min(from, at), Math.max(from, at) + 1).forEach((each) => { each.checked = box.checked; });
+    const index = checkboxes.indexOf(box);
+    checkboxes.slice(Math.min(from, index), Math.max(from, index) + 1).forEach((checkbox) => { checkbox.checked = box.checked; });
   }
-  last = box;
-  tell(form);
+  lastCheckbox = box;
+  showSelection(form);
 }
 
 document.addEventListener("click", (event) => {
   const form = event.target.closest("[data-chooses]");
   if (!form) return;
-  if (event.target.matches(BOX)) choose(form, event.target, { through: event.shiftKey });
+  if (event.target.matches(BOX)) choose(form, event.target, { selectsRange: event.shiftKey });
   if (event.target.matches("[data-page]")) {
-    boxes(form).forEach((box) => { box.checked = event.target.checked; });
-    tell(form);
+    listCheckboxes(form).forEach((box) => { box.checked = event.target.checked; });
+    showSelection(form);
   }
 });
 
@@ -46,9 +46,9 @@ document.addEventListener("keydown", (event) => {
   if (!box) return;
   event.preventDefault();
   box.checked = !box.checked;
-  choose(box.form, box, { through: event.shiftKey });
+  choose(box.form, box, { selectsRange: event.shiftKey });
 });
 
-const begin = () => document.querySelectorAll("[data-chooses]").forEach(tell);
-document.addEventListener("htmx:afterSwap", begin);
-begin();
+const showAllSelections = () => document.querySelectorAll("[data-chooses]").forEach(showSelection);
+document.addEventListener("htmx:afterSwap", showAllSelections);
+showAllSelections();

@@ -6,12 +6,12 @@
   const problem = document.getElementById("passkey-problem");
   const { publicKey } = JSON.parse(form.dataset.passkey);
 
-  function say(text) {
+  function showProblem(text) {
     problem.textContent = text;
     problem.hidden = false;
   }
 
-  const ask = () => publicKey.user
+  const requestCredential = () => publicKey.user
     ? navigator.credentials.create({ publicKey: PublicKeyCredential.parseCreationOptionsFromJSON(publicKey) })
     : navigator.credentials.get({ publicKey: PublicKeyCredential.parseRequestOptionsFromJSON(publicKey) });
 
@@ -23,14 +23,14 @@
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
     if (!window.PublicKeyCredential?.parseRequestOptionsFromJSON) {
-      say("Passkeys need HTTPS and a current browser.");
+      showProblem("Passkeys need HTTPS and a current browser.");
       return;
     }
     try {
-      form.elements.answer.value = JSON.stringify(await ask());
+      form.elements.answer.value = JSON.stringify(await requestCredential());
       form.submit();
     } catch (error) {
-      say(reasons[error.name] ?? "Your device didn't provide a passkey. Try again.");
+      showProblem(reasons[error.name] ?? "Your device didn't provide a passkey. Try again.");
     }
   });
 })();

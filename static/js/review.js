@@ -1,17 +1,17 @@
 // Keys of the review page: s signs, r replies or comments, v marks the section as viewed. The page works without this file.
 "use strict";
 
-const atChange = () => document.activeElement.closest("[data-change]") ?? document.querySelector("[data-change].is-at");
+const findCurrentChange = () => document.activeElement.closest("[data-change]") ?? document.querySelector("[data-change].is-at");
 
 function reply() {
-  const change = atChange();
+  const change = findCurrentChange();
   const box = (change ?? document).querySelector(".reply textarea");
   if (box) box.focus();
   else change?.querySelector(".talk")?.click();
 }
 
 function markViewed() {
-  const section = atChange()?.closest("section");
+  const section = findCurrentChange()?.closest("section");
   const button = section?.querySelector(".viewed button") ?? document.querySelector(".viewed button[aria-pressed=false]");
   button?.click();
 }
@@ -19,10 +19,10 @@ function markViewed() {
 const reviewKeys = { s: () => document.querySelector("[data-key=s]")?.focus(), r: reply, v: markViewed };
 
 document.addEventListener("keydown", (event) => {
-  const act = reviewKeys[event.key];
-  if (!act || event.ctrlKey || event.metaKey || event.altKey || isTyping(event.target) || document.querySelector("dialog[open]")) return;
+  const action = reviewKeys[event.key];
+  if (!action || event.ctrlKey || event.metaKey || event.altKey || isTyping(event.target) || document.querySelector("dialog[open]")) return;
   event.preventDefault();
-  act();
+  action();
 });
 
 // Only one comment form is open at a time. A new one replaces it.

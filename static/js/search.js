@@ -2,74 +2,74 @@
 // doesn't need this file.
 "use strict";
 
-const jump = document.getElementById("jump");
+const searchDialog = document.getElementById("jump");
 
-const MAX_OFFERED = 8;
+const MAX_PAGE_ACTIONS = 8;
 
-if (jump) {
-  const input = jump.querySelector("input");
-  const found = document.getElementById("jump-found");
-  const options = () => [...found.querySelectorAll("[role='option']")];
+if (searchDialog) {
+  const input = searchDialog.querySelector("input");
+  const results = document.getElementById("jump-found");
+  const listOptions = () => [...results.querySelectorAll("[role='option']")];
 
-  const choose = (at) => {
-    const list = options();
-    const chosen = list.length ? list[(at + list.length) % list.length] : null;
-    list.forEach((option) => option.setAttribute("aria-selected", String(option === chosen)));
-    if (chosen) {
-      input.setAttribute("aria-activedescendant", chosen.id);
-      chosen.scrollIntoView({ block: "nearest" });
+  const selectOption = (index) => {
+    const list = listOptions();
+    const selectedOption = list.length ? list[(index + list.length) % list.length] : null;
+    list.forEach((option) => option.setAttribute("aria-selected", String(option === selectedOption)));
+    if (selectedOption) {
+      input.setAttribute("aria-activedescendant", selectedOption.id);
+      selectedOption.scrollIntoView({ block: "nearest" });
     } else {
       input.removeAttribute("aria-activedescendant");
     }
-    input.setAttribute("aria-expanded", String(Boolean(chosen)));
+    input.setAttribute("aria-expanded", String(Boolean(selectedOption)));
   };
   // Returns the matching buttons and tabs of the current page. Selecting one clicks it.
-  const offered = (typed) => {
-    const wanted = typed.toLowerCase().split(/\s+/).filter(Boolean);
-    const fits = (label) => wanted.every((each) => label.toLowerCase().split(/\s+/).some((word) => word.startsWith(each)));
+  const findPageActions = (query) => {
+    const prefixes = query.toLowerCase().split(/\s+/).filter(Boolean);
+    const matchesQuery = (label) => prefixes.every((prefix) => label.toLowerCase().split(/\s+/).some((word) => word.startsWith(prefix)));
     const labels = new Map();
-    for (const each of document.querySelectorAll("main .page-head .actions :is(a, button), main .tabs a:not([aria-current]), main .yours a.button, main [data-offered]")) {
-      const label = each.textContent.replace(/\s+/g, " ").trim();
-      if (label && !each.closest("[hidden]") && !labels.has(label) && fits(label)) labels.set(label, each);
+    for (const element of document.querySelectorAll("main .page-head .actions :is(a, button), main .tabs a:not([aria-current]), main .yours a.button, main [data-offered]")) {
+      const label = element.textContent.replace(/\s+/g, " ").trim();
+      if (label && !element.closest("[hidden]") && !labels.has(label) && matchesQuery(label)) labels.set(label, element);
     }
-    return [...labels].slice(0, MAX_OFFERED);
+    return [...labels].slice(0, MAX_PAGE_ACTIONS);
   };
-  const offer = () => {
-    const here = offered(input.value);
-    if (!here.length) return;
-    let list = found.querySelector("[role='listbox']");
+  const showPageActions = () => {
+    const actions = findPageActions(input.value);
+    if (!actions.length) return;
+    let list = results.querySelector("[role='listbox']");
     if (!list) {
       list = Object.assign(document.createElement("div"), { id: "jump-list" });
       list.setAttribute("role", "listbox");
       list.setAttribute("aria-label", "Found");
-      found.replaceChildren(list);
+      results.replaceChildren(list);
     }
     const group = document.createElement("div");
     group.setAttribute("role", "group");
     group.setAttribute("aria-label", "On this page");
     group.append(Object.assign(document.createElement("p"), { className: "kind", textContent: "On this page" }));
-    here.forEach(([label, original], at) => {
-      const option = Object.assign(document.createElement("a"), { id: `jump-here-${at}`, textContent: label, tabIndex: -1 });
+    actions.forEach(([label, original], index) => {
+      const option = Object.assign(document.createElement("a"), { id: `jump-here-${index}`, textContent: label, tabIndex: -1 });
       option.className = "title";
       option.setAttribute("role", "option");
       option.setAttribute("aria-selected", "false");
-      option.addEventListener("click", () => { jump.close(); original.click(); });
+      option.addEventListener("click", () => { searchDialog.close(); original.click(); });
       group.append(option);
     });
     list.prepend(group);
   };
-  const chosenAt = () => options().findIndex((option) => option.getAttribute("aria-selected") === "true");
+  const findSelectedIndex = () => listOptions().findIndex((option) => option.getAttribute("aria-selected") === "true");
 
   const open = () => {
-    if (jump.open || document.querySelector("dialog[open]")) return;
-    jump.showModal();
+    if (searchDialog.open || document.querySelector("dialog[open]")) return;
+    searchDialog.showModal();
     input.select();
     htmx.trigger(input, "opened");
   };
 
   document.addEventListener("keydown", (event) => {
-    const asked = (event.ctrlKey || event.metaKey) && !event.altKey && !event.shiftKey && event.key.toLowerCase() === "k";
-    if (!asked) return;
+    const isShortcut = (event.ctrlKey || event.metaKey) && !event.altKey && !event.shiftKey && event.key.toLowerCase() === "k";
+    if (!isShortcut) return;
     event.preventDefault();
     open();
   });
@@ -77,25 +77,25 @@ if (jump) {
   input.addEventListener("keydown", (event) => {
     if (event.key === "ArrowDown" || event.key === "ArrowUp") {
       event.preventDefault();
-      choose(chosenAt() + (event.key === "ArrowDown" ? 1 : -1));
+      selectOption(findSelectedIndex() + (event.key === "ArrowDown" ? 1 : -1));
     } else if (event.key === "Enter") {
       // The list may still show the results of an earlier input. The actions of this page are known without the server;
       // if none of them matches, the search page opens.
-      const isCurrent = found.dataset.for === input.value;
-      const chosen = isCurrent ? options()[chosenAt()] : input.value.trim() && offered(input.value)[0]?.[1];
-      if (!chosen) return;
+      const isCurrent = results.dataset.for === input.value;
+      const selectedOption = isCurrent ? listOptions()[findSelectedIndex()] : input.value.trim() && findPageActions(input.value)[0]?.[1];
+      if (!selectedOption) return;
       event.preventDefault();
-      jump.close();
-      chosen.click();
+      searchDialog.close();
+      selectedOption.click();
     }
   });
 
-  found.addEventListener("htmx:beforeSwap", (event) => {
-    found.dataset.for = event.detail.requestConfig.parameters.q ?? "";
+  results.addEventListener("htmx:beforeSwap", (event) => {
+    results.dataset.for = event.detail.requestConfig.parameters.q ?? "";
   });
-  found.addEventListener("htmx:afterSwap", () => { offer(); choose(0); });
-  jump.addEventListener("click", (event) => {
-    if (event.target === jump || event.target.closest("[role='option']")) jump.close();
+  results.addEventListener("htmx:afterSwap", () => { showPageActions(); selectOption(0); });
+  searchDialog.addEventListener("click", (event) => {
+    if (event.target === searchDialog || event.target.closest("[role='option']")) searchDialog.close();
   });
   document.querySelectorAll("[data-jumps]").forEach((button) => {
     button.hidden = false;

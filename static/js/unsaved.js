@@ -4,13 +4,13 @@
 const unsaved = {
   key: sheet && `unsaved:${sheet.dataset.keptAs}`,
   edits: 0,
-  leaving: false,
+  isLeaving: false,
   timer: 0,
 
-  get is() { return "unsaved" in sheet.dataset; },
+  get hasChanges() { return "unsaved" in sheet.dataset; },
 
   // Returns the form's data without temporary fields.
-  typed() {
+  readForm() {
     const form = new FormData(sheet);
     for (const name of [...form.keys()]) {
       if (/^(csrfmiddlewaretoken$|noted$|pasted|undo\.)/.test(name)) form.delete(name);
@@ -28,7 +28,7 @@ const unsaved = {
 
   keep() {
     clearTimeout(this.timer);
-    if (this.is) this.store(this.key, JSON.stringify({ at: Date.now(), body: this.typed().toString() }));
+    if (this.hasChanges) this.store(this.key, JSON.stringify({ at: Date.now(), body: this.readForm().toString() }));
   },
 
   forget() {
@@ -56,45 +56,45 @@ const unsaved = {
   },
 
   // Unsaved texts of earlier visits, which are stored until the user restores or discards them.
-  offers() {
+  readOffers() {
     return this.read(`${this.key}:offered`) ?? [];
   },
 
   offer() {
-    const kept = this.read(this.key);
-    if (kept && !this.isHere(kept)) this.store(`${this.key}:offered`, JSON.stringify([...this.offers(), kept]));
+    const snapshot = this.read(this.key);
+    if (snapshot && !this.matchesForm(snapshot)) this.store(`${this.key}:offered`, JSON.stringify([...this.readOffers(), snapshot]));
     this.store(this.key, null);
     this.showOffer();
   },
 
-  isHere(kept) {
-    const values = (body) => [...body].filter(([name]) => name !== "base" && !name.endsWith("~open")).join("\n");
-    const plain = (text) => text.replace(/\r\n/g, "\n");
-    return plain(values(new URLSearchParams(kept.body))) === plain(values(this.typed()));
+  matchesForm(snapshot) {
+    const serialize = (body) => [...body].filter(([name]) => name !== "base" && !name.endsWith("~open")).join("\n");
+    const normalizeNewlines = (text) => text.replace(/\r\n/g, "\n");
+    return normalizeNewlines(serialize(new URLSearchParams(snapshot.body))) === normalizeNewlines(serialize(this.readForm()));
   },
 
   showOffer() {
     const box = document.getElementById("kept");
-    const kept = this.offers().at(-1);
-    box.hidden = !kept;
-    if (kept) box.querySelector("[data-when]").textContent = `on ${new Date(kept.at).toLocaleString()}`;
+    const snapshot = this.readOffers().at(-1);
+    box.hidden = !snapshot;
+    if (snapshot) box.querySelector("[data-when]").textContent = `on ${new Date(snapshot.at).toLocaleString()}`;
   },
 
   takeOffer() {
-    const offers = this.offers();
-    const kept = offers.pop();
+    const offers = this.readOffers();
+    const snapshot = offers.pop();
     this.store(`${this.key}:offered`, offers.length ? JSON.stringify(offers) : null);
-    return kept;
+    return snapshot;
   },
 
   // Reloads the page with the stored text and the version it was based on, so that changes of other users are kept.
-  bringBack() {
-    const kept = this.takeOffer();
-    this.store(this.key, JSON.stringify(kept));
+  restore() {
+    const snapshot = this.takeOffer();
+    this.store(this.key, JSON.stringify(snapshot));
     const form = document.createElement("form");
     form.method = "post";
     form.action = sheet.getAttribute("action") ?? "";
-    const body = new URLSearchParams(kept.body);
+    const body = new URLSearchParams(snapshot.body);
     body.set("check", "1");
     body.set("csrfmiddlewaretoken", sheet.elements.csrfmiddlewaretoken.value);
     for (const [name, value] of body) {
@@ -105,23 +105,23 @@ const unsaved = {
     }
     form.hidden = true;
     document.body.append(form);
-    this.leaving = true;
+    this.isLeaving = true;
     form.submit();
   },
 };
 
 if (sheet && "keptAs" in sheet.dataset) {
   if (document.querySelector(".notice[data-tags~='settled']")) unsaved.store(unsaved.key, null);
-  if (!unsaved.is) unsaved.offer();
+  if (!unsaved.hasChanges) unsaved.offer();
   const box = document.getElementById("kept");
-  box.querySelector("[data-bring-back]").addEventListener("click", () => unsaved.bringBack());
+  box.querySelector("[data-bring-back]").addEventListener("click", () => unsaved.restore());
   box.querySelector("[data-throw-away]").addEventListener("click", () => {
     unsaved.takeOffer();
     unsaved.showOffer();
   });
   window.addEventListener("pagehide", () => unsaved.keep());
-  window.addEventListener("pageshow", () => { unsaved.leaving = false; });
+  window.addEventListener("pageshow", () => { unsaved.isLeaving = false; });
   window.addEventListener("beforeunload", (event) => {
-    if (unsaved.is && !unsaved.leaving) event.preventDefault();
+    if (unsaved.hasChanges && !unsaved.isLeaving) event.preventDefault();
   });
 }

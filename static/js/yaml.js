@@ -8,10 +8,10 @@ const yaml = {
   numbers: document.getElementById("line-numbers"),
   lines: {},
   timer: 0,
-  asked: 0,
+  checkCount: 0,
 
   // Line numbers scroll with the text, and mark the lines with findings.
-  number() {
+  numberLines() {
     const count = Math.min(this.text.value.split("\n").length, this.MAX_NUMBERED);
     while (this.numbers.childElementCount > count) this.numbers.lastChild.remove();
     while (this.numbers.childElementCount < count) {
@@ -28,9 +28,9 @@ const yaml = {
     for (const [line, severity] of Object.entries(lines)) this.numbers.children[line - 1]?.classList.add(`is-${severity}`);
   },
 
-  go(line) {
-    const before = this.text.value.split("\n").slice(0, line - 1);
-    const start = before.reduce((sum, each) => sum + each.length + 1, 0);
+  goToLine(line) {
+    const linesAbove = this.text.value.split("\n").slice(0, line - 1);
+    const start = linesAbove.reduce((sum, lineText) => sum + lineText.length + 1, 0);
     const end = this.text.value.indexOf("\n", start);
     this.text.focus();
     this.text.setSelectionRange(start, end < 0 ? this.text.value.length : end);
@@ -39,17 +39,17 @@ const yaml = {
   },
 
   async check() {
-    const asked = ++this.asked;
-    const body = unsaved.typed();
+    const checkNumber = ++this.checkCount;
+    const body = unsaved.readForm();
     body.set("check", "1");
-    const answer = await autosave.ask(location.pathname, body);
-    if (asked === this.asked && answer.lines) this.take(answer);
-    else if (answer.state === "refused" || answer.state === "expired") autosave[answer.state](answer);
+    const reply = await autosave.request(location.pathname, body);
+    if (checkNumber === this.checkCount && reply.lines) this.showFindings(reply);
+    else if (reply.state === "refused" || reply.state === "expired") autosave[reply.state](reply);
   },
 
-  take(answer) {
-    autosave.swap(answer.parts);
-    this.mark(answer.lines);
+  showFindings(reply) {
+    autosave.swap(reply.parts);
+    this.mark(reply.lines);
   },
 };
 
@@ -58,42 +58,42 @@ if (yaml.text) {
   Object.assign(autosave, {
     async attempt() {
       const edits = unsaved.edits;
-      if (unsaved.is) this.show("saving");
-      const answer = await this.ask(location.pathname, unsaved.typed());
-      if (answer.lines) yaml.take(answer);
-      (this[answer.state] ?? this.refused).call(this, answer, edits);
+      if (unsaved.hasChanges) this.show("saving");
+      const reply = await this.request(location.pathname, unsaved.readForm());
+      if (reply.lines) yaml.showFindings(reply);
+      (this[reply.state] ?? this.refused).call(this, reply, edits);
     },
 
-    saved(answer, edits) {
+    saved(reply, edits) {
       this.failures = 0;
       const isUntouched = edits === unsaved.edits;
-      this.savedAt = Date.now() - answer.seconds_ago * 1000;
-      if (answer.merged !== null && !isUntouched) return this.schedule(1000);
-      sheet.elements.base.value = answer.base;
-      sheet.dataset.etag = answer.etag;
-      if (answer.merged !== null) yaml.bring(answer.merged);
+      this.savedAt = Date.now() - reply.seconds_ago * 1000;
+      if (reply.merged !== null && !isUntouched) return this.schedule(1000);
+      sheet.elements.base.value = reply.base;
+      sheet.dataset.etag = reply.etag;
+      if (reply.merged !== null) yaml.replaceText(reply.merged);
       if (isUntouched) unsaved.forget();
-      return this.show(isUntouched && answer.said ? "merged" : "", answer.said);
+      return this.show(isUntouched && reply.said ? "merged" : "", reply.said);
     },
 
-    problems(answer) { this.show("problems", `Not saved: ${answer.said}`); },
-    clash(answer) { this.show("clash", `Not saved: ${answer.said}`); },
+    problems(reply) { this.show("problems", `Not saved: ${reply.said}`); },
+    clash(reply) { this.show("clash", `Not saved: ${reply.said}`); },
     showProblem: () => document.querySelector("#marks [data-line]")?.click(),
   });
 
-  yaml.bring = (merged) => {
+  yaml.replaceText = (mergedText) => {
     const { selectionStart, selectionEnd, scrollTop } = yaml.text;
-    yaml.text.value = merged;
+    yaml.text.value = mergedText;
     yaml.text.setSelectionRange(selectionStart, selectionEnd);
     yaml.text.scrollTop = scrollTop;
-    yaml.number();
+    yaml.numberLines();
     yaml.check();
   };
 
   yaml.text.addEventListener("input", () => {
     unsaved.mark();
     autosave.show("");
-    yaml.number();
+    yaml.numberLines();
     clearTimeout(yaml.timer);
     yaml.timer = setTimeout(() => yaml.check(), yaml.CHECK_AFTER);
   });
@@ -102,10 +102,10 @@ if (yaml.text) {
     const line = event.target.closest?.("[data-line]")?.dataset.line;
     if (!line) return;
     event.preventDefault();
-    yaml.go(Number(line));
+    yaml.goToLine(Number(line));
   });
   for (const number of yaml.numbers.querySelectorAll("[class]")) {
     yaml.lines[number.textContent] = number.className.replace("is-", "");
   }
-  yaml.number();
+  yaml.numberLines();
 }

@@ -15,8 +15,8 @@ const policy = catalog.EntityPolicies.allOf([
 
 const checks = {
   async asyncapi(text) {
-    const errors = (await parser.validate(text)).filter((each) => each.severity === 0);
-    if (errors.length) throw new Error(errors.map((each) => `${each.path.join(".")}: ${each.message}`).join("; "));
+    const errors = (await parser.validate(text)).filter((diagnostic) => diagnostic.severity === 0);
+    if (errors.length) throw new Error(errors.map((diagnostic) => `${diagnostic.path.join(".")}: ${diagnostic.message}`).join("; "));
   },
   async backstage(entities) {
     for (const entity of entities) {

@@ -19,17 +19,17 @@ const texts = {
 };
 
 // Mermaid keeps #35; and #quot; as signs of its own until it draws.
-function decoded(text) {
-  const place = document.createElement("textarea");
-  place.innerHTML = String(text).replace(/ﬂ°°/g, "&#").replace(/ﬂ°/g, "&").replace(/¶ß/g, ";");
-  return place.value;
+function decodeEntities(text) {
+  const textarea = document.createElement("textarea");
+  textarea.innerHTML = String(text).replace(/ﬂ°°/g, "&#").replace(/ﬂ°/g, "&").replace(/¶ß/g, ";");
+  return textarea.value;
 }
 
 async function read(text) {
   try {
     const { diagramType } = await mermaid.parse(text);
     const { db } = await mermaid.mermaidAPI.getDiagramFromText(text);
-    return { problem: "", texts: texts[diagramType](db).filter((each) => typeof each === "string").map(decoded) };
+    return { problem: "", texts: texts[diagramType](db).filter((label) => typeof label === "string").map(decodeEntities) };
   } catch (error) {
     return { problem: String(error.message ?? error), texts: [] };
   }

@@ -9,7 +9,7 @@ const source = text.replace(/from "(.+)"/g, (_, name) => `from "${import.meta.re
 const generated = dialect === "p-retry" ? JSON.parse(text) : await import(`data:text/javascript,${encodeURIComponent(source)}`);
 const library = (await import(dialect)).default;
 
-async function fetched(url, signal) {
+async function post(url, signal) {
   const response = await fetch(url, { method: "POST", signal });
   await response.text();
   return response;
@@ -18,10 +18,10 @@ async function fetched(url, signal) {
 const send = {
   got: (contract, url) => library.post(url, generated.options(contract)),
   "axios-retry": (contract, url) => generated.client(contract, { proxy: false }).post(url),
-  cockatiel: (contract, url) => generated.policies[contract].execute(({ signal }) => fetched(url, signal)),
+  cockatiel: (contract, url) => generated.policies[contract].execute(({ signal }) => post(url, signal)),
   "p-retry": (contract, url) =>
     library(async () => {
-      const response = await fetched(url);
+      const response = await post(url);
       if (response.status === 503) throw Object.assign(new Error("unavailable"), { response });
       return response;
     }, generated[contract]),

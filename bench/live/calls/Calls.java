@@ -39,24 +39,25 @@ public class Calls {
     var integration = new OfflineRegistry().change("orders", arguments[0]).integration("orders");
     var wrapped = integration.http("api").withClient(bare);
     for (int round = 0; round < Integer.parseInt(arguments[4]); round++) {
-      System.out.println(microseconds(bare, () -> HttpRequest.newBuilder(URI.create(url)), calls)
-          + " " + microseconds(wrapped, () -> wrapped.request(path), calls));
+      System.out.println(measureMicroseconds(bare, () -> HttpRequest.newBuilder(URI.create(url)), calls)
+          + " " + measureMicroseconds(wrapped, () -> wrapped.request(path), calls));
     }
   }
 
-  static double microseconds(HttpClient client, Supplier<HttpRequest.Builder> target, int calls) throws Exception {
-    long before = processorNanos();
+  static double measureMicroseconds(HttpClient client, Supplier<HttpRequest.Builder> target, int calls)
+      throws Exception {
+    long before = readProcessorNanos();
     for (int call = 0; call < calls; call++) {
       var request = target.get().header("Content-Type", "application/json").POST(BodyPublishers.ofString("{}")).build();
       if (!client.send(request, BodyHandlers.ofString()).body().equals("{}")) {
         throw new IllegalStateException("unexpected response");
       }
     }
-    return (processorNanos() - before) / 1e3 / calls;
+    return (readProcessorNanos() - before) / 1e3 / calls;
   }
 
   /** The time of all Java threads, which excludes the compiler and the garbage collector. */
-  static long processorNanos() {
+  static long readProcessorNanos() {
     var threads = ManagementFactory.getThreadMXBean();
     return Arrays.stream(threads.getAllThreadIds()).map(threads::getThreadCpuTime).sum();
   }

@@ -8,7 +8,7 @@ const bare = provider === "memory" ? () => setImmediate(new Response("{}")) : fe
 const integration = await new OfflineRegistry({ orders: JSON.parse(settings) }).integration("orders");
 const wrapped = integration.http("api", { fetch: bare });
 
-async function microseconds(send, url) {
+async function measureMicroseconds(send, url) {
   const before = process.cpuUsage();
   for (let call = 0; call < calls; call++) {
     const response = await send(url, { method: "POST", headers: { "Content-Type": "application/json" }, body: "{}" });
@@ -19,5 +19,5 @@ async function microseconds(send, url) {
 }
 
 for (let round = 0; round < Number(rounds); round++) {
-  console.log(await microseconds(bare, endpoint + path), await microseconds(wrapped, path));
+  console.log(await measureMicroseconds(bare, endpoint + path), await measureMicroseconds(wrapped, path));
 }

@@ -4,7 +4,7 @@
 import { borrowController, returnController } from "./controllers.js";
 import { RedirectError, TimeoutError } from "./errors.js";
 import { RedirectChain } from "./redirects.js";
-import { buffered } from "./response.js";
+import { bufferResponse } from "./response.js";
 
 const CONNECT_ERRORS = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "UND_ERR_CONNECT_TIMEOUT"];
 const CALLER_ERRORS = ["ERR_INVALID_URL", "UND_ERR_INVALID_ARG", "UND_ERR_NOT_SUPPORTED"];
@@ -51,7 +51,7 @@ export async function attempt(send, { url, init }, contract, remainingMs) {
     if (reader) for (let read = await reader.read(); !read.done; read = await reader.read()) chunks.push(read.value);
     else chunks.push(new Uint8Array(await response.arrayBuffer()));
     returnController(loan);
-    return { ...outcome, response: buffered(response, chunks.length === 1 ? chunks[0] : Buffer.concat(chunks)) };
+    return { ...outcome, response: bufferResponse(response, chunks.length === 1 ? chunks[0] : Buffer.concat(chunks)) };
   } catch (error) {
     init.signal?.throwIfAborted();
     if (signal.aborted) return { status: 0, error: signal.reason };

@@ -10,7 +10,7 @@ import { CircuitOpenError, TimeoutError } from "./errors.js";
 import { isRedirect } from "./redirects.js";
 import { hasOriginOf, needsBuffering, prepare, withBufferedBody } from "./request.js";
 import { discardBody } from "./response.js";
-import { delayMs, errorRow, isFailure, isRetryable } from "./retries.js";
+import { computeDelayMs, findErrorRow, isFailure, isRetryable } from "./retries.js";
 import { REFRESH_ACTION } from "./settings.js";
 import { sleep, waitAtMost } from "./timing.js";
 import { Token } from "./token.js";
@@ -19,7 +19,7 @@ import { addTracingHeaders } from "./tracing.js";
 const LOGGED_ACTIONS = ["fix_request", "alert_and_stop", "check_resource", "escalate"];
 
 /** @param {Integration} integration @param {Gate} gate @param {api.HttpOptions} options @returns {api.LiveFetch} */
-export function liveFetch(integration, gate, options) {
+export function createLiveFetch(integration, gate, options) {
   const token = options.credentials && new Token(options.credentials);
   const send = /** @type {typeof fetch | undefined} */ (options.fetch);
   let hasWarnedOfOrigin = false;
@@ -129,7 +129,7 @@ class Call {
       if (!isRetryable(this.#contract, outcome, this.#row)) return this.#finish(undefined);
       if (!this.#request.isRepeatable && !outcome.wasNotHandled) return this.#finish("unsafe");
       if (retries >= this.#contract.retry.maxRetries) return this.#finish("retries");
-      const waitMs = delayMs(this.#contract, outcome, retries++);
+      const waitMs = computeDelayMs(this.#contract, outcome, retries++);
       if (performance.now() + waitMs >= this.#deadline) return this.#finish("time");
       await sleep(waitMs, signal);
     }
@@ -155,7 +155,7 @@ class Call {
   #record(permit, outcome) {
     const { counters, breaker } = this.#gate;
     this.#outcome = outcome;
-    this.#row = errorRow(this.#contract, outcome);
+    this.#row = findErrorRow(this.#contract, outcome);
     const failed = isFailure(outcome, this.#row);
     breaker.record(permit, failed, performance.now());
     if (failed) counters.failedAttempts++;

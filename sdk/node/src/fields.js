@@ -21,7 +21,7 @@ export class Fields {
 
   /** Returns a nested object, which is empty if it is absent. @param {string} name */
   object(name) {
-    return new Fields(this.#values[name] ?? {}, this.#pathOf(name));
+    return new Fields(this.#values[name] ?? {}, this.#buildPath(name));
   }
 
   /** @template T @param {string} name @param {(fields: Fields, key: string) => T} read */
@@ -29,7 +29,7 @@ export class Fields {
     const parent = this.object(name);
     const entries = Object.entries(parent.#values);
     if (entries.length > MAX_ITEMS) this.reject(name, `has more than ${MAX_ITEMS} entries`);
-    return new Map(entries.map(([key, value]) => [key, read(new Fields(value, parent.#pathOf(key)), key)]));
+    return new Map(entries.map(([key, value]) => [key, read(new Fields(value, parent.#buildPath(key)), key)]));
   }
 
   /** @template T @param {string} name @param {(items: Fields, index: string) => T | undefined} read @returns {T[]} */
@@ -37,7 +37,7 @@ export class Fields {
     const values = this.#values[name] ?? [];
     if (!Array.isArray(values)) this.reject(name, "is not a list");
     if (values.length > MAX_ITEMS) this.reject(name, `has more than ${MAX_ITEMS} entries`);
-    const items = new Fields({ ...values }, this.#pathOf(name));
+    const items = new Fields({ ...values }, this.#buildPath(name));
     return Object.keys(values).map((index) => read(items, index) ?? items.missing(index));
   }
 
@@ -80,11 +80,11 @@ export class Fields {
 
   /** @param {string} name @param {string} reason @returns {never} */
   reject(name, reason) {
-    throw new TypeError(`${this.#pathOf(name)} ${reason}`);
+    throw new TypeError(`${this.#buildPath(name)} ${reason}`);
   }
 
   /** @param {string} name */
-  #pathOf(name) {
+  #buildPath(name) {
     return this.#path ? `${this.#path}.${name}` : name;
   }
 }

@@ -3,10 +3,10 @@
 /** @import { Remote } from "./remote.js" */
 /** @import { SignedRelease, VerifiedRelease } from "./verification.js" */
 import { describe } from "./errors.js";
-import { StatusError, requestedWaitMs } from "./remote.js";
+import { StatusError, getRequestedWaitMs } from "./remote.js";
 import { Schedule } from "./schedule.js";
 import * as store from "./store.js";
-import { Backoff, between } from "./timing.js";
+import { Backoff, pickBetween } from "./timing.js";
 import { RefusedRelease, requireSuccessor, verifyRelease } from "./verification.js";
 
 const POLL_MS = 30_000;
@@ -54,22 +54,22 @@ export class Follower {
 
   /** Asks for the settings soon, unless this ETag is in use. @param {string} [etag] */
   hint(etag) {
-    if (!etag || etag !== this.#current?.etag) this.schedule.runWithin(between(0, HINT_SPREAD_MS));
+    if (!etag || etag !== this.#current?.etag) this.schedule.runWithin(pickBetween(0, HINT_SPREAD_MS));
   }
 
   async #poll() {
     await this.#loaded;
     this.schedule.pause(MIN_GAP_MS);
     try {
-      const signed = await this.#remote.release(this.integration.name, this.#current?.etag);
+      const signedRelease = await this.#remote.fetchRelease(this.integration.name, this.#current?.etag);
       this.isServed = true;
-      if (signed) await this.#receive(signed);
+      if (signedRelease) await this.#receive(signedRelease);
       if (!this.#isConfirmed) this.integration.reportSoon();
       this.#isConfirmed = true;
       this.integration.problem = undefined;
       this.integration.setRefusal(undefined);
       this.#backoff.reset();
-      this.schedule.runWithin(POLL_MS * between(0.8, 1.2));
+      this.schedule.runWithin(POLL_MS * pickBetween(0.8, 1.2));
     } catch (error) {
       if (!this.#remote.isClosed) this.#fail(error);
     }
@@ -84,20 +84,20 @@ export class Follower {
     if (error instanceof RefusedRelease && error.release)
       this.integration.setRefusal({ release: error.release, reason });
     if (error instanceof StatusError && error.isUnauthorized) this.#markReady();
-    const waitMs = this.#backoff.next(requestedWaitMs(error));
-    if (requestedWaitMs(error)) this.schedule.pause(waitMs);
+    const waitMs = this.#backoff.next(getRequestedWaitMs(error));
+    if (getRequestedWaitMs(error)) this.schedule.pause(waitMs);
     this.schedule.runWithin(waitMs);
   }
 
-  /** @param {SignedRelease} signed */
-  async #receive(signed) {
+  /** @param {SignedRelease} signedRelease */
+  async #receive(signedRelease) {
     const { publicKeys, cacheDir } = this.#options;
-    let key = this.#keys.get(signed.keyId);
-    if (!key && !publicKeys && signed.keyId) key = await this.#remote.publicKey(signed.keyId);
-    const { etag } = this.#apply(signed, key);
-    this.#keys.set(signed.keyId, key);
+    let key = this.#keys.get(signedRelease.keyId);
+    if (!key && !publicKeys && signedRelease.keyId) key = await this.#remote.fetchPublicKey(signedRelease.keyId);
+    const { etag } = this.#apply(signedRelease, key);
+    this.#keys.set(signedRelease.keyId, key);
     if (!cacheDir) return;
-    await store.save(cacheDir, this.integration.name, { ...signed, key, etag }).catch((error) => {
+    await store.save(cacheDir, this.integration.name, { ...signedRelease, key, etag }).catch((error) => {
       this.integration.warn(`the settings can't be saved: ${describe(error)}`);
     });
   }
@@ -105,16 +105,18 @@ export class Follower {
   /** @param {string | undefined} folder */
   async #load(folder) {
     try {
-      const stored = folder && (await store.load(folder, this.integration.name));
-      if (stored) this.#apply(stored, this.#options.publicKeys ? this.#keys.get(stored.keyId) : stored.key);
+      const storedRelease = folder && (await store.load(folder, this.integration.name));
+      if (!storedRelease) return;
+      this.#apply(storedRelease, this.#options.publicKeys ? this.#keys.get(storedRelease.keyId) : storedRelease.key);
     } catch (error) {
       this.integration.warn(`the settings in ${folder} are not used: ${describe(error)}`);
     }
   }
 
-  /** @param {SignedRelease} signed @param {string | undefined} key */
-  #apply(signed, key) {
-    const next = verifyRelease(signed, { key, integration: this.integration.name, instance: this.#options.instance });
+  /** @param {SignedRelease} signedRelease @param {string | undefined} key */
+  #apply(signedRelease, key) {
+    const { instance } = this.#options;
+    const next = verifyRelease(signedRelease, { key, integration: this.integration.name, instance });
     if (this.#current) requireSuccessor(next, this.#current, this.#isConfirmed);
     if (next.etag !== this.#current?.etag) this.integration.apply(next.settings);
     this.#current = next;

@@ -25,7 +25,7 @@ export class Gate {
   configure(contract) {
     this.breaker.configure(contract?.breaker, performance.now());
     this.#limits = (contract?.limits ?? []).map((limit) => {
-      const window = this.#limits.find((each) => each.name === limit.name)?.window ?? new SlidingWindow();
+      const window = this.#limits.find((oldLimit) => oldLimit.name === limit.name)?.window ?? new SlidingWindow();
       return { ...limit, window };
     });
   }

@@ -1,7 +1,7 @@
 /** @import * as api from "./api.js" */
 /** @import { OptionalFields } from "./gate.js" */
 import { NoSettingsError, describe } from "./errors.js";
-import { liveFetch } from "./fetch.js";
+import { createLiveFetch } from "./fetch.js";
 import { Gate } from "./gate.js";
 
 const MAX_RESOLVED_ATTEMPTS = 10_000;
@@ -47,7 +47,7 @@ export class Integration {
 
   /** @param {string} contract @param {api.HttpOptions} options */
   http(contract, options = {}) {
-    return liveFetch(this, this.#gate(contract), options);
+    return createLiveFetch(this, this.#getGate(contract), options);
   }
 
   /** @param {string} name */
@@ -62,12 +62,12 @@ export class Integration {
 
   /** @param {string} contract */
   breakerState(contract) {
-    return this.#gate(contract).breaker.state(performance.now());
+    return this.#getGate(contract).breaker.state(performance.now());
   }
 
   /** @param {string} contract */
   counters(contract) {
-    return { ...this.#gate(contract).counters };
+    return { ...this.#getGate(contract).counters };
   }
 
   /** @param {api.Listener} listener */
@@ -109,14 +109,14 @@ export class Integration {
 
   /** Returns this integration's part of an instance report. @param {OptionalFields} fields */
   report(fields) {
-    const released = this.#settings?.release ? this.#settings : undefined;
+    const releaseSettings = this.#settings?.release ? this.#settings : undefined;
     const gates = [...this.#gates.values()].filter((gate) => this.#settings?.contracts.has(gate.name));
     /** @param {(gate: Gate) => object} read */
     const byContract = (read) => Object.fromEntries(gates.map((gate) => [gate.name, read(gate)]));
     return {
-      release: released?.release ?? null,
-      content_hash: released?.contentHash ?? null,
-      applied_at: released ? this.#appliedAt : null,
+      release: releaseSettings?.release ?? null,
+      content_hash: releaseSettings?.contentHash ?? null,
+      applied_at: releaseSettings ? this.#appliedAt : null,
       refused: this.#refusal ?? null,
       breakers: byContract(({ breaker }) => ({ state: breaker.state(performance.now()), since: breaker.since })),
       counters: byContract((gate) => gate.report(fields)),
@@ -124,7 +124,7 @@ export class Integration {
   }
 
   /** @param {string} contract */
-  #gate(contract) {
+  #getGate(contract) {
     let gate = this.#gates.get(contract);
     if (!gate) {
       gate = new Gate(contract, this.reportSoon);
@@ -136,8 +136,8 @@ export class Integration {
 
   /** @template T @param {string} kind @param {ReadonlyMap<string, T>} entries @param {string} name */
   #find(kind, entries, name) {
-    const found = entries.get(name);
-    if (found) return found;
+    const entry = entries.get(name);
+    if (entry) return entry;
     throw new NoSettingsError(
       `${this.name} has no ${kind} "${name}"; it has: ${[...entries.keys()].join(", ") || "none"}`,
     );

@@ -14,18 +14,18 @@ export class OfflineRegistry {
 
   /** @param {string} name */
   async integration(name) {
-    return this.#named(name);
+    return this.#getOrCreate(name);
   }
 
   /** @param {string} name @param {object} settings */
   change(name, settings) {
-    this.#named(name).apply({ ...parseDefaults(name, settings), release: ++this.#release });
+    this.#getOrCreate(name).apply({ ...parseDefaults(name, settings), release: ++this.#release });
   }
 
   async close() {}
 
   /** @param {string} name */
-  #named(name) {
+  #getOrCreate(name) {
     const integration = this.#integrations.get(name) ?? new Integration(name);
     this.#integrations.set(name, integration);
     return integration;

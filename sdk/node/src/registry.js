@@ -61,7 +61,7 @@ export class Registry {
     if (typeof name !== "string" || !NAME.test(name))
       throw new TypeError(`"${name}" is not the name of an integration`);
     const integration = new Integration(name, this.#options.logger, () => this.#reporter.reportSoon());
-    const defaults = this.#defaults.find((each) => each.integration === name);
+    const defaults = this.#defaults.find((settings) => settings.integration === name);
     if (defaults) integration.apply(defaults);
     const follower = new Follower(integration, this.#remote, this.#options);
     follower.schedule.runWithin(0);
@@ -74,7 +74,7 @@ export class Registry {
   }
 
   async #shutDown() {
-    const running = Promise.all(this.#schedules().map((schedule) => schedule.stop()));
+    const running = Promise.all(this.#listSchedules().map((schedule) => schedule.stop()));
     if (this.#options.report !== false) await this.#reporter.close();
     this.#remote.close();
     // Requests end at once now, but a token function may not.
@@ -84,14 +84,14 @@ export class Registry {
   async #checkToken() {
     this.#tokenCheck.runWithin(TOKEN_CHECK_MS);
     if (!(await this.#remote.hasNewToken())) return;
-    for (const schedule of this.#schedules()) {
+    for (const schedule of this.#listSchedules()) {
       schedule.pause(0);
       schedule.runWithin(0);
     }
   }
 
-  #schedules() {
+  #listSchedules() {
     const workers = [this.#stream, this.#reporter, ...this.#followers.values()];
-    return [this.#tokenCheck, ...workers.map((each) => each.schedule)];
+    return [this.#tokenCheck, ...workers.map((worker) => worker.schedule)];
   }
 }

@@ -1,7 +1,7 @@
 /** HTTP requests to the registry. */
 /** @import { RegistryOptions } from "./api.js" */
 /** @import { SignedRelease } from "./verification.js" */
-import { retryAfterMs } from "./timing.js";
+import { parseRetryAfterMs } from "./timing.js";
 import { Token } from "./token.js";
 import { SDK } from "./version.js";
 
@@ -24,12 +24,12 @@ export class StatusError extends Error {
     super(`${status}: ${REASONS[status] ?? fallback}`);
     this.status = status;
     this.isUnauthorized = status === 401 || status === 403;
-    this.retryAfterMs = this.isUnauthorized ? 300_000 : (retryAfterMs(response) ?? 0);
+    this.retryAfterMs = this.isUnauthorized ? 300_000 : (parseRetryAfterMs(response) ?? 0);
   }
 }
 
 /** Returns how long the registry wants to be left alone after an error. @param {unknown} error */
-export function requestedWaitMs(error) {
+export function getRequestedWaitMs(error) {
   return error instanceof StatusError ? error.retryAfterMs : 0;
 }
 
@@ -47,7 +47,7 @@ export class Remote {
     if (!/^https?:\/\/[^/@]+(\/|$)/.test(this.origin) || !URL.canParse(this.origin)) {
       throw new TypeError("the registry's URL must start with https:// or http://, and contain no user name");
     }
-    this.#token = new Token(typeof token === "function" ? withoutDetails(token) : token);
+    this.#token = new Token(typeof token === "function" ? hideErrorDetails(token) : token);
     this.#dispatcher = /** @type {RequestInit["dispatcher"]} */ (dispatcher);
   }
 
@@ -55,7 +55,7 @@ export class Remote {
    * Returns the release in force, or nothing if the ETag is current.
    * @param {string} integration @param {string | undefined} etag @returns {Promise<SignedRelease | undefined>}
    */
-  release(integration, etag) {
+  fetchRelease(integration, etag) {
     return this.request(
       `settings/${integration}`,
       { headers: etag ? { "if-none-match": etag } : {} },
@@ -72,10 +72,10 @@ export class Remote {
   }
 
   /** @param {string} id */
-  async publicKey(id) {
+  async fetchPublicKey(id) {
     /** @type {{ keys: { id: string, algorithm: string, key: string }[] }} */
     const { keys } = JSON.parse(`${await this.request("keys", {}, readJsonBytes)}`);
-    return keys.find((each) => each.id === id && each.algorithm === "Ed25519")?.key;
+    return keys.find((entry) => entry.id === id && entry.algorithm === "Ed25519")?.key;
   }
 
   /** @param {string} path @param {object} document */
@@ -95,7 +95,7 @@ export class Remote {
     const timeout = setTimeout(() => controller.abort(new Error("the registry didn't respond in time")), timeoutMs);
     this.#requests.add(controller);
     try {
-      return await read(await this.#authorized(path, { ...init, signal: controller.signal }), timeout);
+      return await read(await this.#sendAuthorized(path, { ...init, signal: controller.signal }), timeout);
     } finally {
       clearTimeout(timeout);
       controller.abort();
@@ -116,12 +116,12 @@ export class Remote {
   }
 
   /** @param {string} path @param {RequestInit} init */
-  async #authorized(path, init) {
+  async #sendAuthorized(path, init) {
     let token = await this.#token.value();
     let response = await this.#send(path, init, token);
-    const renewed = response.status === 401 ? await this.#token.renew(token) : token;
-    if (renewed !== token) {
-      token = renewed;
+    const newToken = response.status === 401 ? await this.#token.renew(token) : token;
+    if (newToken !== token) {
+      token = newToken;
       response = await this.#send(path, init, token);
     }
     if (response.status === 401 || response.status === 403) this.#refusedToken = token;
@@ -164,7 +164,7 @@ async function readJsonBytes(response) {
  * Errors are logged, and those of a token function may contain a secret.
  * @param {() => string | Promise<string>} get
  */
-function withoutDetails(get) {
+function hideErrorDetails(get) {
   return async () => {
     try {
       return await get();

@@ -3,9 +3,9 @@
 /** @import { Remote } from "./remote.js" */
 import { describe } from "./errors.js";
 import { LATENCY_BUCKETS_MS } from "./gate.js";
-import { StatusError, requestedWaitMs } from "./remote.js";
+import { StatusError, getRequestedWaitMs } from "./remote.js";
 import { Schedule } from "./schedule.js";
-import { Backoff, between, waitAtMost } from "./timing.js";
+import { Backoff, pickBetween, waitAtMost } from "./timing.js";
 import { SDK } from "./version.js";
 
 const GATHER_MS = 200;
@@ -59,34 +59,36 @@ export class Reporter {
   }
 
   async #report() {
-    const served = this.#listServed();
-    if (!served.length) return;
+    const servedIntegrations = this.#listServed();
+    if (!servedIntegrations.length) return;
     try {
       const seconds = await this.#send();
       this.#isFailing = false;
       this.#backoff.reset();
-      this.schedule.runWithin(seconds * between(800, 1_000));
+      this.schedule.runWithin(seconds * pickBetween(800, 1_000));
     } catch (error) {
-      if (!this.#isFailing && !this.#remote.isClosed) served[0].warn(`the report failed: ${describe(error)}`);
+      if (!this.#isFailing && !this.#remote.isClosed) {
+        servedIntegrations[0].warn(`the report failed: ${describe(error)}`);
+      }
       this.#isFailing = true;
       this.#fields = NO_OPTIONAL_FIELDS;
-      this.schedule.pause(this.#backoff.next(requestedWaitMs(error)));
+      this.schedule.pause(this.#backoff.next(getRequestedWaitMs(error)));
       this.reportSoon();
     }
   }
 
   /** Returns the seconds until the next report. */
   async #send() {
-    const served = this.#listServed();
-    const reports = served.map((integration) => [integration.name, integration.report(this.#fields)]);
+    const servedIntegrations = this.#listServed();
+    const reports = servedIntegrations.map((integration) => [integration.name, integration.report(this.#fields)]);
     const integrations = Object.fromEntries(reports);
-    const answer = await this.#remote.post("instances", { ...this.#identity, integrations });
-    for (const integration of served) await this.#reportResolved(integration);
+    const reply = await this.#remote.post("instances", { ...this.#identity, integrations });
+    for (const integration of servedIntegrations) await this.#reportResolved(integration);
     this.#fields = {
-      latency: String(answer.latency_buckets_ms) === String(LATENCY_BUCKETS_MS),
-      attempts: answer.accepts_attempts === true,
+      latency: String(reply.latency_buckets_ms) === String(LATENCY_BUCKETS_MS),
+      attempts: reply.accepts_attempts === true,
     };
-    return Math.min(Math.max(Number(answer.report_every_seconds) || 30, 1), 3_600);
+    return Math.min(Math.max(Number(reply.report_every_seconds) || 30, 1), 3_600);
   }
 
   #listServed() {

@@ -62,7 +62,7 @@ function mergeRequest(request, init) {
  */
 export function prepare(input, init, contract, options) {
   const method = init.method?.toUpperCase() ?? "GET";
-  const headers = lowerCased(init.headers);
+  const headers = lowerCaseNames(init.headers);
   let isRepeatable = SAFE_METHODS.includes(method);
   if (!isRepeatable && contract.idempotent !== false) {
     if (contract.idempotencyHeader) headers[contract.idempotencyHeader] ||= randomUUID();
@@ -92,11 +92,11 @@ function resolve(path, endpoint) {
 }
 
 /** @param {RequestInit["headers"]} headers @returns {Record<string, string>} */
-function lowerCased(headers) {
+function lowerCaseNames(headers) {
   if (headers && Symbol.iterator in headers) return Object.fromEntries(new Headers(headers));
   // Creating a Headers object is slow, so plain objects are read directly.
   /** @type {Record<string, string>} */
-  const result = {};
-  for (const name in headers) result[name.toLowerCase()] = String(headers[name]);
-  return result;
+  const lowerCaseHeaders = {};
+  for (const name in headers) lowerCaseHeaders[name.toLowerCase()] = String(headers[name]);
+  return lowerCaseHeaders;
 }

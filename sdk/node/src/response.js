@@ -31,7 +31,7 @@ class BufferedResponse {
   }
 
   get body() {
-    if (!(this.#original.body instanceof Readable)) return this.#native().body;
+    if (!(this.#original.body instanceof Readable)) return this.#getNative().body;
     // As in node-fetch, looking at the stream doesn't use up the body.
     return (this.#nodeStream ??= Readable.from(this.#readLazily(), { objectMode: false }));
   }
@@ -42,7 +42,7 @@ class BufferedResponse {
 
   async arrayBuffer() {
     const bytes = this.#take();
-    return bytes ? new Uint8Array(bytes).buffer : this.#native().arrayBuffer();
+    return bytes ? new Uint8Array(bytes).buffer : this.#getNative().arrayBuffer();
   }
 
   /** As in node-fetch. */
@@ -63,16 +63,16 @@ class BufferedResponse {
   }
 
   blob() {
-    return this.#native().blob();
+    return this.#getNative().blob();
   }
 
   formData() {
-    return this.#native().formData();
+    return this.#getNative().formData();
   }
 
   clone() {
     if (this.bodyUsed) throw new TypeError("the body has already been read");
-    return buffered(this.#original, this.#bytes);
+    return bufferResponse(this.#original, this.#bytes);
   }
 
   async *#readLazily() {
@@ -86,14 +86,14 @@ class BufferedResponse {
     return this.#bytes;
   }
 
-  #native() {
+  #getNative() {
     if (this.#isUsed) return this.#original;
     return (this.#copy ??= new Response(this.#bytes, { headers: [...this.#original.headers] }));
   }
 }
 
 /** @param {Response} response @param {Uint8Array} bytes @returns {Response} */
-export function buffered(response, bytes) {
+export function bufferResponse(response, bytes) {
   return /** @type {Response & BufferedResponse} */ (new BufferedResponse(response, bytes));
 }
 

@@ -3,10 +3,10 @@
 /** @import { Outcome } from "./attempt.js" */
 import { RedirectError } from "./errors.js";
 import { FINAL_ACTIONS, REFRESH_ACTION, RETRY_ACTIONS } from "./settings.js";
-import { between, retryAfterMs } from "./timing.js";
+import { pickBetween, parseRetryAfterMs } from "./timing.js";
 
 /** An exact status takes precedence over a range. @param {Contract} contract @param {Outcome} outcome */
-export function errorRow({ errors }, { status }) {
+export function findErrorRow({ errors }, { status }) {
   if (status < 400) return undefined;
   return errors.find((row) => row.status === String(status)) ?? errors.find((row) => covers(row.status, status));
 }
@@ -32,9 +32,9 @@ export function isRetryable({ retry }, { response, status, error }, row) {
 }
 
 /** @param {Contract} contract @param {Outcome} outcome @param {number} retries how many were made */
-export function delayMs({ retry }, { response }, retries) {
-  const requestedMs = response && retryAfterMs(response);
-  if (requestedMs !== undefined) return requestedMs * between(1, 1.1);
+export function computeDelayMs({ retry }, { response }, retries) {
+  const requestedMs = response && parseRetryAfterMs(response);
+  if (requestedMs !== undefined) return requestedMs * pickBetween(1, 1.1);
   const maxMs = retry.delaysMs[Math.min(retries, retry.delaysMs.length - 1)];
-  return retry.jitter === "none" ? maxMs : between(retry.jitter === "equal" ? maxMs / 2 : 0, maxMs);
+  return retry.jitter === "none" ? maxMs : pickBetween(retry.jitter === "equal" ? maxMs / 2 : 0, maxMs);
 }

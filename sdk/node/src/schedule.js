@@ -29,7 +29,7 @@ export class Schedule {
 
   runIfDue() {
     return (this.#running = this.#running.then(async () => {
-      if (!this.#isStopped && this.#remainingMs() <= 0) {
+      if (!this.#isStopped && this.#getRemainingMs() <= 0) {
         this.#dueAt = Infinity;
         await this.#task();
       }
@@ -43,13 +43,13 @@ export class Schedule {
     return this.#running;
   }
 
-  #remainingMs() {
+  #getRemainingMs() {
     return Math.max(this.#dueAt, this.#notBefore) - this.#clock();
   }
 
   #setTimer() {
     clearTimeout(this.#timer);
     if (this.#isStopped || this.#dueAt === Infinity) return;
-    this.#timer = setTimeout(() => this.runIfDue(), Math.max(0, this.#remainingMs()));
+    this.#timer = setTimeout(() => this.runIfDue(), Math.max(0, this.#getRemainingMs()));
   }
 }

@@ -36,47 +36,47 @@ export function parseRelease(document, instance) {
     epoch: release.integer("epoch", 1, Number.MAX_SAFE_INTEGER) ?? release.missing("epoch"),
     revision: version.text("revision") || version.missing("revision"),
     contentHash: version.text("content_hash") || version.missing("content_hash"),
-    ...content(version),
+    ...parseContent(version),
   };
 }
 
 /** @param {string} integration @param {unknown} document @returns {api.Settings} */
 export function parseDefaults(integration, document) {
   const unreleased = { environment: "", release: 0, epoch: 0, revision: "", contentHash: "" };
-  return { integration, ...unreleased, ...content(new Fields(document)) };
+  return { integration, ...unreleased, ...parseContent(new Fields(document)) };
 }
 
 /** @param {Fields} fields */
-function content(fields) {
+function parseContent(fields) {
   return {
-    contracts: fields.map("contracts", contract),
-    topics: fields.map("topics", topic),
-    tracing: tracing(fields.object("tracing")),
+    contracts: fields.map("contracts", parseContract),
+    topics: fields.map("topics", parseTopic),
+    tracing: parseTracing(fields.object("tracing")),
   };
 }
 
 /** @param {Fields} fields @param {string} name @returns {api.Contract} */
-function contract(fields, name) {
+function parseContract(fields, name) {
   const timeouts = fields.object("timeouts");
   return {
     name,
     endpoint: fields.text("endpoint", ENDPOINT),
     idempotent: fields.boolean("idempotent"),
     idempotencyHeader: fields.text("idempotency_header", HEADER)?.toLowerCase(),
-    retry: retry(fields.object("retry")),
-    breaker: fields.has("circuit_breaker") ? breaker(fields.object("circuit_breaker")) : undefined,
-    limits: limits(fields.object("rate_limit")),
+    retry: parseRetry(fields.object("retry")),
+    breaker: fields.has("circuit_breaker") ? parseBreaker(fields.object("circuit_breaker")) : undefined,
+    limits: parseLimits(fields.object("rate_limit")),
     timeouts: {
       connectMs: timeouts.integer("connect_ms", 1, 600_000) ?? 1_000,
       readMs: timeouts.integer("read_ms", 1, DAY_MS) ?? 5_000,
       totalMs: timeouts.integer("total_ms", 1, DAY_MS) ?? 60_000,
     },
-    errors: fields.list("errors", (rows, index) => errorRow(rows.object(index))),
+    errors: fields.list("errors", (rows, index) => parseErrorRow(rows.object(index))),
   };
 }
 
 /** @param {Fields} fields @returns {api.Retry} */
-function retry(fields) {
+function parseRetry(fields) {
   const delaysMs = fields.list("delays_ms", (items, index) => items.integer(index, 0, DAY_MS));
   return {
     maxRetries: fields.integer("max_retries", 0, 10) ?? 0,
@@ -89,7 +89,7 @@ function retry(fields) {
 }
 
 /** @param {Fields} fields @returns {api.Breaker} */
-function breaker(fields) {
+function parseBreaker(fields) {
   return {
     failurePercent: fields.integer("failure_percent", 1, 100) ?? 50,
     windowSeconds: fields.integer("window_seconds", 1, 3_600) ?? 30,
@@ -101,7 +101,7 @@ function breaker(fields) {
 }
 
 /** @param {Fields} fields @returns {api.Limit[]} */
-function limits(fields) {
+function parseLimits(fields) {
   return LIMITS.flatMap(([name, seconds, max, actionField, defaultAction]) => {
     const calls = fields.integer(name, 1, max);
     const action = fields.choice(actionField, LIMIT_ACTIONS) ?? defaultAction;
@@ -110,12 +110,12 @@ function limits(fields) {
 }
 
 /** @param {Fields} row @returns {api.ErrorRow} */
-function errorRow(row) {
+function parseErrorRow(row) {
   return { status: row.text("status") ?? "", code: row.text("code"), action: row.choice("action", ERROR_ACTIONS) };
 }
 
 /** @param {Fields} fields @param {string} name @returns {api.Topic} */
-function topic(fields, name) {
+function parseTopic(fields, name) {
   const window = fields.text("deduplication_window", DURATION)?.match(DURATION)?.slice(1);
   return {
     name,
@@ -128,7 +128,7 @@ function topic(fields, name) {
 }
 
 /** @param {Fields} fields */
-function tracing(fields) {
+function parseTracing(fields) {
   const samplingPercent = Number(fields.text("sampling_percent", PERCENT) ?? 100);
   if (samplingPercent > 100) fields.reject("sampling_percent", "is more than 100");
   const headers = fields.list("headers", (items, index) => items.text(index)?.toLowerCase());

@@ -1,6 +1,6 @@
 /** @import { Follower } from "./follower.js" */
 /** @import { Remote } from "./remote.js" */
-import { requestedWaitMs, requireContentType } from "./remote.js";
+import { getRequestedWaitMs, requireContentType } from "./remote.js";
 import { Schedule } from "./schedule.js";
 import { Backoff, MAX_RETRY_AFTER_MS } from "./timing.js";
 
@@ -28,7 +28,7 @@ export class ChangeStream {
     // Polling continues without the stream, and logs what is wrong with the registry.
     const waitMs = await this.#remote
       .request("settings/stream", init, (response, timeout) => this.#read(response, timeout))
-      .then(() => 0, requestedWaitMs);
+      .then(() => 0, getRequestedWaitMs);
     if (performance.now() - startedAt >= HEALTHY_AFTER_MS) this.#backoff.reset();
     this.schedule.runWithin(Math.max(this.#backoff.next(waitMs), this.#reconnectAfterMs));
   }
@@ -38,12 +38,12 @@ export class ChangeStream {
     requireContentType(response, "text/event-stream");
     for (const follower of this.#followers.values()) follower.hint();
     const decoder = new TextDecoder();
-    let unfinished = "";
+    let partialLine = "";
     for await (const chunk of response.body ?? []) {
       timeout.refresh();
-      const lines = (unfinished + decoder.decode(chunk, { stream: true })).split(/[\r\n]/);
-      unfinished = lines.pop() ?? "";
-      if (unfinished.length > MAX_LINE_LENGTH) return;
+      const lines = (partialLine + decoder.decode(chunk, { stream: true })).split(/[\r\n]/);
+      partialLine = lines.pop() ?? "";
+      if (partialLine.length > MAX_LINE_LENGTH) return;
       for (const line of lines) this.#handle(line);
     }
   }

@@ -4,7 +4,7 @@ import { setTimeout } from "node:timers/promises";
 export const MAX_RETRY_AFTER_MS = 3_600_000;
 
 /** @param {number} low @param {number} high */
-export function between(low, high) {
+export function pickBetween(low, high) {
   return low + Math.random() * (high - low);
 }
 
@@ -23,20 +23,20 @@ export async function sleep(ms, signal) {
  * @returns {Promise<T | undefined>} undefined if the time is over
  */
 export async function waitAtMost(promise, ms, signal) {
-  const finished = new AbortController();
-  const cancel = () => finished.abort(signal?.reason);
+  const controller = new AbortController();
+  const cancel = () => controller.abort(signal?.reason);
   if (signal?.aborted) cancel();
   signal?.addEventListener("abort", cancel);
   try {
-    return await Promise.race([promise, sleep(Math.max(0, ms), finished.signal).then(() => undefined)]);
+    return await Promise.race([promise, sleep(Math.max(0, ms), controller.signal).then(() => undefined)]);
   } finally {
     signal?.removeEventListener("abort", cancel);
-    finished.abort();
+    controller.abort();
   }
 }
 
 /** @param {Response} response */
-export function retryAfterMs(response) {
+export function parseRetryAfterMs(response) {
   const text = response.headers.get("retry-after") ?? "";
   if (/^\d{1,10}$/.test(text)) return Number(text) * 1_000;
   if (!/^[A-Z][a-z]{2}/.test(text)) return undefined;
@@ -51,7 +51,8 @@ export class Backoff {
 
   next(requestedMs = 0) {
     this.#ceilingMs = Math.min(60_000, this.#ceilingMs * 4 || 2_000);
-    return Math.max(1_000, between(0, this.#ceilingMs), Math.min(requestedMs, MAX_RETRY_AFTER_MS) * between(1, 1.1));
+    const backoffMs = pickBetween(0, this.#ceilingMs);
+    return Math.max(1_000, backoffMs, Math.min(requestedMs, MAX_RETRY_AFTER_MS) * pickBetween(1, 1.1));
   }
 
   reset() {

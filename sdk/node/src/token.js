@@ -31,10 +31,10 @@ export class Token {
     return this.#value || this.#fetch();
   }
 
-  /** Returns the token to use instead of a refused one, which may be the same. @param {string} refused */
-  async renew(refused) {
+  /** Returns the token to use instead of a refused one, which may be the same. @param {string} refusedToken */
+  async renew(refusedToken) {
     const current = await this.value();
-    return current === refused ? this.#fetch() : current;
+    return current === refusedToken ? this.#fetch() : current;
   }
 
   /** Stops sharing a fetch that takes too long, so that the next call starts another. */
@@ -45,13 +45,13 @@ export class Token {
   #fetch() {
     if (typeof this.#source !== "function") return this.#value;
     if (this.#fetching) return this.#fetching;
-    const fetching = Promise.resolve()
+    const pendingToken = Promise.resolve()
       .then(this.#source)
       .then((token) => (this.#value = clean(token)))
       .finally(() => {
-        if (this.#fetching === fetching) this.#fetching = undefined;
+        if (this.#fetching === pendingToken) this.#fetching = undefined;
       });
-    return (this.#fetching = fetching);
+    return (this.#fetching = pendingToken);
   }
 }
 

@@ -26,12 +26,12 @@ export function addTracingHeaders(headers, settings) {
   if (!settings.traceparent || headers.traceparent) return;
   const parent = traceparent?.trim().match(TRACEPARENT);
   const sampled = parent ? parseInt(parent[2], 16) & 1 : Number(Math.random() * 100 < settings.samplingPercent);
-  headers.traceparent = `00-${parent?.[1] ?? randomHex(32)}-${randomHex(16)}-0${sampled}`;
+  headers.traceparent = `00-${parent?.[1] ?? generateHex(32)}-${generateHex(16)}-0${sampled}`;
   if (parent && tracestate && PRINTABLE.test(tracestate)) headers.tracestate ??= tracestate;
 }
 
 /** @param {number} length */
-function randomHex(length) {
+function generateHex(length) {
   if (randomDigits.length < length) randomDigits = randomBytes(3_072).toString("hex");
   const digits = randomDigits.slice(0, length);
   randomDigits = randomDigits.slice(length);

@@ -16,20 +16,20 @@ export class RefusedRelease extends Error {
 }
 
 /**
- * @param {SignedRelease} signed
+ * @param {SignedRelease} signedRelease
  * @param {{ key: string | undefined, integration: string, instance: string }} expected
  * @returns {VerifiedRelease}
  */
-export function verifyRelease(signed, { key, integration, instance }) {
+export function verifyRelease(signedRelease, { key, integration, instance }) {
   try {
-    requireSignature(signed, key);
-    const settings = parseRelease(JSON.parse(signed.body.toString()), instance);
+    requireSignature(signedRelease, key);
+    const settings = parseRelease(JSON.parse(signedRelease.body.toString()), instance);
     if (settings.integration !== integration) throw new Error(`these are the settings of ${settings.integration}`);
     // Proxies change or remove the ETag, so it is computed as the registry does.
-    const etag = `"${settings.release}-${createHash("sha256").update(signed.body).digest("hex")}"`;
-    return { settings, etag, origin: signed.origin };
+    const etag = `"${settings.release}-${createHash("sha256").update(signedRelease.body).digest("hex")}"`;
+    return { settings, etag, origin: signedRelease.origin };
   } catch (error) {
-    throw new RefusedRelease(describe(error), claimedNumber(signed.body));
+    throw new RefusedRelease(describe(error), readClaimedNumber(signedRelease.body));
   }
 }
 
@@ -39,16 +39,16 @@ export function verifyRelease(signed, { key, integration, instance }) {
  * @param {boolean} isConfirmed whether the registry served the current release; a file may be of another environment
  */
 export function requireSuccessor(next, current, isConfirmed) {
-  const [{ release, epoch, environment }, before] = [next.settings, current.settings];
+  const [{ release, epoch, environment }, currentSettings] = [next.settings, current.settings];
   if (next.origin !== current.origin || next.etag === current.etag) return;
-  if (environment !== before.environment) {
+  if (environment !== currentSettings.environment) {
     if (isConfirmed) throw new RefusedRelease(`these are the settings of ${environment}`, release);
-  } else if ((epoch - before.epoch || release - before.release) <= 0) {
+  } else if ((epoch - currentSettings.epoch || release - currentSettings.release) <= 0) {
     throw new RefusedRelease(`release ${release} of epoch ${epoch} is not newer than the one in use`, release);
   }
 }
 
-/** @param {SignedRelease} signed @param {string | undefined} key */
+/** @param {SignedRelease} signedRelease @param {string | undefined} key */
 function requireSignature({ body, keyId, signature }, key) {
   if (!keyId || !signature) throw new Error("the response is not signed");
   if (!key) throw new Error(`the signing key ${keyId.slice(0, 40)} is not trusted`);
@@ -58,6 +58,6 @@ function requireSignature({ body, keyId, signature }, key) {
 }
 
 /** @param {Buffer} body */
-function claimedNumber(body) {
+function readClaimedNumber(body) {
   return Number(/"release":(\d{1,15})[,}]/.exec(body.toString())?.[1]) || undefined;
 }

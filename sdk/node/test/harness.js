@@ -34,7 +34,7 @@ const ERRORS = {
 const FACES = { "node-fetch": nodeFetch, undici: undiciFetch };
 const REDIRECT_MODES = { follow: "follow", return: "manual" };
 
-function dispatcher(proxy, tls) {
+function buildDispatcher(proxy, tls) {
   if (proxy) return new ProxyAgent(proxy);
   if (!tls) return undefined;
   const [cert, key] = [readFileSync(tls.certificate), readFileSync(tls.key)];
@@ -53,7 +53,7 @@ class Slot {
       bootstrapDir: command.bootstrap_dir,
       instance: command.instance,
       publicKeys: command.public_keys,
-      dispatcher: dispatcher(command.registry_proxy, command.tls),
+      dispatcher: buildDispatcher(command.registry_proxy, command.tls),
       logger: { warn() {} },
     };
     try {
@@ -69,7 +69,7 @@ class Slot {
     this.fetch = this.integration.http("payments-api", {
       fetch: FACES[command.face],
       credentials: command.credentials && (() => command.credentials.shift()),
-      dispatcher: dispatcher(command.provider_proxy, command.tls),
+      dispatcher: buildDispatcher(command.provider_proxy, command.tls),
     });
   }
 

@@ -14,10 +14,10 @@ import { CircuitBreaker } from "../src/breaker.js";
 import { OfflineRegistry, VERSION } from "../src/index.js";
 
 async function setUp(t, respond, { contract, ...options } = {}) {
-  const seen = [];
+  const providerRequests = [];
   const server = createServer(async (request, response) => {
-    seen.push({ headers: request.headers, body: await text(request) });
-    respond(response, seen.length, request);
+    providerRequests.push({ headers: request.headers, body: await text(request) });
+    respond(response, providerRequests.length, request);
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   t.after(() => server.close().closeAllConnections());
@@ -25,7 +25,7 @@ async function setUp(t, respond, { contract, ...options } = {}) {
   const retry = { max_retries: 1, delays_ms: [0], retry_on_statuses: [500], retry_on_network_errors: true };
   const registry = new OfflineRegistry({ orders: { contracts: { api: { endpoint, retry, ...contract } } } });
   const integration = await registry.integration("orders");
-  return { call: integration.http("api", options), integration, endpoint, seen };
+  return { call: integration.http("api", options), integration, endpoint, providerRequests };
 }
 
 test("a response can be read in every way, once", async (t) => {
@@ -75,14 +75,14 @@ for (const [name, library] of Object.entries({
 
   test(`with ${name}, a Request keeps its body and its redirect mode`, async (t) => {
     const respond = (response, _, { url }) => response.writeHead(url === "/" ? 307 : 200, { location: "/moved" }).end();
-    const { call, endpoint, seen } = await setUp(t, respond, { fetch: library.fetch });
+    const { call, endpoint, providerRequests } = await setUp(t, respond, { fetch: library.fetch });
     const send = (redirect) => call(new library.Request(endpoint, { method: "POST", body: "order", redirect }));
     const response = await send("follow");
     assert.deepEqual([response.status, response.url, response.redirected], [200, `${endpoint}/moved`, true]);
-    assert.equal(seen[1].body, "order");
+    assert.equal(providerRequests[1].body, "order");
     assert.equal((await send("manual")).status, 307);
     await assert.rejects(send("error"), /the provider redirected with 307/);
-    assert.equal(seen.length, 4);
+    assert.equal(providerRequests.length, 4);
   });
 }
 
@@ -102,14 +102,16 @@ test("credentials that hang end with the signal or the total time, and are then 
 });
 
 test("the body of a Request or a stream is sent again in a retry", async (t) => {
-  const { call, endpoint, seen } = await setUp(t, (response, count) => response.writeHead(count % 2 ? 500 : 200).end());
+  const { call, endpoint, providerRequests } = await setUp(t, (response, count) =>
+    response.writeHead(count % 2 ? 500 : 200).end(),
+  );
   await call(new Request(endpoint, { method: "PUT", body: "one", headers: { "X-Own": "1" } }));
   const response = await call("", { method: "PUT", body: Readable.from([Buffer.from("two")]) });
   assert.deepEqual(
-    seen.map((each) => each.body),
+    providerRequests.map((request) => request.body),
     ["one", "one", "two", "two"],
   );
-  assert.equal(seen[1].headers["x-own"], "1");
+  assert.equal(providerRequests[1].headers["x-own"], "1");
   assert.equal(response.verdict.attempts, 2);
 });
 
@@ -118,8 +120,8 @@ test("an abort or an invalid request is neither retried nor a failure", async (t
   const { call, integration } = await setUp(t, () => controller.abort(new Error("enough")));
   await assert.rejects(call("", { signal: controller.signal }), /enough/);
   await assert.rejects(call("", { body: "not allowed with GET" }), TypeError);
-  const nothing = { calls: 0, failures: 0, failedAttempts: 0, retries: 0, rejected: 0, timeouts: 0 };
-  assert.deepEqual(integration.counters("api"), { ...nothing, attempts: 2 });
+  const zeroCounters = { calls: 0, failures: 0, failedAttempts: 0, retries: 0, rejected: 0, timeouts: 0 };
+  assert.deepEqual(integration.counters("api"), { ...zeroCounters, attempts: 2 });
   assert.deepEqual(getEventListeners(controller.signal, "abort"), []);
 });
 
@@ -162,14 +164,14 @@ for (const [name, init] of Object.entries({
 }
 
 test("many calls leave no listeners on the signal that they share", async (t) => {
-  let most = 0;
-  const counting = (url, init) => {
-    most = Math.max(most, getEventListeners(init.signal, "abort").length);
+  let maxListeners = 0;
+  const countListeners = (url, init) => {
+    maxListeners = Math.max(maxListeners, getEventListeners(init.signal, "abort").length);
     return fetch(url, init);
   };
-  const { call } = await setUp(t, (response) => response.end("x"), { fetch: counting });
+  const { call } = await setUp(t, (response) => response.end("x"), { fetch: countListeners });
   for (let count = 0; count < 12; count++) await call("");
-  assert.equal(most, 0);
+  assert.equal(maxListeners, 0);
 });
 
 test("calls that are refused together share one new token", async (t) => {
@@ -179,7 +181,7 @@ test("calls that are refused together share one new token", async (t) => {
   const contract = { errors: [{ status: "4xx", action: "refresh_credentials_and_retry_once" }] };
   const { call } = await setUp(t, respond, { contract, credentials: async () => String(++tokens) });
   const responses = await Promise.all([call(""), call(""), call("")]);
-  assert.deepEqual([tokens, ...responses.map((each) => each.status)], [2, 200, 200, 200]);
+  assert.deepEqual([tokens, ...responses.map((response) => response.status)], [2, 200, 200, 200]);
 });
 
 test("the breaker forgets old failures, and takes back the permit of a cancelled trial", () => {

@@ -19,11 +19,11 @@ class Resilience4j {
 
     public static void main(String[] arguments) throws Exception {
         for (var file : arguments) {
-            System.out.println(told(Path.of(file)));
+            System.out.println(describe(Path.of(file)));
         }
     }
 
-    static String told(Path file) throws Exception {
+    static String describe(Path file) throws Exception {
         var sources = new MutablePropertySources();
         new YamlPropertySourceLoader().load("file", new FileSystemResource(file)).forEach(sources::addLast);
         var binder = new Binder(ConfigurationPropertySources.from(sources));
@@ -44,7 +44,7 @@ class Resilience4j {
         for (var attempt = 1; attempt < retry.getMaxAttempts(); attempt++) {
             var number = attempt;
             var waits = LongStream.range(0, DRAWS)
-                .map(each -> retry.getIntervalBiFunction().apply(number, Either.left(new RuntimeException("down"))))
+                .map(draw -> retry.getIntervalBiFunction().apply(number, Either.left(new RuntimeException("down"))))
                 .summaryStatistics();
             line.append(" %d-%d".formatted(waits.getMin(), waits.getMax()));
         }

@@ -14,7 +14,7 @@ import org.jboss.weld.environment.se.Weld;
 class SmallRye {
     @ApplicationScoped
     public static class Guards {
-        static Guard built() {
+        static Guard buildGuard() {
             // In minutes, so that a length without its unit is seen.
             return Guard.create()
                 .withRetry().maxDuration(60, ChronoUnit.MINUTES).delay(1, ChronoUnit.MINUTES).jitter(1, ChronoUnit.MINUTES)
@@ -25,9 +25,9 @@ class SmallRye {
                 .build();
         }
 
-        @Produces @Identifier("growing") static final Guard GROWING = built();
-        @Produces @Identifier("equal") static final Guard EQUAL = built();
-        @Produces @Identifier("never") static final Guard NEVER = built();
+        @Produces @Identifier("growing") static final Guard GROWING = buildGuard();
+        @Produces @Identifier("equal") static final Guard EQUAL = buildGuard();
+        @Produces @Identifier("never") static final Guard NEVER = buildGuard();
     }
 
     @ApplicationScoped
@@ -45,8 +45,8 @@ class SmallRye {
 
         public List<Long> taken() {
             var waits = new ArrayList<Long>();
-            for (var each = 1; each < calls.size(); each++) {
-                waits.add((calls.get(each) - calls.get(each - 1)) / 1_000_000);
+            for (var index = 1; index < calls.size(); index++) {
+                waits.add((calls.get(index) - calls.get(index - 1)) / 1_000_000);
             }
             calls.clear();
             return waits;
@@ -54,7 +54,7 @@ class SmallRye {
     }
 
     @SuppressWarnings("unchecked")
-    static Weld container() {
+    static Weld buildContainer() {
         return new Weld()
             .disableDiscovery()
             .addExtensions(FaultToleranceExtension.class, ConfigExtension.class)
@@ -62,12 +62,12 @@ class SmallRye {
     }
 
     public static void main(String[] arguments) {
-        try (var container = container().initialize()) {
+        try (var container = buildContainer().initialize()) {
             var client = container.select(Client.class).get();
-            for (var each : List.<Runnable>of(client::growing, client::equal, client::never)) {
+            for (var method : List.<Runnable>of(client::growing, client::equal, client::never)) {
                 try {
-                    each.run();
-                } catch (IllegalStateException down) {
+                    method.run();
+                } catch (IllegalStateException expected) {
                     System.out.println(client.taken());
                 }
             }

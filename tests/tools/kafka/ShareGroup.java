@@ -13,28 +13,28 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /** Rejects the first record of a topic in share groups, whose dead letters lie in topics of the groups' names. */
 public class ShareGroup {
-    public static void main(String[] given) throws Exception {
-        String server = given[0];
-        String topic = given[1];
-        for (int at = 2; at < given.length; at += 2) {
-            String dead = given[at];
-            prepare(server, dead, given[at + 1]);
-            reject(server, topic, dead);
+    public static void main(String[] arguments) throws Exception {
+        String server = arguments[0];
+        String topic = arguments[1];
+        for (int index = 2; index < arguments.length; index += 2) {
+            String deadLetterTopic = arguments[index];
+            prepare(server, deadLetterTopic, arguments[index + 1]);
+            reject(server, topic, deadLetterTopic);
         }
     }
 
-    private static void prepare(String server, String dead, String copies) throws Exception {
+    private static void prepare(String server, String deadLetterTopic, String copies) throws Exception {
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", server))) {
             var enabled = Map.of("errors.deadletterqueue.group.enable", "true");
-            admin.createTopics(List.of(new NewTopic(dead, 1, (short) 1).configs(enabled))).all().get();
+            admin.createTopics(List.of(new NewTopic(deadLetterTopic, 1, (short) 1).configs(enabled))).all().get();
             var settings = Map.of(
                 "share.auto.offset.reset", "earliest",
-                "errors.deadletterqueue.topic.name", dead,
+                "errors.deadletterqueue.topic.name", deadLetterTopic,
                 "errors.deadletterqueue.copy.record.enable", copies);
             List<AlterConfigOp> changes = new ArrayList<>();
             settings.forEach((name, value) ->
                 changes.add(new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET)));
-            var group = new ConfigResource(ConfigResource.Type.GROUP, dead);
+            var group = new ConfigResource(ConfigResource.Type.GROUP, deadLetterTopic);
             admin.incrementalAlterConfigs(Map.of(group, changes)).all().get();
         }
     }
@@ -47,8 +47,8 @@ public class ShareGroup {
             consumer.subscribe(List.of(topic));
             boolean isDone = false;
             while (!isDone) {
-                for (var each : consumer.poll(Duration.ofSeconds(1))) {
-                    consumer.acknowledge(each, AcknowledgeType.REJECT);
+                for (var record : consumer.poll(Duration.ofSeconds(1))) {
+                    consumer.acknowledge(record, AcknowledgeType.REJECT);
                     isDone = true;
                 }
                 consumer.commitSync();

@@ -36,7 +36,7 @@ final class AsyncCall<T> {
         proceed();
         return;
       }
-      var sending = call.client.sendAsync(call.startAttempt(), call.bounded(handler), pushes);
+      var sending = call.client.sendAsync(call.startAttempt(), call.limitBody(handler), pushes);
       result.whenComplete((response, error) -> sending.cancel(true));
       sending.whenCompleteAsync(this::onResult, Threads.WORKERS);
     } catch (IOException | RuntimeException e) {

@@ -23,20 +23,20 @@ final class Backoff {
 
   long nextMs(long requestedMs) {
     ceilingMs = ceilingMs == 0 ? 2_000 : Math.min(60_000, ceilingMs * 4);
-    return Math.max(Math.max(1_000, between(0, ceilingMs)), atLeast(Math.min(requestedMs, MAX_REQUESTED_MS)));
+    return Math.max(Math.max(1_000, pickBetween(0, ceilingMs)), pickAtLeast(Math.min(requestedMs, MAX_REQUESTED_MS)));
   }
 
   void reset() {
     ceilingMs = 0;
   }
 
-  static long between(long low, long high) {
+  static long pickBetween(long low, long high) {
     return ThreadLocalRandom.current().nextLong(low, high + 1);
   }
 
   /** Adds up to a tenth, so that clients that were told the same delay don't return together. */
-  static long atLeast(long ms) {
-    return between(ms, ms + ms / 10);
+  static long pickAtLeast(long ms) {
+    return pickBetween(ms, ms + ms / 10);
   }
 
   static Optional<Long> retryAfterMs(HttpHeaders headers) {

@@ -72,8 +72,11 @@ final class Call<T> implements AutoCloseable {
     redirects = new RedirectChain<>(followsByPolicy ? Redirects.FOLLOW : mode, policy == HttpClient.Redirect.ALWAYS);
     startedAt = System.nanoTime();
     deadline = startedAt + contract.timeouts().total().toNanos();
-    Duration read = contract.timeouts().read();
-    headersNanos = original.timeout().filter(own -> own.compareTo(read) < 0).orElse(read).toNanos();
+    Duration readTimeout = contract.timeouts().read();
+    headersNanos = original.timeout()
+        .filter(requestTimeout -> requestTimeout.compareTo(readTimeout) < 0)
+        .orElse(readTimeout)
+        .toNanos();
     HttpRequest.Builder copy = HttpRequest.newBuilder(original, (name, value) -> true);
     Tracing.addHeaders(copy, original.headers(), settings.tracing());
     isRepeatable = makeRepeatable(original, copy);
@@ -120,7 +123,7 @@ final class Call<T> implements AutoCloseable {
   }
 
   /** Limits the body to the time of the attempt that has started. */
-  BodyHandler<T> bounded(BodyHandler<T> handler) {
+  BodyHandler<T> limitBody(BodyHandler<T> handler) {
     long endsAt = attemptStartedAt + attemptNanos;
     return info -> {
       boolean isSkipped = redirects.shouldFollow(info.statusCode(), info.headers());
@@ -129,16 +132,16 @@ final class Call<T> implements AutoCloseable {
     };
   }
 
-  void onResponse(HttpResponse<T> received) {
-    response = received;
-    int status = received.statusCode();
+  void onResponse(HttpResponse<T> newResponse) {
+    response = newResponse;
+    int status = newResponse.statusCode();
     ErrorAction action = contract.errorFor(status).map(Contract.ErrorRow::action).orElse(null);
     leave(status >= 500 || action == ErrorAction.FAIL_FAST, false);
-    if (redirects.shouldFollow(status, received.headers())) {
-      follow(received);
+    if (redirects.shouldFollow(status, newResponse.headers())) {
+      follow(newResponse);
       return;
     }
-    if (redirects.isUnexpected(received)) {
+    if (redirects.isUnexpected(newResponse)) {
       hasFailed = true;
       LOG.warn("{} returned {}, and the redirect was not followed: the call failed", contract.name(), status);
     }
@@ -149,7 +152,7 @@ final class Call<T> implements AutoCloseable {
       wasRefreshed = true;
       credentials.token.renew(bearer);
     } else if (isRetryable(status, action) && (isRepeatable || status == 429)) {
-      retryIn(Backoff.retryAfterMs(received.headers()).map(Backoff::atLeast).orElseGet(this::delayMs));
+      retryIn(Backoff.retryAfterMs(newResponse.headers()).map(Backoff::pickAtLeast).orElseGet(this::computeDelayMs));
     } else {
       isDone = true;
     }
@@ -164,7 +167,7 @@ final class Call<T> implements AutoCloseable {
     }
     leave(true, error instanceof HttpTimeoutException);
     if (contract.retry().onNetworkErrors() && (isRepeatable || wasNotSent(failure))) {
-      retryIn(delayMs());
+      retryIn(computeDelayMs());
     } else {
       isDone = true;
     }
@@ -232,12 +235,12 @@ final class Call<T> implements AutoCloseable {
     return action == ErrorAction.BACK_OFF_RETRY_AFTER || action == ErrorAction.RETRY_WITH_BACKOFF;
   }
 
-  private long delayMs() {
+  private long computeDelayMs() {
     List<Integer> delays = contract.retry().delaysMs();
     long max = delays.get(Math.min(retries, delays.size() - 1));
     return switch (contract.retry().jitter()) {
-      case FULL -> Backoff.between(0, max);
-      case EQUAL -> Backoff.between(max / 2, max);
+      case FULL -> Backoff.pickBetween(0, max);
+      case EQUAL -> Backoff.pickBetween(max / 2, max);
       case NONE -> max;
     };
   }
@@ -254,9 +257,9 @@ final class Call<T> implements AutoCloseable {
   }
 
   private void discardResponse() {
-    if (response != null && response.body() instanceof AutoCloseable unread) {
+    if (response != null && response.body() instanceof AutoCloseable unreadBody) {
       try {
-        unread.close();
+        unreadBody.close();
       } catch (Exception e) {
         LOG.debug("The body of a failed attempt can't be closed", e);
       }

@@ -43,7 +43,7 @@ final class ChangeStream {
     long startedAt = Schedule.nowMs();
     long requestedMs = 0;
     try {
-      var response = remote.changes();
+      var response = remote.openChangeStream();
       connection = response.body();
       Remote.requireContentType(response, "text/event-stream");
       followers.values().forEach(follower -> follower.hint(""));

@@ -73,7 +73,7 @@ record Field(String path, JsonNode value) {
       return fallback;
     }
     return Arrays.stream(type.getEnumConstants())
-        .filter(each -> each.name().toLowerCase(Locale.ROOT).equals(text()))
+        .filter(constant -> constant.name().toLowerCase(Locale.ROOT).equals(text()))
         .findFirst()
         .orElseThrow(() -> invalid("is " + value + ", which this SDK doesn't know"));
   }

@@ -51,17 +51,17 @@ final class Follower {
   /** Asks for the settings soon, unless this ETag is in use. */
   void hint(String announcedEtag) {
     if (!announcedEtag.equals(etag)) {
-      schedule.runWithin(Backoff.between(0, HINT_SPREAD_MS));
+      schedule.runWithin(Backoff.pickBetween(0, HINT_SPREAD_MS));
     }
   }
 
   private void poll() throws InterruptedException {
     schedule.pause(MIN_GAP_MS);
     try {
-      Optional<SignedRelease> signed = remote.release(integration.name(), etag);
+      Optional<SignedRelease> signedRelease = remote.fetchRelease(integration.name(), etag);
       isServed = true;
-      if (signed.isPresent()) {
-        receive(signed.get());
+      if (signedRelease.isPresent()) {
+        receive(signedRelease.get());
       }
       if (!isConfirmed) {
         integration.reportSoon.run();
@@ -70,7 +70,7 @@ final class Follower {
       integration.problem = null;
       integration.setRefusal(null);
       backoff.reset();
-      schedule.runWithin(Backoff.between(MIN_POLL_MS, MAX_POLL_MS));
+      schedule.runWithin(Backoff.pickBetween(MIN_POLL_MS, MAX_POLL_MS));
     } catch (IOException | RuntimeException e) {
       fail(e);
     }
@@ -80,7 +80,7 @@ final class Follower {
   }
 
   private void fail(Exception error) {
-    String reason = reason(error);
+    String reason = describe(error);
     if (!reason.equals(integration.problem)) {
       LOG.warn("{}: the settings can't be updated: {}", integration.name(), reason);
     }
@@ -96,36 +96,36 @@ final class Follower {
     }
   }
 
-  private void receive(SignedRelease signed) throws IOException, InterruptedException {
-    if (options.pinnedKeys == null && !keys.containsKey(signed.keyId())) {
-      keys = remote.publicKeys();
+  private void receive(SignedRelease signedRelease) throws IOException, InterruptedException {
+    if (options.pinnedKeys == null && !keys.containsKey(signedRelease.keyId())) {
+      keys = remote.fetchPublicKeys();
     }
     try {
-      apply(signed, keys.get(signed.keyId()));
+      apply(signedRelease, keys.get(signedRelease.keyId()));
     } catch (IllegalArgumentException e) {
-      if (signed.claimedNumber() > 0) {
-        integration.setRefusal(new Integration.Refusal(signed.claimedNumber(), reason(e)));
+      if (signedRelease.readClaimedNumber() > 0) {
+        integration.setRefusal(new Integration.Refusal(signedRelease.readClaimedNumber(), describe(e)));
       }
       throw e;
     }
-    save(signed);
+    save(signedRelease);
   }
 
-  private void apply(SignedRelease signed, String key) {
-    signed.verify(key);
-    if (!signed.etag().equals(etag)) {
-      Settings next = SettingsParser.release(signed.body(), options.instance);
+  private void apply(SignedRelease signedRelease, String key) {
+    signedRelease.verify(key);
+    if (!signedRelease.etag().equals(etag)) {
+      Settings next = SettingsParser.parseRelease(signedRelease.body(), options.instance);
       if (!next.integration().equals(integration.name())) {
         throw new IllegalArgumentException("these are the settings of " + next.integration());
       }
-      if (signed.origin().equals(origin)) {
+      if (signedRelease.origin().equals(origin)) {
         requireSuccessor(next, integration.settings());
       }
       integration.apply(next);
       LOG.info("{}: using release {} of {}", next.integration(), next.release(), next.environment());
     }
-    etag = signed.etag();
-    origin = signed.origin();
+    etag = signedRelease.etag();
+    origin = signedRelease.origin();
   }
 
   /** A restored registry starts a higher epoch, in which lower numbers are newer. */
@@ -142,33 +142,34 @@ final class Follower {
   }
 
   private void load(Path folder) {
-    if (folder == null || Files.notExists(fileIn(folder))) {
+    if (folder == null || Files.notExists(resolveFile(folder))) {
       return;
     }
     try {
-      StoredRelease stored = StoredRelease.load(fileIn(folder));
-      apply(stored.release(), options.pinnedKeys == null ? stored.key() : keys.get(stored.release().keyId()));
+      StoredRelease storedRelease = StoredRelease.load(resolveFile(folder));
+      SignedRelease signedRelease = storedRelease.release();
+      apply(signedRelease, options.pinnedKeys == null ? storedRelease.key() : keys.get(signedRelease.keyId()));
     } catch (IOException | IllegalArgumentException e) {
-      LOG.warn("{} is not used: {}", fileIn(folder), e.toString());
+      LOG.warn("{} is not used: {}", resolveFile(folder), e.toString());
     }
   }
 
-  private void save(SignedRelease signed) {
+  private void save(SignedRelease signedRelease) {
     if (options.cacheDir == null) {
       return;
     }
     try {
-      new StoredRelease(signed, keys.get(signed.keyId())).save(fileIn(options.cacheDir));
+      new StoredRelease(signedRelease, keys.get(signedRelease.keyId())).save(resolveFile(options.cacheDir));
     } catch (IOException e) {
       LOG.warn("{}: the settings can't be saved: {}", integration.name(), e.toString());
     }
   }
 
-  private Path fileIn(Path folder) {
+  private Path resolveFile(Path folder) {
     return folder.resolve(integration.name() + ".json");
   }
 
-  private static String reason(Exception error) {
+  private static String describe(Exception error) {
     return "%.500s".formatted(Objects.requireNonNullElse(error.getMessage(), error.toString()));
   }
 }

@@ -23,11 +23,11 @@ public final class KafkaEvents {
    */
   public ProcessedEvents.Result processOnce(ConsumerRecord<?, ?> record, ProcessedEvents.Effect effect)
       throws SQLException {
-    String eventId = header(record, "ce_id");
+    String eventId = readHeader(record, "ce_id");
     if (eventId == null) {
       throw new IllegalArgumentException("the record has no header ce_id; pass the event's ID");
     }
-    return process(record, eventId, header(record, "ce_source"), effect);
+    return process(record, eventId, readHeader(record, "ce_source"), effect);
   }
 
   /** Identifies the event by this ID alone. Commit the record's offset after either result. */
@@ -39,11 +39,11 @@ public final class KafkaEvents {
   private ProcessedEvents.Result process(
       ConsumerRecord<?, ?> record, String eventId, String source, ProcessedEvents.Effect effect) throws SQLException {
     ProcessedEvents.Result result = events.processOnce(eventId, source, group, effect);
-    integration.resolved(header(record, "x-registry-attempt"));
+    integration.resolved(readHeader(record, "x-registry-attempt"));
     return result;
   }
 
-  private static String header(ConsumerRecord<?, ?> record, String name) {
+  private static String readHeader(ConsumerRecord<?, ?> record, String name) {
     Header header = record.headers().lastHeader(name);
     return header == null || header.value() == null ? null : new String(header.value(), StandardCharsets.UTF_8);
   }

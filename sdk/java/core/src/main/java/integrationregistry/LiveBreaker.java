@@ -38,11 +38,11 @@ final class LiveBreaker {
     if (Objects.equals(rules, next)) {
       return;
     }
-    Status before = status();
+    Status oldStatus = status();
     rules = next;
     registry.remove(name);
-    breaker = next == null ? null : create(before);
-    status = new Status(before.state, before.since);
+    breaker = next == null ? null : create(oldStatus);
+    status = new Status(oldStatus.state, oldStatus.since);
     passedTrials = 0;
     status();
   }
@@ -103,8 +103,8 @@ final class LiveBreaker {
     return status;
   }
 
-  private CircuitBreaker create(Status before) {
-    CircuitBreaker created = registry.circuitBreaker(name, CircuitBreakerConfig.custom()
+  private CircuitBreaker create(Status oldStatus) {
+    CircuitBreaker newBreaker = registry.circuitBreaker(name, CircuitBreakerConfig.custom()
         .slidingWindowType(CircuitBreakerConfig.SlidingWindowType.TIME_BASED)
         .slidingWindowSize(rules.windowSeconds())
         .minimumNumberOfCalls(rules.minimumCalls())
@@ -115,15 +115,15 @@ final class LiveBreaker {
         .slowCallDurationThreshold(NEVER_SLOW)
         .build());
     if (rules.forced() == Contract.Forced.OPEN) {
-      created.transitionToForcedOpenState();
+      newBreaker.transitionToForcedOpenState();
     } else if (rules.forced() == Contract.Forced.CLOSED) {
-      created.transitionToDisabledState();
-    } else if (before.state == BreakerState.OPEN) {
-      created.transitionToOpenStateUntil(before.since.plusSeconds(rules.openSeconds()));
-    } else if (before.state == BreakerState.HALF_OPEN) {
-      created.transitionToOpenState();
-      created.transitionToHalfOpenState();
+      newBreaker.transitionToDisabledState();
+    } else if (oldStatus.state == BreakerState.OPEN) {
+      newBreaker.transitionToOpenStateUntil(oldStatus.since.plusSeconds(rules.openSeconds()));
+    } else if (oldStatus.state == BreakerState.HALF_OPEN) {
+      newBreaker.transitionToOpenState();
+      newBreaker.transitionToHalfOpenState();
     }
-    return created;
+    return newBreaker;
   }
 }

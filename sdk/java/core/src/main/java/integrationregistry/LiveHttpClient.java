@@ -103,7 +103,7 @@ public final class LiveHttpClient extends HttpClient {
         TimeUnit.NANOSECONDS.sleep(call.waitNanos());
         if (call.admit()) {
           try {
-            call.onResponse(call.client.send(call.startAttempt(), call.bounded(handler)));
+            call.onResponse(call.client.send(call.startAttempt(), call.limitBody(handler)));
           } catch (IOException e) {
             call.onError(e);
           }

@@ -24,16 +24,17 @@ final class LiveRegistry implements Registry {
   private final boolean sendsReports;
   private boolean isClosed;
 
-  LiveRegistry(RegistryBuilder from) {
-    defaults = Map.copyOf(from.defaults);
-    options = new Follower.Options(from.instance, from.bootstrapDir, from.cacheDir, from.publicKeys, from.clockMs);
-    startTimeout = from.startTimeout;
-    circuitBreakers = from.circuitBreakers;
-    remote = new Remote(from.url, from.token, from.connections);
-    stream = new ChangeStream(remote, followers, from.clockMs);
-    reporter = new Reporter(remote, followers.values(), from.instance);
-    tokenCheck = new Schedule(this::checkToken, from.clockMs);
-    sendsReports = from.report;
+  LiveRegistry(RegistryBuilder builder) {
+    defaults = Map.copyOf(builder.defaults);
+    options = new Follower.Options(
+        builder.instance, builder.bootstrapDir, builder.cacheDir, builder.publicKeys, builder.clockMs);
+    startTimeout = builder.startTimeout;
+    circuitBreakers = builder.circuitBreakers;
+    remote = new Remote(builder.url, builder.token, builder.connections);
+    stream = new ChangeStream(remote, followers, builder.clockMs);
+    reporter = new Reporter(remote, followers.values(), builder.instance);
+    tokenCheck = new Schedule(this::checkToken, builder.clockMs);
+    sendsReports = builder.report;
     if (!sendsReports) {
       reporter.schedule.stop();
     }
@@ -59,7 +60,7 @@ final class LiveRegistry implements Registry {
     }
     isClosed = true;
     stream.close();
-    schedules().forEach(Schedule::stop);
+    listSchedules().forEach(Schedule::stop);
     if (sendsReports) {
       reporter.sendLastReport();
     }
@@ -98,14 +99,14 @@ final class LiveRegistry implements Registry {
   private void checkToken() {
     tokenCheck.runWithin(TOKEN_CHECK_MS);
     if (remote.hasNewToken()) {
-      for (Schedule schedule : schedules()) {
+      for (Schedule schedule : listSchedules()) {
         schedule.pause(0);
         schedule.runWithin(0);
       }
     }
   }
 
-  private List<Schedule> schedules() {
+  private List<Schedule> listSchedules() {
     var schedules = new ArrayList<>(List.of(tokenCheck, stream.schedule, reporter.schedule));
     followers.values().forEach(follower -> schedules.add(follower.schedule));
     return schedules;

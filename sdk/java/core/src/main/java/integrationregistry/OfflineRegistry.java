@@ -10,7 +10,7 @@ public final class OfflineRegistry implements Registry {
 
   /** Sets the settings of an integration, in the format of a release. Listeners are called before this returns. */
   public OfflineRegistry change(String integration, String json) {
-    integration(integration).apply(SettingsParser.defaults(integration, json));
+    integration(integration).apply(SettingsParser.parseDefaults(integration, json));
     return this;
   }
 

@@ -90,9 +90,9 @@ public final class ProcessedEvents {
         var transaction = new Transaction(connection);
         var delete = connection.prepareStatement("DELETE FROM " + table + " WHERE processed_at < ?")) {
       delete.setObject(1, LocalDateTime.now(ZoneOffset.UTC).minus(window));
-      int deleted = delete.executeUpdate();
+      int deletedCount = delete.executeUpdate();
       transaction.commit();
-      return deleted;
+      return deletedCount;
     }
   }
 

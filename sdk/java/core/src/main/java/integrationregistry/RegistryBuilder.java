@@ -70,7 +70,7 @@ public final class RegistryBuilder {
 
   /** Sets the settings to use when there are no others, in the format of a release. */
   public RegistryBuilder defaults(String integration, String json) {
-    defaults.put(integration, SettingsParser.defaults(integration, json));
+    defaults.put(integration, SettingsParser.parseDefaults(integration, json));
     return this;
   }
 

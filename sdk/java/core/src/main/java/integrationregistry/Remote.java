@@ -49,19 +49,22 @@ final class Remote {
   }
 
   /** Returns the release in force, or nothing if the ETag, which may be null, is current. */
-  Optional<SignedRelease> release(String integration, String etag) throws IOException, InterruptedException {
+  Optional<SignedRelease> fetchRelease(String integration, String etag) throws IOException, InterruptedException {
     HttpRequest.Builder request = request("settings/" + integration);
     var response = send(etag == null ? request : request.header("If-None-Match", etag), BOUNDED);
     if (response.statusCode() == 304 && etag != null) {
       return Optional.empty();
     }
     return Optional.of(new SignedRelease(
-        json(response), header(response, "X-Settings-Key-Id"), header(response, "X-Settings-Signature"), origin));
+        readJson(response),
+        readHeader(response, "X-Settings-Key-Id"),
+        readHeader(response, "X-Settings-Signature"),
+        origin));
   }
 
-  Map<String, String> publicKeys() throws IOException, InterruptedException {
+  Map<String, String> fetchPublicKeys() throws IOException, InterruptedException {
     var keys = new HashMap<String, String>();
-    for (JsonNode key : Field.JSON.readTree(json(send(request("keys"), BOUNDED))).path("keys")) {
+    for (JsonNode key : Field.JSON.readTree(readJson(send(request("keys"), BOUNDED))).path("keys")) {
       keys.put(key.path("id").asText(), key.path("key").asText());
     }
     return keys;
@@ -72,18 +75,18 @@ final class Remote {
         .header("Content-Type", "application/json")
         .header("X-Settings-Features", "rollouts")
         .POST(BodyPublishers.ofByteArray(Field.JSON.writeValueAsBytes(document)));
-    return Field.JSON.readTree(json(send(request, BOUNDED)));
+    return Field.JSON.readTree(readJson(send(request, BOUNDED)));
   }
 
   /** Opens the stream of changes. The caller must close its body. */
-  HttpResponse<InputStream> changes() throws IOException, InterruptedException {
+  HttpResponse<InputStream> openChangeStream() throws IOException, InterruptedException {
     return send(request("settings/stream").setHeader("Accept", "text/event-stream"), BodyHandlers.ofInputStream());
   }
 
   /** Returns true once when a refused token has been replaced. */
   boolean hasNewToken() {
-    String refused = refusedToken;
-    if (refused == null || refused.equals(token.value())) {
+    String refusedBearer = refusedToken;
+    if (refusedBearer == null || refusedBearer.equals(token.value())) {
       return false;
     }
     refusedToken = null;
@@ -94,7 +97,7 @@ final class Remote {
     if (response.statusCode() != 200) {
       throw new StatusException(response);
     }
-    String type = header(response, "Content-Type").toLowerCase(Locale.ROOT);
+    String type = readHeader(response, "Content-Type").toLowerCase(Locale.ROOT);
     if (!type.startsWith(expected)) {
       throw new IOException("the response is of type \"" + type + "\"; check the registry's URL");
     }
@@ -112,12 +115,12 @@ final class Remote {
     String bearer = token.value();
     var response = client.send(request.setHeader("Authorization", "Bearer " + bearer).build(), handler);
     if (response.statusCode() == 401) {
-      if (response.body() instanceof InputStream unread) {
-        unread.close();
+      if (response.body() instanceof InputStream unreadBody) {
+        unreadBody.close();
       }
-      String refused = bearer;
-      bearer = token.renew(refused);
-      if (!bearer.equals(refused)) {
+      String refusedBearer = bearer;
+      bearer = token.renew(refusedBearer);
+      if (!bearer.equals(refusedBearer)) {
         response = client.send(request.setHeader("Authorization", "Bearer " + bearer).build(), handler);
       }
     }
@@ -127,15 +130,15 @@ final class Remote {
     return response;
   }
 
-  private static String json(HttpResponse<byte[]> response) throws IOException {
+  private static String readJson(HttpResponse<byte[]> response) throws IOException {
     requireContentType(response, "application/json");
     InputStream raw = new ByteArrayInputStream(response.body());
-    try (InputStream body = header(response, "Content-Encoding").equals("gzip") ? new GZIPInputStream(raw) : raw) {
+    try (InputStream body = readHeader(response, "Content-Encoding").equals("gzip") ? new GZIPInputStream(raw) : raw) {
       return new String(body.readNBytes(MAX_BODY_BYTES), StandardCharsets.UTF_8);
     }
   }
 
-  private static String header(HttpResponse<?> response, String name) {
+  private static String readHeader(HttpResponse<?> response, String name) {
     return response.headers().firstValue(name).orElse("");
   }
 }

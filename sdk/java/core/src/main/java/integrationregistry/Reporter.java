@@ -50,10 +50,10 @@ final class Reporter {
       return;
     }
     Future<?> sending = Threads.WORKERS.submit(() -> {
-      OptionalFields before = fields;
+      OptionalFields oldFields = fields;
       send();
       // A short job only learns from this answer which fields the registry accepts.
-      if (!fields.equals(before)) {
+      if (!fields.equals(oldFields)) {
         send();
       }
       return null;
@@ -76,7 +76,7 @@ final class Reporter {
     try {
       long seconds = send();
       backoff.reset();
-      schedule.runWithin(seconds * Backoff.between(800, 1_000));
+      schedule.runWithin(seconds * Backoff.pickBetween(800, 1_000));
     } catch (IOException | RuntimeException e) {
       LOG.info("The report failed: {}", e.toString());
       fields = OptionalFields.NONE;
@@ -87,18 +87,18 @@ final class Reporter {
 
   /** Returns the seconds until the next report. */
   private long send() throws IOException, InterruptedException {
-    List<Integration> served = listServed();
+    List<Integration> servedIntegrations = listServed();
     var integrations = new HashMap<String, Object>();
-    served.forEach(integration -> integrations.put(integration.name(), integration.report(fields)));
-    JsonNode answer = remote.post(
+    servedIntegrations.forEach(integration -> integrations.put(integration.name(), integration.report(fields)));
+    JsonNode reply = remote.post(
         "instances",
         Map.of("instance", instance, "sdk", Remote.SDK, "started_at", startedAt, "integrations", integrations));
-    for (Integration integration : served) {
+    for (Integration integration : servedIntegrations) {
       reportResolved(integration);
     }
-    boolean acceptsLatency = answer.path("latency_buckets_ms").equals(Field.JSON.valueToTree(Gate.LATENCY_BUCKETS_MS));
-    fields = new OptionalFields(acceptsLatency, answer.path("accepts_attempts").booleanValue());
-    return Math.min(Math.max(answer.path("report_every_seconds").asLong(30), 1), 3_600);
+    boolean acceptsLatency = reply.path("latency_buckets_ms").equals(Field.JSON.valueToTree(Gate.LATENCY_BUCKETS_MS));
+    fields = new OptionalFields(acceptsLatency, reply.path("accepts_attempts").booleanValue());
+    return Math.min(Math.max(reply.path("report_every_seconds").asLong(30), 1), 3_600);
   }
 
   private List<Integration> listServed() {

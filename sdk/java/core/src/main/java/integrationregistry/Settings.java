@@ -34,11 +34,11 @@ public record Settings(
   }
 
   private <T> T find(String kind, Map<String, T> entries, String name) {
-    T found = entries.get(name);
-    if (found == null) {
+    T entry = entries.get(name);
+    if (entry == null) {
       throw new NoSettingsException(
           "%s has no %s \"%s\"; it has %s".formatted(integration, kind, name, new TreeSet<>(entries.keySet())));
     }
-    return found;
+    return entry;
   }
 }

@@ -23,7 +23,7 @@ final class SettingsParser {
   private SettingsParser() {}
 
   /** Returns the settings of a release for one instance: those of its rollout, if the rollout names the instance. */
-  static Settings release(String body, String instance) {
+  static Settings parseRelease(String body, String instance) {
     Field release = Field.parse(body);
     Field rollout = release.get("rollout");
     String digest = SignedRelease.sha256(instance).substring(0, 16);
@@ -35,32 +35,32 @@ final class SettingsParser {
         release.get("epoch").number(1, Long.MAX_VALUE),
         version.get("revision").required().text(),
         version.get("content_hash").required().text(),
-        version.get("contracts").map(SettingsParser::contract),
-        version.get("topics").map(SettingsParser::topic),
-        tracing(version.get("tracing")));
+        version.get("contracts").map(SettingsParser::parseContract),
+        version.get("topics").map(SettingsParser::parseTopic),
+        parseTracing(version.get("tracing")));
   }
 
-  static Settings defaults(String integration, String json) {
+  static Settings parseDefaults(String integration, String json) {
     Field document = Field.parse(json);
-    var contracts = document.get("contracts").map(SettingsParser::contract);
-    var topics = document.get("topics").map(SettingsParser::topic);
-    return new Settings(integration, "", 0, 0, "", "", contracts, topics, tracing(document.get("tracing")));
+    var contracts = document.get("contracts").map(SettingsParser::parseContract);
+    var topics = document.get("topics").map(SettingsParser::parseTopic);
+    return new Settings(integration, "", 0, 0, "", "", contracts, topics, parseTracing(document.get("tracing")));
   }
 
-  private static Contract contract(String name, Field contract) {
+  private static Contract parseContract(String name, Field contract) {
     return new Contract(
         name,
         contract.get("endpoint").text(ENDPOINT),
         contract.get("idempotent").bool(true),
         contract.get("idempotency_header").text(HEADER),
-        retry(contract.get("retry")),
-        breaker(contract.get("circuit_breaker")),
-        limits(contract.get("rate_limit")),
-        timeouts(contract.get("timeouts"), contract.get("retry")),
-        contract.get("errors").list(SettingsParser::errorRow));
+        parseRetry(contract.get("retry")),
+        parseBreaker(contract.get("circuit_breaker")),
+        parseLimits(contract.get("rate_limit")),
+        parseTimeouts(contract.get("timeouts"), contract.get("retry")),
+        contract.get("errors").list(SettingsParser::parseErrorRow));
   }
 
-  private static Contract.Retry retry(Field retry) {
+  private static Contract.Retry parseRetry(Field retry) {
     List<Integer> delaysMs = retry.get("delays_ms").list(delay -> (int) delay.number(0, DAY_MS));
     return new Contract.Retry(
         retry.get("max_retries").integer(0, 10, 0),
@@ -70,7 +70,7 @@ final class SettingsParser {
         retry.get("retry_on_network_errors").bool(false));
   }
 
-  private static Contract.Breaker breaker(Field breaker) {
+  private static Contract.Breaker parseBreaker(Field breaker) {
     if (breaker.isAbsent()) {
       return null;
     }
@@ -83,19 +83,19 @@ final class SettingsParser {
         breaker.get("forced").choice(Contract.Forced.class, null));
   }
 
-  private static List<Limit> limits(Field limits) {
-    var found = new ArrayList<Limit>();
+  private static List<Limit> parseLimits(Field limits) {
+    var parsedLimits = new ArrayList<Limit>();
     for (LimitKind kind : LimitKind.values()) {
       String name = kind.name().toLowerCase(Locale.ROOT);
       LimitAction action = limits.get(kind.actionField).choice(LimitAction.class, kind.defaultAction);
       if (!limits.get(name).isAbsent()) {
-        found.add(new Limit(name, limits.get(name).number(1, kind.max), kind.window, action));
+        parsedLimits.add(new Limit(name, limits.get(name).number(1, kind.max), kind.window, action));
       }
     }
-    return List.copyOf(found);
+    return List.copyOf(parsedLimits);
   }
 
-  private static Contract.Timeouts timeouts(Field timeouts, Field retry) {
+  private static Contract.Timeouts parseTimeouts(Field timeouts, Field retry) {
     int totalMs = timeouts.get("total_ms").integer(1, DAY_MS, 60_000);
     return new Contract.Timeouts(
         Duration.ofMillis(timeouts.get("connect_ms").integer(1, 600_000, 1_000)),
@@ -104,25 +104,25 @@ final class SettingsParser {
         Duration.ofMillis(totalMs));
   }
 
-  private static Contract.ErrorRow errorRow(Field row) {
+  private static Contract.ErrorRow parseErrorRow(Field row) {
     return new Contract.ErrorRow(
         Objects.requireNonNullElse(row.get("status").text(), ""),
         row.get("code").text(),
         row.get("action").choice(Contract.ErrorAction.class, null));
   }
 
-  private static Settings.Topic topic(String name, Field topic) {
+  private static Settings.Topic parseTopic(String name, Field topic) {
     return new Settings.Topic(
         name,
         topic.get("broker").text(),
         topic.get("key").text(),
         topic.get("dead_letter").text(),
         topic.get("ordering").text(),
-        duration(topic.get("deduplication_window")));
+        parseDuration(topic.get("deduplication_window")));
   }
 
   /** Unlike Duration.parse, this reads weeks. */
-  private static Duration duration(Field field) {
+  private static Duration parseDuration(Field field) {
     Matcher parts = DURATION.matcher(Objects.requireNonNullElse(field.text(DURATION), ""));
     if (!parts.matches()) {
       return null;
@@ -134,7 +134,7 @@ final class SettingsParser {
     return Duration.ofSeconds(seconds);
   }
 
-  private static Settings.TracingHeaders tracing(Field tracing) {
+  private static Settings.TracingHeaders parseTracing(Field tracing) {
     List<String> headers = tracing.get("headers").list(header -> header.text().toLowerCase(Locale.ROOT));
     String percent = tracing.get("sampling_percent").text(PERCENT);
     return new Settings.TracingHeaders(

@@ -39,14 +39,14 @@ record SignedRelease(String body, String keyId, String signature, String origin)
   }
 
   /** Returns the release number that the body states, or 0. */
-  long claimedNumber() {
+  long readClaimedNumber() {
     Matcher number = NUMBER.matcher(body);
     return number.find() ? Long.parseLong(number.group(1)) : 0;
   }
 
   /** Computes the ETag as the registry does, because proxies change or remove the header. */
   String etag() {
-    return "\"" + claimedNumber() + "-" + sha256(body) + "\"";
+    return "\"" + readClaimedNumber() + "-" + sha256(body) + "\"";
   }
 
   static String sha256(String text) {

@@ -10,7 +10,7 @@ final class StatusException extends IOException {
   private final long retryAfterMs;
 
   StatusException(HttpResponse<?> response) {
-    super(response.statusCode() + ": " + reason(response.statusCode()));
+    super(response.statusCode() + ": " + describe(response.statusCode()));
     status = response.statusCode();
     retryAfterMs = isUnauthorized(status) ? UNAUTHORIZED_WAIT_MS : Backoff.retryAfterMs(response.headers()).orElse(0L);
   }
@@ -24,7 +24,7 @@ final class StatusException extends IOException {
     return error instanceof StatusException refusal ? refusal.retryAfterMs : 0;
   }
 
-  private static String reason(int status) {
+  private static String describe(int status) {
     return switch (status) {
       case 301, 302, 303, 307, 308 -> "redirects are not followed; check the registry's URL";
       case 401 -> "the registry refuses the token";

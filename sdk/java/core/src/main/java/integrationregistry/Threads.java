@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /** The daemon threads that all registries and clients share. They end when they are idle. */
 final class Threads {
-  static final ExecutorService WORKERS = Executors.newCachedThreadPool(Threads::daemon);
-  private static final ScheduledThreadPoolExecutor TIMER = new ScheduledThreadPoolExecutor(1, Threads::daemon);
+  static final ExecutorService WORKERS = Executors.newCachedThreadPool(Threads::newDaemonThread);
+  private static final ScheduledThreadPoolExecutor TIMER = new ScheduledThreadPoolExecutor(1, Threads::newDaemonThread);
   private static final AtomicBoolean HAS_PLACEHOLDER = new AtomicBoolean();
 
   static {
@@ -34,10 +34,10 @@ final class Threads {
 
   /** Returns an executor that runs one task after another. */
   static Executor inOrder() {
-    return new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), Threads::daemon);
+    return new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), Threads::newDaemonThread);
   }
 
-  private static Thread daemon(Runnable task) {
+  private static Thread newDaemonThread(Runnable task) {
     var thread = new Thread(task, "integration-registry");
     thread.setDaemon(true);
     return thread;

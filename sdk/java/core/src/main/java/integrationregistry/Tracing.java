@@ -27,8 +27,8 @@ public final class Tracing implements AutoCloseable {
     Matcher parent = TRACEPARENT.matcher(traceparent == null ? "" : traceparent.strip());
     boolean isValid = parent.matches();
     this.outer = outer;
-    this.requestId = printable(requestId);
-    this.tracestate = isValid ? printable(tracestate) : null;
+    this.requestId = keepIfPrintable(requestId);
+    this.tracestate = isValid ? keepIfPrintable(tracestate) : null;
     traceId = isValid ? parent.group(1) : null;
     isSampled = isValid && (Integer.parseInt(parent.group(2), 16) & 1) == 1;
   }
@@ -54,20 +54,20 @@ public final class Tracing implements AutoCloseable {
       return;
     }
     boolean isNew = incoming.traceId == null;
-    String trace = isNew ? randomHex() + randomHex() : incoming.traceId;
+    String trace = isNew ? generateHex() + generateHex() : incoming.traceId;
     boolean isSampled =
         isNew ? ThreadLocalRandom.current().nextDouble(100) < settings.samplingPercent() : incoming.isSampled;
-    request.header("traceparent", "00-" + trace + "-" + randomHex() + (isSampled ? "-01" : "-00"));
+    request.header("traceparent", "00-" + trace + "-" + generateHex() + (isSampled ? "-01" : "-00"));
     if (incoming.tracestate != null) {
       request.setHeader("tracestate", incoming.tracestate);
     }
   }
 
-  private static String randomHex() {
+  private static String generateHex() {
     return HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
   }
 
-  private static String printable(String value) {
+  private static String keepIfPrintable(String value) {
     return value != null && PRINTABLE.matcher(value).matches() ? value : null;
   }
 }

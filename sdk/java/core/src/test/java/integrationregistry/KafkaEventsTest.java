@@ -23,12 +23,12 @@ class KafkaEventsTest {
     ProcessedEvents.Effect pay = connection -> connection.createStatement().execute("INSERT INTO payments VALUES (1)");
     try (Connection observer = database.getConnection()) {
       observer.createStatement().execute(processed.schema() + "; CREATE TABLE payments (id int)");
-      assertThrows(IllegalStateException.class, () -> events.processOnce(redriven(1), connection -> {
+      assertThrows(IllegalStateException.class, () -> events.processOnce(buildRedrivenRecord(1), connection -> {
         pay.run(connection);
         throw new IllegalStateException();
       }));
-      assertEquals(Result.DONE, events.processOnce(redriven(2), pay));
-      assertEquals(Result.DUPLICATE, events.processOnce(redriven(3), pay));
+      assertEquals(Result.DONE, events.processOnce(buildRedrivenRecord(2), pay));
+      assertEquals(Result.DUPLICATE, events.processOnce(buildRedrivenRecord(3), pay));
       assertEquals(1, observer.createStatement().executeUpdate("DELETE FROM payments"));
     }
     assertEquals(List.of(2L, 3L), List.copyOf(integration.resolvedAttempts));
@@ -56,7 +56,7 @@ class KafkaEventsTest {
     assertEquals(List.of(Result.DONE, Result.DONE, Result.DUPLICATE, Result.DUPLICATE), results);
   }
 
-  private static ConsumerRecord<String, String> redriven(int attempt) {
+  private static ConsumerRecord<String, String> buildRedrivenRecord(int attempt) {
     var record = new ConsumerRecord<>("orders.events", 0, attempt, "", "");
     record.headers().add("ce_id", "e-1".getBytes()).add("x-registry-attempt", String.valueOf(attempt).getBytes());
     return record;

@@ -22,7 +22,7 @@ class LiveHttpClientTest {
 
   private void release(String contract) {
     String json = "{'contracts': {'api': " + contract + "}}";
-    integration.apply(SettingsParser.defaults("orders", json.replace('\'', '"')));
+    integration.apply(SettingsParser.parseDefaults("orders", json.replace('\'', '"')));
   }
 
   @Test
@@ -70,7 +70,8 @@ class LiveHttpClientTest {
     assertEquals("A", contract.errorFor(504).orElseThrow().code());
     assertEquals("B", contract.errorFor(503).orElseThrow().code());
     assertTrue(contract.errorFor(418).isPresent() && contract.errorFor(505).isEmpty());
-    Settings settings = SettingsParser.defaults("orders", "{\"topics\": {\"a\": {\"deduplication_window\": \"P2W\"}}}");
+    Settings settings =
+        SettingsParser.parseDefaults("orders", "{\"topics\": {\"a\": {\"deduplication_window\": \"P2W\"}}}");
     assertEquals(Duration.ofDays(14), settings.topic("a").deduplicationWindow());
   }
 }

@@ -56,7 +56,7 @@ public final class Harness {
   private String face;
 
   public static void main(String[] arguments) throws Exception {
-    say(Map.of("sdk", Remote.SDK, "can", (JDBC_URL == null ? CAN : CAN + " events forget").split(" ")));
+    print(Map.of("sdk", Remote.SDK, "can", (JDBC_URL == null ? CAN : CAN + " events forget").split(" ")));
     var slots = new HashMap<Integer, Harness>();
     var lines = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = lines.readLine(); line != null; line = lines.readLine()) {
@@ -65,16 +65,16 @@ public final class Harness {
       Harness harness = slots.computeIfAbsent(slot, key -> new Harness());
       Threads.WORKERS.execute(() -> {
         try {
-          say(Map.of("slot", slot, "ok", harness.run(command)));
+          print(Map.of("slot", slot, "ok", harness.run(command)));
         } catch (Exception e) {
           e.printStackTrace();
-          say(Map.of("slot", slot, "failed", e.toString()));
+          print(Map.of("slot", slot, "failed", e.toString()));
         }
       });
     }
   }
 
-  private static void say(Object response) {
+  private static void print(Object response) {
     System.out.println(Field.JSON.valueToTree(response).toString());
   }
 
@@ -83,7 +83,7 @@ public final class Harness {
       case "start" -> start(command);
       case "stop" -> stop();
       case "call" -> call(command);
-      case "state" -> state();
+      case "state" -> readState();
       case "process" -> process(command);
       case "skip" -> {
         skippedMs.addAndGet(command.path("seconds").asLong() * 1_000);
@@ -124,16 +124,16 @@ public final class Harness {
       client = client.withConnections(HttpClient.newBuilder().followRedirects(HttpClient.Redirect.NORMAL));
     }
     if (command.has("provider_proxy")) {
-      client = client.withConnections(through(command.path("provider_proxy")));
+      client = client.withConnections(buildProxiedClient(command.path("provider_proxy")));
     }
     if (command.has("tls")) {
-      client = client.withConnections(HttpClient.newBuilder().sslContext(bundle(command).createSslContext()));
+      client = client.withConnections(HttpClient.newBuilder().sslContext(buildSslBundle(command).createSslContext()));
     }
     return Map.of();
   }
 
   private AnnotationConfigApplicationContext newContext(JsonNode command) {
-    var created = new AnnotationConfigApplicationContext();
+    var applicationContext = new AnnotationConfigApplicationContext();
     var properties = new HashMap<String, Object>();
     for (String name : List.of("url", "token", "token_file", "cache_dir", "bootstrap_dir", "instance")) {
       properties.put("registry." + name.replace('_', '-'), command.path(name).textValue());
@@ -144,31 +144,31 @@ public final class Harness {
     }
     if (command.has("tls")) {
       properties.put("registry.ssl-bundle", "private");
-      created.registerBean(SslBundles.class, () -> new DefaultSslBundleRegistry("private", bundle(command)));
+      applicationContext.registerBean(SslBundles.class, () -> new DefaultSslBundleRegistry("private", buildSslBundle(command)));
     }
-    created.getEnvironment().getPropertySources().addFirst(new MapPropertySource("command", properties));
-    created.registerBean(RegistryCustomizer.class, () -> builder -> {
+    applicationContext.getEnvironment().getPropertySources().addFirst(new MapPropertySource("command", properties));
+    applicationContext.registerBean(RegistryCustomizer.class, () -> builder -> {
       if (command.has("registry_proxy")) {
-        builder.connections(through(command.path("registry_proxy")));
+        builder.connections(buildProxiedClient(command.path("registry_proxy")));
       }
       if (command.path("clock").asBoolean()) {
         builder.clockMs = skippedMs::get;
       }
     });
-    created.register(RegistryAutoConfiguration.class);
-    created.refresh();
-    return created;
+    applicationContext.register(RegistryAutoConfiguration.class);
+    applicationContext.refresh();
+    return applicationContext;
   }
 
-  private static HttpClient.Builder through(JsonNode proxy) {
+  private static HttpClient.Builder buildProxiedClient(JsonNode proxy) {
     URI uri = URI.create(proxy.asText());
     return HttpClient.newBuilder().proxy(ProxySelector.of(new InetSocketAddress(uri.getHost(), uri.getPort())));
   }
 
-  private static SslBundle bundle(JsonNode command) {
-    var trusted = PemSslStoreDetails.forCertificate("file:" + command.at("/tls/certificate").asText());
-    var own = trusted.withPrivateKey("file:" + command.at("/tls/key").asText());
-    return SslBundle.of(new PemSslStoreBundle(own, trusted));
+  private static SslBundle buildSslBundle(JsonNode command) {
+    var trustStore = PemSslStoreDetails.forCertificate("file:" + command.at("/tls/certificate").asText());
+    var keyStore = trustStore.withPrivateKey("file:" + command.at("/tls/key").asText());
+    return SslBundle.of(new PemSslStoreBundle(keyStore, trustStore));
   }
 
   private Object stop() {
@@ -182,7 +182,7 @@ public final class Harness {
     return Map.of();
   }
 
-  private Object state() {
+  private Object readState() {
     return Field.JSON.createObjectNode()
         .put("release", integration.hasSettings() ? integration.settings().release() : null)
         .putPOJO("changes", changes)
@@ -195,9 +195,9 @@ public final class Harness {
     try (tracing) {
       return Map.of("status", send(command.get("method").asText(), command.get("path").asText(), command));
     } catch (IOException | NoSettingsException e) {
-      return failure(e);
+      return describeFailure(e);
     } catch (ExecutionException | ResourceAccessException e) {
-      return failure(e.getCause());
+      return describeFailure(e.getCause());
     }
   }
 
@@ -208,7 +208,7 @@ public final class Harness {
       RestClient rest = context.getBean(RestClients.class).builder(client).build();
       var request = rest.method(HttpMethod.valueOf(method)).uri(path);
       headers.forEach(header -> request.header(header.getKey(), header.getValue().asText()));
-      return request.exchange((sent, response) -> response.getStatusCode().value());
+      return request.exchange((sentRequest, response) -> response.getStatusCode().value());
     }
     URI uri = path.startsWith("http") ? URI.create(path) : client.uri(path);
     var request = HttpRequest.newBuilder(uri).method(method, BodyPublishers.noBody());
@@ -218,7 +218,7 @@ public final class Harness {
         : client.send(request.build(), BodyHandlers.ofString()).statusCode();
   }
 
-  private static Object failure(Throwable error) {
+  private static Object describeFailure(Throwable error) {
     String kind = switch (error.getClass().getSimpleName()) {
       case "CircuitOpenException" -> "circuit_open";
       case "LimitReachedException" -> "limit_reached";

@@ -78,9 +78,9 @@ public final class LiveRequestFactory implements ClientHttpRequestFactory {
       });
       try {
         var response = client.send(request.build(), BodyHandlers.ofByteArray());
-        var received = new HttpHeaders();
-        response.headers().map().forEach(received::addAll);
-        return new Response(response.statusCode(), received, new ByteArrayInputStream(response.body()));
+        var responseHeaders = new HttpHeaders();
+        response.headers().map().forEach(responseHeaders::addAll);
+        return new Response(response.statusCode(), responseHeaders, new ByteArrayInputStream(response.body()));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("the request was interrupted");
@@ -96,7 +96,7 @@ public final class LiveRequestFactory implements ClientHttpRequestFactory {
 
     @Override
     public String getStatusText() {
-      return getStatusCode() instanceof HttpStatus known ? known.getReasonPhrase() : "";
+      return getStatusCode() instanceof HttpStatus httpStatus ? httpStatus.getReasonPhrase() : "";
     }
 
     @Override
