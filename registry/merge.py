@@ -42,11 +42,8 @@ class _Merger:
     def merge_part(self, base: Part, mine: Part, theirs: Part, path: str, label: str) -> Part:
         merged = {}
         for name, info in type(mine).model_fields.items():
-            title = (
-                f"{label} › {info.title or labels.format_field(name)}"
-                if label
-                else info.title or labels.format_field(name)
-            )
+            field_title = info.title or labels.format_field(name)
+            title = f"{label} › {field_title}" if label else field_title
             sides = getattr(base, name), getattr(mine, name), getattr(theirs, name)
             merged[name] = self.value(*sides, pointers.join(path, name), title)
         return mine.model_copy(update=merged)

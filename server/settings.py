@@ -36,13 +36,17 @@ STATE_DIR = get_state_folder()
 if not PRODUCTION:
     STATE_DIR.mkdir(parents=True, exist_ok=True, mode=0o700)
 
-SECRET_KEY = (
-    env("SECRET_KEY") if PRODUCTION else env("SECRET_KEY", "") or load_or_create_secret(STATE_DIR / "secret_key")
-)
+
+def _load_key(name: str, file_name: str) -> str:
+    """Return a key from the environment. In development, a missing key is generated and stored."""
+    if PRODUCTION:
+        return env(name)
+    return env(name, "") or load_or_create_secret(STATE_DIR / file_name)
+
+
+SECRET_KEY = _load_key("SECRET_KEY", "secret_key")
 # The Ed25519 key for signatures and releases: 32 bytes as 64 hexadecimal digits.
-SIGNING_KEY = (
-    env("SIGNING_KEY") if PRODUCTION else env("SIGNING_KEY", "") or load_or_create_secret(STATE_DIR / "signing_key")
-)
+SIGNING_KEY = _load_key("SIGNING_KEY", "signing_key")
 
 ALLOWED_HOSTS = env_list("ALLOWED_HOSTS", default=None if PRODUCTION else "localhost,127.0.0.1,[::1],testserver")
 CSRF_TRUSTED_ORIGINS = env_list("CSRF_TRUSTED_ORIGINS")

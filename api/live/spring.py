@@ -136,7 +136,9 @@ def _format_step(name: str, *, first: bool) -> str:
     if name.startswith("["):
         return name
     is_simple = all(char.isalnum() or char in "-_" for char in name)
-    return (name if first else f".{name}") if is_simple else f"[{name}]"
+    if not is_simple:
+        return f"[{name}]"
+    return name if first else f".{name}"
 
 
 def _escape_placeholders(value: Any) -> Any:

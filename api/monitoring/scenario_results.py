@@ -142,7 +142,11 @@ def _serialize_results(version: Version) -> ScenarioResults:
     scenarios = []
     for title in scenario_results.list_titles(version):
         last = last_results.get(title)
-        by = last and (last.person.username if last.person else last.system and last.system.slug)
+        by = None
+        if last and last.person:
+            by = last.person.username
+        elif last and last.system:
+            by = last.system.slug
         scenarios.append(
             ScenarioResult(
                 scenario=title,

@@ -149,7 +149,12 @@ def settle_uncertain(letter: DeadLetter, *, arrived: bool, reason: str, by: Pers
             "Only messages with uncertain delivery can be marked as delivered or not delivered.",
         )
     now = timezone.now()
-    item_state = ItemState.SENT if arrived else ItemState.WAITING if job else ItemState.REFUSED
+    if arrived:
+        item_state = ItemState.SENT
+    elif job:
+        item_state = ItemState.WAITING
+    else:
+        item_state = ItemState.REFUSED
     RedriveItem.objects.filter(letter=locked_letter, state=ItemState.UNCERTAIN).update(
         state=item_state, note=f"{by.name}: {reason}"[:500], settled_at=None if item_state == ItemState.WAITING else now
     )

@@ -130,9 +130,16 @@ def build_preview(source: DeadLetterSource, rows: DeadLetterQuerySet, action: st
         seen=Confirmation(
             count=min(count, MAX_AT_ONCE),
             newest=DeadLetter.objects.aggregate(newest=Max("pk"))["newest"] or 0,
-            last=_select_keys(letters)[MAX_AT_ONCE - 1 : MAX_AT_ONCE].first() or 0 if count > MAX_AT_ONCE else 0,
+            last=_find_last_key_of_batch(letters, count),
         ),
     )
+
+
+def _find_last_key_of_batch(letters: DeadLetterQuerySet, count: int) -> int:
+    """Return the key of the last message that is handled at once, or 0 if all of them are."""
+    if count <= MAX_AT_ONCE:
+        return 0
+    return _select_keys(letters)[MAX_AT_ONCE - 1 : MAX_AT_ONCE].first() or 0
 
 
 def apply(preview: BulkPreview, confirmation: Confirmation, *, reason: str, by: Person) -> BulkOutcome:

@@ -43,17 +43,16 @@ def propose_sources(integration: Integration, environment: Environment) -> list[
     brokers = {broker.slug: broker for broker in Broker.objects.filter(environment=environment, is_active=True)}
     topics = integration.in_force.record.topics
     guessed_places = _guess_places([topic.name for topic in topics if topic.name])
-    return [
-        SourceProposal(
-            topic.name,
-            place,
-            topic.broker or "",
-            brokers.get(to_broker_slug(topic.broker)),
-            is_guess=not topic.dead_letter,
-        )
-        for topic in topics
-        if topic.name and topic.name not in defined and (place := topic.dead_letter or guessed_places.get(topic.name))
-    ]
+    proposals = []
+    for topic in topics:
+        if not topic.name or topic.name in defined:
+            continue
+        if place := topic.dead_letter or guessed_places.get(topic.name):
+            broker = brokers.get(to_broker_slug(topic.broker))
+            proposals.append(
+                SourceProposal(topic.name, place, topic.broker or "", broker, is_guess=not topic.dead_letter)
+            )
+    return proposals
 
 
 def _guess_places(names: Sequence[str]) -> dict[str, str]:

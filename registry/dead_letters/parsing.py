@@ -218,11 +218,9 @@ def get_message_id(source: DeadLetterSource, message: BrokerMessage, body: Parse
     SQS assigns its own ids, which consumers don't know, so a redriven message carries the id in a header.
     """
     event_id = get_header(message.headers, *ID) or _get_envelope_field(body or parse_body(message.body), "id")
-    return (
-        event_id or get_header(message.headers, brokers.MESSAGE_ID)
-        if source.broker.kind == "sqs"
-        else message.message_id or event_id
-    )
+    if source.broker.kind == "sqs":
+        return event_id or get_header(message.headers, brokers.MESSAGE_ID)
+    return message.message_id or event_id
 
 
 def find_schema_problem(message: BrokerMessage, design: TopicDesign) -> str | None:
@@ -318,7 +316,9 @@ def _read_key(message: BrokerMessage, body: ParsedBody, design: TopicDesign) -> 
             return message.key.decode()
         except UnicodeDecodeError:
             return f"0x{message.key.hex()}"
-    return (get_header(message.headers, design.key) or body.at(design.key)) if design.key else ""
+    if not design.key:
+        return ""
+    return get_header(message.headers, design.key) or body.at(design.key)
 
 
 def _read_fact(headers: Headers, body: ParsedBody, name: str, mask: Mask) -> str:

@@ -49,9 +49,7 @@ def describe_risk(source: DeadLetterSource, mode: str) -> str:
     kind = Broker.Kind(source.broker.kind)
     if mode == Mode.CONSUME:
         return CONSUME_RISKS[kind]
-    note = (
-        (STREAM_COUNTING_NOTE if source.place_kind == STREAM else COUNTING_NOTES.get(kind, ""))
-        if mode == Mode.COUNTS
-        else ""
-    )
+    note = ""
+    if mode == Mode.COUNTS:
+        note = STREAM_COUNTING_NOTE if source.place_kind == STREAM else COUNTING_NOTES.get(kind, "")
     return f"{RISKS[Mode(mode)]} {note}".strip()

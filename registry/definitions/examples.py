@@ -155,7 +155,12 @@ def _build_number(schema: dict[str, Any], *, is_integer: bool) -> int | float:
     minimum = schema.get("minimum", schema.get("exclusiveMinimum"))
     maximum = schema.get("maximum", schema.get("exclusiveMaximum"))
     step = schema.get("multipleOf", 1)
-    start = minimum if minimum is not None else min(maximum, 1) if maximum is not None else 1
+    if minimum is not None:
+        start = minimum
+    elif maximum is not None:
+        start = min(maximum, 1)
+    else:
+        start = 1
     value = -(-start // step) * step
     if value == schema.get("exclusiveMinimum"):
         value += step

@@ -205,7 +205,9 @@ def _get_text(schema: dict[str, Any], name: str) -> str:
 
 
 def _get_doc(schema: Any) -> str:
-    return (_get_text(schema, "description") or _get_text(schema, "title")) if isinstance(schema, dict) else ""
+    if not isinstance(schema, dict):
+        return ""
+    return _get_text(schema, "description") or _get_text(schema, "title")
 
 
 def _describe_format(schema: dict[str, Any]) -> str:
@@ -253,9 +255,9 @@ def _describe_size(minimum: Any, maximum: Any, singular: str) -> list[str]:
         return [f"{minimum} {singular if minimum == 1 else plural}"]
     if maximum is None:
         return [f"at least {minimum} {singular if minimum == 1 else plural}"]
-    return [
-        f"{minimum} to {maximum} {plural}" if minimum else f"at most {maximum} {singular if maximum == 1 else plural}"
-    ]
+    if minimum:
+        return [f"{minimum} to {maximum} {plural}"]
+    return [f"at most {maximum} {singular if maximum == 1 else plural}"]
 
 
 def _format_value(value: Any) -> str:

@@ -304,7 +304,8 @@ def _parse_words(text: str, zone: ZoneInfo) -> Schedule:
     every = re.fullmatch(r"every\s+(?:(\d{1,4})\s+)?(minute|hour)s?", text)
     if every or text == "hourly":
         count, unit = (int(every[1] or 1), every[2]) if every else (1, "hour")
-        runs = _repeat_from_midnight(f"PT{count}{'H' if unit == 'hour' else 'M'}") if count else ()
+        interval = f"PT{count}H" if unit == "hour" else f"PT{count}M"
+        runs = _repeat_from_midnight(interval) if count else ()
         return Schedule(runs=runs, is_understood=bool(count))
     clocks = [_parse_clock(match) for match in _CLOCK.finditer(text)]
     days = re.sub(r"[\s,]+", " ", _CLOCK.sub(" ", text)).strip()

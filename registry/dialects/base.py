@@ -318,7 +318,8 @@ class Address:
     @property
     def authority(self) -> str:
         """The value of the Host header, with the port unless it is the default."""
-        return self.in_url if self.port == (443 if self.is_tls else 80) else f"{self.in_url}:{self.port}"
+        default_port = 443 if self.is_tls else 80
+        return self.in_url if self.port == default_port else f"{self.in_url}:{self.port}"
 
     @property
     def origin(self) -> str:

@@ -122,7 +122,9 @@ def _build_rate_limiters(contract: Contract) -> dict[str, Any]:
         waits = contract.take(action) == "wait"
         if limit is None:
             continue
-        wait_ms = (contract.peek("timeouts.total_ms") or 5_000) if waits else 0
+        wait_ms = 0
+        if waits:
+            wait_ms = contract.peek("timeouts.total_ms") or 5_000
         limits[format_property_key(contract.name + name)] = {
             "limitForPeriod": limit,
             "limitRefreshPeriod": period,

@@ -140,10 +140,19 @@ def _assess_ordering(old: DesignRecord, new: DesignRecord) -> Iterator[Consequen
         )
 
 
+def _judge_strategy(old: str | None, new: str | None) -> Verdict:
+    """Rate a change of the deduplication strategy: having none is always worse."""
+    if new == "none":
+        return "worse"
+    return "better" if old == "none" else "neutral"
+
+
 def _judge_by_rank(ranks: tuple[str, ...], old: str, new: str) -> Verdict:
     """Rate a change as better if the new value guarantees more."""
     before, after = ranks.index(old), ranks.index(new)
-    return "better" if after > before else "worse" if after < before else "neutral"
+    if after == before:
+        return "neutral"
+    return "better" if after > before else "worse"
 
 
 def _assess_deduplication(old: Deduplication, new: Deduplication) -> Iterator[Consequence]:
@@ -151,8 +160,7 @@ def _assess_deduplication(old: Deduplication, new: Deduplication) -> Iterator[Co
     for consequence in compare_text(
         about, "duplicates are recognized by", old.strategy, new.strategy, path="deduplication.strategy"
     ):
-        is_disabled, is_enabled = new.strategy == "none", old.strategy == "none"
-        yield replace(consequence, verdict="worse" if is_disabled else "better" if is_enabled else "neutral")
+        yield replace(consequence, verdict=_judge_strategy(old.strategy, new.strategy))
     note = (
         f"a duplicate that comes later than {base.format_duration(new.window)} takes effect again" if new.window else ""
     )

@@ -55,7 +55,9 @@ def _assess_authentication(old: Authentication, new: Authentication, name: str, 
 
 def _judge_authentication(old: Authentication, new: Authentication) -> Verdict:
     """Rate the change of the authentication: having none is always worse."""
-    return "worse" if new.type == "none" else "better" if old.type == "none" else "neutral"
+    if new.type == "none":
+        return "worse"
+    return "better" if old.type == "none" else "neutral"
 
 
 def _assess_base_urls(old: Contract, new: Contract, name: str, path: str) -> Iterator[Consequence]:

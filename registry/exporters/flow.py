@@ -139,15 +139,17 @@ class _FlowBuilder:
         if system not in self.services:
             name = self.get_topology_name(side)
             team = self.teams.get(system)
-            detail = system if name else f"team {team}" if team else ""
+            team_label = f"team {team}" if team else ""
+            detail = system if name else team_label
             self.services[system] = Service(system, name or system, detail, side)
         return self.services[system]
 
     def get_topology_name(self, side: Side) -> str | None:
         """Return the service's own name. It is stated once per side, so it belongs to the first system on that side."""
-        is_first = not any(service.side == side and service.kind == "service" for service in self.services.values())
+        if any(service.side == side and service.kind == "service" for service in self.services.values()):
+            return None
         topology = self.record.topology
-        return (topology.consumer_service if side == "consumer" else topology.provider_service) if is_first else None
+        return topology.consumer_service if side == "consumer" else topology.provider_service
 
     def ensure_worker(self, side: Side, system: str) -> Service:
         """Return the service that handles the messages of `system`: its worker if one is stated, or else the system

@@ -47,10 +47,16 @@ class _Dumper(yaml.SafeDumper):
 
 
 def _represent_text(dumper: _Dumper, text: str) -> yaml.ScalarNode:
+    return dumper.represent_scalar("tag:yaml.org,2002:str", text, style=_choose_style(text))
+
+
+def _choose_style(text: str) -> str | None:
     # Unless they are escaped, YAML folds the line breaks of other scripts, and invisible characters stay hidden.
-    odd, number = _ODD_BREAK.search(text) or not is_plain(text), _LIKE_A_NUMBER.match(text)
-    style = '"' if odd else "|" if "\n" in text else "'" if number else None
-    return dumper.represent_scalar("tag:yaml.org,2002:str", text, style=style)
+    if _ODD_BREAK.search(text) or not is_plain(text):
+        return '"'
+    if "\n" in text:
+        return "|"
+    return "'" if _LIKE_A_NUMBER.match(text) else None
 
 
 _Dumper.add_representer(str, _represent_text)

@@ -117,7 +117,8 @@ class _AvroConverter:
         name, namespace = schema.get("name"), schema.get("namespace")
         if not isinstance(name, str):
             raise ValueError("a type without a name")
-        full = name if "." in name else _qualify(namespace if isinstance(namespace, str) else self.namespace, name)
+        own_namespace = namespace if isinstance(namespace, str) else self.namespace
+        full = name if "." in name else _qualify(own_namespace, name)
         short = full.rpartition(".")[2][:100]
         self.keys.setdefault(full, full[:300] if short in self.keys.values() else short)
         return full

@@ -158,7 +158,9 @@ def _parse_heading(number: int, level: int, raw: str) -> Heading:
         inner = text.removeprefix(mark).removesuffix(mark)
         text = inner if len(inner) == len(text) - 2 * len(mark) and mark not in inner else text
     title = _TITLE.fullmatch(text.strip())
-    return Heading(number, level, (title and title[1]) or "", (title and title[2]) or "")
+    if title is None:
+        return Heading(number, level, "", "")
+    return Heading(number, level, title[1] or "", title[2] or "")
 
 
 def _parse_line(line: str, number: int) -> Iterator[Block]:
@@ -228,8 +230,8 @@ def split_list(raw: str) -> list[str]:
     backslash. An empty item is written as EMPTY.
     """
     entries = [entry.strip() for entry in _ITEM.findall(raw)]
-    return [
-        "" if entry == EMPTY else text
-        for entry in entries
-        if entry not in ("—", "-") and (text := strip_markdown(entry))
-    ]
+    texts = []
+    for entry in entries:
+        if entry not in ("—", "-") and (text := strip_markdown(entry)):
+            texts.append("" if entry == EMPTY else text)
+    return texts

@@ -58,7 +58,9 @@ class DocumentBuilder:
         first, _, rest = target.partition(".")
         if first in get_args(CHOICES["policy"]):
             return f"{self.target()}.policy.{target}"
-        return f"{self.target()}{'.' if rest else ''}{rest}" if first in ("contract", "operation", "event") else target
+        if first not in ("contract", "operation", "event"):
+            return target
+        return f"{self.target()}.{rest}" if rest else self.target()
 
     def resolve_part(self, path: str) -> Values:
         """Return the part of the document that `contract.authentication` or `sla` currently stands for."""

@@ -99,7 +99,9 @@ class ErrorResponses:
 
     def _build_notes(self, status: str, meaning: str) -> str | None:
         retry_note = "Retry-After says how long to wait." if status in self.with_retry_after else ""
-        return to_line(f"{meaning.rstrip('.')}. {retry_note}" if meaning and retry_note else meaning or retry_note)
+        if meaning and retry_note:
+            return to_line(f"{meaning.rstrip('.')}. {retry_note}")
+        return to_line(meaning or retry_note)
 
 
 def _to_error_code(value: Any) -> str | None:

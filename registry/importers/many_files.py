@@ -124,11 +124,10 @@ def read_main_file(main: MainFile, format: str | None, options: ImportOptions) -
     if imported.reference is None:
         return imported
     contracts = imported.document.get("contracts", [])
-    name = (
-        contracts[0]["name"]
-        if contracts
-        else to_system_name(imported.title) or to_slug(get_stem(main.path)) or imported.format
-    )
+    if contracts:
+        name = contracts[0]["name"]
+    else:
+        name = to_system_name(imported.title) or to_slug(get_stem(main.path)) or imported.format
     files = {path: folder.files[path] for path in (main.path, *others)}
     left_out = tuple(note for note in imported.left_out if note.kind == "left")
     description = Description(

@@ -62,8 +62,9 @@ def parse_token(text: str) -> str | None:
 
 def parse_identifier(text: str) -> str | None:
     """Return the name of a thing unchanged, or None if it comes with a negation, a condition or an alternative."""
-    is_qualified = " " in text and _QUALIFIER.search(f" {text} ")
-    return None if is_qualified else text or None
+    if " " in text and _QUALIFIER.search(f" {text} "):
+        return None
+    return text or None
 
 
 def parse_name(text: str | None) -> str | None:

@@ -30,10 +30,7 @@ def _parse_value(field: str, info: FieldInfo, text: str) -> Any:
         parsed = quantity.read_list(text) if get_origin(info.annotation) is tuple else quantity.read(text)
         return text if parsed is None else parsed
     choices = next((member for member in get_args(info.annotation) if get_origin(member) is Literal), None)
-    return (
-        find_exact_choice(choices, text) or text
-        if choices
-        else parse_flag(text)
-        if parse_flag(text) is not None
-        else text
-    )
+    if choices:
+        return find_exact_choice(choices, text) or text
+    flag = parse_flag(text)
+    return text if flag is None else flag

@@ -65,11 +65,10 @@ def paginate_search(
     last_scanned = remaining_rows.values_list(position.field, flat=True)[
         MAX_SCANNED_ROWS : MAX_SCANNED_ROWS + 1
     ].first()
-    scanned_rows = (
-        remaining_rows
-        if last_scanned is None
-        else remaining_rows.filter(**{f"{position.field}__{'gt' if position.descending else 'lt'}e": last_scanned})
-    )
+    scanned_rows = remaining_rows
+    if last_scanned is not None:
+        lookup = "gte" if position.descending else "lte"
+        scanned_rows = remaining_rows.filter(**{f"{position.field}__{lookup}": last_scanned})
     # An index can't be used for a CASE expression, so that PostgreSQL checks the rows one by one.
     row_matches = Case(When(scan_condition, then=Value(True)), default=Value(False), output_field=models.BooleanField())
     rows = list(scanned_rows.filter(Exact(row_matches, Value(True)))[: size + 1])
@@ -155,10 +154,12 @@ def _build_page(
         rows.reverse()
     if not rows:
         return Page([])
+    has_previous = has_more if backward else not is_first
+    has_next = backward or has_more
     return Page(
         rows,
-        previous=make_cursor(rows[0], backward=True) if (has_more if backward else not is_first) else "",
-        next=make_cursor(rows[-1], backward=False) if (backward or has_more) else "",
+        previous=make_cursor(rows[0], backward=True) if has_previous else "",
+        next=make_cursor(rows[-1], backward=False) if has_next else "",
     )
 
 

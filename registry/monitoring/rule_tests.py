@@ -86,7 +86,8 @@ def _pick_example_values(alert: Alert) -> tuple[Decimal, Decimal]:
     """Return a value that raises the alert and one that doesn't."""
     limit, signal = alert.threshold, alert.signal
     if signal is SIGNALS["circuit_open"]:
-        is_open = limit < 1 if alert.condition == "above" else limit == 1 and alert.condition == "equals"
+        is_above, is_equal = alert.condition == "above", alert.condition == "equals"
+        is_open = (is_above and limit < 1) or (is_equal and limit == 1)
         return (Decimal(1), Decimal(0)) if is_open else (Decimal(0), Decimal(1))
     if alert.condition == "equals":
         return limit, limit + 1
@@ -98,7 +99,9 @@ def _pick_example_values(alert: Alert) -> tuple[Decimal, Decimal]:
         above, below = ((limit + maximum) / 2 if maximum else 2 * limit + 1), limit / 2
     else:
         above, below = limit + 1, limit - (alert.condition == "below")
-    return (above, below) if alert.condition == "above" else (below, above if signal.is_measured else limit)
+    if alert.condition == "above":
+        return above, below
+    return below, (above if signal.is_measured else limit)
 
 
 def _build_series_labels(alert: Alert) -> dict[str, str]:

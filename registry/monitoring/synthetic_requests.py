@@ -146,7 +146,7 @@ def _build_rest_request(request: SyntheticRequest, contract: Contract, path: str
     responses = [response for response in operation.responses if response.status] if operation else []
     return replace(
         request,
-        method=(operation and operation.method) or "GET",
+        method=operation.method if operation and operation.method else "GET",
         url=_join_url(request.url, path),
         statuses=tuple(response.status for response in responses if response.status),
         body_schema=next((response.body_schema for response in responses if response.body_schema), ""),

@@ -118,4 +118,6 @@ def format_iso(total_seconds: int) -> str | None:
     minutes, rest = divmod(rest, 60)
     date = f"{days}D" if days else ""
     time = "".join(f"{count}{unit}" for count, unit in ((hours, "H"), (minutes, "M"), (rest, "S")) if count)
-    return f"P{date}{'T' + time if time else ''}" if date or time else "PT0S"
+    if time:
+        return f"P{date}T{time}"
+    return f"P{date}" if date else "PT0S"

@@ -177,7 +177,9 @@ def format_owners(facts: Iterable[Fact]) -> str:
     """The integrations some facts are of: `orders-to-stock, vans-to-app and 4 others`."""
     slugs = list(dict.fromkeys(fact.owner.slug for fact in facts))
     rest = len(slugs) - MAX_NAMED
-    return join_with_and([*slugs[:MAX_NAMED], f"{rest} {'other' if rest == 1 else 'others'}"] if rest > 0 else slugs)
+    if rest <= 0:
+        return join_with_and(slugs)
+    return join_with_and([*slugs[:MAX_NAMED], f"{rest} {'other' if rest == 1 else 'others'}"])
 
 
 # --- chains of calls --------------------------------------------------------------------------------------------------
@@ -198,11 +200,13 @@ def check_chain_retries(landscape: Landscape, facts: Facts) -> Iterator[Remark]:
     for call in facts.calls:
         if not call.is_call:
             continue
-        candidates = [
-            (network.environment, worst)
-            for network in landscape.networks
-            if network.attempts(call) > 1 and (worst := network.worst(call, above=MAX_CALLS)) and len(worst.calls) > 1
-        ]
+        candidates = []
+        for network in landscape.networks:
+            if network.attempts(call) <= 1:
+                continue
+            worst = network.worst(call, above=MAX_CALLS)
+            if worst and len(worst.calls) > 1:
+                candidates.append((network.environment, worst))
         if candidates:
             environment, worst = max(candidates, key=lambda candidate: candidate[1].product)
             yield _build_retries_remark(call, environment, worst, is_lower_bound=not landscape.is_whole)
@@ -236,9 +240,9 @@ def check_chain_budget(landscape: Landscape, facts: Facts) -> Iterator[Remark]:
     Raise the total timeout, agree on shorter calls further down, or respond first and send the result as an event.
     """
     for call in facts.calls:
-        overruns = [
-            overrun for network in landscape.networks if call.is_call and (overrun := _find_overrun(network, call))
-        ]
+        if not call.is_call:
+            continue
+        overruns = [overrun for network in landscape.networks if (overrun := _find_overrun(network, call))]
         if overruns:
             environment, timeout_ms, duration_ms, chain = max(
                 overruns, key=lambda candidate: candidate[2] - candidate[1]
@@ -274,8 +278,10 @@ def check_chain_impatient(landscape: Landscape, facts: Facts) -> Iterator[Remark
     Shorten this call, or agree on a longer timeout with the integration named.
     """
     for call in facts.calls:
+        if not call.is_call:
+            continue
         candidates = []
-        for network in landscape.networks if call.is_call else ():
+        for network in landscape.networks:
             duration_ms = network.numbers[call].ends_ms
             if duration_ms is not None and (callers := network.list_impatient_callers(call, below_ms=duration_ms)):
                 candidates.append((network.environment, duration_ms, callers))
@@ -383,11 +389,12 @@ def _find_widest_gap(landscape: Landscape, facts: Facts, *, ahead: bool) -> Chai
     max_gap = _measure_gap(criticality, CRITICALITIES[-1]) if ahead else _measure_gap(CRITICALITIES[0], criticality)
     best, widest_gap = None, 1
     for call in facts.calls:
-        for chain in (
-            landscape.networks[0].iter_chains(call, ahead=ahead) if call.is_call and widest_gap < max_gap else ()
-        ):
+        if not call.is_call or widest_gap >= max_gap:
+            continue
+        for chain in landscape.networks[0].iter_chains(call, ahead=ahead):
             end = chain[-1 if ahead else 0].owner.criticality
-            if (gap := _measure_gap(criticality, end) if ahead else _measure_gap(end, criticality)) > widest_gap:
+            gap = _measure_gap(criticality, end) if ahead else _measure_gap(end, criticality)
+            if gap > widest_gap:
                 best, widest_gap = chain, gap
             if widest_gap == max_gap:
                 break
@@ -420,11 +427,10 @@ def check_provider_oversubscribed(landscape: Landscape, facts: Facts) -> Iterato
     is shared: no” in the contract. Until a record states that the limit is shared, this is only a suggestion.
     """
     for call in facts.calls:
-        exceeded = [
-            limit
-            for network in landscape.networks
-            if call.is_call and (limit := network.get_limit(call.provider)).is_exceeded and call in limit.sharing
-        ]
+        if not call.is_call:
+            continue
+        limits = [network.get_limit(call.provider) for network in landscape.networks]
+        exceeded = [limit for limit in limits if limit.is_exceeded and call in limit.sharing]
         if exceeded:
             yield _build_limit_remark(
                 call, max(exceeded, key=lambda candidate: candidate.total - candidate.accepted), landscape.is_whole

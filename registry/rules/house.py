@@ -65,9 +65,9 @@ class Condition(BaseModel):
     @model_validator(mode="before")
     @classmethod
     def _expand(cls, data: Any) -> Any:
-        return (
-            data if isinstance(data, dict) else {"present": True, "one_of": data if isinstance(data, list) else [data]}
-        )
+        if isinstance(data, dict):
+            return data
+        return {"present": True, "one_of": data if isinstance(data, list) else [data]}
 
     def find_problem(self, value: Any) -> str:
         """Say what is wrong with a value, or return "". A missing value only breaks `present`."""

@@ -77,7 +77,9 @@ def _list_environments(old: Call | None, new: Call | None) -> list[str]:
 
 
 def _judge(old: int, new: int) -> str:
-    return "worse" if new > old else "better" if new < old else "neutral"
+    if new == old:
+        return "neutral"
+    return "worse" if new > old else "better"
 
 
 def _assess_chains(
@@ -169,7 +171,10 @@ def _describe_topic_change(old: Topic | None, new: Topic | None) -> str:
         return "it is no longer here"
     fields = ("broker", "kind", "partitions", "key", "retention_seconds")
     changed = [field.removesuffix("_seconds") for field in fields if getattr(old, field) != getattr(new, field)]
-    return f"its {join_with_and(changed)} {'changes' if len(changed) == 1 else 'change'} here" if changed else ""
+    if not changed:
+        return ""
+    verb = "changes" if len(changed) == 1 else "change"
+    return f"its {join_with_and(changed)} {verb} here"
 
 
 def _assess_events(before: Iterable[Event], after: Iterable[Event], elsewhere: Iterable[Event]) -> Iterator[Impact]:
@@ -179,13 +184,12 @@ def _assess_events(before: Iterable[Event], after: Iterable[Event], elsewhere: I
         other_events = [event for event in elsewhere if event.type == kind]
         if not other_events or (old_event and new_event and old_event.schema_hash == new_event.schema_hash):
             continue
-        change = (
-            "its schema changes here"
-            if old_event and new_event
-            else "it is new here"
-            if new_event
-            else "it is no longer here"
-        )
+        if old_event and new_event:
+            change = "its schema changes here"
+        elif new_event:
+            change = "it is new here"
+        else:
+            change = "it is no longer here"
         yield Impact(
             f"The event {kind} is also used by {format_owners(other_events)}: {change}.",
             "neutral",

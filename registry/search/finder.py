@@ -301,14 +301,20 @@ def _build_hit(
     plain_title = words.normalize(title)
     title_match = fragments.match(plain_title, terms)
     label, anchor, fragment = _find_best_line(json.loads(lines), default_anchor, terms, title_match)
-    of_catalog = slug is None
+    where: tuple[str, ...] = ()
+    if slug is None:  # an entry of the catalog, which belongs to no integration
+        slug, pointer = pointer.partition("/")[2], ""
+    elif kind != "integration":
+        where = (name or "", *_iter_parent_labels(pointer))
+    if kind != "integration":
+        state = ""
     return Hit(
         kind,
         fragments.highlight(plain_title, title_match.spans),
-        slug=pointer.partition("/")[2] if of_catalog else slug or "",
-        where=() if of_catalog or kind == "integration" else (name or "", *_iter_parent_labels(pointer)),
-        state=(state or "") if kind == "integration" else "",
-        pointer="" if of_catalog else pointer,
+        slug=slug,
+        where=where,
+        state=state or "",
+        pointer=pointer,
         anchor=anchor,
         label=label,
         fragment=fragment,

@@ -246,9 +246,10 @@ def _deep_copy(value: Any) -> Any:
 
 
 def _measure_depth(value: Any) -> int:
-    """Return the depth of a value."""
-    children = value.values() if isinstance(value, dict) else value if isinstance(value, list) else None
-    return 0 if children is None else 1 + max(map(_measure_depth, children), default=0)
+    if not isinstance(value, dict | list):
+        return 0
+    children = value.values() if isinstance(value, dict) else value
+    return 1 + max(map(_measure_depth, children), default=0)
 
 
 def _merge(values: dict[str, Any], event: Any) -> None:

@@ -284,8 +284,11 @@ class SettingsProtocol(HttpToolsProtocol):
             client_etag == prepared.etag or is_unchanged(client_etag.decode("latin-1"), prepared.etag.decode())
         )
         self.state.counts["not_modified" if is_current else "sent"] += 1
-        preamble = self.state.not_modified if is_current else self.state.ok
-        rest = prepared.unchanged if is_current else prepared.head if request.is_head else prepared.whole
+        if is_current:
+            preamble, rest = self.state.not_modified, prepared.unchanged
+        else:
+            preamble = self.state.ok
+            rest = prepared.head if request.is_head else prepared.whole
         self._write(preamble, rest, keep_alive=request.keep_alive)
 
     def _refuse(self, request: SettingsRequest, name: str, detail: str, *, fix: str = "") -> bool:

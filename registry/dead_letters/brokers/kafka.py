@@ -318,14 +318,11 @@ def _classify_error(error: Any, *, otherwise: SendStatus) -> SendOutcome:
     """Return what an error says about the message it was reported for."""
     if not isinstance(error, KafkaError):
         return SendOutcome(otherwise, str(error))
-    status = (
-        SendStatus.UNFIT
-        if error.code() in UNSENDABLE_ERRORS
-        else SendStatus.REFUSED
-        if error.code() in REFUSALS
-        else otherwise
-    )
-    return SendOutcome(status, error.str())
+    if error.code() in UNSENDABLE_ERRORS:
+        return SendOutcome(SendStatus.UNFIT, error.str())
+    if error.code() in REFUSALS:
+        return SendOutcome(SendStatus.REFUSED, error.str())
+    return SendOutcome(otherwise, error.str())
 
 
 def _unwrap_fatal_error(error: BaseException) -> Any:

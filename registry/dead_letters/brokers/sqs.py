@@ -294,4 +294,5 @@ def _build_attribute(value: Value, data_type: str) -> dict[str, Any] | None:
     default_type = "Binary" if is_bytes else "String"
     kind = data_type if data_type and data_type.startswith("Binary") == is_bytes else default_type
     content = value if is_bytes else to_text(value)
-    return {"DataType": kind, "BinaryValue" if is_bytes else "StringValue": content} if content else None
+    value_field = "BinaryValue" if is_bytes else "StringValue"
+    return {"DataType": kind, value_field: content} if content else None

@@ -57,7 +57,8 @@ def start(letter: DeadLetter, *, base: int | None = None, by: Person) -> EditSta
     """
     permissions.require_letter_editor(by)
     newest = _get_newest(letter)
-    key = base if base is not None else newest.pk if newest else ORIGINAL
+    newest_key = newest.pk if newest else ORIGINAL
+    key = newest_key if base is None else base
     base_payload = _load_base(letter, key)
     content = masking.mask_payload(base_payload.opened, Mask(letter.source.masked).bind(base_payload.original))
     fields = zip(base_payload.opened.headers, content.headers, strict=True)

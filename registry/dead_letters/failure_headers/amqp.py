@@ -132,7 +132,7 @@ def _parse_spring(fields: HeaderFields) -> Failure:
     return Failure(
         error_class=name,
         message=fields.text("x-exception-message") or message,
-        origin=f"{exchange}:{key}" if exchange and key else exchange or key,
+        origin=":".join(part for part in (exchange, key) if part),
         stack=stack,
     )
 

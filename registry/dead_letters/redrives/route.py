@@ -195,9 +195,8 @@ class Route:
         """Return annotations for messages: `failed_status` and `failed_code`, extracted from the text of the error."""
         text = Concat("reason", Value(" "), "error_class", Value(" "), "message", output_field=CharField())
         status = Coalesce(_extract(text, _STATUS), _extract(text, _STATUS_BEFORE_PHRASE))
-        codes = sorted(
-            {spelling for contract in self.contracts for row in contract.errors for spelling in _list_spellings(row)}
-        )
+        error_rows = [row for contract in self.contracts for row in contract.errors]
+        codes = sorted({spelling for row in error_rows for spelling in _list_spellings(row)})
         code_pattern = "|".join(map(re.escape, codes))
         return {
             "failed_status": status,

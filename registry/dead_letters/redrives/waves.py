@@ -81,7 +81,8 @@ def describe_failures(count: int, *, returned_count: int, refused_count: int) ->
     if count == 1:
         return f"The last message {'failed again' if returned_count else 'was refused'}."
     parts = [f"{returned_count} failed again"] if returned_count else []
-    parts += [f"{refused_count} {'was' if refused_count == 1 else 'were'} refused"] if refused_count else []
+    if refused_count:
+        parts.append(f"{refused_count} {'was' if refused_count == 1 else 'were'} refused")
     return f"Of the last {count} messages {' and '.join(parts)}."
 
 

@@ -148,6 +148,11 @@ class _Scanner:
 
 def parse_integer(text: str) -> int:
     """Return the value of a decimal, hexadecimal or octal number."""
-    base = 16 if text[1:2] in ("x", "X") else 8 if re.fullmatch("0[0-7]+", text) else 10
+    if text[1:2] in ("x", "X"):
+        base = 16
+    elif re.fullmatch("0[0-7]+", text):
+        base = 8
+    else:
+        base = 10
     # Python refuses to parse very long numbers. Any number this large is invalid here anyway.
     return int(text, base) if len(text) <= 400 else 10**400

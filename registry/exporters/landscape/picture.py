@@ -62,7 +62,12 @@ def render_landscape_svg(
             )
         )
     for index, place in enumerate(graph.places.values()):
-        role = "is-focus" if place.key == focus else "" if place.key in highlighted else "is-dim"
+        if place.key == focus:
+            role = "is-focus"
+        elif place.key in highlighted:
+            role = ""
+        else:
+            role = "is-dim"
         body.append(_render_box(place, layout.nodes[f"n{index}"], address(place), role))
     size = f'viewBox="{format_coord(-MARGIN)} {format_coord(-MARGIN)} {format_coord(width)} {format_coord(height)}"'
     start = (

@@ -157,11 +157,12 @@ def _write_retry(retry: Retry) -> Iterator[str]:
     jitter = {"none": " without jitter", None: ""}.get(retry.jitter, f" with {retry.jitter} jitter")
     strategy = STRATEGIES.get(retry.strategy or "", UNSTATED) + jitter
     explicit = retry.strategy == "explicit"
+    delays_ms = retry.delays_ms if explicit else retry.waits_ms()
     yield write_heading(4, "Retry Policy")
     yield write_bullets(
         ("Max retries", RawMarkdown(count)),
         ("Strategy", RawMarkdown(strategy)),
-        ("Delays", _format_waits(retry.delays_ms if explicit else retry.waits_ms() or ())),
+        ("Delays", _format_waits(delays_ms or ())),
         ("Listed delays", None if explicit else _format_waits(retry.delays_ms)),
         ("Base delay", format_quantity(retry.base_delay_ms, "ms")),
         ("Multiplier", retry.multiplier),
@@ -221,13 +222,12 @@ def _list_overrides(part: str, overrides: Part) -> Iterator[tuple[str, str]]:
         if (value := getattr(overrides, name)) in (None, ()):
             continue
         is_choice = any(get_origin(member) is Literal for member in get_args(info.annotation))
-        formatted = (
-            join_list(value)
-            if isinstance(value, tuple)
-            else labels.format_choice(value)
-            if is_choice
-            else _format_scalar(value)
-        )
+        if isinstance(value, tuple):
+            formatted = join_list(value)
+        elif is_choice:
+            formatted = labels.format_choice(value)
+        else:
+            formatted = _format_scalar(value)
         unit = get_unit(name, info)
         yield f"{labels.format_field(part)}: {labels.format_field(name)}", RawMarkdown(f"{formatted} {unit}".strip())
 

@@ -55,11 +55,10 @@ class Names:
         self._by_name = {normalize_name(name): slug for slug, name in names_by_slug.items()}
 
     def find(self, name: str) -> str | None:
-        return (
-            name
-            if name in self._slugs
-            else self._by_slug.get(normalize_name(name)) or self._by_name.get(normalize_name(name))
-        )
+        if name in self._slugs:
+            return name
+        normalized = normalize_name(name)
+        return self._by_slug.get(normalized) or self._by_name.get(normalized)
 
     def add(self, name: str, place: Place, identifier: str = "") -> str:
         slug = self.find(identifier or name) or require_slug(identifier or name, place)

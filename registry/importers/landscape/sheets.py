@@ -158,7 +158,12 @@ def _add_system(row: Row, place: Place, landscape: Landscape) -> None:
 
 def _add_integration(row: Row, place: Place, landscape: Landscape) -> None:
     protocol, kind, criticality = _read_choices(row, place, landscape)
-    sides = PAIRS[0] if "consumer" in row else PAIRS[1][:: -1 if kind in ("asynchronous", "file_based") else 1]
+    if "consumer" in row:
+        sides = PAIRS[0]
+    elif kind in ("asynchronous", "file_based"):
+        sides = PAIRS[1][::-1]
+    else:
+        sides = PAIRS[1]
     if missing := [side for side in sides if not row[side].strip(",; \n")]:
         landscape.note(place, f"This row has no {missing[0]}, and is not imported.")
         return

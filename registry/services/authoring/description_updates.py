@@ -144,15 +144,19 @@ def _find_contract_name(
     ]
     imported_contract = description.document.get("contracts", [{}])[0]
     calls = set(map(updates.get_call_key, imported_contract.get("operations", []))) - {""}
-    alike = [
-        name
-        for name, contract in contracts.items()
-        if imported_contract
-        and name not in stored_by_name
-        and contract.get("protocol") == imported_contract.get("protocol")
-        and (not contract.get("operations") or not calls.isdisjoint(map(updates.get_call_key, contract["operations"])))
-    ]
-    return str(next((names[0] for names in (same_title, alike) if len(names) == 1), description.name))
+    alike = []
+    for name, contract in contracts.items():
+        if not imported_contract or name in stored_by_name:
+            continue
+        if contract.get("protocol") != imported_contract.get("protocol"):
+            continue
+        operations = contract.get("operations")
+        if not operations or not calls.isdisjoint(map(updates.get_call_key, operations)):
+            alike.append(name)
+    for names in (same_title, alike):
+        if len(names) == 1:
+            return str(names[0])
+    return description.name
 
 
 def _choose_sides(revision: Revision, imported: ImportResult, last_sides: Sides) -> Sides:

@@ -38,7 +38,8 @@ def build_cover(revision: Revision, earlier_review: Review | None = None) -> Cov
         integration.revisions.filter(number__lte=revision.number).select_related("created_by").order_by("number")
     )
     review = earlier_review or Review.objects.filter(revision=revision).order_by("-round").first()
-    day = earlier_review.submitted_at if earlier_review else revision.approved_at or revision.updated_at
+    revision_day = revision.approved_at or revision.updated_at
+    day = earlier_review.submitted_at if earlier_review else revision_day
     sign_offs = [sign_off for sign_off in review.sign_offs.all() if sign_off.voided_at is None] if review else []
     return Cover(
         name=integration.name,

@@ -282,7 +282,9 @@ def _summarize_changes(before: DesignRecord, after: DesignRecord) -> list[dict[s
 
 
 def _shorten(value: Any) -> str:
-    text = "" if value is None else value if isinstance(value, str) else documents.to_canonical_bytes(value).decode()
+    if value is None:
+        return ""
+    text = value if isinstance(value, str) else documents.to_canonical_bytes(value).decode()
     return text if len(text) <= MAX_LOGGED_VALUE_LENGTH else f"{text[: MAX_LOGGED_VALUE_LENGTH - 1]}…"
 
 
