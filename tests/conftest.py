@@ -67,7 +67,7 @@ def design_document() -> dict[str, Any]:
 
 
 @pytest.fixture
-def made(request: pytest.FixtureRequest, db: None, design_document: dict[str, Any]) -> states.Fixtures:
+def restored_fixtures(request: pytest.FixtureRequest, db: None, design_document: dict[str, Any]) -> states.Fixtures:
     """The shared states that this test requests, restored from stored rows. Steps whose fixtures the test overrides are
     created by their fixtures.
     """
@@ -93,33 +93,33 @@ def just_now() -> None:
 
 
 @pytest.fixture
-def ann(made: states.Fixtures) -> Person:
+def ann(restored_fixtures: states.Fixtures) -> Person:
     """An architect for all teams."""
-    return made.get("ann") or states.create_person("ann")
+    return restored_fixtures.get("ann") or states.create_person("ann")
 
 
 @pytest.fixture
-def cora(made: states.Fixtures) -> Person:
+def cora(restored_fixtures: states.Fixtures) -> Person:
     """The lead of the consumer team."""
-    return made.get("cora") or states.create_person("cora")
+    return restored_fixtures.get("cora") or states.create_person("cora")
 
 
 @pytest.fixture
-def paul(made: states.Fixtures) -> Person:
+def paul(restored_fixtures: states.Fixtures) -> Person:
     """The lead of the provider team."""
-    return made.get("paul") or states.create_person("paul")
+    return restored_fixtures.get("paul") or states.create_person("paul")
 
 
 @pytest.fixture
-def ivy(made: states.Fixtures) -> Person:
+def ivy(restored_fixtures: states.Fixtures) -> Person:
     """A member of the platform team."""
-    return made.get("ivy") or states.create_person("ivy")
+    return restored_fixtures.get("ivy") or states.create_person("ivy")
 
 
 @pytest.fixture
-def zoe(made: states.Fixtures) -> Person:
+def zoe(restored_fixtures: states.Fixtures) -> Person:
     """An approver."""
-    return made.get("zoe") or states.create_person("zoe")
+    return restored_fixtures.get("zoe") or states.create_person("zoe")
 
 
 @states.shared_fixture
@@ -135,7 +135,7 @@ def oncall() -> Person:
 
 
 @pytest.fixture
-def mallory(made: states.Fixtures) -> Person:
+def mallory(restored_fixtures: states.Fixtures) -> Person:
     """A user without any rights except to sign in."""
     return landscape.create_person("mallory", "Mallory Moss")
 
@@ -155,23 +155,25 @@ def ann_in_team(catalog: landscape.Catalog, ann: Person) -> None:
 
 
 @pytest.fixture
-def ada(made: states.Fixtures) -> Person:
+def ada(restored_fixtures: states.Fixtures) -> Person:
     """An administrator."""
-    return made.get("ada") or states.create_person("ada")
+    return restored_fixtures.get("ada") or states.create_person("ada")
 
 
 @pytest.fixture
-def catalog(made: states.Fixtures, ada: Person, cora: Person, paul: Person, ivy: Person) -> landscape.Catalog:
+def catalog(
+    restored_fixtures: states.Fixtures, ada: Person, cora: Person, paul: Person, ivy: Person
+) -> landscape.Catalog:
     """Teams with their leads, two systems and three environments."""
-    return made.get("catalog") or landscape.create_catalog(by=ada, cora=cora, paul=paul, ivy=ivy)
+    return restored_fixtures.get("catalog") or landscape.create_catalog(by=ada, cora=cora, paul=paul, ivy=ivy)
 
 
 @pytest.fixture
 def integration(
-    made: states.Fixtures, catalog: landscape.Catalog, ann: Person, design_document: dict[str, Any]
+    restored_fixtures: states.Fixtures, catalog: landscape.Catalog, ann: Person, design_document: dict[str, Any]
 ) -> Integration:
     """The integration "Orders to payments" with a complete draft 0.1 by ann."""
-    return made.get("integration") or states.create_integration(design_document, by=ann)
+    return restored_fixtures.get("integration") or states.create_integration(design_document, by=ann)
 
 
 @pytest.fixture
@@ -181,9 +183,9 @@ def draft(integration: Integration) -> Revision:
 
 
 @pytest.fixture
-def review(made: states.Fixtures, draft: Revision, ann: Person) -> Review:
+def review(restored_fixtures: states.Fixtures, draft: Revision, ann: Person) -> Review:
     """The open review of the draft."""
-    return made.get("review") or states.submit(draft, by=ann)
+    return restored_fixtures.get("review") or states.submit(draft, by=ann)
 
 
 @pytest.fixture
@@ -195,13 +197,13 @@ def sign(ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person) -> l
 
 
 @pytest.fixture
-def approved(made: states.Fixtures, review: Review, sign: landscape.Signs) -> Integration:
+def approved(restored_fixtures: states.Fixtures, review: Review, sign: landscape.Signs) -> Integration:
     """The active integration "Orders to payments", with 1.0 in force and released in every environment."""
-    return made.get("approved") or states.approve(review, sign)
+    return restored_fixtures.get("approved") or states.approve(review, sign)
 
 
 @pytest.fixture
-def as_owner(made: states.Fixtures) -> None:
+def as_owner(restored_fixtures: states.Fixtures) -> None:
     """Connects to the database as the owner of its tables, who is only restricted by triggers and constraints."""
     database.become_owner()
 

@@ -85,13 +85,13 @@ def shared_fixture(extension: Extension) -> Any:
     """
     name = extension.__name__
 
-    def fixture(made: Fixtures, **needed: Any) -> Any:
-        return made[name] if name in made else extension(**needed)
+    def fixture(restored_fixtures: Fixtures, **needed: Any) -> Any:
+        return restored_fixtures[name] if name in restored_fixtures else extension(**needed)
 
     vars(fixture)["__signature__"] = inspect.Signature(
         [
             inspect.Parameter(parameter, inspect.Parameter.KEYWORD_ONLY)
-            for parameter in ("made", *list_parameters(extension))
+            for parameter in ("restored_fixtures", *list_parameters(extension))
         ]
     )
     EXTENSIONS[fixture] = extension

@@ -171,7 +171,7 @@ def violations() -> Callable[..., list[str]]:
 
 
 @pytest.fixture
-def flaws(violations: Callable[[Page], list[str]]) -> Callable[[Page], list[str]]:
+def list_page_problems(violations: Callable[[Page], list[str]]) -> Callable[[Page], list[str]]:
     """Return axe's violations on a page, and visible layout errors."""
 
     def find_problems(page: Page) -> list[str]:
@@ -186,10 +186,12 @@ def flaws(violations: Callable[[Page], list[str]]) -> Callable[[Page], list[str]
 
 
 @pytest.fixture
-def flaws_of(
-    picture: Callable[[Page, str], None], flaws: Callable[[Page], list[str]], violations: Callable[..., list[str]]
+def list_layout_problems(
+    picture: Callable[[Page, str], None],
+    list_page_problems: Callable[[Page], list[str]],
+    violations: Callable[..., list[str]],
 ) -> Callable[..., dict[str, list[str]]]:
-    """`flaws_of(page, "/teams/", "teams")` returns the errors on that page by layout: wide and narrow, light and dark.
+    """Return a function that lists the errors of a page by layout: wide and narrow, light and dark.
 
     `prepare` is called on the page before it is checked.
     """
@@ -212,7 +214,7 @@ def flaws_of(
             if prepare:
                 prepare(page)
             picture(page, f"{name}-{width}-light")
-            problems_by_layout[f"{name}, {width}"] = flaws(page)
+            problems_by_layout[f"{name}, {width}"] = list_page_problems(page)
             page.emulate_media(color_scheme="dark")
             picture(page, f"{name}-{width}-dark")
             problems_by_layout[f"{name}, {width} and dark"] = violations(page, rules=[])

@@ -88,7 +88,7 @@ def redrive(hands):
 @pytest.mark.parametrize(
     ("job", "user"), [(write, "ann"), (review, "paul"), (sign, "paul"), (roll_back, "zoe"), (redrive, "ops")]
 )
-def test_job_is_completed_on_each_device(visit, flaws, picture, job, user, device):
+def test_job_is_completed_on_each_device(visit, list_page_problems, picture, job, user, device):
     page = visit(user, has_touch=device == "phone")
     page.goto("/")
     if device == "phone":
@@ -96,7 +96,7 @@ def test_job_is_completed_on_each_device(visit, flaws, picture, job, user, devic
 
     def check(current_page):
         picture(current_page, f"job-{job.__name__}-{device}-{len(hands.checked)}")
-        return flaws(current_page)
+        return list_page_problems(current_page)
 
     hands = Hands(page, device, check)
     hands.see(page.get_by_role("heading", name="Inbox"))

@@ -93,7 +93,7 @@ def test_every_page_of_dead_letters_and_redrives_is_accessible_and_fits(
     context: BrowserContext,
     source: DeadLetterSource,
     ada: Person,
-    flaws_of: Callable[..., dict[str, list[str]]],
+    list_layout_problems: Callable[..., dict[str, list[str]]],
 ) -> None:
     ada.groups.add(landscape.get_group("on-call"))
     keyed, unprocessable = (
@@ -151,7 +151,7 @@ def test_every_page_of_dead_letters_and_redrives_is_accessible_and_fits(
     for name, address in pages.items():
         # Messages can't be edited during a redrive.
         status = 409 if name == "letter-fixed-edit" else 200
-        problems |= flaws_of(page, live_server.url + address, name, status=status)
+        problems |= list_layout_problems(page, live_server.url + address, name, status=status)
     assert problems == {}
 
 

@@ -17,7 +17,7 @@ pytestmark = pytest.mark.browser
 
 
 @pytest.fixture
-def written(draft: Revision, integration: Integration, ann: Person) -> Integration:
+def with_definitions(draft: Revision, integration: Integration, ann: Person) -> Integration:
     """A draft with a gRPC contract and an event without an example."""
     operation = {"name": "a", "request_schema": SCHEMA, "request_example": '{"id": 3}'}
     contract = {"name": "api", "protocol": "grpc", "definition": {"proto": PROTO}, "operations": [operation]}
@@ -40,7 +40,7 @@ def leave(page: Page) -> None:
 
 @pytest.mark.django_db(transaction=True)
 def test_syntax_problem_appears_while_typing_and_link_selects_its_text(
-    live_server: Any, context: BrowserContext, written: Integration, ann: Person
+    live_server: Any, context: BrowserContext, with_definitions: Integration, ann: Person
 ) -> None:
     page = context.new_page()
     page.on("dialog", lambda dialog: dialog.accept())
@@ -61,7 +61,7 @@ def test_syntax_problem_appears_while_typing_and_link_selects_its_text(
 
 @pytest.mark.django_db(transaction=True)
 def test_only_fields_of_the_selected_protocol_are_shown(
-    live_server: Any, context: BrowserContext, written: Integration, ann: Person
+    live_server: Any, context: BrowserContext, with_definitions: Integration, ann: Person
 ) -> None:
     page = context.new_page()
     page.on("dialog", lambda dialog: dialog.accept())
@@ -84,7 +84,7 @@ def test_only_fields_of_the_selected_protocol_are_shown(
 def test_example_is_generated_and_validated_against_its_schema(
     live_server: Any,
     context: BrowserContext,
-    written: Integration,
+    with_definitions: Integration,
     ann: Person,
     violations: Callable[[Page], list[str]],
 ) -> None:
@@ -108,7 +108,7 @@ def test_example_is_generated_and_validated_against_its_schema(
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize("scheme", ["light", "dark"])
 def test_definition_tables_are_accessible(
-    live_server: Any, context: BrowserContext, written: Integration, ann: Person, scheme: Any,
+    live_server: Any, context: BrowserContext, with_definitions: Integration, ann: Person, scheme: Any,
     violations: Callable[[Page], list[str]], picture: Callable[[Page, str], None],
 ) -> None:  # fmt: skip
     page = context.new_page()

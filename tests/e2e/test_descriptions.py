@@ -7,7 +7,7 @@ from tests.registry.importers.samples import PAYMENTS, SHEET
 pytestmark = pytest.mark.browser
 
 
-def test_the_pages_of_a_folder_and_a_sheet_are_accessible(visit, flaws, tmp_path):
+def test_the_pages_of_a_folder_and_a_sheet_are_accessible(visit, list_page_problems, tmp_path):
     for path, text in (PAYMENTS | {"list.csv": SHEET}).items():
         (tmp_path / path).parent.mkdir(exist_ok=True)
         (tmp_path / path).write_bytes(text.encode())
@@ -19,9 +19,9 @@ def test_the_pages_of_a_folder_and_a_sheet_are_accessible(visit, flaws, tmp_path
     page.wait_for_url("**/payments/**")
     page.goto("/integrations/payments/descriptions/payments/?q=reserve")
     assert "api/paths/payments.yaml" in page.content()
-    assert flaws(page) == []
+    assert list_page_problems(page) == []
     page.goto("/landscape/import/")
     page.set_input_files("#file", tmp_path / "list.csv")
     page.get_by_role("button", name="Preview import").click()
     page.wait_for_url("**/import/*-*/")
-    assert flaws(page) == []
+    assert list_page_problems(page) == []

@@ -440,12 +440,12 @@ def unfold(page: Page) -> None:
 
 
 def test_every_section_is_accessible_and_fits(
-    visit: Callable[..., Page], flaws_of: Callable[..., dict[str, list[str]]]
+    visit: Callable[..., Page], list_layout_problems: Callable[..., dict[str, list[str]]]
 ) -> None:
     page = visit("ann", "overview")
     problems: dict[str, list[str]] = {}
     for section in (*SECTIONS, "yaml"):
-        problems |= flaws_of(page, f"{EDIT}/{section}/", f"edit-{section}", prepare=unfold)
+        problems |= list_layout_problems(page, f"{EDIT}/{section}/", f"edit-{section}", prepare=unfold)
     assert problems == {}
 
 

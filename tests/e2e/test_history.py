@@ -26,7 +26,7 @@ PAGES = {
 
 
 @pytest.fixture
-def written(approved: Integration, ann: Person) -> Integration:
+def with_history(approved: Integration, ann: Person) -> Integration:
     """An integration with 1.0 in force, a withdrawn review of 1.1, and a draft 1.2 with many changes."""
     draft = revisions.start_draft(approved, by=ann)
     document = landscape.build_document()
@@ -46,7 +46,7 @@ def written(approved: Integration, ann: Person) -> Integration:
 
 
 def test_keyboard_moves_between_changes(
-    live_server: Any, context: BrowserContext, written: Integration, ann: Person
+    live_server: Any, context: BrowserContext, with_history: Integration, ann: Person
 ) -> None:
     page = context.new_page()
     sign_in(page, live_server.url, ann)
@@ -67,7 +67,7 @@ def test_keyboard_moves_between_changes(
 
 
 def test_versions_are_compared_and_restored_without_javascript(
-    live_server: Any, browser: Browser, written: Integration, ann: Person
+    live_server: Any, browser: Browser, with_history: Integration, ann: Person
 ) -> None:
     with WatchedContext(browser, java_script_enabled=False) as context:
         page = context.new_page()
@@ -85,19 +85,19 @@ def test_versions_are_compared_and_restored_without_javascript(
         page.get_by_role("checkbox", name="Saga").uncheck()
         page.get_by_role("button", name="Restore into draft 1.2").click()
         expect(page.get_by_text("Restored from 1.0: contracts. This is draft 1.2.")).to_be_visible()
-    assert written.revisions.latest("number").document["contracts"] == landscape.build_document()["contracts"]
+    assert with_history.revisions.latest("number").document["contracts"] == landscape.build_document()["contracts"]
 
 
 def test_every_page_is_accessible_and_fits(
     live_server: Any,
     context: BrowserContext,
-    written: Integration,
+    with_history: Integration,
     ann: Person,
-    flaws_of: Callable[..., dict[str, list[str]]],
+    list_layout_problems: Callable[..., dict[str, list[str]]],
 ) -> None:
     page = context.new_page()
     problems: dict[str, list[str]] = {}
     sign_in(page, live_server.url, ann)
     for name, path in PAGES.items():
-        problems |= flaws_of(page, live_server.url + path, f"history-{name.replace(' ', '-')}")
+        problems |= list_layout_problems(page, live_server.url + path, f"history-{name.replace(' ', '-')}")
     assert problems == {}

@@ -297,7 +297,7 @@ def busy(demo: None) -> dict[str, object]:
 @pytest.mark.parametrize(("username", "pages"), [("ann", PAGES), ("ivy", ADMINISTRATORS_PAGES)])
 def test_every_page_is_accessible_and_fits(
     visit: Callable[..., Page],
-    flaws_of: Callable[..., dict[str, list[str]]],
+    list_layout_problems: Callable[..., dict[str, list[str]]],
     busy: dict[str, object],
     username: str,
     pages: dict[str, str],
@@ -305,5 +305,5 @@ def test_every_page_is_accessible_and_fits(
     page = visit(username)
     problems: dict[str, list[str]] = {}
     for name, address in pages.items():
-        problems |= flaws_of(page, address.format(**busy), name)
+        problems |= list_layout_problems(page, address.format(**busy), name)
     assert problems == {}

@@ -16,7 +16,7 @@ pytestmark = pytest.mark.browser
 
 
 @pytest.fixture
-def told(approved: Integration, ann: Person) -> Integration:
+def mapped_integration(approved: Integration, ann: Person) -> Integration:
     """The integration "Orders to payments" in force, and a draft of an event-based integration from orders to mails."""
     return integrations.create(name="Orders to mail", slug="orders-to-mail", document=EVENTS, by=ann)
 
@@ -25,7 +25,7 @@ def told(approved: Integration, ann: Person) -> Integration:
 def test_user_finds_the_dependents_of_a_system(
     live_server: Any,
     context: BrowserContext,
-    told: Integration,
+    mapped_integration: Integration,
     ann: Person,
     picture: Callable[[Page, str], None],
     violations: Callable[[Page], list[str]],
@@ -50,7 +50,7 @@ def test_user_finds_the_dependents_of_a_system(
 
 @pytest.mark.django_db(transaction=True)
 def test_the_map_is_zoomed_and_dragged_and_a_drag_follows_no_link(
-    live_server: Any, context: BrowserContext, told: Integration, ann: Person
+    live_server: Any, context: BrowserContext, mapped_integration: Integration, ann: Person
 ) -> None:
     page = context.new_page()
     sign_in(page, live_server.url, ann)
@@ -84,7 +84,7 @@ def test_the_map_is_zoomed_and_dragged_and_a_drag_follows_no_link(
 
 @pytest.mark.django_db(transaction=True)
 def test_focused_system_highlights_its_lines(
-    live_server: Any, context: BrowserContext, told: Integration, ann: Person
+    live_server: Any, context: BrowserContext, mapped_integration: Integration, ann: Person
 ) -> None:
     page = context.new_page()
     sign_in(page, live_server.url, ann)
@@ -99,7 +99,7 @@ def test_focused_system_highlights_its_lines(
 
 @pytest.mark.django_db(transaction=True)
 def test_line_with_several_integrations_opens_their_list(
-    live_server: Any, context: BrowserContext, told: Integration, ann: Person
+    live_server: Any, context: BrowserContext, mapped_integration: Integration, ann: Person
 ) -> None:
     integrations.create(name="Mails again", slug="mails-again", document=EVENTS, by=ann)
     page = context.new_page()
@@ -115,7 +115,7 @@ def test_line_with_several_integrations_opens_their_list(
 def test_map_works_without_javascript_on_a_narrow_screen(
     live_server: Any,
     browser: Browser,
-    told: Integration,
+    mapped_integration: Integration,
     ann: Person,
     scheme: str,
     picture: Callable[[Page, str], None],

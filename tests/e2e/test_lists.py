@@ -103,7 +103,7 @@ def test_catalogs_are_accessible_and_fit(
     context: BrowserContext,
     approved: Integration,
     ann: Person,
-    flaws_of: Callable[..., dict[str, list[str]]],
+    list_layout_problems: Callable[..., dict[str, list[str]]],
 ) -> None:
     documents = [
         build_record("payment-service", build_topic(partitions=partitions), events=[build_event()])
@@ -115,7 +115,7 @@ def test_catalogs_are_accessible_and_fit(
     problems: dict[str, list[str]] = {}
     sign_in(page, live_server.url, ann)
     for path in CATALOGS:
-        problems |= flaws_of(page, live_server.url + path, f"catalog-{path.strip('/').replace('/', '-')}")
+        problems |= list_layout_problems(page, live_server.url + path, f"catalog-{path.strip('/').replace('/', '-')}")
     assert problems == {}
 
 

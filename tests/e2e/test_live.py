@@ -38,7 +38,7 @@ ON_CALL = {"override-new": f"{LIVE}override/?environment=production"}
 
 
 def test_every_page_is_accessible_and_fits(
-    visit: Callable[..., Page], flaws_of: Callable[..., dict[str, list[str]]]
+    visit: Callable[..., Page], list_layout_problems: Callable[..., dict[str, list[str]]]
 ) -> None:
     zoe, ops = visit("zoe"), visit("ops")
     report_instances(files.load_live_config())
@@ -47,7 +47,7 @@ def test_every_page_is_accessible_and_fits(
     for page, name, address in [(zoe, *entry) for entry in PAGES.items()] + [
         (ops, *entry) for entry in ON_CALL.items()
     ]:
-        problems |= flaws_of(page, address.format(**keys), name)
+        problems |= list_layout_problems(page, address.format(**keys), name)
     assert problems == {}
 
 
@@ -113,11 +113,11 @@ def test_without_scripts_a_release_is_rolled_back(live_server: Any, browser: Bro
 
 
 def test_a_rollout_is_started_and_rolled_back(
-    visit: Callable[..., Page], flaws_of: Callable[..., dict[str, list[str]]]
+    visit: Callable[..., Page], list_layout_problems: Callable[..., dict[str, list[str]]]
 ) -> None:
     page, fleet = visit("zoe"), Fleet(Person.objects.get(username="zoe"))
     release = f"{LIVE}release/?environment=production"
-    problems = flaws_of(
+    problems = list_layout_problems(
         page,
         release,
         "rollout-new",
@@ -129,7 +129,7 @@ def test_a_rollout_is_started_and_rolled_back(
     rollout = urlsplit(page.url).path
     fleet.call()
     fleet.call(failures=3)
-    problems |= flaws_of(page, LIVE, "live-rollout") | flaws_of(page, rollout, "rollout")
+    problems |= list_layout_problems(page, LIVE, "live-rollout") | list_layout_problems(page, rollout, "rollout")
     page.get_by_role("button", name="Roll back").click()
     expect(page.get_by_role("heading", name="Rolled back")).to_be_visible()
     assert problems == {}

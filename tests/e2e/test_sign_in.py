@@ -41,7 +41,7 @@ def test_sso_user_signs_in_approves_and_signs_out_without_javascript(
         expect(page.locator("[name=login]")).to_be_visible()
 
 
-def test_passkey_signs_in_and_cannot_be_replayed(context, live_server, ann, flaws):
+def test_passkey_signs_in_and_cannot_be_replayed(context, live_server, ann, list_page_problems):
     page = context.new_page()
     device = context.new_cdp_session(page)
     device.send("WebAuthn.enable")
@@ -56,7 +56,7 @@ def test_passkey_signs_in_and_cannot_be_replayed(context, live_server, ann, flaw
     page.get_by_role("button", name="Add passkey").click()
     assert len(page.locator("#secret").inner_text().split()) == 10
     page.goto(f"{live_server.url}/account/security/")
-    assert flaws(page) == []
+    assert list_page_problems(page) == []
 
     context.clear_cookies()
     page.goto(f"{live_server.url}/sign-in/passkey/")
@@ -72,9 +72,9 @@ def test_passkey_signs_in_and_cannot_be_replayed(context, live_server, ann, flaw
     expect(page.get_by_role("alert")).to_contain_text("This passkey was not accepted")
 
 
-def test_the_pages_are_accessible(context, live_server, ada, cora, catalog, flaws):
+def test_the_pages_are_accessible(context, live_server, ada, cora, catalog, list_page_problems):
     page = context.new_page()
     give_session(context, "ada", live_server.url)
     for path in ("/people/", f"/people/{cora.pk}/", "/account/security/app/"):
         page.goto(live_server.url + path)
-        assert flaws(page) == [], path
+        assert list_page_problems(page) == [], path

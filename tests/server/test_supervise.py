@@ -127,7 +127,7 @@ def registry(tmp_path: Path) -> Iterator[Registry]:
 
 
 @pytest.fixture(scope="module")
-def kept(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Registry]:
+def shared_registry(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Registry]:
     """A supervisor whose state all tests share, because each start takes long."""
     prepared = Registry(tmp_path_factory.mktemp("up"))
     yield prepared
@@ -135,30 +135,30 @@ def kept(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Registry]:
 
 
 @pytest.fixture
-def running(kept: Registry) -> Registry:
+def running(shared_registry: Registry) -> Registry:
     """The shared supervisor. It is only started if it isn't running."""
-    if not kept.is_running:
-        if not kept.state.exists():
-            kept.create_tables()
-        kept.start()
-    return kept
+    if not shared_registry.is_running:
+        if not shared_registry.state.exists():
+            shared_registry.create_tables()
+        shared_registry.start()
+    return shared_registry
 
 
-def test_ctrl_c_stops_everything_and_the_next_start_finds_its_data(kept: Registry) -> None:
-    kept.forget()
-    output = kept.start()
-    assert f"http://127.0.0.1:{kept.port}/" in output
-    assert wait_until(kept.is_ready)
-    with closing(kept.connect_database()) as database:
+def test_ctrl_c_stops_everything_and_the_next_start_finds_its_data(shared_registry: Registry) -> None:
+    shared_registry.forget()
+    output = shared_registry.start()
+    assert f"http://127.0.0.1:{shared_registry.port}/" in output
+    assert wait_until(shared_registry.is_ready)
+    with closing(shared_registry.connect_database()) as database:
         database.execute("CREATE TABLE kept AS SELECT 42 AS answer")
 
-    os.kill(kept.pid, signal.SIGINT)
-    assert wait_until(lambda: not kept.list_processes()), kept.list_processes()
-    assert kept.process
-    assert kept.process.wait(5) == 0
+    os.kill(shared_registry.pid, signal.SIGINT)
+    assert wait_until(lambda: not shared_registry.list_processes()), shared_registry.list_processes()
+    assert shared_registry.process
+    assert shared_registry.process.wait(5) == 0
 
-    kept.start()
-    with closing(kept.connect_database()) as database:
+    shared_registry.start()
+    with closing(shared_registry.connect_database()) as database:
         assert database.execute("SELECT answer FROM kept").fetchone() == (42,)
 
 
@@ -223,18 +223,18 @@ def test_kill_9_of_the_supervisor_leaves_no_process(running: Registry) -> None:
 
 
 def test_kill_9_leaves_no_process_without_kernel_support(
-    kept: Registry, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+    shared_registry: Registry, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    kept.kill_remaining()
+    shared_registry.kill_remaining()
     for tool in ("unshare", "true"):
         (tmp_path / tool).symlink_to(Path("/usr/bin") / tool)
     monkeypatch.setenv("PATH", str(tmp_path))
-    if not kept.state.exists():
-        kept.create_tables()
-    kept.start()
+    if not shared_registry.state.exists():
+        shared_registry.create_tables()
+    shared_registry.start()
 
-    os.kill(kept.pid, signal.SIGKILL)
-    assert wait_until(lambda: not kept.list_processes()), kept.list_processes()
+    os.kill(shared_registry.pid, signal.SIGKILL)
+    assert wait_until(lambda: not shared_registry.list_processes()), shared_registry.list_processes()
 
 
 def wait_until(condition: Callable[[], bool], *, seconds: float = STOPS_WITHIN_S) -> bool:

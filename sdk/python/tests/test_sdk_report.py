@@ -12,7 +12,7 @@ FAILS = "Provider returns 500"
 
 
 @pytest.fixture
-def sent() -> list[httpx.Request]:
+def sent_requests() -> list[httpx.Request]:
     return []
 
 
@@ -24,7 +24,7 @@ def answer() -> list[httpx.Response]:
 
 @pytest.fixture
 def report(
-    sent: list[httpx.Request],
+    sent_requests: list[httpx.Request],
     answer: list[httpx.Response],
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
@@ -34,7 +34,7 @@ def report(
     monkeypatch.setenv("REGISTRY_URL", "http://registry.test")
 
     def respond(request: httpx.Request) -> httpx.Response:
-        sent.append(request)
+        sent_requests.append(request)
         return answer[0]
 
     transport = httpx.MockTransport(respond)
@@ -51,10 +51,10 @@ def report(
     return run_report
 
 
-def test_reporting_a_failed_scenario_exits_with_0(report: Report, sent: list[httpx.Request]) -> None:
+def test_reporting_a_failed_scenario_exits_with_0(report: Report, sent_requests: list[httpx.Request]) -> None:
     arguments = ("--detail", "It stayed closed", "--link", "https://ci.example.com/7", "--version", "1.2")
     assert report("--scenario", FAILS, "--failed", *arguments) == (0, f"{FAILS}: failed, version 1.2\n", "")
-    [request] = sent
+    [request] = sent_requests
     assert (request.method, request.url.path) == ("POST", "/api/v1/integrations/orders-to-payments/scenario-results")
     result = {
         "scenario": FAILS,
@@ -92,6 +92,6 @@ def test_text_that_cannot_be_sent_is_refused(report: Report) -> None:
 
 
 @pytest.mark.parametrize("wrong", [["--passed"], ["--scenario", FAILS], ["--scenario", FAILS, "--passed", "--failed"]])
-def test_a_wrong_command_ends_with_2(report: Report, sent: list[httpx.Request], wrong: list[str]) -> None:
+def test_a_wrong_command_ends_with_2(report: Report, sent_requests: list[httpx.Request], wrong: list[str]) -> None:
     assert report(*wrong)[0] == 2
-    assert sent == []
+    assert sent_requests == []

@@ -76,7 +76,7 @@ def test_followed_source_creates_a_draft_ready_to_submit(approved, ann, file_hos
 
 
 @pytest.mark.usefixtures("catalog")
-def test_an_administrator_and_an_architect_each_import_their_part_of_a_sheet(ada, ann, django_assert_num_queries):
+def test_administrator_and_architect_each_import_their_part_of_a_sheet(ada, ann, django_assert_num_queries):
     for person, counts in ((ada, (4, 0)), (ann, (2, 2)), (ann, (0, 2))):
         client = browse(person)
         preview = upload(client, "/landscape/import/", {"list.csv": SHEET}).url

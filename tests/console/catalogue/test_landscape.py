@@ -35,7 +35,7 @@ def by_ann(client: Client, ann: Person) -> Client:
 
 
 @pytest.fixture
-def told(integration: Integration, ann: Person) -> Integration:
+def mapped_integration(integration: Integration, ann: Person) -> Integration:
     """An event-based integration from orders to mails, in addition to "Orders to payments"."""
     return integrations.create(name="Orders to mail", slug="orders-to-mail", document=EVENTS, by=ann)
 
@@ -49,7 +49,7 @@ def list_places(page: Any) -> list[str]:
     return re.findall(r'data-place="([^"]+)"', page.content.decode())
 
 
-def test_map_links_systems_and_topics_to_their_pages(told: Integration, by_ann: Client) -> None:
+def test_map_links_systems_and_topics_to_their_pages(mapped_integration: Integration, by_ann: Client) -> None:
     page = by_ann.get(PAGE)
     html = page.content.decode()
     assert list_places(page) == ["mail-service", "order-service", "payment-service", "topic  orders.events"]
@@ -62,14 +62,14 @@ def test_map_links_systems_and_topics_to_their_pages(told: Integration, by_ann: 
     assert "proposed: REST/HTTPS" in html
 
 
-def test_list_view_matches_the_map(told: Integration, by_ann: Client) -> None:
+def test_list_view_matches_the_map(mapped_integration: Integration, by_ann: Client) -> None:
     page_text = text(by_ann.get(PAGE))
     assert "The map as a list: 3 lines" in page_text
     assert "Order Service Payment Service REST/HTTPS, proposed Orders to payments" in page_text
     assert "orders.events mail-service message, proposed Orders to mail" in page_text
 
 
-def test_system_focus_lists_direct_and_indirect_dependents(told: Integration, by_ann: Client) -> None:
+def test_system_focus_lists_direct_and_indirect_dependents(mapped_integration: Integration, by_ann: Client) -> None:
     page = by_ann.get(f"{PAGE}?system=payment-service")
     page_text = text(page)
     assert "What depends on Payment Service" in page_text
@@ -79,7 +79,7 @@ def test_system_focus_lists_direct_and_indirect_dependents(told: Integration, by
     assert 'class="map-place is-focus" data-place="payment-service"' in page.content.decode()
 
 
-def test_system_focus_lists_dependencies_separately(told: Integration, by_ann: Client) -> None:
+def test_system_focus_lists_dependencies_separately(mapped_integration: Integration, by_ann: Client) -> None:
     page_text = text(by_ann.get(f"{PAGE}?system=order-service"))
     assert "Directly 1 mail-service" in page_text
     assert "Dependencies of this system 1 Payment Service" in page_text
@@ -96,7 +96,9 @@ def test_system_focus_lists_dependencies_separately(told: Integration, by_ann: C
         ("system=payment-service&criticality=low", ["order-service", "payment-service"]),
     ],
 )
-def test_filters_limit_the_map(told: Integration, by_ann: Client, query: str, expected: list[str]) -> None:
+def test_filters_limit_the_map(
+    mapped_integration: Integration, by_ann: Client, query: str, expected: list[str]
+) -> None:
     assert list_places(by_ann.get(f"{PAGE}?{query}")) == expected
 
 
@@ -116,7 +118,9 @@ def test_empty_map_explains_the_reason(by_ann: Client, query: str, message: str)
     assert message in text(page)
 
 
-def test_oversized_map_is_grouped_by_team(told: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_oversized_map_is_grouped_by_team(
+    mapped_integration: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(maps, "MAX_AGREEMENTS", 1)
     page = by_ann.get(PAGE)
     assert "so it shows teams" in text(page)
@@ -125,14 +129,16 @@ def test_oversized_map_is_grouped_by_team(told: Integration, by_ann: Client, mon
 
 
 def test_large_team_map_groups_other_systems_by_team(
-    told: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch
+    mapped_integration: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(maps, "MAX_PLACES", 3)
     assert list_places(by_ann.get(f"{PAGE}?team=checkout"))[:1] == ["order-service"]
 
 
-def test_line_with_several_integrations_links_to_the_list(told: Integration, by_ann: Client, ann: Person) -> None:
-    assert told.current
+def test_line_with_several_integrations_links_to_the_list(
+    mapped_integration: Integration, by_ann: Client, ann: Person
+) -> None:
+    assert mapped_integration.current
     integrations.create(name="Again", slug="again", document=EVENTS, by=ann)
     html = by_ann.get(PAGE).content.decode()
     [anchor] = set(re.findall(r'<a href="#(line-\w+)"', html[: html.index('id="lines"')])[:1])
@@ -143,7 +149,12 @@ def test_line_with_several_integrations_links_to_the_list(told: Integration, by_
     ("query", "first", "again"), [("", 11, 11), ("?system=payment-service", 15, 15), ("?team=payments", 11, 11)]
 )
 def test_map_query_counts(
-    told: Integration, by_ann: Client, django_assert_num_queries: Count, query: str, first: int, again: int
+    mapped_integration: Integration,
+    by_ann: Client,
+    django_assert_num_queries: Count,
+    query: str,
+    first: int,
+    again: int,
 ) -> None:
     for queries in (first, again):
         with django_assert_num_queries(queries):
@@ -151,7 +162,7 @@ def test_map_query_counts(
 
 
 def test_teams_are_counted_once_a_minute(
-    told: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch, django_assert_num_queries: Count
+    mapped_integration: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch, django_assert_num_queries: Count
 ) -> None:
     monkeypatch.setattr(maps, "MAX_AGREEMENTS", 1)
     for queries in (8, 6):
@@ -159,7 +170,7 @@ def test_teams_are_counted_once_a_minute(
             by_ann.get(PAGE)
 
 
-def test_map_layout_is_cached_across_users(told: Integration) -> None:
+def test_map_layout_is_cached_across_users(mapped_integration: Integration) -> None:
     map_view = maps.build_view(MapFilters(), "")
     first = maps.draw(map_view, maps.build_url)
     key = f"landscape:layout:{maps._hash(build_layout_request(map_view.graph))}"
@@ -169,7 +180,7 @@ def test_map_layout_is_cached_across_users(told: Integration) -> None:
 
 
 def test_layout_timeout_still_shows_the_list(
-    told: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch
+    mapped_integration: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     from registry.exporters.landscape import graphviz
 
@@ -180,7 +191,7 @@ def test_layout_timeout_still_shows_the_list(
 
 
 def test_a_crash_is_not_reported_as_a_timeout(
-    told: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+    mapped_integration: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     (tmp_path / "libX11.so.6").touch()
     monkeypatch.setenv("LD_LIBRARY_PATH", str(tmp_path))
@@ -191,7 +202,7 @@ def test_a_crash_is_not_reported_as_a_timeout(
     assert "libX11.so.6" in warning.msg
 
 
-def test_the_map_is_saved_as_mermaid_text(told: Integration, by_ann: Client) -> None:
+def test_the_map_is_saved_as_mermaid_text(mapped_integration: Integration, by_ann: Client) -> None:
     response = by_ann.get(reverse("landscape-mermaid"), {"system": "payment-service"})
     assert response["Content-Type"] == "text/vnd.mermaid; charset=utf-8"
     assert response["Content-Disposition"] == 'attachment; filename="landscape.mmd"'

@@ -75,7 +75,7 @@ def create_letter(source: DeadLetterSource, **overrides: Any) -> DeadLetter:
 
 
 @shared_fixture
-def dead(source: DeadLetterSource) -> DeadLetter:
+def hostile_letter(source: DeadLetterSource) -> DeadLetter:
     """An open message whose ordering key was processed further without it."""
     return create_letter(source, wire_id="evt-of-it", died_at=timezone.now() - timedelta(hours=1))
 
@@ -156,10 +156,10 @@ FIELDS_BY_PAGE = {
 
 @pytest.mark.parametrize("page", PAGES)
 def test_dead_letter_pages_contain_no_raw_control_characters(
-    page: str, dead: DeadLetter, job: RedriveJob, oncall: Person, paul: Person
+    page: str, hostile_letter: DeadLetter, job: RedriveJob, oncall: Person, paul: Person
 ) -> None:
     reader = paul if page == "source-settings" else oncall
-    response = browse(reader).get(build_url(page, dead, job))
+    response = browse(reader).get(build_url(page, hostile_letter, job))
     assert response.status_code == 200
     html = response.content.decode()
     # Form fields contain the original characters, and a note beside the field names them.

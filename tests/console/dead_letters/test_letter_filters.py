@@ -29,7 +29,7 @@ def source(approved: Integration, ops: Person) -> DeadLetterSource:
 
 
 @shared_fixture
-def wanted(source: DeadLetterSource, ann: Person) -> DeadLetter:
+def matching_letter(source: DeadLetterSource, ann: Person) -> DeadLetter:
     """A message that matches all filters below, in addition to one that matches none."""
     letters.create_letter(source, died_at=timezone.now().replace(year=2020), message="Nothing")
     return letters.create_letter(
@@ -60,20 +60,22 @@ FILTER_CASES: dict[str, tuple[dict[str, str | list[str]], str]] = {
 
 @pytest.mark.parametrize("case", FILTER_CASES)
 def test_filter_applies_to_list_chips_and_export(
-    source: DeadLetterSource, wanted: DeadLetter, by_ann: Client, case: str
+    source: DeadLetterSource, matching_letter: DeadLetter, by_ann: Client, case: str
 ) -> None:
     params, chip = FILTER_CASES[case]
     page = by_ann.get(reverse("letters", args=[source.pk]), params)
-    assert [row.pk for row in page.context["page"].rows] == [wanted.pk]
+    assert [row.pk for row in page.context["page"].rows] == [matching_letter.pk]
     assert f"{chip} × , remove" in text(page)
     sheet = by_ann.get(reverse("letters-export", args=[source.pk, "json"]), params)
-    assert [row["id"] for row in json.loads(b"".join(sheet))] == [wanted.pk]
+    assert [row["id"] for row in json.loads(b"".join(sheet))] == [matching_letter.pk]
     again = by_ann.get(f"{reverse('letters', args=[source.pk])}?{page.context['asked'].query}")
     assert again.context["asked"] == page.context["asked"]
-    assert [row.pk for row in again.context["page"].rows] == [wanted.pk]
+    assert [row.pk for row in again.context["page"].rows] == [matching_letter.pk]
 
 
-def test_removing_a_filter_keeps_the_others(source: DeadLetterSource, wanted: DeadLetter, by_ann: Client) -> None:
+def test_removing_a_filter_keeps_the_others(
+    source: DeadLetterSource, matching_letter: DeadLetter, by_ann: Client
+) -> None:
     params = {"fact": ["tenant=nl", "x-region=eu west"], "q": "bank & co", "assignee": "~nobody"}
     chips = dict(by_ann.get(reverse("letters", args=[source.pk]), params).context["chips"])
     assert chips == {
@@ -84,8 +86,8 @@ def test_removing_a_filter_keeps_the_others(source: DeadLetterSource, wanted: De
     }
 
 
-def test_filtered_fact_gets_a_column(source: DeadLetterSource, wanted: DeadLetter, by_ann: Client) -> None:
-    DeadLetter.objects.filter(pk=wanted.pk).update(facts={"tenant": "<b>", "x-region": "eu"})
+def test_filtered_fact_gets_a_column(source: DeadLetterSource, matching_letter: DeadLetter, by_ann: Client) -> None:
+    DeadLetter.objects.filter(pk=matching_letter.pk).update(facts={"tenant": "<b>", "x-region": "eu"})
     page = by_ann.get(reverse("letters", args=[source.pk]), {"fact": "tenant=<b>"}).content.decode()
     assert '<th scope="col">tenant</th>' in page
     assert '<td class="break" data-label="tenant">&lt;b&gt;</td>' in page
@@ -108,7 +110,7 @@ INVALID_FILTERS: list[tuple[dict[str, str], str]] = [
 
 @pytest.mark.parametrize(("params", "field"), INVALID_FILTERS)
 def test_invalid_filter_is_reported_by_name(
-    source: DeadLetterSource, wanted: DeadLetter, by_ann: Client, params: dict[str, str], field: str
+    source: DeadLetterSource, matching_letter: DeadLetter, by_ann: Client, params: dict[str, str], field: str
 ) -> None:
     page = by_ann.get(reverse("letters", args=[source.pk]), params)
     assert [problem.path for problem in page.context["problems"]] == [field]
@@ -130,13 +132,15 @@ def test_masked_fact_is_neither_offered_nor_searchable(source: DeadLetterSource,
     assert response.context["page"].rows == []
 
 
-def test_filter_menus_offer_existing_values(source: DeadLetterSource, wanted: DeadLetter, by_ann: Client) -> None:
+def test_filter_menus_offer_existing_values(
+    source: DeadLetterSource, matching_letter: DeadLetter, by_ann: Client
+) -> None:
     offered = by_ann.get(reverse("letters", args=[source.pk]), {"assignee": "zoe"}).context["menus"]
     assert list(offered["errors"]) == ["HolidayError", "TimeoutError"]
     assert offered["assignees"] == [("zoe", "zoe"), ("~me", "Me"), ("~nobody", "Nobody"), ("ann", "Ann Archer")]
 
 
-def test_redrive_plan_lists_its_filters(source: DeadLetterSource, wanted: DeadLetter, oncall: Person) -> None:
+def test_redrive_plan_lists_its_filters(source: DeadLetterSource, matching_letter: DeadLetter, oncall: Person) -> None:
     client, address = browse(oncall), reverse("redrive-new", args=[source.pk])
     page = client.get(address, {"fact": "tenant=nl", "assignee": "ann", "q": "bank"})
     assert page.context["plan"].total == 1
@@ -145,7 +149,7 @@ def test_redrive_plan_lists_its_filters(source: DeadLetterSource, wanted: DeadLe
 
 
 def test_filtered_list_query_counts(
-    source: DeadLetterSource, wanted: DeadLetter, by_ann: Client, django_assert_num_queries: Any
+    source: DeadLetterSource, matching_letter: DeadLetter, by_ann: Client, django_assert_num_queries: Any
 ) -> None:
     address = reverse("letters", args=[source.pk])
     with django_assert_num_queries(8):
@@ -157,7 +161,7 @@ def test_filtered_list_query_counts(
 
 
 def test_row_checkboxes_work_without_javascript_but_select_all_is_hidden(
-    source: DeadLetterSource, wanted: DeadLetter, by_ann: Client, oncall: Person
+    source: DeadLetterSource, matching_letter: DeadLetter, by_ann: Client, oncall: Person
 ) -> None:
     address = reverse("letters", args=[source.pk])
     page = markup(browse(oncall).get(address))

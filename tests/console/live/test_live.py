@@ -33,8 +33,8 @@ def browse(client: Client) -> Any:
 
 
 @pytest.fixture
-def said(approved: Integration, catalog: landscape.Catalog) -> Any:
-    """`said("one", release=1)` reports an instance in production, at the present time or `ago`."""
+def send_report(approved: Integration, catalog: landscape.Catalog) -> Any:
+    """`send_report("one", release=1)` reports an instance in production, at the present time or `ago`."""
 
     def report(name: str, ago: timedelta = timedelta(), **fields: Any) -> None:
         now = timezone.now() - ago
@@ -58,13 +58,13 @@ def second(just_now: None, approved: Integration, ann: Person, sign: Any) -> Rev
     return Revision.objects.get(integration=approved, major=1, minor=1)
 
 
-def test_board_shows_each_instance_status(said: Any, second: Revision, browse: Any, mallory: Person) -> None:
-    said("a", release=2, content_hash=second.content_hash)
-    said("b", release=1)
-    said("c", release=1, refused=Refusal(2, "total_ms is odd"))
-    said("d", timedelta(minutes=4), release=2)
-    said("e")
-    said("f", release=2, content_hash="0" * 64)
+def test_board_shows_each_instance_status(send_report: Any, second: Revision, browse: Any, mallory: Person) -> None:
+    send_report("a", release=2, content_hash=second.content_hash)
+    send_report("b", release=1)
+    send_report("c", release=1, refused=Refusal(2, "total_ms is odd"))
+    send_report("d", timedelta(minutes=4), release=2)
+    send_report("e")
+    send_report("f", release=2, content_hash="0" * 64)
     page = browse(mallory).get(LIVE)
     page_text = text(page)
     for expected in (
@@ -91,10 +91,10 @@ def test_board_without_instances_is_not_green(approved: Integration, browse: Any
     assert "Nothing needs attention" in browse(ann).get("/live/?show=look").content.decode()
 
 
-def test_recent_calls_chart_has_a_text_alternative(said: Any, browse: Any, ann: Person) -> None:
+def test_recent_calls_chart_has_a_text_alternative(send_report: Any, browse: Any, ann: Person) -> None:
     breaker = Breaker("open", datetime.now(UTC) - timedelta(minutes=5))
     counted = Counters(calls=120, failures=30)
-    said("a", release=1, counters={"payments-api": counted}, breakers={"payments-api": breaker})
+    send_report("a", release=1, counters={"payments-api": counted}, breakers={"payments-api": breaker})
     page = browse(ann).get(LIVE).content.decode()
     assert 'aria-label="120 calls in the last hour, 30 failed; 120 in the busiest minute"' in page
     assert "Breaker open" in page
@@ -108,14 +108,16 @@ def test_htmx_request_returns_only_the_board(approved: Integration, browse: Any,
         assert "<main" not in part
 
 
-def test_board_query_count_is_constant(said: Any, browse: Any, ann: Person, django_assert_num_queries: Any) -> None:
+def test_board_query_count_is_constant(
+    send_report: Any, browse: Any, ann: Person, django_assert_num_queries: Any
+) -> None:
     client = browse(ann)
-    said("first", release=1)
+    send_report("first", release=1)
     # One more than without instances, for the changes since the oldest release in use.
     with django_assert_num_queries(19):
         client.get(LIVE)
     for number in range(60):
-        said(f"n{number}", release=1)
+        send_report(f"n{number}", release=1)
     with django_assert_num_queries(19):
         page = client.get(LIVE)
     assert "50 of 61, most urgent first." in text(page)

@@ -25,7 +25,7 @@ CASES: dict[str, tuple[dict[str, Any], str]] = {
 
 
 @pytest.fixture(scope="module")
-def told(tmp_path_factory: pytest.TempPathFactory) -> dict[str, list[str]]:
+def java_output(tmp_path_factory: pytest.TempPathFactory) -> dict[str, list[str]]:
     """The results for each case: the attempts, the calls until the circuit breaker opens, its initial state, and the
     range of each delay.
     """
@@ -59,9 +59,9 @@ def told(tmp_path_factory: pytest.TempPathFactory) -> dict[str, list[str]]:
     ],
 )
 def test_attempts_and_delays_match_the_design(
-    told: dict[str, list[str]], case: str, waits: list[tuple[int, int]]
+    java_output: dict[str, list[str]], case: str, waits: list[tuple[int, int]]
 ) -> None:
-    attempts, _, _, *ranges = told[case]
+    attempts, _, _, *ranges = java_output[case]
     assert int(attempts) == len(waits) + 1
     for (minimum, maximum), observed in zip(waits, ranges, strict=True):
         shortest, longest = map(int, observed.split("-"))
@@ -69,6 +69,6 @@ def test_attempts_and_delays_match_the_design(
         assert maximum - maximum / 20 <= longest <= maximum
 
 
-def test_breaker_opens_after_the_minimum_calls(told: dict[str, list[str]]) -> None:
-    assert told["full"][1:3] == ["20", "CLOSED"]
-    assert told["forced"][1:3] == ["0", "FORCED_OPEN"]
+def test_breaker_opens_after_the_minimum_calls(java_output: dict[str, list[str]]) -> None:
+    assert java_output["full"][1:3] == ["20", "CLOSED"]
+    assert java_output["forced"][1:3] == ["0", "FORCED_OPEN"]

@@ -58,7 +58,7 @@ SourceFactory = Callable[[World], tuple[DeadLetterSource, Place]]
 
 
 @pytest.fixture
-def custody(approved: Integration, ops: Person, monkeypatch: pytest.MonkeyPatch) -> SourceFactory:
+def create_source(approved: Integration, ops: Person, monkeypatch: pytest.MonkeyPatch) -> SourceFactory:
     """`custody(world)` returns a source that consumes from a new queue, and the queue."""
 
     def create_source(world: World) -> tuple[DeadLetterSource, Place]:
@@ -116,8 +116,8 @@ def is_settled(world: World, place: Place, source: DeadLetterSource) -> bool:
     return not DeadLetter.objects.filter(source=source, unsettled_count__isnull=False).exists()
 
 
-def test_letters_leave_the_queue_only_after_being_stored(quorum: QuorumWorld, custody: SourceFactory) -> None:
-    source, place = custody(quorum)
+def test_letters_leave_the_queue_only_after_being_stored(quorum: QuorumWorld, create_source: SourceFactory) -> None:
+    source, place = create_source(quorum)
     messages = [(f"{n}".encode(), (("n", n),), None, f"id-{n}") for n in range(700)]
     quorum.put(place, *messages, TWIN)
     assert collect_rest(source) == 701
@@ -129,9 +129,9 @@ def test_letters_leave_the_queue_only_after_being_stored(quorum: QuorumWorld, cu
 
 @pytest.mark.parametrize(("first", "second"), list(itertools.product(CRASH_POINTS, CRASH_POINTS)))
 def test_identical_quorum_messages_are_stored_once_despite_crashes(
-    quorum: QuorumWorld, custody: SourceFactory, first: str, second: str
+    quorum: QuorumWorld, create_source: SourceFactory, first: str, second: str
 ) -> None:
-    source, place = custody(quorum)
+    source, place = create_source(quorum)
     quorum.put(place, *[TWIN] * 3)
     crash_reader(source, first)
     quorum.put(place, *[TWIN] * 2, (b"other", (), None, ""))
@@ -146,10 +146,10 @@ def test_identical_quorum_messages_are_stored_once_despite_crashes(
 @pytest.mark.parametrize("expired", [False, True], ids=["rejected", "expired"])
 @pytest.mark.parametrize("first", [*CRASH_POINTS, "given back"])
 def test_identical_dead_lettered_quorum_messages_are_stored_once(
-    quorum: QuorumWorld, custody: SourceFactory, first: str, expired: bool
+    quorum: QuorumWorld, create_source: SourceFactory, first: str, expired: bool
 ) -> None:
     """A rejected message may keep its delivery count, and then looks like a redelivered one."""
-    source, place = custody(quorum)
+    source, place = create_source(quorum)
     put_dead_lettered(quorum, place, 3, expired=expired)
     crash_reader(source, first)
     wait_until(lambda: quorum.state(place) == 3 * (first != "settled"))
@@ -181,9 +181,9 @@ def put_dead_lettered(quorum: QuorumWorld, place: Place, count: int, *, expired:
 @pytest.mark.parametrize("expected", [0, 1, 2])
 @pytest.mark.parametrize("batch", [2, 3, 4, 500])
 def test_identical_messages_are_recognized_by_their_neighbors(
-    quorum: QuorumWorld, custody: SourceFactory, batch: int, expected: int, monkeypatch: pytest.MonkeyPatch
+    quorum: QuorumWorld, create_source: SourceFactory, batch: int, expected: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    source, place = custody(quorum)
+    source, place = create_source(quorum)
     quorum.put(place, *[message for n in range(4) for message in ((b"named", (), None, f"id-{n}"), TWIN)], TWIN)
     crash_reader(source, "kept")
     quorum.put(place, TWIN)
@@ -201,12 +201,12 @@ def test_identical_messages_are_recognized_by_their_neighbors(
 
 
 def test_identical_messages_are_recognized_after_broker_reordering(
-    server: servers.RabbitMQ, custody: SourceFactory, monkeypatch: pytest.MonkeyPatch
+    server: servers.RabbitMQ, create_source: SourceFactory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """After a restart, a quorum queue first delivers the messages behind those that a killed reader held."""
     monkeypatch.setattr(collecting, "BATCH", 6)
     quorum = QuorumWorld(server.url)
-    source, place = custody(quorum)
+    source, place = create_source(quorum)
     quorum.put(place, *[message for n in range(9) for message in ((b"named", (), None, f"id-{n}"), TWIN)])
     quorum.close()
     # RabbitMQ only remembers the queue after it has saved its list of queues.
@@ -222,9 +222,9 @@ def test_identical_messages_are_recognized_after_broker_reordering(
 
 @pytest.mark.parametrize("crash_point", CRASH_POINTS)
 def test_classic_queue_messages_with_ids_are_stored_once(
-    classic: ClassicWorld, custody: SourceFactory, crash_point: str
+    classic: ClassicWorld, create_source: SourceFactory, crash_point: str
 ) -> None:
-    source, place = custody(classic)
+    source, place = create_source(classic)
     classic.put(place, *[(b"1", (), None, f"id-{n}") for n in range(3)])
     crash_reader(source, crash_point)
     classic.put(place, (b"2", (), None, "id-1"))
@@ -233,14 +233,14 @@ def test_classic_queue_messages_with_ids_are_stored_once(
 
 
 def test_acknowledged_message_redelivered_by_classic_queue_is_recognized_by_id(
-    server: servers.RabbitMQ, custody: SourceFactory
+    server: servers.RabbitMQ, create_source: SourceFactory
 ) -> None:
     """If the broker is killed right after an acknowledgement, it hasn't saved it yet. It then delivers the message
     again as if it were new.
     """
     messages: list[Message] = [(b"1", (), None, f"id-{n}") for n in range(300)]
     classic = ClassicWorld(server.url)
-    source, place = custody(classic)
+    source, place = create_source(classic)
     back, tries = 0, 0
     while not back:
         assert (tries := tries + 1) < 6, "it always wrote it down in time: nothing came back, so nothing was tried"
@@ -256,19 +256,19 @@ def test_acknowledged_message_redelivered_by_classic_queue_is_recognized_by_id(
 
 
 def test_identical_classic_queue_messages_may_repeat_but_are_never_lost(
-    classic: ClassicWorld, custody: SourceFactory
+    classic: ClassicWorld, create_source: SourceFactory
 ) -> None:
-    source, place = custody(classic)
+    source, place = create_source(classic)
     classic.put(place, TWIN, TWIN)
     crash_reader(source, "kept")
     assert collect_rest(source) == 4
 
 
 def test_queue_with_another_consumer_is_not_collected(
-    quorum: QuorumWorld, classic: ClassicWorld, custody: SourceFactory
+    quorum: QuorumWorld, classic: ClassicWorld, create_source: SourceFactory
 ) -> None:
     for world in (quorum, classic):
-        source, place = custody(world)
+        source, place = create_source(world)
         world.put(place, TWIN)
         with world.connection.channel() as other:
             other.basic_consume(place.name, lambda *args: None)
@@ -278,8 +278,8 @@ def test_queue_with_another_consumer_is_not_collected(
         assert collect_rest(source) == 1
 
 
-def test_reader_that_lost_its_lease_returns_its_batch(quorum: QuorumWorld, custody: SourceFactory) -> None:
-    source, place = custody(quorum)
+def test_reader_that_lost_its_lease_returns_its_batch(quorum: QuorumWorld, create_source: SourceFactory) -> None:
+    source, place = create_source(quorum)
     quorum.put(place, TWIN)
     reader = leases.claim(source.pk)
     assert reader is not None
@@ -293,8 +293,8 @@ def test_reader_that_lost_its_lease_returns_its_batch(quorum: QuorumWorld, custo
     assert collect_rest(source) == 1
 
 
-def test_x_death_header_is_stored_completely(quorum: QuorumWorld, custody: SourceFactory) -> None:
-    source, place = custody(quorum)
+def test_x_death_header_is_stored_completely(quorum: QuorumWorld, create_source: SourceFactory) -> None:
+    source, place = create_source(quorum)
     dead_letter_args = {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": place.name, "x-message-ttl": 1}
     with quorum.connection.channel() as channel:
         channel.queue_declare(f"{place.name}.before", arguments=dead_letter_args)
@@ -307,8 +307,8 @@ def test_x_death_header_is_stored_completely(quorum: QuorumWorld, custody: Sourc
     assert abs((timezone.now() - failure["time"]).total_seconds()) < 600
 
 
-def test_deeply_nested_header_tables_do_not_block_collection(quorum: QuorumWorld, custody: SourceFactory) -> None:
-    source, place = custody(quorum)
+def test_deeply_nested_header_tables_do_not_block_collection(quorum: QuorumWorld, create_source: SourceFactory) -> None:
+    source, place = create_source(quorum)
     table: dict[str, Any] = {}
     for _ in range(3_000):
         table = {"a": table}
@@ -323,8 +323,8 @@ def test_deeply_nested_header_tables_do_not_block_collection(quorum: QuorumWorld
     assert sys.getrecursionlimit() == default_limit
 
 
-def test_unreadable_properties_are_stored_as_raw_bytes(quorum: QuorumWorld, custody: SourceFactory) -> None:
-    source, place = custody(quorum)
+def test_unreadable_properties_are_stored_as_raw_bytes(quorum: QuorumWorld, create_source: SourceFactory) -> None:
+    source, place = create_source(quorum)
     quorum.put(place, TWIN)
     quorum.put_raw(place, b"poison", b"\x04\0\1\xff")
     quorum.put(place, TWIN)
@@ -335,9 +335,9 @@ def test_unreadable_properties_are_stored_as_raw_bytes(quorum: QuorumWorld, cust
     assert poison == payloads.PlainPayload(b"poison", headers)
 
 
-def test_redelivered_sqs_message_is_recognized_by_id(urls: dict[object, str], custody: SourceFactory) -> None:
+def test_redelivered_sqs_message_is_recognized_by_id(urls: dict[object, str], create_source: SourceFactory) -> None:
     world = SqsWorld(urls[servers.run_sqs])
-    source, place = custody(world)
+    source, place = create_source(world)
     world.put(place, TWIN, TWIN)
     reader = leases.claim(source.pk)
     assert reader is not None
@@ -349,9 +349,9 @@ def test_redelivered_sqs_message_is_recognized_by_id(urls: dict[object, str], cu
 
 
 def test_batch_is_stored_after_a_brief_database_outage(
-    quorum: QuorumWorld, custody: SourceFactory, monkeypatch: pytest.MonkeyPatch
+    quorum: QuorumWorld, create_source: SourceFactory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    source, place = custody(quorum)
+    source, place = create_source(quorum)
     quorum.put(place, *[TWIN] * 3)
     real_keep, tries = message_store.store, []
 

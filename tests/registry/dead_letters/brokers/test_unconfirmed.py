@@ -88,7 +88,7 @@ def impatient(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.usefixtures("impatient")
-def test_nothing_is_handed_out_while_somebody_reads_or_the_queue_cannot_say() -> None:
+def test_queue_is_not_ready_with_another_reader_or_unknown_state() -> None:
     assert make_lease((3, 1), (3, 1), (5, 0)).count_ready() == 5
     assert make_lease((0, 0), (3, 0)).count_ready() == 0
     with pytest.raises(QueueBusy, match="Another consumer reads orders"):
@@ -105,7 +105,7 @@ def test_nothing_is_handed_out_while_somebody_reads_or_the_queue_cannot_say() ->
         ([(0, 0)], False),
     ],
 )
-def test_an_acknowledgement_is_heard_once_the_queue_counts_us_no_more(
+def test_acknowledgement_is_confirmed_when_the_consumer_count_drops(
     counts: list[tuple[int, int]], is_confirmed: bool
 ) -> None:
     lease = make_lease(*counts)

@@ -37,7 +37,7 @@ def source(approved: Integration, stream: Stream, oncall: Person) -> DeadLetterS
 
 
 @pytest.fixture
-def begun(source: DeadLetterSource, oncall: Person) -> Callable[..., RedriveJob]:
+def start_redrive(source: DeadLetterSource, oncall: Person) -> Callable[..., RedriveJob]:
     def begin(*dead_letters: DeadLetter, **options: Any) -> RedriveJob:
         return redriving.start_redrive(source, *dead_letters, by=oncall, **options)
 

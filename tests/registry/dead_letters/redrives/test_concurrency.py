@@ -68,10 +68,10 @@ def make_worker(job: RedriveJob) -> Callable[[], None]:
 
 
 def test_two_workers_send_each_letter_once_and_each_key_in_order(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, together: Callable[..., None]
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, together: Callable[..., None]
 ) -> None:
     letters = [factories.create_letter(source, key=b"key-%d" % (number % 4)) for number in range(40)]
-    job = fast_forward(begun())
+    job = fast_forward(start_redrive())
     together(make_worker(job), make_worker(job), sending.drive)
     job.refresh_from_db()
     assert sorted(stream.read_ids()) == sorted(letter.wire_id for letter in letters), (job.state, job.paused_because)
@@ -84,20 +84,20 @@ def test_two_workers_send_each_letter_once_and_each_key_in_order(
 
 
 def test_concurrent_redrives_send_each_letter_once(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, together: Callable[..., None]
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, together: Callable[..., None]
 ) -> None:
     letters = [factories.create_letter(source, key=b"key-%d" % (number % 2)) for number in range(20)]
-    jobs = [fast_forward(begun(*letters[start::2])) for start in (0, 1)]
+    jobs = [fast_forward(start_redrive(*letters[start::2])) for start in (0, 1)]
     together(*map(make_worker, jobs))
     assert sorted(stream.read_ids()) == sorted(letter.wire_id for letter in letters)
 
 
 def test_cancelling_during_sending_keeps_exact_counts(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, together: Callable[..., None], oncall: Person
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, together: Callable[..., None], oncall: Person
 ) -> None:
     for _ in range(60):
         factories.create_letter(source, key=b"one after the other")
-    job = fast_forward(begun())
+    job = fast_forward(start_redrive())
 
     def interrupt() -> None:
         with suppress(DomainError):
@@ -116,14 +116,14 @@ def test_cancelling_during_sending_keeps_exact_counts(
 
 def test_edit_saved_during_selection_is_used(
     source: DeadLetterSource,
-    begun: StartRedrive,
+    start_redrive: StartRedrive,
     together: Callable[..., None],
     oncall: Person,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """The selection waits for the lock of the message's row. What it read before is then outdated."""
     letter = factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     record, is_locked = events.record, threading.Event()
 
     def record_when_blocked(kind: str, **kwargs: Any) -> Event:
@@ -160,10 +160,10 @@ def wait_until(condition: Callable[[], bool]) -> None:
 
 
 def test_send_is_recorded_after_losing_the_database_connection(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     letter = factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     send = sending._send_all
 
     def send_and_disconnect(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
@@ -183,7 +183,7 @@ def test_send_is_recorded_after_losing_the_database_connection(
 
 def test_a_report_that_arrives_while_a_batch_is_settled_counts(
     source: DeadLetterSource,
-    begun: StartRedrive,
+    start_redrive: StartRedrive,
     together: Callable[..., None],
     monkeypatch: pytest.MonkeyPatch,
     oncall: Person,
@@ -192,7 +192,7 @@ def test_a_report_that_arrives_while_a_batch_is_settled_counts(
     count = 60
     for _ in range(count):
         factories.create_letter(source)
-    job = fast_forward(begun())
+    job = fast_forward(start_redrive())
     RedriveJob.objects.filter(pk=job.pk).update(needs_second=False)
     settle = settling.settle
 
@@ -213,12 +213,12 @@ def test_a_report_that_arrives_while_a_batch_is_settled_counts(
 
 
 def test_letter_either_expires_or_is_sent_in_a_race(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, together: Callable[..., None], oncall: Person
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, together: Callable[..., None], oncall: Person
 ) -> None:
     """The redrive is resumed at the same time as the retention of its messages ends."""
     for _ in range(40):
         factories.create_letter(source)
-    job = fast_forward(begun())
+    job = fast_forward(start_redrive())
     RedriveJob.objects.filter(pk=job.pk).update(state="paused")
 
     def resume() -> None:

@@ -55,11 +55,11 @@ def list_attempt_states(job: RedriveJob) -> list[str]:
 
 
 def test_selection_resumes_after_a_worker_crash(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for _ in range(5):
         factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     monkeypatch.setattr(gathering, "CHUNK", 2)
     moves = iter([ledger.move_all])
     with monkeypatch.context() as patch:
@@ -73,11 +73,11 @@ def test_selection_resumes_after_a_worker_crash(
 
 @pytest.mark.parametrize("policy", Policy.values)
 def test_crash_before_sending_follows_the_unknown_policy(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch, policy: str
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch, policy: str
 ) -> None:
     set_policy(source, policy)
     letter = factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     with monkeypatch.context() as patch:
         patch.setattr(sending, "_send_all", kill_worker)
         advance_until_killed(job)
@@ -94,11 +94,11 @@ def test_crash_before_sending_follows_the_unknown_policy(
 
 @pytest.mark.parametrize("policy", Policy.values)
 def test_lost_confirmation_follows_the_unknown_policy(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, cut: ValkeyProxy, policy: str, oncall: Person
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, cut: ValkeyProxy, policy: str, oncall: Person
 ) -> None:
     set_policy(source, policy)
     letter = factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     cut.swallows = True
     sending.advance(job.pk)
     assert (list_states(source), list_attempt_states(job), stream.read_ids()) == (
@@ -118,11 +118,15 @@ def test_lost_confirmation_follows_the_unknown_policy(
 
 
 def test_late_confirmation_overrides_a_manual_not_arrived_decision(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource,
+    stream: Stream,
+    start_redrive: StartRedrive,
+    oncall: Person,
+    monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     set_policy(source, Policy.HOLD)
     letter = factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     send = sending._send_all
 
     def send_and_settle_manually(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
@@ -143,11 +147,11 @@ def test_late_confirmation_overrides_a_manual_not_arrived_decision(
 
 
 def test_unconfirmed_message_is_resent_a_limited_number_of_times(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, cut: ValkeyProxy
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, cut: ValkeyProxy
 ) -> None:
     set_policy(source, Policy.RESEND)
     factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     cut.swallows = True
     for _ in range(waves.MAX_RESENDS + 2):
         sending.advance(release_lease(job).pk)
@@ -157,11 +161,11 @@ def test_unconfirmed_message_is_resent_a_limited_number_of_times(
 
 
 def test_crash_after_confirmation_leaves_the_letter_uncertain(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     set_policy(source, Policy.HOLD)
     letter = factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     with monkeypatch.context() as patch:
         patch.setattr(settling, "settle", kill_worker)
         advance_until_killed(job)
@@ -176,11 +180,11 @@ def test_crash_after_confirmation_leaves_the_letter_uncertain(
 
 @pytest.mark.parametrize("policy", Policy.values)
 def test_confirmation_from_a_worker_with_an_expired_lease_counts(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch, policy: str
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch, policy: str
 ) -> None:
     set_policy(source, policy)
     letter = factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     send = sending._send_all
 
     def send_and_lose_lease(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
@@ -200,11 +204,11 @@ def test_confirmation_from_a_worker_with_an_expired_lease_counts(
 
 
 def test_a_worker_that_lost_its_redrive_claims_nothing_more(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for _ in range(3):
         factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     sending.advance(job.pk)
     lease = leases.take(job.pk)
     assert lease is not None
@@ -215,10 +219,10 @@ def test_a_worker_that_lost_its_redrive_claims_nothing_more(
 
 
 def test_unsent_letter_is_requeued_when_the_lease_ends(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     with monkeypatch.context() as patch:
         patch.setattr(Lease, "may_send", property(lambda _: False))
         assert sending.advance(job.pk) == 0
@@ -228,12 +232,12 @@ def test_unsent_letter_is_requeued_when_the_lease_ends(
 
 
 def test_missing_topic_reopens_the_letter_and_pauses_the_redrive(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
     for _ in range(3):
         factories.create_letter(source)
     stream.client.delete(stream.name)
-    job = drive(begun())
+    job = drive(start_redrive())
     assert list_states(source) == ["open", "queued", "queued"]
     assert (job.state, job.paused_because) == ("paused", "The last message was refused.")
     item = RedriveItem.objects.order_by("position").first()
@@ -242,11 +246,11 @@ def test_missing_topic_reopens_the_letter_and_pauses_the_redrive(
 
 
 def test_refused_resend_leaves_an_earlier_attempt_uncertain(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, cut: ValkeyProxy
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, cut: ValkeyProxy
 ) -> None:
     set_policy(source, Policy.RESEND)
     factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     cut.swallows = True
     sending.advance(job.pk)
     cut.swallows = False
@@ -256,11 +260,13 @@ def test_refused_resend_leaves_an_earlier_attempt_uncertain(
     assert list_states(source) == ["uncertain"], "it may have arrived before the stream went"
 
 
-def test_unreachable_broker_uses_no_attempt(source: DeadLetterSource, stream: Stream, begun: StartRedrive) -> None:
+def test_unreachable_broker_uses_no_attempt(
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
+) -> None:
     factories.create_letter(source)
     original_url = source.broker.url
     type(source.broker).objects.update(url="redis://127.0.0.1:1/0")
-    job = begun()
+    job = start_redrive()
     for _ in range(2):
         assert sending.advance(job.pk) == 0
     job.refresh_from_db()
@@ -275,7 +281,7 @@ def test_unreachable_broker_uses_no_attempt(source: DeadLetterSource, stream: St
 def test_restore_pauses_all_redrives(
     source: DeadLetterSource,
     stream: Stream,
-    begun: StartRedrive,
+    start_redrive: StartRedrive,
     zoe: Person,
     oncall: Person,
     monkeypatch: pytest.MonkeyPatch,
@@ -283,11 +289,11 @@ def test_restore_pauses_all_redrives(
     set_policy(source, Policy.RESEND)
     for _ in range(3):
         factories.create_letter(source, key=b"same")
-    job = begun()
+    job = start_redrive()
     with monkeypatch.context() as patch:
         patch.setattr(settling, "settle", kill_worker)
         advance_until_killed(job)
-    waiting = begun(factories.create_letter(source))
+    waiting = start_redrive(factories.create_letter(source))
     before = source.letters.latest("pk").pk
     assert recovery.recover_after_restore(by=zoe) == (3, 2)
     assert list_states(source) == ["uncertain", "uncertain", "uncertain", "open"]
@@ -304,12 +310,12 @@ def test_restore_pauses_all_redrives(
 
 
 def test_letters_with_the_same_key_do_not_deadlock_after_restore(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, zoe: Person, oncall: Person
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, zoe: Person, oncall: Person
 ) -> None:
     set_policy(source, Policy.RESEND)
     same = [factories.create_letter(source, key=b"same") for _ in range(3)]
     other = factories.create_letter(source, key=b"other")
-    job = begun()
+    job = start_redrive()
     while list_states(source) != ["queued"] * 4 or not RedriveJob.objects.get().total:
         sending.advance(job.pk, seconds=0)
     assert recovery.recover_after_restore(by=zoe) == (4, 1)
@@ -317,7 +323,7 @@ def test_letters_with_the_same_key_do_not_deadlock_after_restore(
     jobs.resume(job, by=oncall)
     assert drive(job).state == "finished"
     assert [wire_id for wire_id in stream.read_ids() if wire_id != other.wire_id] == [letter.wire_id for letter in same]
-    assert drive(begun(younger)).state == "finished"
+    assert drive(start_redrive(younger)).state == "finished"
 
 
 def test_uncertain_letter_blocks_its_key_except_older_uncertain_letters() -> None:

@@ -11,14 +11,14 @@ from tests import letters as factories
 from tests.registry.dead_letters.redrives.redriving import drive
 
 
-def test_only_old_closed_letters_are_deleted(as_owner, source, begun):
+def test_only_old_closed_letters_are_deleted(as_owner, source, start_redrive):
     def close(letter, state):
         letter.refresh_from_db()
         assert ledger.move(letter, state)
         payloads.delete([letter.pk])
 
     redriven = factories.create_letter(source)
-    assert drive(begun(redriven)).state == "finished"
+    assert drive(start_redrive(redriven)).state == "finished"
     close(redriven, "returned")
     again = factories.create_letter(source, root=redriven, parent=redriven, redrive_count=1)
     discarded, with_payload, waiting = (factories.create_letter(source) for _ in range(3))

@@ -31,13 +31,13 @@ def list_bodies(stream: Stream) -> list[str]:
 
 
 def test_the_plan_counts_other_origins_and_the_redrive_skips_them(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, oncall: Person
 ) -> None:
     collect(source, stream.name, "payments", "payments", "shipping", f"{stream.name}-retry-0", "")
     page = text(browse(oncall).get(reverse("redrive-new", args=[source.pk])))
     for sentence in ("Redrive 3 messages", "Skipped 3", "Failed in payments", "The origin of 1 can't be compared"):
         assert sentence in page
-    job = begun()
+    job = start_redrive()
     assert "Each entry gets a new entry id." in text(browse(oncall).get(reverse("redrive", args=[job.pk])))
     redriving.drive(job)
     assert job.plan["other_origins"] == [{"origin": "payments", "letters": 2}, {"origin": "shipping", "letters": 1}]
@@ -49,23 +49,23 @@ def test_the_plan_counts_other_origins_and_the_redrive_skips_them(
 
 
 def test_override_reason_cannot_send_a_message_from_another_origin(
-    source: DeadLetterSource, begun: StartRedrive
+    source: DeadLetterSource, start_redrive: StartRedrive
 ) -> None:
     collect(source, "payments")
     with pytest.raises(Conflict, match="All of these messages failed elsewhere"):
-        begun(override_reason="I am sure")
+        start_redrive(override_reason="I am sure")
 
 
 @pytest.mark.parametrize("is_edited", [False, True])
 def test_the_origin_is_checked_again_right_before_sending(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person, zoe: Person, is_edited: bool
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, oncall: Person, zoe: Person, is_edited: bool
 ) -> None:
     """An earlier version queued such messages, without looking at their origin."""
     foreign = letters.create_letter(source, body=b'"payment"', headers=[("topic_poisoned", "payments")])
     letters.create_letter(source, body=b'"order"')
     if is_edited:
         edits.edit(foreign, body='"edited"', headers=[("topic_poisoned", "payments")], reason="Fixed", by=oncall)
-    job = jobs.resume(jobs.pause(begun(), by=oncall), by=oncall)
+    job = jobs.resume(jobs.pause(start_redrive(), by=oncall), by=oncall)
     if redriving.drive(job).state == "awaiting_approval":
         redriving.drive(jobs.approve(job, by=zoe))
     assert (list_bodies(stream), redriving.list_states(source)) == (["order"], ["open", "presumed_resolved"])
@@ -78,14 +78,14 @@ def test_the_origin_is_read_from_an_entry_without_a_body_field(source: DeadLette
 
 
 def test_the_owner_can_accept_another_origin_for_stored_messages(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, paul: Person
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, paul: Person
 ) -> None:
     collect(source, "slow-lane", "payments")
     settings: dict[str, Any] = {"masked": [], "searchable": [], "retention_days": 30, "max_redrives": 3}
     sources.change(
         source, **settings, unknown_policy="", returns_within_seconds=60, origin_aliases=["slow-lane"], by=paul
     )
-    redriving.drive(begun())
+    redriving.drive(start_redrive())
     assert list_bodies(stream) == ["slow-lane"]
 
 
@@ -126,19 +126,19 @@ def test_plan_lists_parts_that_cannot_be_preserved(
 
 
 @pytest.fixture
-def presumed(source: DeadLetterSource, begun: StartRedrive) -> DeadLetter:
+def presumed(source: DeadLetterSource, start_redrive: StartRedrive) -> DeadLetter:
     collect(source, "")
-    redriving.drive(begun())
+    redriving.drive(start_redrive())
     return source.letters.get(state="presumed_resolved")
 
 
 def test_a_presumably_resolved_message_is_reopened_and_sent_again(
-    presumed: DeadLetter, stream: Stream, begun: StartRedrive, oncall: Person
+    presumed: DeadLetter, stream: Stream, start_redrive: StartRedrive, oncall: Person
 ) -> None:
     client, url = browse(oncall), reverse("letter", args=[presumed.pk])
     assert 'value="reopen"' in client.get(url).text
     assert "Reopened" in text(client.post(url, {"act": "reopen", "why": "Its consumer was down"}, follow=True))
-    assert redriving.drive(begun()).state == "finished"
+    assert redriving.drive(start_redrive()).state == "finished"
     assert [message["x-registry-no"] for message in stream.messages()] == ["1", "2"]
 
 

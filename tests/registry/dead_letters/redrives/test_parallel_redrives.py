@@ -20,9 +20,12 @@ from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream,
 
 
 def test_unexpected_error_in_a_redrive_blocks_no_other(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, caplog: pytest.LogCaptureFixture
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, caplog: pytest.LogCaptureFixture
 ) -> None:
-    broken, sound = begun(factories.create_letter(source)), begun(letter := factories.create_letter(source))
+    broken, sound = (
+        start_redrive(factories.create_letter(source)),
+        start_redrive(letter := factories.create_letter(source)),
+    )
     RedriveJob.objects.filter(pk=broken.pk).update(selector=["secret"])
     RedriveJob.objects.filter(pk=sound.pk).update(next_send_at=timezone.now())
     with caplog.at_level(logging.ERROR, logger="registry"):
@@ -41,14 +44,14 @@ def test_unexpected_error_in_a_redrive_blocks_no_other(
 def test_broken_broker_client_blocks_no_other_redrive(
     source: DeadLetterSource,
     stream: Stream,
-    begun: StartRedrive,
+    start_redrive: StartRedrive,
     approved: Integration,
     oncall: Person,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     elsewhere = redriving.create_source(approved, stream.name, by=oncall)
     broken = redriving.start_redrive(elsewhere, factories.create_letter(elsewhere), by=oncall)
-    sound = begun(letter := factories.create_letter(source))
+    sound = start_redrive(letter := factories.create_letter(source))
     RedriveJob.objects.filter(pk=sound.pk).update(next_send_at=timezone.now() - timedelta(seconds=1))
     real_open = connections.open
 
@@ -68,7 +71,7 @@ def test_broken_broker_client_blocks_no_other_redrive(
 
 def test_second_approver_threshold_counts_across_redrives(
     source: DeadLetterSource,
-    begun: StartRedrive,
+    start_redrive: StartRedrive,
     oncall: Person,
     cora: Person,
     zoe: Person,
@@ -77,7 +80,7 @@ def test_second_approver_threshold_counts_across_redrives(
     monkeypatch.setattr("registry.dead_letters.actions.SECOND_PERSON_THRESHOLD", 4)
     cora.groups.add(landscape.get_group("on-call"))
     dead_letters = [factories.create_letter(source) for _ in range(8)]
-    first = select_messages(begun(*dead_letters[:3]))
+    first = select_messages(start_redrive(*dead_letters[:3]))
     assert (first.state, first.second_because) == ("canary", "")
     because = "together with the 3 that Otto Ops sent alone in the last 24 hours, 5 messages are more than 4"
     assert get_approval_reason(source, dead_letters[3:5], by=oncall) == because
@@ -85,7 +88,7 @@ def test_second_approver_threshold_counts_across_redrives(
         get_approval_reason(source, dead_letters[3:4], by=oncall),
         get_approval_reason(source, dead_letters[3:7], by=cora),
     ) == ("", "")
-    second = select_messages(begun(*dead_letters[3:5]))
+    second = select_messages(start_redrive(*dead_letters[3:5]))
     assert (second.state, second.second_because) == ("awaiting_approval", because)
     jobs.approve(second, by=zoe)
     assert get_approval_reason(source, dead_letters[5:6], by=oncall) == "", "two people agreed to the second"
@@ -96,11 +99,11 @@ def test_second_approver_threshold_counts_across_redrives(
 
 
 def test_old_redrives_do_not_count_toward_the_approval_threshold(
-    source: DeadLetterSource, begun: StartRedrive, oncall: Person, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource, start_redrive: StartRedrive, oncall: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("registry.dead_letters.actions.SECOND_PERSON_THRESHOLD", 4)
     dead_letters = [factories.create_letter(source) for _ in range(6)]
-    first = drive(begun(*dead_letters[:3]))
+    first = drive(start_redrive(*dead_letters[:3]))
     assert first.state == "finished"
     assert get_approval_reason(source, dead_letters[3:], by=oncall).startswith(
         "together with the 3 that Otto Ops sent alone"
@@ -110,21 +113,21 @@ def test_old_redrives_do_not_count_toward_the_approval_threshold(
 
 
 def test_simultaneous_redrives_count_together_toward_the_approval_threshold(
-    source: DeadLetterSource, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("registry.dead_letters.actions.SECOND_PERSON_THRESHOLD", 4)
     dead_letters = [factories.create_letter(source) for _ in range(6)]
-    jobs = [begun(*dead_letters[:3]), begun(*dead_letters[3:])]
+    jobs = [start_redrive(*dead_letters[:3]), start_redrive(*dead_letters[3:])]
     assert [job.needs_second for job in jobs] == [False, False]
     assert [select_messages(job).state for job in jobs] == ["canary", "awaiting_approval"]
 
 
 def test_lowered_rate_limit_slows_a_running_redrive(
-    source: DeadLetterSource, begun: StartRedrive, oncall: Person
+    source: DeadLetterSource, start_redrive: StartRedrive, oncall: Person
 ) -> None:
     for _ in range(40):
         factories.create_letter(source)
-    job = begun(rate_per_minute=600)
+    job = start_redrive(rate_per_minute=600)
     patch = {"contracts": {"payments-api": {"rate_limit": {"requests_per_minute": 120}}}}
     place = source.broker.environment
     override = overrides.begin(source.integration, place, patch=patch, reason="Overload", by=oncall)
@@ -134,10 +137,12 @@ def test_lowered_rate_limit_slows_a_running_redrive(
 
 
 def test_redrives_to_the_same_topic_share_its_rate_limit(
-    source: DeadLetterSource, begun: StartRedrive, oncall: Person
+    source: DeadLetterSource, start_redrive: StartRedrive, oncall: Person
 ) -> None:
     dead_letters = [factories.create_letter(source) for _ in range(90)]
-    first, second, third = (fast_forward(begun(*dead_letters[start::3], rate_per_minute=600)) for start in range(3))
+    first, second, third = (
+        fast_forward(start_redrive(*dead_letters[start::3], rate_per_minute=600)) for start in range(3)
+    )
     jobs.pause(third, reason="Later", by=oncall)
     shared = "Slowed to 300 a minute: payments-api allows 600, shared by 2 redrives."
     assert (measure_rate(first), measure_rate(second)) == ((300, shared), (300, shared))

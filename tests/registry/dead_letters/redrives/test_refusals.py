@@ -76,13 +76,13 @@ def list_item_states(source: DeadLetterSource) -> list[tuple[str, str]]:
 
 @everywhere
 def test_unsendable_letter_is_reopened_and_blocks_no_other(
-    source: DeadLetterSource, world: World, topic: Place, begun: StartRedrive
+    source: DeadLetterSource, world: World, topic: Place, start_redrive: StartRedrive
 ) -> None:
     headers, reason = UNSENDABLE[world.broker]
     factories.create_letter(source, headers=headers)
     for number in range(15):
         factories.create_letter(source, headers=headers if number == 7 else ())
-    job = drive(begun())
+    job = drive(start_redrive())
     assert (job.state, job.setbacks) == ("finished", 0)
     assert list_states(source) == ["open", *["presumed_resolved"] * 7, "open", *["presumed_resolved"] * 7]
     refusal_notes = [note for state, note in list_item_states(source) if state == "refused"]
@@ -99,47 +99,47 @@ def count_in_topic(source: DeadLetterSource, topic: Place) -> int:
 
 
 def test_unroutable_message_is_refused_despite_publisher_confirm(
-    source: DeadLetterSource, world: QuorumWorld, topic: Place, begun: StartRedrive, oncall: Person
+    source: DeadLetterSource, world: QuorumWorld, topic: Place, start_redrive: StartRedrive, oncall: Person
 ) -> None:
     for _ in range(3):
         factories.create_letter(source)
     world.remove(topic)
-    job = drive(begun())
+    job = drive(start_redrive())
     assert (job.state, job.paused_because) == ("paused", "The last message was refused.")
     assert list_states(source) == ["open", "queued", "queued"]
     assert list_item_states(source)[0] == ("refused", f"No queue is bound to {topic.name}.")
 
 
 def test_missing_or_unbound_exchange_refuses_the_message(
-    source: DeadLetterSource, world: QuorumWorld, topic: Place, begun: StartRedrive
+    source: DeadLetterSource, world: QuorumWorld, topic: Place, start_redrive: StartRedrive
 ) -> None:
     DeadLetterSource.objects.filter(pk=source.pk).update(topic_kind="exchange")
     letter = factories.create_letter(source)
-    assert (drive(begun()).state, list_states(source)) == ("paused", ["open"])
+    assert (drive(start_redrive()).state, list_states(source)) == ("paused", ["open"])
     [(state, note)] = list_item_states(source)
     assert (state, f"NOT_FOUND - no exchange '{topic.name}'" in note) == ("refused", True)
     with world.connection.channel() as channel:
         channel.exchange_declare(topic.name, "fanout")
-        assert drive(begun(letter)).state == "paused"
+        assert drive(start_redrive(letter)).state == "paused"
         assert list_item_states(source)[1] == ("refused", f"No queue is bound to {topic.name}.")
         channel.queue_bind(topic.name, topic.name)
-    assert drive(begun(letter)).state == "finished"
+    assert drive(start_redrive(letter)).state == "finished"
     assert (list_states(source), count_in_topic(source, topic)) == (["presumed_resolved"], 1)
 
 
 @with_bounded_topic(limit=2, overflow="reject-publish")
 def test_letter_refused_by_a_full_queue_can_be_resent_later(
-    source: DeadLetterSource, world: QuorumWorld, topic: Place, begun: StartRedrive, oncall: Person
+    source: DeadLetterSource, world: QuorumWorld, topic: Place, start_redrive: StartRedrive, oncall: Person
 ) -> None:
     for _ in range(4):
         factories.create_letter(source)
-    job = drive(begun())
+    job = drive(start_redrive())
     assert (job.state, job.paused_because) == ("paused", "Of the last 3 messages 1 was refused.")
     assert list_states(source) == ["presumed_resolved", "presumed_resolved", "open", "queued"]
     assert list_item_states(source)[2] == ("refused", "RabbitMQ refused it: the queue is full or not available.")
     world.empty(topic)
     jobs.cancel(job, reason="The queue was full", by=oncall)
-    assert drive(begun(*source.letters.filter(state="open"))).state == "finished"
+    assert drive(start_redrive(*source.letters.filter(state="open"))).state == "finished"
     assert (list_states(source), count_in_topic(source, topic)) == (["presumed_resolved"] * 4, 2)
 
 
@@ -148,7 +148,7 @@ DROPPED = "orders.dropped"
 
 @with_bounded_topic(limit=1, overflow="drop-head", dead=DROPPED)
 def test_letter_dropped_by_a_full_queue_returns_through_dead_lettering(
-    source: DeadLetterSource, world: QuorumWorld, topic: Place, begun: StartRedrive
+    source: DeadLetterSource, world: QuorumWorld, topic: Place, start_redrive: StartRedrive
 ) -> None:
     with world.connection.channel() as channel:
         channel.queue_declare(DROPPED, durable=True)
@@ -156,7 +156,7 @@ def test_letter_dropped_by_a_full_queue_returns_through_dead_lettering(
     DeadLetterSource.objects.filter(pk=source.pk).update(**place)
     first, second = factories.create_letter(source), factories.create_letter(source)
     for letter in (first, second):
-        sending.advance(begun(letter).pk)
+        sending.advance(start_redrive(letter).pk)
     assert (list_states(source), count_in_topic(source, topic)) == (["published", "published"], 1), (
         "RabbitMQ confirmed both"
     )
@@ -168,12 +168,12 @@ def test_letter_dropped_by_a_full_queue_returns_through_dead_lettering(
 
 @with_bounded_topic(limit=1, overflow="drop-head")
 def test_silently_dropped_letter_is_presumed_resolved(
-    source: DeadLetterSource, topic: Place, begun: StartRedrive
+    source: DeadLetterSource, topic: Place, start_redrive: StartRedrive
 ) -> None:
     """The broker confirms the message and then drops it without a notification. The handbook explains how to check for
     this in advance.
     """
     for _ in range(2):
         factories.create_letter(source)
-    assert drive(begun()).state == "finished"
+    assert drive(start_redrive()).state == "finished"
     assert (list_states(source), count_in_topic(source, topic)) == (["presumed_resolved"] * 2, 1)

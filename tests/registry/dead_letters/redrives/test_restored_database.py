@@ -43,12 +43,12 @@ def copied() -> Iterator[Callable[[], None]]:
 
 @pytest.mark.django_db(transaction=True)
 def test_restored_database_pauses_redrives_until_resumed(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person, copied: Callable[[], None]
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, oncall: Person, copied: Callable[[], None]
 ) -> None:
     for _ in range(3):
         factories.create_letter(source)
     restore_detection.pause_if_restored()
-    job = begun()
+    job = start_redrive()
     copied()
     assert sending.drive() == 0
     job = RedriveJob.objects.get(pk=job.pk)
@@ -60,10 +60,10 @@ def test_restored_database_pauses_redrives_until_resumed(
     assert {"open", "queued", "uncertain"}.isdisjoint(list_states(source))
 
 
-def test_only_a_changed_database_mark_pauses_redrives(source: DeadLetterSource, begun: StartRedrive) -> None:
+def test_only_a_changed_database_mark_pauses_redrives(source: DeadLetterSource, start_redrive: StartRedrive) -> None:
     factories.create_letter(source)
     assert not restore_detection.pause_if_restored(), "at first there is nothing to compare with"
-    job = begun()
+    job = start_redrive()
     assert not restore_detection.pause_if_restored()
     DatabaseMark.objects.update(mark="another server")
     assert restore_detection.pause_if_restored()
@@ -73,14 +73,14 @@ def test_only_a_changed_database_mark_pauses_redrives(source: DeadLetterSource, 
 
 
 def test_redrives_continue_when_the_server_identity_is_unavailable(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Amazon Aurora, for example, refuses these queries."""
     monkeypatch.setattr(
         restore_detection, "MARK_QUERIES", ("SELECT no_such_function()", *restore_detection.MARK_QUERIES[2:])
     )
     factories.create_letter(source)
-    assert drive(begun()).state == "finished"
+    assert drive(start_redrive()).state == "finished"
     assert len(stream.read_ids()) == 1
     assert not restore_detection.pause_if_restored()
     assert DatabaseMark.objects.get().mark.count("/") == 1

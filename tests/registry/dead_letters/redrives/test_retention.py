@@ -60,11 +60,11 @@ def list_item_states(job: RedriveJob) -> list[tuple[str, str]]:
 
 
 def test_uncertain_letter_expires_and_unblocks_its_key(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     set_policy(source, "hold")
     first, _ = create_old_letter(source, key=b"same"), factories.create_letter(source, key=b"same")
-    job = drive(crash_after_sending(begun(), monkeypatch))
+    job = drive(crash_after_sending(start_redrive(), monkeypatch))
     assert (list_states(source), "decision" in job.trouble) == (["uncertain", "queued"], True)
     assert collecting.prune() == 1
     assert collecting.prune() == 0
@@ -79,11 +79,11 @@ def test_uncertain_letter_expires_and_unblocks_its_key(
 
 
 def test_uncertain_letter_of_an_ended_redrive_expires(
-    source: DeadLetterSource, begun: StartRedrive, oncall: Person, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource, start_redrive: StartRedrive, oncall: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     set_policy(source, "resend")
     create_old_letter(source)
-    job = crash_after_sending(begun(), monkeypatch)
+    job = crash_after_sending(start_redrive(), monkeypatch)
     jobs.cancel(job, reason="Enough", by=oncall)
     assert collecting.prune() == 1
     assert (list_states(source), list_item_states(job)) == (["expired"], [("cancelled", EXPIRY_NOTE)])
@@ -92,11 +92,11 @@ def test_uncertain_letter_of_an_ended_redrive_expires(
 
 
 def test_late_confirmation_does_not_change_an_expired_letter(
-    source: DeadLetterSource, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     set_policy(source, "hold")
     create_old_letter(source)
-    job = begun()
+    job = start_redrive()
     send = sending._send_all
 
     def send_and_expire(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
@@ -113,11 +113,11 @@ def test_late_confirmation_does_not_change_an_expired_letter(
 
 @pytest.mark.parametrize("state", ["paused", "awaiting_approval"])
 def test_stalled_redrive_finishes_when_its_last_letter_expires(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, state: str
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, state: str
 ) -> None:
     create_old_letter(source)
     fresh = factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     sending.advance(job.pk, seconds=0)
     RedriveJob.objects.filter(pk=job.pk).update(state=state)
     assert collecting.prune() == 1
@@ -133,12 +133,12 @@ def test_stalled_redrive_finishes_when_its_last_letter_expires(
 
 
 def test_letters_of_an_active_redrive_do_not_expire(
-    source: DeadLetterSource, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     set_policy(source, "resend")
     for _ in range(2):
         create_old_letter(source)
-    job = begun()
+    job = start_redrive()
     sending.advance(job.pk, seconds=0)
     assert (list_states(source), collecting.prune()) == (["queued", "queued"], 0)
     with monkeypatch.context() as patch:

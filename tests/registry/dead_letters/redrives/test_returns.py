@@ -31,9 +31,9 @@ State = DeadLetter.State
 
 
 @pytest.fixture
-def sent(source: DeadLetterSource, stream: Stream, begun: StartRedrive) -> RedriveAttempt:
+def sent_attempt(source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive) -> RedriveAttempt:
     """The attempt of a message that was redriven."""
-    sending.advance(begun(factories.create_letter(source)).pk)
+    sending.advance(start_redrive(factories.create_letter(source)).pk)
     return RedriveAttempt.objects.select_related("letter", "item").get()
 
 
@@ -45,43 +45,52 @@ def build_returned_message(attempt: RedriveAttempt, *extra_headers: tuple[str, s
     return BrokerMessage("1-1", b"{}", (*build_headers(attempt), *extra_headers), message_id=attempt.wire_id)
 
 
-def test_returned_letter_descends_from_the_redriven_letter(source: DeadLetterSource, sent: RedriveAttempt) -> None:
-    lineage = returns.record_return(source, build_returned_message(sent), timezone.now())
-    assert lineage == Lineage(sent.letter, sent.letter, 1, "")
-    sent.refresh_from_db()
-    sent.item.refresh_from_db()
-    assert (sent.state, sent.item.came_back, list_states(source)) == ("returned", True, ["returned"])
-    assert returns.record_return(source, build_returned_message(sent), timezone.now()).parent == sent.letter, (
-        "twice changes nothing more"
-    )
+def test_returned_letter_descends_from_the_redriven_letter(
+    source: DeadLetterSource, sent_attempt: RedriveAttempt
+) -> None:
+    lineage = returns.record_return(source, build_returned_message(sent_attempt), timezone.now())
+    assert lineage == Lineage(sent_attempt.letter, sent_attempt.letter, 1, "")
+    sent_attempt.refresh_from_db()
+    sent_attempt.item.refresh_from_db()
+    assert (sent_attempt.state, sent_attempt.item.came_back, list_states(source)) == ("returned", True, ["returned"])
+    assert (
+        returns.record_return(source, build_returned_message(sent_attempt), timezone.now()).parent
+        == sent_attempt.letter
+    ), "twice changes nothing more"
 
 
 def test_returned_letter_is_parked_on_same_cause_or_redrive_limit(
-    source: DeadLetterSource, sent: RedriveAttempt
+    source: DeadLetterSource, sent_attempt: RedriveAttempt
 ) -> None:
     of_the_same = returns.record_return(
-        source, build_returned_message(sent), timezone.now(), group_key=sent.letter.group.key
+        source, build_returned_message(sent_attempt), timezone.now(), group_key=sent_attempt.letter.group.key
     )
     assert of_the_same.parked_reason == "It failed with the same cause as before."
     source.max_redrives = 1
     assert (
-        returns.record_return(source, build_returned_message(sent), timezone.now()).parked_reason
+        returns.record_return(source, build_returned_message(sent_attempt), timezone.now()).parked_reason
         == "It was sent again once."
     )
 
 
-def test_forged_attempt_numbers_are_ignored(source: DeadLetterSource, sent: RedriveAttempt) -> None:
+def test_forged_attempt_numbers_are_ignored(source: DeadLetterSource, sent_attempt: RedriveAttempt) -> None:
     for number in ("", "0", "-1", "x", "9" * 30, "1e3", "\u0661", "123456789"):
-        forged = BrokerMessage("1-1", b"{}", (("x-registry-attempt", number), ("x-registry-root", str(sent.letter_id))))
+        forged = BrokerMessage(
+            "1-1", b"{}", (("x-registry-attempt", number), ("x-registry-root", str(sent_attempt.letter_id)))
+        )
         assert returns.record_return(source, forged, timezone.now()).parent is None
     assert list_states(source) == ["published"]
 
 
-def test_mismatched_redrive_headers_are_rejected_with_a_reason(source: DeadLetterSource, sent: RedriveAttempt) -> None:
+def test_mismatched_redrive_headers_are_rejected_with_a_reason(
+    source: DeadLetterSource, sent_attempt: RedriveAttempt
+) -> None:
     elsewhere = factories.create_source(source.integration, source.broker)
-    other_root = replace(build_returned_message(sent), headers=(build_headers(sent)[0], ("x-registry-root", "7")))
+    other_root = replace(
+        build_returned_message(sent_attempt), headers=(build_headers(sent_attempt)[0], ("x-registry-root", "7"))
+    )
     lineages = [
-        returns.record_return(elsewhere, build_returned_message(sent), timezone.now()),
+        returns.record_return(elsewhere, build_returned_message(sent_attempt), timezone.now()),
         returns.record_return(source, other_root, timezone.now()),
     ]
     assert lineages == [
@@ -93,7 +102,7 @@ def test_mismatched_redrive_headers_are_rejected_with_a_reason(source: DeadLette
 
 
 def test_letter_may_return_before_its_confirmation_is_stored(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     settle = settling.settle
 
@@ -104,16 +113,16 @@ def test_letter_may_return_before_its_confirmation_is_stored(
 
     factories.create_letter(source)
     monkeypatch.setattr(settling, "settle", settle_late)
-    sending.advance(begun().pk)
+    sending.advance(start_redrive().pk)
     assert (list_states(source), RedriveAttempt.objects.get().state) == (["returned"], "returned")
     assert RedriveItem.objects.get().came_back
 
 
 def test_return_of_an_uncertain_letter_proves_its_delivery(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     letter = factories.create_letter(source)
-    job = begun(letter)
+    job = start_redrive(letter)
     monkeypatch.setattr(settling, "settle", kill_worker)
     with pytest.raises(WorkerKilled):
         sending.advance(job.pk)
@@ -125,11 +134,11 @@ def test_return_of_an_uncertain_letter_proves_its_delivery(
 
 
 def test_any_returned_letter_pauses_the_first_waves(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, oncall: Person
 ) -> None:
     for _ in range(30):
         factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     sending.advance(job.pk)
     returns.record_return(source, build_returned_message(RedriveAttempt.objects.get()), timezone.now())
     job = drive(job)
@@ -139,9 +148,11 @@ def test_any_returned_letter_pauses_the_first_waves(
     assert len(stream.read_ids()) == 30
 
 
-def test_return_rate_above_the_threshold_stops_the_redrive(source: DeadLetterSource, begun: StartRedrive) -> None:
+def test_return_rate_above_the_threshold_stops_the_redrive(
+    source: DeadLetterSource, start_redrive: StartRedrive
+) -> None:
     dead_letters = [factories.create_letter(source) for _ in range(60)]
-    job = drive(begun())
+    job = drive(start_redrive())
     RedriveJob.objects.filter(pk=job.pk).update(state="running", ended_at=None)
     now = timezone.now()
     for place, item in enumerate(RedriveItem.objects.order_by("position")):
@@ -158,13 +169,15 @@ def test_return_rate_above_the_threshold_stops_the_redrive(source: DeadLetterSou
     assert waves.find_stop_reason(job) == "", "somebody looked at those"
 
 
-def test_an_attempts_number_cannot_be_guessed(source: DeadLetterSource, stream: Stream, begun: StartRedrive) -> None:
+def test_an_attempts_number_cannot_be_guessed(
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
+) -> None:
     """Many programs can write to a topic. A forged header must not make a consumer report messages that it never
     received.
     """
     for _ in range(12):
         factories.create_letter(source)
-    drive(begun())
+    drive(start_redrive())
     numbers = sorted(RedriveAttempt.objects.values_list("pk", flat=True))
     assert min(numbers) >= 10**14
     assert max(numbers) < 10**15, "an SDK reports fifteen digits"
@@ -173,14 +186,14 @@ def test_an_attempts_number_cannot_be_guessed(source: DeadLetterSource, stream: 
     assert returns.resolve(source.integration, [*range(1, 200), *near]) == 0
 
 
-def test_consumer_report_resolves_a_letter_once(source: DeadLetterSource, sent: RedriveAttempt) -> None:
-    assert returns.resolve(source.integration, [sent.pk, sent.pk + 1]) == 1
+def test_consumer_report_resolves_a_letter_once(source: DeadLetterSource, sent_attempt: RedriveAttempt) -> None:
+    assert returns.resolve(source.integration, [sent_attempt.pk, sent_attempt.pk + 1]) == 1
     assert list_states(source) == ["resolved"]
-    assert returns.resolve(source.integration, [sent.pk]) == 0
+    assert returns.resolve(source.integration, [sent_attempt.pk]) == 0
 
 
 def test_consumer_may_report_before_the_confirmation_is_stored(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     settle = settling.settle
 
@@ -191,7 +204,7 @@ def test_consumer_may_report_before_the_confirmation_is_stored(
 
     first, second = factories.create_letter(source, key=b"same"), factories.create_letter(source, key=b"same")
     monkeypatch.setattr(settling, "settle", settle_late)
-    job = drive(begun())
+    job = drive(start_redrive())
     assert (job.state, list_states(source), stream.read_ids()) == (
         "finished",
         ["resolved", "resolved"],
@@ -208,12 +221,12 @@ def test_consumer_may_report_before_the_confirmation_is_stored(
 
 
 def test_consumer_report_settles_a_letter_after_a_worker_crash(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     DeadLetterSource.objects.update(unknown_policy="hold")
     for _ in range(2):
         factories.create_letter(source, key=b"same")
-    job = begun()
+    job = start_redrive()
     with monkeypatch.context() as patch:
         patch.setattr(settling, "settle", kill_worker)
         with pytest.raises(WorkerKilled):
@@ -226,11 +239,11 @@ def test_consumer_report_settles_a_letter_after_a_worker_crash(
 
 @pytest.mark.parametrize("outcome", ["confirmed", "refused", "unknown", "not_sent"])
 def test_later_attempt_cannot_change_a_letter_already_reported_resolved(
-    source: DeadLetterSource, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch, outcome: str
+    source: DeadLetterSource, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch, outcome: str
 ) -> None:
     DeadLetterSource.objects.update(unknown_policy="resend")
     factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     with monkeypatch.context() as patch:
         patch.setattr(settling, "settle", kill_worker)
         with pytest.raises(WorkerKilled):
@@ -253,10 +266,10 @@ def test_later_attempt_cannot_change_a_letter_already_reported_resolved(
 
 
 def test_collection_recognizes_a_returned_letter(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, oncall: Person
 ) -> None:
     letter = factories.create_letter(source)
-    job = begun(letter)
+    job = start_redrive(letter)
     sending.advance(job.pk)
     dead = f"{stream.name}.dead"
     [message] = stream.messages()
@@ -269,14 +282,18 @@ def test_collection_recognizes_a_returned_letter(
     assert (back.root, back.redrive_count, back.state, back.wire_id) == (letter, 1, "open", letter.wire_id)
     assert list_states(source) == ["returned", "open"]
     assert jobs.get_progress(job).came_back == 1
-    again = drive(begun(back))
+    again = drive(start_redrive(back))
     assert (again.state, stream.messages()[1]["x-registry-no"]) == ("finished", "2")
     assert stream.messages()[1]["x-registry-root"] == str(letter.pk)
 
 
 @pytest.fixture
 def said_not_to_have_arrived(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource,
+    stream: Stream,
+    start_redrive: StartRedrive,
+    oncall: Person,
+    monkeypatch: pytest.MonkeyPatch,
 ) -> Callable[..., RedriveJob]:
     """A message that was sent with an unknown result. A user then stated that it didn't arrive, so it will be sent
     again.
@@ -284,7 +301,7 @@ def said_not_to_have_arrived(
 
     def mark_not_arrived(*, cancelled: bool = False) -> RedriveJob:
         DeadLetterSource.objects.update(unknown_policy="hold")
-        job = begun(factories.create_letter(source))
+        job = start_redrive(factories.create_letter(source))
         with monkeypatch.context() as patch:
             patch.setattr(settling, "settle", kill_worker)
             with pytest.raises(WorkerKilled):
@@ -307,7 +324,7 @@ def list_state_history(source: DeadLetterSource) -> list[str]:
 def test_letter_marked_not_arrived_is_not_resent_after_returning(
     source: DeadLetterSource,
     stream: Stream,
-    begun: StartRedrive,
+    start_redrive: StartRedrive,
     said_not_to_have_arrived: Callable[..., RedriveJob],
     cancelled: bool,
 ) -> None:
@@ -335,10 +352,13 @@ def test_letter_marked_not_arrived_is_not_resent_after_consumer_report(
 
 
 def test_resolved_letter_is_skipped_by_another_redrive(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, said_not_to_have_arrived: Callable[..., RedriveJob]
+    source: DeadLetterSource,
+    stream: Stream,
+    start_redrive: StartRedrive,
+    said_not_to_have_arrived: Callable[..., RedriveJob],
 ) -> None:
     said_not_to_have_arrived(cancelled=True)
-    other = begun()
+    other = start_redrive()
     lease = leases.take(other.pk)
     assert lease
     gathering.gather(lease, until=float("inf"))
@@ -357,12 +377,12 @@ def set_read_through(at: datetime | None) -> None:
 
 
 def test_next_wave_waits_until_the_return_window_was_read(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
     DeadLetterSource.objects.update(returns_within_seconds=1)
     for _ in range(3):
         factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     sending.advance(job.pk)
     earlier = timezone.now()
     RedriveItem.objects.filter(state="sent").update(settled_at=earlier - timedelta(seconds=5))
@@ -383,11 +403,11 @@ def test_next_wave_waits_until_the_return_window_was_read(
 
 
 def test_redrive_waits_while_its_source_is_not_being_read(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
     DeadLetterSource.objects.update(returns_within_seconds=1)
     factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     sending.advance(job.pk, seconds=0)
     RedriveJob.objects.update(wave=2, state="running")
     set_read_through(timezone.now() - timedelta(minutes=6))
@@ -399,7 +419,7 @@ def test_redrive_waits_while_its_source_is_not_being_read(
 
 
 def test_letter_is_presumed_resolved_only_after_return_window_was_read(
-    source: DeadLetterSource, sent: RedriveAttempt
+    source: DeadLetterSource, sent_attempt: RedriveAttempt
 ) -> None:
     at = DeadLetter.objects.get().moved_at
     for read in (None, at + timedelta(seconds=source.returns_within_seconds - 1)):
@@ -411,7 +431,7 @@ def test_letter_is_presumed_resolved_only_after_return_window_was_read(
 
 
 def test_letters_of_an_unread_source_stay_sent_until_retention_ends(
-    source: DeadLetterSource, sent: RedriveAttempt
+    source: DeadLetterSource, sent_attempt: RedriveAttempt
 ) -> None:
     DeadLetterSource.objects.update(is_active=False, read_through_at=None)
     assert recovery.presume_resolved(at=get_future_time(days=source.retention_days - 1)) == 0
@@ -420,11 +440,11 @@ def test_letters_of_an_unread_source_stay_sent_until_retention_ends(
 
 
 def test_redrive_pauses_when_its_source_becomes_count_only(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, oncall: Person
 ) -> None:
     for _ in range(3):
         factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     sending.advance(job.pk)
     DeadLetterSource.objects.update(mode="counts")
     job = drive(job)

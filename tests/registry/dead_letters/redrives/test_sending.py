@@ -39,12 +39,12 @@ from tests.registry.dead_letters.redrives.redriving import (
 
 
 def test_letter_is_resent_with_its_body_and_tracking_headers(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
     letter = factories.create_letter(
         source, body=b'{"order": 7}', headers=[["traceparent", "00-1"], ["x-death", [{"count": 3}]]]
     )
-    job = begun(letter)
+    job = start_redrive(letter)
     assert sending.advance(job.pk) == 1
     attempt = RedriveAttempt.objects.get()
     assert stream.messages() == [
@@ -65,13 +65,13 @@ def test_letter_is_resent_with_its_body_and_tracking_headers(
 
 
 def test_letter_without_its_original_body_is_sent_only_if_edited(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person, zoe: Person
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, oncall: Person, zoe: Person
 ) -> None:
     placeholder, edited = (
         factories.create_letter(source, body=b"", headers=[[ELSEWHERE, "Kafka did not copy it."]]) for _ in range(2)
     )
     edits.edit(edited, body='{"order": 7}', headers=[(ELSEWHERE, "Kafka did not copy it.")], reason="Found", by=oncall)
-    job = drive(begun(placeholder, edited))
+    job = drive(start_redrive(placeholder, edited))
     drive(jobs.approve(job, by=zoe))
     assert [message["body"] for message in stream.messages()] == ['{"order": 7}']
     item = RedriveItem.objects.get(letter=placeholder)
@@ -80,10 +80,10 @@ def test_letter_without_its_original_body_is_sent_only_if_edited(
     assert placeholder.state == "open"
 
 
-def test_letters_are_sent_in_waves(source: DeadLetterSource, stream: Stream, begun: StartRedrive) -> None:
+def test_letters_are_sent_in_waves(source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive) -> None:
     DeadLetterSource.objects.update(returns_within_seconds=1)
     letters = [factories.create_letter(source) for _ in range(20)]
-    job = begun(rate_per_minute=600)
+    job = start_redrive(rate_per_minute=600)
     counts = []
     while RedriveJob.objects.needing_worker().exists():
         sending.advance(job.pk)
@@ -94,11 +94,11 @@ def test_letters_are_sent_in_waves(source: DeadLetterSource, stream: Stream, beg
 
 
 def test_cancelling_a_redrive_reopens_waiting_letters(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, oncall: Person
 ) -> None:
     for _ in range(3):
         factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     assert sending.advance(job.pk) == 1
     jobs.pause(job, reason="Something looks odd", by=oncall)
     assert sending.advance(job.pk) == 0
@@ -108,19 +108,19 @@ def test_cancelling_a_redrive_reopens_waiting_letters(
     assert (progress.total, progress.sent, progress.cancelled, progress.waiting, progress.percent) == (3, 1, 2, 0, 100)
     last = source.letters.get(state="published").moved_at
     assert jobs.get_return_deadline(job) == last + timedelta(seconds=source.returns_within_seconds)
-    assert drive(begun()).state == "finished"
+    assert drive(start_redrive()).state == "finished"
     # Messages of another redrive don't count.
     progress = jobs.get_progress(job)
     assert (progress.resolved, progress.presumed_resolved, jobs.get_return_deadline(job)) == (0, 1, None)
 
 
 def test_critical_redrive_waits_for_a_second_approver(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person, zoe: Person
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, oncall: Person, zoe: Person
 ) -> None:
     Integration.objects.update(criticality="critical")
     factories.create_letter(source)
     source.integration.refresh_from_db()
-    job = begun()
+    job = start_redrive()
     assert sending.advance(job.pk) == 0
     job.refresh_from_db()
     assert (job.state, job.second_because) == ("awaiting_approval", "Orders to payments is critical")
@@ -133,10 +133,10 @@ def test_critical_redrive_waits_for_a_second_approver(
 
 
 def test_nothing_is_sent_while_the_consumers_breaker_is_open(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
     factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     report = create_breaker_report(source, "open")
     assert sending.advance(job.pk) == 0
     job.refresh_from_db()
@@ -147,14 +147,14 @@ def test_nothing_is_sent_while_the_consumers_breaker_is_open(
 
 
 def test_key_is_sent_oldest_first_and_blocked_by_uncertain_letters(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, oncall: Person
 ) -> None:
     now = timezone.now()
     late, early, other = (
         factories.create_letter(source, key=key, died_at=now - timedelta(minutes=age))
         for key, age in ((b"order-1", 1), (b"order-1", 3), (b"order-2", 2))
     )
-    job = begun()
+    job = start_redrive()
     sending.advance(job.pk)
     assert stream.read_ids() == [early.wire_id]
     RedriveJob.objects.update(next_send_at=None)
@@ -175,10 +175,10 @@ def test_key_is_sent_oldest_first_and_blocked_by_uncertain_letters(
     assert stream.read_ids() == [early.wire_id, other.wire_id, early.wire_id, late.wire_id]
 
 
-def test_invalid_selector_pauses_only_its_own_redrive(source: DeadLetterSource, begun: StartRedrive) -> None:
+def test_invalid_selector_pauses_only_its_own_redrive(source: DeadLetterSource, start_redrive: StartRedrive) -> None:
     """The search text was valid when the redrive was created, but is too short for the current rules."""
     letter = factories.create_letter(source)
-    other, job = begun(factories.create_letter(source)), begun(letter)
+    other, job = start_redrive(factories.create_letter(source)), start_redrive(letter)
     RedriveJob.objects.filter(pk=job.pk).update(selector={"q": "ev"})
     assert sending.drive() == 1
     job.refresh_from_db()
@@ -188,11 +188,11 @@ def test_invalid_selector_pauses_only_its_own_redrive(source: DeadLetterSource, 
 
 
 def test_no_broker_is_called_for_letters_that_wait_for_a_person(
-    source: DeadLetterSource, begun: StartRedrive, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     DeadLetterSource.objects.update(unknown_policy="hold")
     factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     with monkeypatch.context() as patch:
         patch.setattr(sending, "_send_all", kill_worker)
         with pytest.raises(WorkerKilled):
@@ -207,11 +207,15 @@ def test_no_broker_is_called_for_letters_that_wait_for_a_person(
 
 
 def test_undelivered_letter_of_an_ended_redrive_is_reopened(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person, monkeypatch: pytest.MonkeyPatch
+    source: DeadLetterSource,
+    stream: Stream,
+    start_redrive: StartRedrive,
+    oncall: Person,
+    monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     DeadLetterSource.objects.update(unknown_policy="hold")
     early, late = (factories.create_letter(source, key=b"order-1") for _ in range(2))
-    job = begun(early)
+    job = start_redrive(early)
     with monkeypatch.context() as patch:
         patch.setattr(sending, "_send_all", kill_worker)
         with pytest.raises(WorkerKilled):
@@ -219,7 +223,7 @@ def test_undelivered_letter_of_an_ended_redrive_is_reopened(
     jobs.cancel(release_lease(job), reason="Enough", by=oncall)
     actions.settle_uncertain(early, arrived=False, reason="Not in the topic", by=oncall)
     assert list_states(source) == ["open", "open"]
-    behind = drive(begun(late))
+    behind = drive(start_redrive(late))
     assert (behind.state, stream.read_ids(), list_states(source)) == ("finished", [], ["open", "open"])
     item = RedriveItem.objects.get(letter=late)
     assert (item.state, item.note) == (
@@ -227,7 +231,7 @@ def test_undelivered_letter_of_an_ended_redrive_is_reopened(
         f"Message {early.pk} of the same key is older, was refused, and is open.",
     )
     actions.archive(source, [early.pk], reason="Not needed any more", by=oncall)
-    assert drive(begun(late)).state == "finished"
+    assert drive(start_redrive(late)).state == "finished"
     assert stream.read_ids() == [late.wire_id]
 
 
@@ -241,7 +245,7 @@ def select_messages(job: RedriveJob) -> RedriveJob:
 
 
 def test_refused_letter_is_not_overtaken_by_the_same_key(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
     """This applies to messages of the same redrive, of another one, and with the same time of failure."""
     now = timezone.now()
@@ -249,7 +253,7 @@ def test_refused_letter_is_not_overtaken_by_the_same_key(
         factories.create_letter(source, key=key, headers=headers, died_at=now)
         for key, headers in ((b"order-1", [["body", "unfit"]]), (b"order-1", ()), (b"order-2", ()), (b"order-1", ()))
     )
-    first, second = select_messages(begun(bad, behind, other)), begun(elsewhere)
+    first, second = select_messages(start_redrive(bad, behind, other)), start_redrive(elsewhere)
     sending.advance(second.pk)
     second.refresh_from_db()
     assert (second.trouble, stream.read_ids()) == ("Waiting for older messages with the same keys.", [])
@@ -262,10 +266,10 @@ def test_refused_letter_is_not_overtaken_by_the_same_key(
 
 
 def test_redrive_waits_for_an_older_letter_in_another_redrive(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, django_assert_num_queries: Any
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, django_assert_num_queries: Any
 ) -> None:
     old, young = (factories.create_letter(source, key=b"order-1") for _ in range(2))
-    first, second = select_messages(begun(young)), select_messages(begun(old))
+    first, second = select_messages(start_redrive(young)), select_messages(start_redrive(old))
     with django_assert_num_queries(1):
         # Between two queries, the older message could change its state and be missed by both.
         others = claiming._load_blockers(first, {"order-1"})
@@ -276,28 +280,28 @@ def test_redrive_waits_for_an_older_letter_in_another_redrive(
 
 
 def test_do_not_retry_letters_are_skipped_unless_overridden(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
     bad = factories.create_letter(source, message="HTTP 400 Bad Request")
     good = factories.create_letter(source, message="HTTP 503 Service Unavailable")
-    job = drive(begun())
+    job = drive(start_redrive())
     assert stream.read_ids() == [good.wire_id]
     item = RedriveItem.objects.get(letter=bad)
     assert (item.state, item.note) == ("skipped", "payments-api: 400 VALIDATION_ERROR, fix the request")
     assert (job.total, job.state, list_states(source)) == (1, "finished", ["open", "presumed_resolved"])
-    drive(begun(bad, override_reason="The provider had it wrong"))
+    drive(start_redrive(bad, override_reason="The provider had it wrong"))
     assert stream.read_ids() == [good.wire_id, bad.wire_id]
 
 
 def test_newest_edit_is_sent_after_second_approval(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person, zoe: Person
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, oncall: Person, zoe: Person
 ) -> None:
     letter = factories.create_letter(source, headers=[["tenant", "blue"]])
     seen = edits.ORIGINAL
     for tenant in ("green", "red"):
         headers = [("tenant", tenant)]
         seen = edits.edit(letter, body=None, headers=headers, reason="Wrong tenant", seen=seen, by=oncall).pk
-    job = drive(begun(letter))
+    job = drive(start_redrive(letter))
     assert (job.state, job.second_because) == ("awaiting_approval", "it contains an edited message")
     jobs.approve(job, by=zoe)
     drive(job)
@@ -306,19 +310,19 @@ def test_newest_edit_is_sent_after_second_approval(
 
 
 def test_letter_with_a_deleted_payload_is_skipped(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
     removed, intact = factories.create_letter(source), factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     Payload.objects.filter(letter=removed).delete()
     assert drive(job).state == "finished"
     assert (stream.read_ids(), list_states(source)) == ([intact.wire_id], ["open", "presumed_resolved"])
 
 
-def test_sending_respects_the_rate(source: DeadLetterSource, stream: Stream, begun: StartRedrive) -> None:
+def test_sending_respects_the_rate(source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive) -> None:
     for _ in range(5):
         factories.create_letter(source)
-    job = begun(rate_per_minute=2)
+    job = start_redrive(rate_per_minute=2)
     assert sending.advance(job.pk, seconds=10) == 1
     RedriveJob.objects.update(wave=2, state="running")
     assert sending.advance(job.pk, seconds=0.5) == 0, "half a minute is not over"
@@ -327,10 +331,10 @@ def test_sending_respects_the_rate(source: DeadLetterSource, stream: Stream, beg
 
 
 def test_redrive_pauses_when_the_design_drops_its_topic(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive, oncall: Person
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, oncall: Person
 ) -> None:
     factories.create_letter(source)
-    job = begun()
+    job = start_redrive()
     DeadLetterSource.objects.update(topic="somewhere.else")
     job = drive(job)
     reason = "The design in force in Production no longer names somewhere.else."
@@ -381,19 +385,21 @@ def test_only_the_requester_starts_a_drafted_redrive(source: DeadLetterSource, o
 
 
 def test_single_drive_call_advances_every_redrive(
-    source: DeadLetterSource, stream: Stream, begun: StartRedrive
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
     letters_ = [factories.create_letter(source) for _ in range(2)]
     for letter in letters_:
-        begun(letter)
+        start_redrive(letter)
     assert sending.drive() == 2
     assert sorted(stream.read_ids()) == sorted(letter.wire_id for letter in letters_)
     assert sending.drive() == 0
 
 
-def test_letter_that_does_not_return_is_presumed_resolved(source: DeadLetterSource, begun: StartRedrive) -> None:
+def test_letter_that_does_not_return_is_presumed_resolved(
+    source: DeadLetterSource, start_redrive: StartRedrive
+) -> None:
     letter = factories.create_letter(source)
-    sending.advance(begun(letter).pk)
+    sending.advance(start_redrive(letter).pk)
     assert recovery.presume_resolved() == 0
     assert recovery.presume_resolved(at=timezone.now() + timedelta(seconds=source.returns_within_seconds + 1)) == 1
     assert list_states(source) == ["presumed_resolved"]

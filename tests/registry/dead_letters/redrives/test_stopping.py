@@ -25,9 +25,9 @@ FILL = """
 
 
 @pytest.fixture
-def job(source: DeadLetterSource, begun: StartRedrive) -> RedriveJob:
+def job(source: DeadLetterSource, start_redrive: StartRedrive) -> RedriveJob:
     """A redrive that skipped 5,000 messages and sent 20,000, none of which failed again."""
-    job = begun(factories.create_letter(source))
+    job = start_redrive(factories.create_letter(source))
     job.wave = 2
     execute_without_triggers(FILL.format(job=job.pk))
     with database.as_owner() as cursor:

@@ -55,7 +55,7 @@ class Receiver:
 
 
 @pytest.fixture
-def made(db: None) -> states.Fixtures:
+def restored_fixtures(db: None) -> states.Fixtures:
     """Disables the shared states, so that their events happen after the webhook is created."""
     return {}
 
