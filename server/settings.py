@@ -5,6 +5,7 @@ from pathlib import Path
 from typing import Any
 
 from server import garbage_collection, single_sign_on
+from server.connection_urls import parse_database_url, parse_mail_url, parse_redis_url
 from server.environment import (
     BadEnvironment,
     env,
@@ -14,9 +15,6 @@ from server.environment import (
     env_list,
     env_networks,
     load_or_create_secret,
-    parse_database_url,
-    parse_mail_url,
-    parse_redis_url,
     require_keys,
 )
 from server.places import PROJECT, get_servers_folder, get_socket_folder, get_state_folder
@@ -75,7 +73,7 @@ INSTALLED_APPS = [
 MIDDLEWARE = [
     "server.middleware.RequestLogMiddleware",
     "server.middleware.SecurityHeadersMiddleware",
-    "api.monitoring.metrics.RequestMetricsMiddleware",
+    "api.monitoring.request_metrics.RequestMetricsMiddleware",
     "api.problems.ProblemMiddleware",
     "django_htmx.middleware.HtmxMiddleware",
     "django.middleware.security.SecurityMiddleware",

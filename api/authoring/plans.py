@@ -8,7 +8,7 @@ from rest_framework.response import Response
 
 from api import bodies
 from api.auth import get_person
-from api.authoring import records
+from api.authoring import record_responses
 from api.authoring.shapes import Difference
 from api.endpoints import Endpoint, json_response
 from api.openapi_decorators import describe
@@ -155,7 +155,7 @@ def _serialize_step(step: plans.Step) -> PlanStep:
         record = step.file.record
         verdict = verdicts.judge_records(in_force.record if in_force else None, record)
         since_newest = verdicts.judge_records(old.record if old else None, record)
-        difference = records.serialize_difference(old, record, "file", since_newest)
+        difference = record_responses.serialize_difference(old, record, "file", since_newest)
     return PlanStep(
         path=step.path,
         slug=step.slug,

@@ -9,7 +9,7 @@ from registry.record import DesignRecord, labels, pointers
 from registry.record.base import Part
 from registry.record.documents import get_part_type
 from registry.rules import CROSS_RULES, RULES, Rule
-from registry.rules.across import MIRRORS
+from registry.rules.landscape import MIRRORS
 
 _EXAMPLE = re.compile(r"(Bad|Example): (.*?)(?: (?:Good|Better): (.*?))?(?=$| Bad: )", re.DOTALL)
 ACROSS_INTEGRATIONS = "Across integrations"

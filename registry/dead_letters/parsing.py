@@ -15,7 +15,7 @@ from registry.dead_letters.failure_headers.base import HeaderFields
 from registry.dead_letters.masking import HIDDEN, Mask, hash_key
 from registry.dead_letters.payloads import PlainPayload
 from registry.dead_letters.redrives import differences, messages
-from registry.definitions import schemas
+from registry.definitions import schema_traversal, schemas
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, RedriveAttempt
 from registry.record import DesignRecord
 from registry.record.findings import InvalidRecord
@@ -348,7 +348,7 @@ def _is_valid_schema(schema: str) -> bool:
     return (
         not parsed_schema.problem
         and not schemas.find_problem(schema)
-        and not schemas.list_remote_references(parsed_schema.value)
+        and not schema_traversal.list_remote_references(parsed_schema.value)
     )
 
 

@@ -6,7 +6,7 @@ from typing import NamedTuple
 from ..record.base import Part
 from ..record.contracts import Frame, Operation, Response
 from ..record.events import Event
-from . import schemas
+from . import schema_traversal, schemas
 
 WITH_JSON = (Event, Operation, Response, Frame)
 
@@ -44,7 +44,7 @@ def validate_example(body: Body) -> schemas.Comparison | None:
         return None
     example = schemas.read(body.example).value
     has_member = not body.member or (isinstance(example, dict) and body.member in example)
-    if not has_member or schemas.list_remote_references(schemas.read(body.schema).value):
+    if not has_member or schema_traversal.list_remote_references(schemas.read(body.schema).value):
         return None
     comparison = schemas.compare(body.schema, body.example, body.member)
     if not body.member:

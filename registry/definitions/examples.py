@@ -6,7 +6,8 @@ from typing import Any
 from ..record.base import Part
 from ..record.events import Event
 from .bodies import get_body
-from .schemas import Definitions, find_problem, is_too_large, read
+from .schema_traversal import Definitions
+from .schemas import find_problem, is_too_large, read
 
 __all__ = ["generate"]
 

@@ -8,7 +8,8 @@ from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any
 
-from .schemas import Definitions, get_list, get_object, read
+from .schema_traversal import Definitions, get_list, get_object
+from .schemas import read
 
 MAX_ROWS = 150
 MAX_STEPS = 3_000

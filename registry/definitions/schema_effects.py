@@ -8,7 +8,8 @@ from typing import Any, Literal
 
 from .differences import MISSING, NAMED_SCHEMAS, DifferenceFinder, Pair, has_effect
 from .effects import Effect
-from .schemas import Definitions, get_list, get_object, read
+from .schema_traversal import Definitions, get_list, get_object
+from .schemas import read
 
 ChangedSide = Literal["read", "written", "kept"]
 """Which side uses the new schema: the reader of the data ("read", for a request), its writer ("written", for a

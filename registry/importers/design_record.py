@@ -4,7 +4,8 @@ from typing import Any
 
 from ..record import SECTIONS
 from ..record.findings import InvalidRecord, Problem
-from .base import Importer, ImportOptions, ImportReport, ImportResult, accept_nothing
+from .base import Importer, ImportOptions, ImportResult, accept_nothing
+from .report import ImportReport
 from .source import read_source
 
 __all__ = ["DESIGN_RECORD"]

@@ -4,10 +4,10 @@ import re
 from typing import get_args
 
 from ..quantities import UnclearQuantity
-from .base import ImportReport
 from .blocks import strip_markdown
 from .parsed_values import AnnotatedValues, FieldParser
 from .phrases import CHOICES
+from .report import ImportReport
 from .template import ValueParser, Values
 
 __all__ = ["NOTHING", "PLACEHOLDER", "DocumentBuilder"]

@@ -5,8 +5,9 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import Any
 
-from .base import ImportReport, Path
+from .base import Path
 from .coercion import as_text, to_line
+from .report import ImportReport
 from .schemas import Schemas
 
 __all__ = ["ErrorResponses"]

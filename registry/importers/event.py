@@ -9,13 +9,14 @@ from ..record.base import MAX_LIST_LENGTH
 from ..record.characters import remove_hidden
 from ..record.findings import InvalidRecord, Problem
 from .avro import get_full_name, to_json_schema
-from .base import Importer, ImportOptions, ImportReport, ImportResult, Path, Role, accept_nothing
+from .base import Importer, ImportOptions, ImportResult, Path, Role, accept_nothing
 from .cloudevents import build_event_source, build_event_type, generate_example, guess_domain
 from .coercion import as_list, as_text, make_unique, to_line, to_slug
 from .folders import Folder, get_stem, in_file
 from .linking import read_linked_source
 from .reference.interfaces import Interface
 from .reference.schemas import iter_event_entries
+from .report import ImportReport
 from .schemas import Schemas
 from .source import Source, read_source
 

@@ -7,10 +7,11 @@ from graphql.language import DocumentNode, Node, TypeDefinitionNode
 
 from ..definitions import graphql
 from ..definitions.syntax_problems import ParseError
-from .base import Importer, ImportOptions, ImportReport, ImportResult, Path
+from .base import Importer, ImportOptions, ImportResult, Path
 from .coercion import make_unique, to_kebab_case, to_line
 from .files import refuse
 from .reference.graphql import iter_entries
+from .report import ImportReport
 
 __all__ = ["GRAPHQL", "read"]
 

@@ -5,9 +5,10 @@ from collections import deque
 from collections.abc import Iterator
 from typing import Any
 
-from .base import OTHER_FILE, Path, to_json_pointer
+from .base import OTHER_FILE, Path
 from .files import refuse
 from .folders import MainFile, get_stem, in_file
+from .report import to_json_pointer
 from .source import Source, read_source
 
 __all__ = ["read_linked_source"]

@@ -9,12 +9,13 @@ from typing import Any
 from ..record.base import MAX_LIST_LENGTH
 from ..record.documents import MAX_DOCUMENT_SIZE
 from ..record.findings import InvalidRecord
-from .base import MAX_GROUPS, MAX_NOTES, Description, ImportOptions, ImportResult, Note
+from .base import Description, ImportOptions, ImportResult, Note
 from .coercion import make_unique, to_slug, to_system_name
 from .files import MAX_FILE_SIZE, decode_text, refuse
 from .folders import Folder, MainFile, get_stem, in_file
 from .formats import detect_importer
 from .one_file import IMPORTERS, read, report_hidden_characters
+from .report import MAX_GROUPS, MAX_NOTES
 from .system_guesses import guess_sides
 
 __all__ = ["read_folder", "read_main_file"]

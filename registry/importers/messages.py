@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from .avro import to_json_schema
-from .base import ImportOptions, ImportReport, Path
+from .base import ImportOptions, Path
 from .cloudevents import (
     build_envelope,
     build_event_source,
@@ -15,6 +15,7 @@ from .cloudevents import (
     guess_domain,
 )
 from .coercion import as_text, make_unique, pick_value, to_line
+from .report import ImportReport
 from .schemas import Schemas, find_example_problem
 
 __all__ = ["Messages", "Use"]

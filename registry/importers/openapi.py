@@ -8,7 +8,7 @@ from typing import Any
 from ..record.base import MAX_LIST_LENGTH
 from ..record.findings import InvalidRecord, Problem
 from . import swagger
-from .base import Importer, ImportOptions, ImportReport, ImportResult, Path, Role, accept_nothing
+from .base import Importer, ImportOptions, ImportResult, Path, Role, accept_nothing
 from .coercion import as_text, make_unique, to_kebab_case, to_line, to_prose, to_slug, to_system_name, to_url
 from .error_responses import ErrorResponses
 from .files import MAX_FILE_SIZE
@@ -16,6 +16,7 @@ from .hints import find_policy_hints
 from .linking import read_linked_source
 from .paths import Operation, build_groups, iter_callbacks, list_operations, select_operations
 from .reference.openapi import build_interface, iter_entries
+from .report import ImportReport
 from .schemas import Schemas, find_example_problem
 from .servers import read_base_urls
 from .source import Source

@@ -9,8 +9,9 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from ..record.base import MAX_LIST_LENGTH
-from .base import Group, ImportReport, Path
+from .base import Group, Path
 from .coercion import METHODS, to_line
+from .report import ImportReport
 from .schemas import Schemas, describe_broken_reference
 from .source import Source
 

@@ -6,10 +6,11 @@ from collections.abc import Iterator
 from ..definitions import proto
 from ..definitions.proto import Method, Service
 from ..record.findings import InvalidRecord, Problem
-from .base import Importer, ImportOptions, ImportReport, ImportResult, Note
+from .base import Importer, ImportOptions, ImportResult, Note
 from .coercion import MAX_CODE_LENGTH, make_unique, to_kebab_case, to_line, to_slug
 from .proto_imports import ProtoSource, join_sources, read_with_imports
 from .reference.proto import build_interface, iter_entries
+from .report import ImportReport
 
 __all__ = ["PROTO", "format_signature", "read"]
 

@@ -6,8 +6,9 @@ References are replaced by their content, and recursive ones are kept in $defs.
 from typing import Any
 
 from ..definitions import schemas
-from .base import ImportReport, Path
+from .base import Path
 from .coercion import make_unique, to_json_text
+from .report import ImportReport
 from .source import Source, format_reference
 
 __all__ = ["Schemas", "find_example_problem"]

@@ -3,10 +3,11 @@
 from collections.abc import Iterator
 from typing import Any
 
-from .base import ImportReport, Path
+from .base import Path
 from .coercion import as_text, make_unique, to_line, to_url
 from .environments import guess_environment
 from .paths import Operation
+from .report import ImportReport
 
 __all__ = ["read_base_urls"]
 

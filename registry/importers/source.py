@@ -7,9 +7,10 @@ from urllib.parse import unquote
 
 from ..record.findings import InvalidRecord
 from ..untrusted import MAX_LONG_DIGITS, Lines, parse_long_yaml, parse_untrusted
-from .base import OTHER_FILE, ImportReport, Path, to_json_pointer
+from .base import OTHER_FILE, Path
 from .files import MAX_FILE_SIZE
 from .json_lines import JsonLines
+from .report import ImportReport, to_json_pointer
 
 __all__ = ["Source", "format_reference", "is_json", "read_source", "read_yaml", "strip_comments"]
 

@@ -20,10 +20,11 @@ from . import (  # each import puts its rules on the list
     timeouts,
     topics,
 )
-from .across import CROSS_RULES, CrossFinding, Landscape, check_across, survey
+from .across import CrossFinding, check_across, survey
 from .base import RULES, Catalog, Place, Rule, check, sort_findings
 from .facts import Call, Event, Facts, Numbers, Owner, Topic, collect_facts
 from .impact import Impact, assess_impact
+from .landscape import CROSS_RULES, Landscape
 
 __all__ = [
     "CROSS_RULES",

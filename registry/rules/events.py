@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import Any
 
-from ..definitions import schemas
+from ..definitions import schema_traversal, schemas
 from ..definitions.bodies import WITH_JSON, Body, get_body, validate_example
 from ..record.base import Part
 from ..record.events import Event
@@ -61,7 +61,7 @@ def check_schema_remote(place: Place[Part]) -> RuleResults:
     Copy the definition under $defs.
     """
     body = get_body(place.part)
-    for reference in schemas.list_remote_references(_read_schema(body)):
+    for reference in schema_traversal.list_remote_references(_read_schema(body)):
         yield (
             body.schema_field,
             f"Refers to {reference[:200]}.",
@@ -79,7 +79,7 @@ def check_schema_pattern_risky(place: Place[Part]) -> RuleResults:
     Write the pattern without nested repetition. Examples are not checked against such patterns here.
     """
     body = get_body(place.part)
-    for pattern in dict.fromkeys(schemas.iter_patterns(_read_schema(body))):
+    for pattern in dict.fromkeys(schema_traversal.iter_patterns(_read_schema(body))):
         if schemas.is_risky(pattern):
             yield (
                 body.schema_field,

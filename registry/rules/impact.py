@@ -4,9 +4,9 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from ..record.findings import RelatedPlace
-from .across import MAX_OTHERS, Landscape, format_owners, format_route
 from .chains import LIMITLESS, Network, WorstChain
 from .facts import EVERYWHERE, Call, Event, Fact, Facts, Topic, to_related_place
+from .landscape import MAX_OTHERS, Landscape, format_owners, format_route
 from .retry import join_with_and
 
 MAX_CALLS = 30

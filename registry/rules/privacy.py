@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from ..definitions import schemas
+from ..definitions import schema_traversal, schemas
 from ..definitions.bodies import WITH_JSON, get_body
 from ..record.base import Part
 from ..record.contracts import Authentication, BaseUrl, Definition, Frame, Header, Operation, Response
@@ -48,7 +48,7 @@ def check_personal_data_unmarked(place: Place[Part]) -> RuleResults:
         return
     unmarked_names = dict.fromkeys(
         name
-        for name, subschema in schemas.iter_properties(schemas.read(body.schema).value)
+        for name, subschema in schema_traversal.iter_properties(schemas.read(body.schema).value)
         if _is_unmarked_personal(name, subschema)
     )
     for name in unmarked_names:

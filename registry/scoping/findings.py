@@ -6,7 +6,7 @@ from typing import Any
 
 from registry.models import Integration
 from registry.record.findings import Finding
-from registry.rules.across import MAX_OTHERS
+from registry.rules.landscape import MAX_OTHERS
 
 from .statements import get_restricted_user
 from .tables import select_own_integrations

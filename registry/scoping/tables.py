@@ -11,7 +11,7 @@ from django.db.models import Model
 from django.db.models.expressions import RawSQL
 
 from registry.models import Integration, Person
-from registry.rules.across import MAX_OTHERS
+from registry.rules.landscape import MAX_OTHERS
 
 _OWN_INTEGRATIONS = """
     SELECT integration.id FROM public.registry_membership membership

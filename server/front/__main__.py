@@ -10,7 +10,8 @@ import sys
 
 import uvicorn
 
-from server.environment import BadEnvironment, env, env_int, parse_redis_url
+from server.connection_urls import parse_redis_url
+from server.environment import BadEnvironment, env, env_int
 from server.front.protocol import bind_protocol
 from server.front.reverse_proxy import ReverseProxy
 from server.front.shared_state import FrontState

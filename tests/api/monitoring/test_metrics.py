@@ -175,8 +175,8 @@ def test_request_metrics_are_served_while_the_database_is_down(
 
 
 def test_counts_of_several_processes_are_summed(tmp_path: Path) -> None:
-    script = "from api.monitoring.metrics import SETTINGS; SETTINGS.labels('sent').inc(2)"
-    read = "from api.monitoring.metrics import counted; print(counted().decode())"
+    script = "from api.monitoring.request_metrics import SETTINGS; SETTINGS.labels('sent').inc(2)"
+    read = "from api.monitoring.request_metrics import render_request_metrics; print(render_request_metrics().decode())"
     environment = {**os.environ, "PROMETHEUS_MULTIPROC_DIR": str(tmp_path), "DJANGO_SETTINGS_MODULE": "server.settings"}
     for _ in range(2):
         subprocess.run([sys.executable, "-c", script], env=environment, check=True)

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from registry.definitions import schemas
+from registry.definitions import schema_traversal, schemas
 
 TOO_DEEP = "It is nested too deep, or a pattern repeats too often, to be checked."
 
@@ -78,7 +78,7 @@ def test_invalid_schema_is_reported(schema: str, expected: str) -> None:
     ],
 )
 def test_remote_references_are_listed(schema: Any, remote: list[str]) -> None:
-    assert schemas.list_remote_references(schema) == remote
+    assert schema_traversal.list_remote_references(schema) == remote
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from registry.record import DesignRecord, documents, pointers
 from registry.record.findings import Finding, RelatedPlace, Severity
 from registry.rules import CROSS_RULES, RULES, Facts, Landscape, Owner, check_across, collect_facts, survey
-from registry.rules.across import MAX_OTHERS, MIRRORS
+from registry.rules.landscape import MAX_OTHERS, MIRRORS
 from tests.strategies import records
 
 W, H = Severity.WARNING, Severity.HINT

@@ -1,0 +1,111 @@
+"""Builds the response bodies for integrations, versions, differences and reviews."""
+
+from api import shapes
+from api.authoring import shapes as record_shapes
+from api.endpoints import build_integration_url
+from registry import scoping
+from registry.diff import assess, breaks, compare
+from registry.models import Integration, Review, Revision, Version
+from registry.record import DesignRecord
+from registry.services.authoring import verdicts
+
+
+def serialize_integration(row: Integration) -> record_shapes.Integration:
+    return record_shapes.Integration(
+        slug=row.slug,
+        name=row.name,
+        project=row.project,
+        state=Integration.State(row.state).value,
+        type=row.type,
+        criticality=row.criticality,
+        purpose=row.purpose,
+        owner=row.owner.username if row.owner else None,
+        tags=row.tag_slugs,
+        errors=row.errors,
+        warnings=row.warnings,
+        newest=serialize_brief_version(row.slug, row.current),
+        in_force=serialize_brief_version(row.slug, row.in_force),
+        created_at=row.created_at,
+        updated_at=row.updated_at,
+        url=build_integration_url(row.slug),
+    )
+
+
+def serialize_brief_version(slug: str, row: Revision | None) -> shapes.VersionInBrief | None:
+    if row is None:
+        return None
+    return shapes.VersionInBrief(
+        version=row.version,
+        state=Revision.State(row.state).value,
+        url=f"{build_integration_url(slug)}/revisions/{row.version}",
+    )
+
+
+def serialize_revision(slug: str, row: Revision) -> record_shapes.Revision:
+    return record_shapes.Revision(
+        version=row.version,
+        number=row.number,
+        state=Revision.State(row.state).value,
+        etag=row.etag,
+        content_hash=row.content_hash,
+        section_hashes=row.section_hashes,
+        change_note=row.change_note,
+        based_on=row.based_on.version if row.based_on else None,
+        created_by=row.created_by.username,
+        created_at=row.created_at,
+        updated_at=row.updated_at,
+        approved_at=row.approved_at,
+        url=f"{build_integration_url(slug)}/revisions/{row.version}",
+    )
+
+
+def serialize_difference(
+    old: Version | None, after: DesignRecord, number: str, verdict: verdicts.Verdict
+) -> record_shapes.Difference:
+    before = old.record if old else None
+    changes = compare(before, after)
+    change_data = [
+        {name: getattr(change, name) for name in record_shapes.FieldChange.model_fields if name != "breaking"}
+        | {"breaking": old is not None and breaks(change)}
+        for change in changes
+    ]
+    consequences = [
+        {name: getattr(consequence, name) for name in record_shapes.Consequence.model_fields if name != "sentence"}
+        | {"sentence": str(consequence)}
+        for consequence in assess(before, after, changes)
+    ]
+    return record_shapes.Difference.model_validate(
+        {
+            "from": old and old.number,
+            "to": number,
+            "breaking": verdict.name != "harmless",
+            "verdict": verdict.name,
+            "not_compared": verdict.not_compared,
+            "consequences": consequences,
+            "changes": change_data,
+        }
+    )
+
+
+def serialize_review(row: Review) -> record_shapes.Review:
+    return record_shapes.Review.model_validate(
+        {
+            "version": row.version,
+            "round": row.round,
+            "state": row.state,
+            "content_hash": row.content_hash,
+            "change_note": row.change_note,
+            "findings": scoping.redact_stored(row.findings),
+            "justifications": row.justifications,
+            "submitted_by": row.submitted_by.username,
+            "submitted_at": row.submitted_at,
+            "due_at": row.due_at,
+            "ended_at": row.ended_at,
+            "ended_by": row.ended_by and row.ended_by.username,
+            "outcome_note": row.outcome_note,
+            "sign_offs": [
+                {name: getattr(sign_off, name) for name in record_shapes.Signature.model_fields}
+                for sign_off in row.sign_offs.all()
+            ],
+        }
+    )

@@ -1,0 +1,170 @@
+"""Gauges for the contents of the registry, which are queried at each scrape.
+
+The gauges of the dead-letter ledger come from a check that runs every minute, and include its age.
+"""
+
+from collections.abc import Iterator
+
+from django.db import connection
+from prometheus_client.core import GaugeMetricFamily, Metric
+from prometheus_client.registry import Collector
+
+from registry.services.monitoring import heartbeat
+from registry.services.monitoring.waiting_letters import WAITING
+
+
+class ContentCollector(Collector):
+    """Collects the metrics that are queried from the database."""
+
+    def collect(self) -> Iterator[Metric]:
+        for name, (text, labels, statement) in GAUGES.items():
+            family = GaugeMetricFamily(name, text, labels=labels)
+            with connection.cursor() as cursor:
+                cursor.execute(statement)
+                for *values, amount in cursor.fetchall():
+                    family.add_metric([str(label_value) for label_value in values], float(amount or 0))
+            yield family
+        text = "Seconds since a worker last reported."
+        yield GaugeMetricFamily("registry_worker_silent_seconds", text, value=heartbeat.get_silent_seconds())
+
+    def describe(self) -> Iterator[Metric]:
+        """Return nothing, so that registering the collector doesn't query the database."""
+        return iter(())
+
+
+SOURCE_LABELS = ("integration", "environment", "place")
+
+
+def _build_sources_sql(amount: str, where: str) -> str:
+    """Return an SQL statement over all active sources of dead letters. Both arguments must be constants."""
+    return f"""SELECT integration.slug, environment.slug, source.place, {amount}
+        FROM registry_deadlettersource source
+        JOIN registry_integration integration ON integration.id = source.integration_id
+        JOIN registry_broker broker ON broker.id = source.broker_id
+        JOIN registry_environment environment ON environment.id = broker.environment_id
+        WHERE source.is_active AND broker.is_active AND {where}"""  # noqa: S608
+
+
+def _build_checks_sql(amount: str) -> str:
+    """Return an SQL statement over all running synthetic checks. The argument must be a constant of this module."""
+    return f"""SELECT integration.slug, environment.slug, checked.contract, {amount}
+        FROM registry_syntheticcheck checked
+        JOIN registry_integration integration ON integration.id = checked.integration_id
+        JOIN registry_environment environment ON environment.id = checked.environment_id
+        WHERE checked.due_at IS NOT NULL AND checked.outcome <> '' AND integration.state <> 'retired'"""  # noqa: S608
+
+
+GAUGES: dict[str, tuple[str, tuple[str, ...], str]] = {
+    "registry_integrations": (
+        "Integrations, by state.",
+        ("state",),
+        "SELECT state, count(*) FROM registry_integration GROUP BY state",
+    ),
+    "registry_reviews_open": (
+        "Reviews that wait for signatures.",
+        (),
+        "SELECT count(*) FROM registry_review WHERE state = 'open'",
+    ),
+    "registry_reviews_oldest_open_seconds": (
+        "How long the oldest open review has waited.",
+        (),
+        "SELECT extract(epoch FROM clock_timestamp() - min(submitted_at)) FROM registry_review WHERE state = 'open'",
+    ),
+    "registry_releases_served": (
+        "Integrations whose settings are served, by environment.",
+        ("environment",),
+        """SELECT environment.slug, count(DISTINCT release.integration_id) FROM registry_environment environment
+        LEFT JOIN registry_release release ON release.environment_id = environment.id GROUP BY environment.slug""",
+    ),
+    "registry_release_number": (
+        "The last release number, by environment.",
+        ("environment",),
+        """SELECT environment.slug, counter.number FROM registry_environment environment
+        JOIN registry_releasecounter counter ON counter.environment_id = environment.id""",
+    ),
+    "registry_outbox_waiting": (
+        "Messages not delivered yet.",
+        (),
+        "SELECT count(*) FROM registry_outboxmessage WHERE delivered_at IS NULL",
+    ),
+    "registry_outbox_oldest_seconds": (
+        "How long the oldest undelivered message has waited.",
+        (),
+        """SELECT extract(epoch FROM clock_timestamp() - min(created_at))
+        FROM registry_outboxmessage WHERE delivered_at IS NULL""",
+    ),
+    "registry_outbox_failing": (
+        "Undelivered messages whose delivery failed ten times or more.",
+        (),
+        "SELECT count(*) FROM registry_outboxmessage WHERE delivered_at IS NULL AND attempts >= 10",
+    ),
+    "registry_ledger_imbalance": (
+        "Dead letters that don't match their attempts and redrives, at the last check."
+        " Any value other than 0 is a fault in the registry.",
+        (),
+        "SELECT sum(imbalance) FROM registry_ledgerreading",
+    ),
+    "registry_ledger_checked_seconds": (
+        "Time since the dead-letter ledger was checked, for the source that was checked longest ago.",
+        (),
+        """SELECT extract(epoch FROM clock_timestamp() - min(coalesce(books.at, source.created_at)))
+        FROM registry_deadlettersource source
+        LEFT JOIN registry_ledgerreading books ON books.source_id = source.id""",
+    ),
+    "registry_dead_letters": (
+        "Dead letters in the ledger, by state, when last checked.",
+        ("integration", "environment", "state"),
+        """SELECT integration.slug, environment.slug, counted.state, sum(counted.letters::bigint)
+        FROM registry_ledgerreading books
+        CROSS JOIN LATERAL jsonb_each_text(books.states) AS counted(state, letters)
+        JOIN registry_deadlettersource source ON source.id = books.source_id
+        JOIN registry_integration integration ON integration.id = source.integration_id
+        JOIN registry_broker broker ON broker.id = source.broker_id
+        JOIN registry_environment environment ON environment.id = broker.environment_id GROUP BY 1, 2, 3""",
+    ),
+    "registry_dead_letters_waiting": (
+        "Dead letters that wait for a person, when last counted.",
+        SOURCE_LABELS,
+        _build_sources_sql(WAITING, f"{WAITING} IS NOT NULL"),
+    ),
+    "registry_dead_letter_depth": (
+        "Messages at the broker that were not taken, or are left there, when last counted.",
+        SOURCE_LABELS,
+        _build_sources_sql("source.depth", "source.depth IS NOT NULL"),
+    ),
+    "registry_dead_letter_oldest_seconds": (
+        "Age of the oldest message at the broker, if the broker reports it.",
+        SOURCE_LABELS,
+        _build_sources_sql(
+            "extract(epoch FROM clock_timestamp() - source.oldest_at)",
+            "source.oldest_at IS NOT NULL AND source.depth > 0",
+        ),
+    ),
+    "registry_dead_letter_source_up": (
+        "Whether the last check of a source succeeded.",
+        SOURCE_LABELS,
+        _build_sources_sql("(source.trouble = '')::int", "source.looked_at IS NOT NULL"),
+    ),
+    "registry_consumer_lag": (
+        "Messages that a consumer group has not finished, when last counted.",
+        ("integration", "environment", "topic", "consumer_group"),
+        """SELECT integration.slug, environment.slug, lag.topic, lag.consumer_group, max(lag.messages)
+        FROM registry_consumerlag lag
+        JOIN registry_broker broker ON broker.id = lag.broker_id
+        JOIN registry_environment environment ON environment.id = broker.environment_id
+        JOIN registry_indexedtopic topic ON topic.name = lag.topic AND topic.broker = broker.slug
+            AND lag.consumer_group = ANY(topic.consumer_groups)
+        JOIN registry_integration integration ON integration.in_force_id = topic.revision_id
+        WHERE lag.messages IS NOT NULL AND integration.state <> 'retired' GROUP BY 1, 2, 3, 4""",
+    ),
+    "registry_synthetic_check_up": (
+        "Whether the last run of a synthetic check passed.",
+        ("integration", "environment", "contract"),
+        _build_checks_sql("(checked.outcome = 'passed')::int"),
+    ),
+    "registry_synthetic_check_duration_seconds": (
+        "How long the last run of a synthetic check took.",
+        ("integration", "environment", "contract"),
+        _build_checks_sql("checked.duration_ms / 1000.0"),
+    ),
+}

@@ -1,0 +1,87 @@
+"""Parses the URLs of the database, Redis and the mail server."""
+
+from dataclasses import dataclass
+from typing import Any
+from urllib.parse import parse_qsl, unquote, urlsplit
+
+from server.environment import BadEnvironment
+
+
+def parse_database_url(url: str) -> dict[str, Any]:
+    """Return Django's settings for postgresql://user:password@host:port/name?option=value.
+
+    For a Unix socket, the host is its folder.
+    """
+    parts = urlsplit(url)
+    if parts.scheme not in {"postgresql", "postgres"}:
+        raise BadEnvironment(
+            "DATABASE_URL must begin with postgresql://, as in postgresql://user:password@host:5432/name"
+        )
+    options = dict(parse_qsl(parts.query))
+    name = unquote(parts.path.removeprefix("/"))
+    if not name:
+        raise BadEnvironment("DATABASE_URL names no database; end it with one, as in postgresql://host/registry")
+    return {
+        "ENGINE": "django.db.backends.postgresql",
+        "NAME": name,
+        "USER": options.pop("user", unquote(parts.username or "")),
+        "PASSWORD": options.pop("password", unquote(parts.password or "")),
+        "HOST": options.pop("host", unquote(parts.hostname or "")),
+        "PORT": options.pop("port", str(_parse_port(parts.netloc, "DATABASE_URL") or "")),
+        "OPTIONS": options,
+    }
+
+
+@dataclass(frozen=True)
+class RedisAddress:
+    """The URL of one server in the formats of redis-py and Celery."""
+
+    client: str
+    celery: str
+
+
+def parse_redis_url(url: str) -> RedisAddress:
+    """Parse `redis://host:port/0`, `rediss://…` or `unix:///path/to/socket?db=0`."""
+    parts = urlsplit(url)
+    if parts.scheme in {"redis", "rediss"} and parts.hostname:
+        _parse_port(parts.netloc, "REDIS_URL")
+        if parts.scheme == "rediss" and "ssl_cert_reqs" not in dict(parse_qsl(parts.query)):
+            # By default, Celery would accept any certificate.
+            return RedisAddress(client=url, celery=f"{url}{'&' if parts.query else '?'}ssl_cert_reqs=required")
+        return RedisAddress(client=url, celery=url)
+    if parts.scheme in {"unix", "redis+socket"} and parts.path not in {"", "/"}:
+        query = dict(parse_qsl(parts.query))
+        db_number = query.get("db", query.get("virtual_host", "0"))
+        socket_path = f"{parts.netloc}{parts.path}"
+        return RedisAddress(
+            client=f"unix://{socket_path}?db={db_number}",
+            celery=f"redis+socket://{socket_path}?virtual_host={db_number}",
+        )
+    raise BadEnvironment("REDIS_URL must look like redis://host:6379/0 or unix:///path/to/socket")
+
+
+def parse_mail_url(url: str) -> dict[str, Any]:
+    """Return Django's EMAIL_* settings.
+
+    Supports smtp://user:password@host:587 (with STARTTLS), smtps://… and smtp+plain://…
+    """
+    parts = urlsplit(url)
+    if parts.scheme not in {"smtp", "smtps", "smtp+plain"} or not parts.hostname:
+        raise BadEnvironment("EMAIL_URL must look like smtp://user:password@host:587")
+    return {
+        "EMAIL_BACKEND": "django.core.mail.backends.smtp.EmailBackend",
+        "EMAIL_HOST": parts.hostname,
+        "EMAIL_PORT": _parse_port(parts.netloc, "EMAIL_URL")
+        or {"smtp": 587, "smtps": 465, "smtp+plain": 25}[parts.scheme],
+        "EMAIL_HOST_USER": unquote(parts.username or ""),
+        "EMAIL_HOST_PASSWORD": unquote(parts.password or ""),
+        "EMAIL_USE_TLS": parts.scheme == "smtp",
+        "EMAIL_USE_SSL": parts.scheme == "smtps",
+    }
+
+
+def _parse_port(netloc: str, variable: str) -> int | None:
+    try:
+        return urlsplit(f"//{netloc}").port
+    except ValueError:
+        raise BadEnvironment(f"{variable} has a port that is not a number from 1 to 65535.") from None
