@@ -34,6 +34,11 @@ def parse_size(text: str, *, default: int, limit: int) -> int:
     return int(text)
 
 
+def pop_paging(params: dict[str, str]) -> tuple[str, int]:
+    """Remove the cursor and the page size from `params` and return them, so that only filters remain."""
+    return params.pop("cursor"), parse_size(params.pop("size"), default=50, limit=200)
+
+
 def build_page_url(request: Request, cursor: str) -> str | None:
     """Return the URL of another page of this list, or None if there is no such page."""
     if not cursor:

@@ -37,7 +37,7 @@ class LandscapeFindings(Endpoint):
     def get(self, request: Request) -> Response:
         """List findings across integrations, the most severe first. Each finding is listed once."""
         params = query_params.parse(request, FILTERS)
-        cursor, size = params.pop("cursor"), query_params.parse_size(params.pop("size"), default=50, limit=200)
+        cursor, size = query_params.pop_paging(params)
         page = paginate(SurveyFinding.objects.listing(**params), order="id", cursor=cursor, size=size)
         survey = Survey.objects.first()
         return json_response(

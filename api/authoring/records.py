@@ -80,7 +80,7 @@ class IntegrationList(Endpoint):
     def get(self, request: Request) -> Response:
         """List integrations, with the same filters and sort orders as the console."""
         params = query_params.parse(request, FILTERS)
-        cursor, size = params.pop("cursor"), query_params.parse_size(params.pop("size"), default=50, limit=200)
+        cursor, size = query_params.pop_paging(params)
         order = params.pop("order") or "name"
         field = ("-" if order.startswith("-") else "") + ORDERS[order.removeprefix("-")]
         queryset = Integration.objects.listing(search=params.pop("q"), **params).with_tags()

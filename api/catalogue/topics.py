@@ -1,5 +1,7 @@
 """Topics and events, combined from all design records."""
 
+from typing import Any
+
 from django.http import Http404
 from rest_framework.request import Request
 from rest_framework.response import Response
@@ -9,8 +11,8 @@ from api.catalogue import shapes
 from api.endpoints import Endpoint, build_integration_url, json_response
 from api.openapi_decorators import PAGING_HELP, describe, query_parameter
 from api.query_params import Choices
-from registry.models import IndexedEvent, IndexedTopic, Revision
-from registry.models import topics as read
+from registry.models import IndexedEvent, IndexedTopic, Revision, topics
+from registry.models.pages import Page
 from registry.models.topics import Declaration
 
 PAGING: Choices = {"cursor": (), "size": ()}
@@ -43,15 +45,9 @@ class TopicList(Endpoint):
     def get(self, request: Request) -> Response:
         """List the topics and queues of active integrations by name."""
         params = query_params.parse(request, TOPIC_FILTERS)
-        cursor, size = params.pop("cursor"), query_params.parse_size(params.pop("size"), default=50, limit=200)
-        page = read.paginate_topics(params, cursor=cursor, size=size)
-        return json_response(
-            shapes.TopicPage(
-                items=[shapes.TopicInBrief.model_validate(row, from_attributes=True) for row in page.rows],
-                next=query_params.build_page_url(request, page.next),
-                previous=query_params.build_page_url(request, page.previous),
-            )
-        )
+        cursor, size = query_params.pop_paging(params)
+        page = topics.paginate_topics(params, cursor=cursor, size=size)
+        return _build_page_response(request, page, shapes.TopicPage)
 
 
 class TopicDetail(Endpoint):
@@ -60,7 +56,7 @@ class TopicDetail(Endpoint):
     @describe(shapes.DeclaredTopic, "not-found", operation_id="get_topic")
     def get(self, request: Request, topic: str) -> Response:
         """Get the description of a topic in each design record, and the differences."""
-        declarations = read.list_declarations(topic)
+        declarations = topics.list_declarations(topic)
         if not declarations:
             raise Http404
         return json_response(
@@ -82,15 +78,9 @@ class EventList(Endpoint):
     def get(self, request: Request) -> Response:
         """List the event types of active integrations."""
         params = query_params.parse(request, EVENT_FILTERS)
-        cursor, size = params.pop("cursor"), query_params.parse_size(params.pop("size"), default=50, limit=200)
-        page = read.paginate_events(params, cursor=cursor, size=size)
-        return json_response(
-            shapes.EventPage(
-                items=[shapes.EventInBrief.model_validate(row, from_attributes=True) for row in page.rows],
-                next=query_params.build_page_url(request, page.next),
-                previous=query_params.build_page_url(request, page.previous),
-            )
-        )
+        cursor, size = query_params.pop_paging(params)
+        page = topics.paginate_events(params, cursor=cursor, size=size)
+        return _build_page_response(request, page, shapes.EventPage)
 
 
 class EventDetail(Endpoint):
@@ -100,7 +90,7 @@ class EventDetail(Endpoint):
     def get(self, request: Request, event: str) -> Response:
         """Get the description of an event type in each design record. Different values of `schema_hash` mean different
         schemas."""
-        declarations = read.list_event_declarations(event)
+        declarations = topics.list_event_declarations(event)
         if not declarations:
             raise Http404
         return json_response(
@@ -108,6 +98,17 @@ class EventDetail(Endpoint):
                 type=event, declarations=[_serialize_event(declaration) for declaration in declarations]
             )
         )
+
+
+def _build_page_response(
+    request: Request, page: Page[Any], shape: type[shapes.TopicPage | shapes.EventPage]
+) -> Response:
+    body = {
+        "items": page.rows,
+        "next": query_params.build_page_url(request, page.next),
+        "previous": query_params.build_page_url(request, page.previous),
+    }
+    return json_response(shape.model_validate(body, from_attributes=True))
 
 
 def _serialize_topic(declaration: Declaration) -> shapes.TopicDeclaration:
@@ -128,7 +129,7 @@ def _serialize_topic(declaration: Declaration) -> shapes.TopicDeclaration:
         ordering_scope=row.ordering_scope,
         deduplication=row.deduplication,
         deduplication_window=row.deduplication_window,
-        differs=[aspect for aspect in read.COMPARED_FIELDS if aspect in declaration.differing],
+        differs=[aspect for aspect in topics.COMPARED_FIELDS if aspect in declaration.differing],
     )
 
 

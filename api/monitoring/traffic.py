@@ -21,18 +21,18 @@ COUNTERS = {
 }
 _IS_IN_DESIGN = """EXISTS (
     SELECT FROM registry_indexedcontract designed
-    WHERE designed.name = said.contract AND designed.revision_id = (
+    WHERE designed.name = total.contract AND designed.revision_id = (
         SELECT release.revision_id FROM registry_release release
-        WHERE release.integration_id = said.integration_id AND release.environment_id = said.environment_id
+        WHERE release.integration_id = total.integration_id AND release.environment_id = total.environment_id
         ORDER BY release.number DESC LIMIT 1
     )
 ) AND integration.state <> 'retired'"""
 _TOTALS = f"""
-    SELECT integration.slug, environment.slug, said.contract,
-        {", ".join(f"said.{name}" for name in COUNTERS)}, said.latency
-    FROM registry_traffictotal said
-    JOIN registry_integration integration ON integration.id = said.integration_id
-    JOIN registry_environment environment ON environment.id = said.environment_id
+    SELECT integration.slug, environment.slug, total.contract,
+        {", ".join(f"total.{name}" for name in COUNTERS)}, total.latency
+    FROM registry_traffictotal total
+    JOIN registry_integration integration ON integration.id = total.integration_id
+    JOIN registry_environment environment ON environment.id = total.environment_id
     WHERE {_IS_IN_DESIGN} ORDER BY 1, 2, 3
 """  # noqa: S608
 

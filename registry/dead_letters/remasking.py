@@ -20,9 +20,9 @@ REDACTED_SCHEMA_PROBLEM = "It does not fit; in what is not kept where something 
 """Replaces a schema problem, which quotes the body."""
 KEY_BATCH_SIZE = 5_000
 RENAME_KEYS = """
-UPDATE registry_deadletter AS letter SET ordering_key = told.became
-FROM unnest(%s::text[], %s::text[]) AS told(was, became)
-WHERE letter.source_id = %s AND letter.ordering_key = told.was
+UPDATE registry_deadletter AS letter SET ordering_key = renamed.became
+FROM unnest(%s::text[], %s::text[]) AS renamed(was, became)
+WHERE letter.source_id = %s AND letter.ordering_key = renamed.was
 """
 
 

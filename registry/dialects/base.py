@@ -96,7 +96,7 @@ class Contract:
     name: str
     settings: Mapping[str, Any]
     losses: list[Loss] = field(default_factory=list)
-    told: set[str] = field(default_factory=set)
+    handled: set[str] = field(default_factory=set)
 
     @property
     def pointer(self) -> str:
@@ -118,12 +118,12 @@ class Contract:
 
     def take(self, path: str) -> Any:
         """Return a value and mark it as used, because the dialect expresses it exactly."""
-        self.told.add(path)
+        self.handled.add(path)
         return self.peek(path)
 
     def lose(self, path: str, instead: str, severity: Severity = Severity.WARNING, *, designed: str = "") -> None:
         """Record a loss for a value that the dialect cannot express exactly. Missing values cause no loss."""
-        self.told.add(path)
+        self.handled.add(path)
         value = self.peek(path)
         if value is None or value == []:
             return
@@ -159,13 +159,13 @@ class Contract:
 
     def leave(self, part: str) -> None:
         """Mark a part as used because it has no effect with these settings, so that it causes no losses."""
-        self.told |= {f"{part}.{name}" for name in self.peek(part) or {}}
+        self.handled |= {f"{part}.{name}" for name in self.peek(part) or {}}
 
     def lose_part(self, part: str, instead: str, severity: Severity = Severity.WARNING) -> None:
         """Record one loss for a whole part instead of one for each value."""
         values = {name: value for name, value in (self.peek(part) or {}).items() if value not in (None, [])}
         relevant = {name: value for name, value in values.items() if f"{part}.{name}" not in NOT_FOR_LIBRARIES}
-        self.told |= {f"{part}.{name}" for name in relevant}
+        self.handled |= {f"{part}.{name}" for name in relevant}
         if relevant:
             part_fields = LIVE_PARTS[part].model_fields
             in_order = [name for name in part_fields if name in relevant and not name.endswith("_action")]
@@ -183,10 +183,10 @@ class Contract:
         """Return the number of retries that can happen, and mark what is retried as used. Without retries, so are the
         waits.
         """
-        self.told |= {"retry.retry_on_statuses", "retry.retry_on_network_errors"}
+        self.handled |= {"retry.retry_on_statuses", "retry.retry_on_network_errors"}
         if self.is_retried():
             return self.retries or 0
-        self.told |= {"retry.delays_ms", "retry.jitter"}
+        self.handled |= {"retry.delays_ms", "retry.jitter"}
         return 0
 
     def take_statuses(self, supported: Container[int]) -> list[int]:
@@ -255,7 +255,7 @@ class Contract:
         """
         total, attempt = self.take("timeouts.total_ms"), self.peek("retry.attempt_timeout_ms")
         if not is_retried:
-            self.told.add("retry.attempt_timeout_ms")
+            self.handled.add("retry.attempt_timeout_ms")
         return min((limit for limit in (total, None if is_retried else attempt) if limit), default=None)
 
     def describe_waits(self) -> str:
@@ -264,12 +264,12 @@ class Contract:
 
     def finish(self, library: str) -> list[Loss]:
         """Return all losses in the order of the document. Settings that the dialect has not used are included."""
-        if "retry.delays_ms" in self.told or self.peek("retry.delays_ms") == []:
-            self.told |= {f"retry.{name}" for name in WAIT_SETTINGS} | {"retry.delays_ms"}
+        if "retry.delays_ms" in self.handled or self.peek("retry.delays_ms") == []:
+            self.handled |= {f"retry.{name}" for name in WAIT_SETTINGS} | {"retry.delays_ms"}
         elif self.peek("retry.delays_ms") is not None:
-            self.told |= {f"retry.{name}" for name in WAIT_SETTINGS}
+            self.handled |= {f"retry.{name}" for name in WAIT_SETTINGS}
         for path in self.stated():
-            if path not in self.told:
+            if path not in self.handled:
                 self.lose(path, self._explain_no_effect(path) or f"{library} has no such setting.")
         self.lose("idempotency_header", "Your code sets the header.", Severity.HINT)
         if self.peek("errors"):
@@ -344,9 +344,9 @@ def parse_address(contract: Contract) -> Address | None:
     except ValueError:
         url, port = urlsplit(""), 0
     if not url.hostname or not port:
-        if "endpoint" in contract.told:
+        if "endpoint" in contract.handled:
             return None
-        contract.told.add("endpoint")
+        contract.handled.add("endpoint")
         instead = "Omitted: no endpoint in this environment."
         loss = Loss(f"{contract.pointer}.endpoint", "No endpoint in this environment", instead, Severity.WARNING)
         contract.losses.append(loss)

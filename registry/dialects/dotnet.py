@@ -82,7 +82,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
     backoff = fit_curve(contract, factor=2.0)
     contract.default("retry.delays_ms", "Waits 2, 4 and 8 s.")
     if backoff is None:
-        contract.told.add("retry.jitter")
+        contract.handled.add("retry.jitter")
         return config
     jitter_kind = take_jitter(contract, LIBRARY, "adds its own jitter to each delay", exact=("none",))
     return config | {

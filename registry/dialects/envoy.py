@@ -210,7 +210,7 @@ def _build_retry_policy(contract: Contract) -> dict[str, Any]:
     idle_timeout = {"per_try_idle_timeout": format_seconds(read)} if read else {}
     contract.lose("timeouts.read_ms", "Applies to any pause, not only to the first byte.", Severity.HINT)
     if not contract.is_retried():
-        contract.told |= {"retry.jitter", "retry.delays_ms"}
+        contract.handled |= {"retry.jitter", "retry.delays_ms"}
         return {"num_retries": 0, **idle_timeout} if read else {}
     reasons = ["retriable-status-codes"] * bool(statuses)
     reasons += ["connect-failure", "refused-stream", "reset"] * bool(on_errors)
@@ -243,7 +243,7 @@ def _build_retry_policy(contract: Contract) -> dict[str, Any]:
 def _build_rate_limit(contract: Contract) -> dict[str, Any]:
     rpm, burst = contract.peek("rate_limit.requests_per_minute"), contract.peek("rate_limit.burst_per_second")
     contract.lose("rate_limit.daily_quota", "A token bucket can't count calls per day.")
-    contract.told |= {"rate_limit.daily_action"}
+    contract.handled |= {"rate_limit.daily_action"}
     for path in ("requests_per_minute_action", "burst_action"):
         if contract.take(f"rate_limit.{path}") not in (None, "reject_immediately"):
             contract.lose(f"rate_limit.{path}", "Responds with 429 immediately, without Retry-After.", Severity.HINT)

@@ -99,7 +99,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
     if contract.take("retry.retry_on_network_errors") is False:
         contract.lose("retry.retry_on_network_errors", "The gateway decides whether to retry failed connections.")
     if not contract.is_retried():
-        contract.told |= {"retry.jitter", "retry.delays_ms"}
+        contract.handled |= {"retry.jitter", "retry.delays_ms"}
         contract.default("retry.max_retries", "The gateway decides what to retry.", Severity.HINT)
         return {}
     if not contract.peek("idempotent"):

@@ -42,7 +42,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
     on_errors = contract.take("retry.retry_on_network_errors")
     retry_codes = sorted({*list_codes(contract), *(["UNAVAILABLE"] if on_errors else [])})
     if not retries:
-        contract.told |= {"retry.jitter"}
+        contract.handled |= {"retry.jitter"}
         return {}
     record_codes(contract, retry_codes)
     if on_errors is False and "UNAVAILABLE" in retry_codes:
@@ -51,7 +51,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
         contract.assume("idempotent", "Retries every method.", "Not marked as idempotent")
     if not retry_codes:
         contract.lose("retry.max_retries", "Nothing is retried without a status code.")
-        contract.told |= {"retry.jitter"}
+        contract.handled |= {"retry.jitter"}
         return {}
     if retries + 1 > MAX_ATTEMPTS:
         contract.lose("retry.max_retries", f"Makes {MAX_ATTEMPTS} attempts at most, including the first.")

@@ -196,7 +196,7 @@ def _build_retries(contract: Contract) -> dict[str, Any]:
     reasons += [str(status) for status in statuses]
     if not is_retried:
         # Without a number of attempts or a retry condition, Istio would use its defaults.
-        contract.told |= {"retry.jitter", "retry.delays_ms"}
+        contract.handled |= {"retry.jitter", "retry.delays_ms"}
         contract.default("retry.max_retries", "The file says 0: by default Istio retries twice.")
         return {"attempts": 0}
     config: dict[str, Any] = {"attempts": contract.retries, "retryOn": ",".join(reasons)}

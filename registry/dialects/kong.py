@@ -73,7 +73,7 @@ def _build_retries(contract: Contract) -> dict[str, Any]:
         contract.lose("retry.retry_on_statuses", "Retries failed connections and timeouts only.")
         if contract.peek("idempotent"):
             contract.assume("idempotent", "Doesn't retry a POST that was sent.", "Marked as idempotent")
-    contract.told |= {"retry.retry_on_statuses", "retry.jitter", "retry.delays_ms"}
+    contract.handled |= {"retry.retry_on_statuses", "retry.jitter", "retry.delays_ms"}
     return {"retries": retries}
 
 

@@ -105,7 +105,7 @@ def _render_retries(contract: Contract) -> list[str]:
     if retries is None:
         return []
     contract.lose("retry.delays_ms", "Retries immediately.")
-    contract.told |= {"retry.jitter"} if retries == 0 else set()
+    contract.handled |= {"retry.jitter"} if retries == 0 else set()
     if retries == 0:
         return ["proxy_next_upstream off;"]
     contract.lose("retry.jitter", "Retries immediately.", Severity.HINT)
@@ -154,7 +154,7 @@ def _render_limits(contract: Contract) -> tuple[list[str], list[str]]:
         if contract.take(f"rate_limit.{name}") not in (None, "wait", "reject_immediately"):
             contract.lose(f"rate_limit.{name}", "Responds with 429, without Retry-After.", Severity.HINT)
     contract.lose("rate_limit.daily_quota", "Has no limit per day.")
-    contract.told |= {"rate_limit.daily_action"}
+    contract.handled |= {"rate_limit.daily_action"}
     if not rpm and not burst:
         return [], []
     capacity = min(burst or rpm, rpm or burst)

@@ -51,7 +51,7 @@ def _build_options(contract: Contract) -> dict[str, Any]:
     else:
         contract.lose("circuit_breaker.forced", "Use breaker.open() in code.")
     if contract.peek("retry.max_retries") == 0:
-        contract.told |= {f"retry.{name}" for name in contract.peek("retry")} - {"retry.attempt_timeout_ms"}
+        contract.handled |= {f"retry.{name}" for name in contract.peek("retry")} - {"retry.attempt_timeout_ms"}
     contract.lose_part("rate_limit", "Its capacity counts concurrent calls, not calls per period.")
     for name in ("connect_ms", "read_ms"):
         contract.lose(f"timeouts.{name}", "Set it on your HTTP client.", Severity.HINT)

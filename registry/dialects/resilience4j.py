@@ -65,7 +65,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
     config: dict[str, Any] = {"maxAttempts": retries + 1}
     backoff = fit_curve(contract)
     if retries == 0 or backoff is None:
-        contract.told |= {"retry.jitter"}
+        contract.handled |= {"retry.jitter"}
         if retries:
             contract.default("retry.delays_ms", "Waits 500 ms.", Severity.HINT)
         return config
@@ -135,7 +135,7 @@ def _build_rate_limiters(contract: Contract) -> dict[str, Any]:
         instead = f"A second limiter, {contract.name}-burst. @RateLimiter supports one, so use this one in code."
         contract.lose("rate_limit.burst_per_second", instead)
     contract.lose("rate_limit.daily_quota", "No limit per day.")
-    contract.told.add("rate_limit.daily_action")
+    contract.handled.add("rate_limit.daily_action")
     return limits
 
 

@@ -50,7 +50,7 @@ def _list_retry_properties(contract: Contract) -> Iterator[tuple[str, Any]]:
         return
     yield "retry.max-retries", retries
     if retries == 0:
-        contract.told |= {"retry.jitter", "retry.delays_ms"}
+        contract.handled |= {"retry.jitter", "retry.delays_ms"}
         return
     total = contract.peek("timeouts.total_ms")
     contract.lose("timeouts.total_ms", "Starts no attempt after it; the last one may end later.", Severity.HINT)

@@ -13,7 +13,7 @@ COMMON_STATUSES = frozenset({429, 503})
 
 
 def write(settings: Settings) -> Rendering:
-    """Write the settings as JSON, for `Retry(**said["retry"])` and `Timeout(**said["timeout"])`."""
+    """Write the settings as JSON, for `Retry(**arguments["retry"])` and `Timeout(**arguments["timeout"])`."""
     contracts, skipped = split_supported(settings, "urllib3", lambda contract: contract.speaks_http)
     document = {contract.name: _build_arguments(contract) for contract in contracts}
     losses = [loss for contract in contracts for loss in contract.finish("urllib3")]
@@ -34,7 +34,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
         return {}
     arguments: dict[str, Any] = {"total": retries, "redirect": False}
     if retries == 0:
-        contract.told |= {"retry.delays_ms", "retry.jitter"}
+        contract.handled |= {"retry.delays_ms", "retry.jitter"}
         return arguments | {"status_forcelist": []}
     if not on_errors:
         arguments |= {"connect": 0, "read": 0, "other": 0}

@@ -50,18 +50,17 @@ def _assess_contracts(old: DesignRecord, new: DesignRecord) -> Iterator[Conseque
         if before != contract or old.sla != new.sla:
             yield from assess_policy(Side(before, before.policy, old.sla.latency_p99_ms), new_side, name, path)
             yield from assess_terms(before, contract, name, path)
-    added = [
-        new_contract.name or "an unnamed contract"
-        for index, new_contract in enumerate(new.contracts)
-        if index not in pairs
-    ]
+    added = _list_unmatched_names(new, set(pairs))
     if added and old.contracts:
         yield Consequence("Contracts", f"now served: {format_names(added)}", path="contracts")
-    matched = set(pairs.values())
-    removed = [
-        old_contract.name or "an unnamed contract"
-        for index, old_contract in enumerate(old.contracts)
-        if index not in matched
-    ]
+    removed = _list_unmatched_names(old, set(pairs.values()))
     if removed:
         yield Consequence("Contracts", f"no longer served: {format_names(removed)}", verdict="worse", path="contracts")
+
+
+def _list_unmatched_names(record: DesignRecord, matched_indexes: set[int]) -> list[str]:
+    return [
+        contract.name or "an unnamed contract"
+        for index, contract in enumerate(record.contracts)
+        if index not in matched_indexes
+    ]

@@ -12,7 +12,18 @@ from ..record.contracts import ExchangeType
 from ..record.findings import InvalidRecord, Problem
 from .base import Group, Importer, ImportOptions, ImportResult, Path, Role, accept_nothing
 from .bindings import get_consumer_group, read_channel_facts
-from .coercion import as_text, make_unique, to_choice, to_line, to_prose, to_slug, to_system_name, to_url
+from .coercion import (
+    as_dict,
+    as_list,
+    as_text,
+    make_unique,
+    to_choice,
+    to_line,
+    to_prose,
+    to_slug,
+    to_system_name,
+    to_url,
+)
 from .environments import guess_environment
 from .files import MAX_FILE_SIZE
 from .linking import read_linked_source
@@ -53,7 +64,7 @@ class Channel:
 def read(text: str, options: ImportOptions) -> ImportResult:
     """Read an AsyncAPI 2 or 3 document. Raises InvalidRecord for anything else."""
     source = read_linked_source(text, options.file)
-    version = as_text(_as_dict(source.value).get("asyncapi"))
+    version = as_text(as_dict(source.value).get("asyncapi"))
     if version[:2] not in ("2.", "3."):
         line_number = source.get_line(("asyncapi",)) or 1
         message = f"line {line_number}, column 1: names no AsyncAPI version 2 or 3"
@@ -69,7 +80,7 @@ class _AsyncApiReader:
         self.report = source.create_report()
         self.source = source
         self.schemas = Schemas(source, self.report)
-        self.info = _as_dict(self.value.get("info"))
+        self.info = as_dict(self.value.get("info"))
         self.app = options.sides.own or to_system_name(self.info.get("title")) or "application"
         self.topics: dict[str, dict[str, Any]] = {}
         self.frames: dict[str, dict[str, Any]] = {}
@@ -161,7 +172,7 @@ class _AsyncApiReader:
     def parties(self) -> Iterator[dict[str, Any]]:
         sends = any(event.get("published_by") for event in self.messages.events.values())
         sends = sends or any(frame["sent_by"] == "provider" for frame in self.frames.values())
-        contact = _as_dict(self.info.get("contact"))
+        contact = as_dict(self.info.get("contact"))
         contact_text = to_line(contact.get("email")) or to_line(contact.get("url")) or to_line(contact.get("name"))
         guess: Role = "provider" if sends else "consumer"
         role = self.asked.sides.described or guess
@@ -192,9 +203,9 @@ class _AsyncApiReader:
 
     def read_channels(self) -> list[Channel]:
         channels = {}
-        for key, raw in _as_dict(self.schemas.follow(self.value.get("channels"), ("channels",))[0]).items():
+        for key, raw in as_dict(self.schemas.follow(self.value.get("channels"), ("channels",))[0]).items():
             value, path = self.schemas.follow(raw, ("channels", key))
-            value = _as_dict(value)
+            value = as_dict(value)
             address = to_line(value.get("address")) if not self.is_v2 else to_line(key)
             if not self.is_v2 and address is None:
                 self.report.left(
@@ -206,7 +217,7 @@ class _AsyncApiReader:
                 self._add_v2_uses(channel)
         else:
             by_path = {channel.path: channel for channel in channels.values()}
-            for name, raw in _as_dict(self.value.get("operations")).items():
+            for name, raw in as_dict(self.value.get("operations")).items():
                 self._add_v3_use(by_path, raw, ("operations", name))
         return list(channels.values())
 
@@ -216,7 +227,7 @@ class _AsyncApiReader:
             operation, path = self.schemas.follow(channel.value.get(verb), (*channel.path, verb))
             if isinstance(operation, dict):
                 message, message_path = self.schemas.follow(operation.get("message"), (*path, "message"))
-                choices = _as_dict(message).get("oneOf")
+                choices = as_dict(message).get("oneOf")
                 messages = (
                     [(choice, (*message_path, "oneOf", i)) for i, choice in enumerate(choices)]
                     if isinstance(choices, list)
@@ -228,14 +239,14 @@ class _AsyncApiReader:
 
     def _add_v3_use(self, channels: dict[Path, Channel], raw: Any, path: Path) -> None:
         operation, path = self.schemas.follow(raw, path)
-        operation = _as_dict(operation)
+        operation = as_dict(operation)
         sends = operation.get("action") == "send"
         self._add_use(channels, operation, operation, path, sends)
         reply = operation.get("reply")
         if reply is not None:
             value, reply_path = self.schemas.follow(reply, (*path, "reply"))
-            self._add_use(channels, _as_dict(value), operation, reply_path, not sends)
-            if location := as_text(_as_dict(_as_dict(value).get("address")).get("location")):
+            self._add_use(channels, as_dict(value), operation, reply_path, not sends)
+            if location := as_text(as_dict(as_dict(value).get("address")).get("location")):
                 self.report.left(
                     (*reply_path, "address"),
                     f"The reply address is set at run time, in {location[:100]}: add it to the notes.",
@@ -255,31 +266,31 @@ class _AsyncApiReader:
         else:
             messages = [
                 (message, (*channel_path, "messages", name))
-                for name, message in _as_dict(channel.value.get("messages")).items()
+                for name, message in as_dict(channel.value.get("messages")).items()
             ]
         channel.uses.append(Use(sends, operation, path, messages))
 
     def get_servers(self) -> dict[str, dict[str, Any]]:
-        servers = _as_dict(self.value.get("servers"))
-        return {name: _as_dict(self.schemas.follow(raw, ("servers", name))[0]) for name, raw in servers.items()}
+        servers = as_dict(self.value.get("servers"))
+        return {name: as_dict(self.schemas.follow(raw, ("servers", name))[0]) for name, raw in servers.items()}
 
     def get_channel_servers(self, channel: Channel) -> dict[str, dict[str, Any]]:
         servers = self.get_servers()
         server_refs = channel.value.get("servers")
         if not isinstance(server_refs, list) or not server_refs:
             return servers
-        names = {as_text(ref) or as_text(_as_dict(ref).get("$ref")).split("/")[-1] for ref in server_refs}
+        names = {as_text(ref) or as_text(as_dict(ref).get("$ref")).split("/")[-1] for ref in server_refs}
         return {name: server for name, server in servers.items() if name in names}
 
     def is_socket(self, channel: Channel) -> bool:
-        bindings = _as_dict(channel.value.get("bindings"))
+        bindings = as_dict(channel.value.get("bindings"))
         protocols = {as_text(server.get("protocol")) for server in self.get_channel_servers(channel).values()}
         return "ws" in bindings or bool(protocols and protocols <= set(SOCKET_PROTOCOLS))
 
     # Topics and events
 
     def topic(self, channel: Channel) -> None:
-        bindings = _as_dict(self.schemas.follow(channel.value.get("bindings"), (*channel.path, "bindings"))[0])
+        bindings = as_dict(self.schemas.follow(channel.value.get("bindings"), (*channel.path, "bindings"))[0])
         facts = list(read_channel_facts(bindings, channel.value))
         name = next((fact.value for fact in facts if fact.field == "name" and fact.value), channel.address)
         topic = self.topics.setdefault(name, {"name": name, "kind": "topic", "consumer_groups": []})
@@ -294,7 +305,7 @@ class _AsyncApiReader:
                 self.report.note_skipped((*channel.path, *fact.place), fact.value)
         if "broker" not in topic:
             topic["broker"] = self._guess_broker(channel, name)
-        for parameter in _as_dict(channel.value.get("parameters")):
+        for parameter in as_dict(channel.value.get("parameters")):
             text = f"{{{parameter[:60]}}} stays in the topic's name."
             self.report.note_skipped((*channel.path, "parameters", parameter), text)
         for use in channel.uses:
@@ -323,10 +334,10 @@ class _AsyncApiReader:
     def _apply_use(self, topic: dict[str, Any], use: Use) -> None:
         if use.sends:
             topic["producer"] = self.app
-        traits = _as_list(use.operation.get("traits"))
-        holders = [use.operation, *(_as_dict(self.schemas.follow(trait, (*use.path, "traits"))[0]) for trait in traits)]
+        traits = as_list(use.operation.get("traits"))
+        holders = [use.operation, *(as_dict(self.schemas.follow(trait, (*use.path, "traits"))[0]) for trait in traits)]
         group = next(
-            (group_name for holder in holders if (group_name := get_consumer_group(_as_dict(holder.get("bindings"))))),
+            (group_name for holder in holders if (group_name := get_consumer_group(as_dict(holder.get("bindings"))))),
             None,
         )
         if not use.sends and (group or self.app) not in topic["consumer_groups"]:
@@ -344,7 +355,7 @@ class _AsyncApiReader:
     # Contracts
 
     def _add_amqp_contract(self, channel: Channel, amqp: dict[str, Any], queue: str) -> None:
-        binding = _as_dict(amqp.get("exchange"))
+        binding = as_dict(amqp.get("exchange"))
         exchange, kind = to_line(binding.get("name")), to_choice(ExchangeType, binding.get("type"))
         used_names = {existing["name"] for existing in self.amqp}
         name = make_unique(to_slug(channel.address) or to_slug(queue) or "queue", used_names)
@@ -376,7 +387,7 @@ class _AsyncApiReader:
         name = make_unique(base_name, set(self.frames))
         payload, payload_path, readable = self.messages.payload(message, path)
         schema = self.schemas.code(payload, payload_path) if payload is not None and readable else None
-        example = next((_as_dict(entry).get("payload") for entry in _as_list(message.get("examples"))), None)
+        example = next((as_dict(entry).get("payload") for entry in as_list(message.get("examples"))), None)
         self.frames[name] = {
             "name": name,
             # A guess: the file describes the side that answers.
@@ -388,8 +399,8 @@ class _AsyncApiReader:
 
     def read_socket_contract(self) -> Iterator[dict[str, Any]]:
         servers = {
-            name: _as_dict(self.schemas.follow(raw, ("servers", name))[0])
-            for name, raw in _as_dict(self.value.get("servers")).items()
+            name: as_dict(self.schemas.follow(raw, ("servers", name))[0])
+            for name, raw in as_dict(self.value.get("servers")).items()
         }
         used = {name: server for name, server in servers.items() if as_text(server.get("protocol")) in SOCKET_PROTOCOLS}
         if not self.frames:
@@ -422,12 +433,12 @@ class _AsyncApiReader:
 
     def authentication(self, servers: dict[str, dict[str, Any]]) -> dict[str, Any]:
         for name, server in servers.items():
-            for index, raw in enumerate(_as_list(server.get("security"))):
+            for index, raw in enumerate(as_list(server.get("security"))):
                 if self.is_v2:
-                    scheme_name = next(iter(_as_dict(raw)), "")
-                    raw = _as_dict(_as_dict(self.value.get("components")).get("securitySchemes")).get(scheme_name)
+                    scheme_name = next(iter(as_dict(raw)), "")
+                    raw = as_dict(as_dict(self.value.get("components")).get("securitySchemes")).get(scheme_name)
                 scheme, path = self.schemas.follow(raw, ("servers", name, "security", index))
-                if authentication := _convert_security_scheme(_as_dict(scheme)):
+                if authentication := _convert_security_scheme(as_dict(scheme)):
                     self.report.note_taken(path, "contracts", f"Authentication: {authentication['type']}.")
                     return authentication
         return {}
@@ -437,9 +448,9 @@ def _convert_security_scheme(scheme: dict[str, Any]) -> dict[str, Any]:
     kind = as_text(scheme.get("type"))
     if kind == "http":
         kind = {"basic": "userPassword"}.get(as_text(scheme.get("scheme")).lower(), "openIdConnect")
-    flow = _as_dict(_as_dict(scheme.get("flows")).get("clientCredentials"))
+    flow = as_dict(as_dict(scheme.get("flows")).get("clientCredentials"))
     if flow:
-        scopes = _as_dict(flow.get("scopes") or flow.get("availableScopes"))
+        scopes = as_dict(flow.get("scopes") or flow.get("availableScopes"))
         endpoint = to_url(flow.get("tokenUrl"))
         return {
             "type": "oauth2_client_credentials",
@@ -455,17 +466,9 @@ def _convert_security_scheme(scheme: dict[str, Any]) -> dict[str, Any]:
 
 def _get_host(server: dict[str, Any]) -> str:
     address = as_text(server.get("host")) or as_text(server.get("url"))
-    for name, variable in _as_dict(server.get("variables")).items():
-        address = address.replace("{" + name + "}", as_text(_as_dict(variable).get("default")))[:500]
+    for name, variable in as_dict(server.get("variables")).items():
+        address = address.replace("{" + name + "}", as_text(as_dict(variable).get("default")))[:500]
     return re.sub("^[a-z+]{1,20}://", "", address)
-
-
-def _as_dict(value: Any) -> dict[str, Any]:
-    return value if isinstance(value, dict) else {}
-
-
-def _as_list(value: Any) -> list[Any]:
-    return value if isinstance(value, list) else []
 
 
 ASYNCAPI = Importer("asyncapi", "AsyncAPI 2 or 3", accept_nothing, read, (("asyncapi",),), MAX_FILE_SIZE)

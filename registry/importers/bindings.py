@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from .coercion import format_iso, pick_value, to_duration, to_line
+from .coercion import as_dict, format_iso, pick_value, to_duration, to_line
 
 __all__ = ["Fact", "get_consumer_group", "read_channel_facts"]
 
@@ -42,7 +42,7 @@ def read_channel_facts(bindings: dict[str, Any], channel: dict[str, Any]) -> Ite
 
 def get_consumer_group(bindings: dict[str, Any]) -> str | None:
     """Return the consumer group of an operation."""
-    kafka, nats, pulsar = (_as_dict(bindings.get(protocol)) for protocol in ("kafka", "nats", "pulsar"))
+    kafka, nats, pulsar = (as_dict(bindings.get(protocol)) for protocol in ("kafka", "nats", "pulsar"))
     return pick_value(kafka.get("groupId")) or to_line(nats.get("queue")) or to_line(pulsar.get("subscription"))
 
 
@@ -50,7 +50,7 @@ def _read_kafka(settings: dict[str, Any]) -> Iterator[Fact]:
     yield Fact((), "name", to_line(settings.get("topic")))
     yield Fact(("partitions",), "partitions", _to_count(settings.get("partitions")))
     yield Fact(("replicas",), "replication_factor", _to_count(settings.get("replicas")))
-    configuration = _as_dict(settings.get("topicConfiguration"))
+    configuration = as_dict(settings.get("topicConfiguration"))
     for name, value in configuration.items():
         place = ("topicConfiguration", name)
         if name == "retention.ms":
@@ -63,10 +63,10 @@ def _read_kafka(settings: dict[str, Any]) -> Iterator[Fact]:
 
 
 def _read_amqp(settings: dict[str, Any]) -> Iterator[Fact]:
-    queue = _as_dict(settings.get("queue"))
+    queue = as_dict(settings.get("queue"))
     yield Fact((), "name", to_line(queue.get("name")))
     for holder in ("arguments", "x-arguments", "properties"):
-        arguments = _as_dict(queue.get(holder))
+        arguments = as_dict(queue.get(holder))
         ttl_ms = _to_integer(arguments.get("x-message-ttl"))
         yield Fact(("queue", holder), "retention", None if ttl_ms is None else format_iso(ttl_ms // 1_000))
         dead_letter = to_line(arguments.get("x-dead-letter-routing-key")) or to_line(
@@ -76,12 +76,12 @@ def _read_amqp(settings: dict[str, Any]) -> Iterator[Fact]:
 
 
 def _read_sqs(settings: dict[str, Any]) -> Iterator[Fact]:
-    queue = _as_dict(settings.get("queue"))
+    queue = as_dict(settings.get("queue"))
     yield Fact(("queue",), "name", to_line(queue.get("name")))
     retention_seconds = _to_integer(queue.get("messageRetentionPeriod"))
     yield Fact(("queue",), "retention", None if retention_seconds is None else format_iso(retention_seconds))
-    target = _as_dict(_as_dict(queue.get("redrivePolicy")).get("deadLetterQueue"))
-    dead_letter_queue = _as_dict(settings.get("deadLetterQueue"))
+    target = as_dict(as_dict(queue.get("redrivePolicy")).get("deadLetterQueue"))
+    dead_letter_queue = as_dict(settings.get("deadLetterQueue"))
     dead_letter = (
         to_line(target.get("name"))
         or (to_line(target.get("arn")) or "").rpartition(":")[2]
@@ -96,7 +96,7 @@ def _read_pubsub(settings: dict[str, Any]) -> Iterator[Fact]:
 
 
 def _read_pulsar(settings: dict[str, Any]) -> Iterator[Fact]:
-    minutes = _to_integer(_as_dict(settings.get("retention")).get("time"))
+    minutes = _to_integer(as_dict(settings.get("retention")).get("time"))
     yield Fact(("retention",), "retention", format_iso(minutes * 60) if minutes and minutes > 0 else None)
 
 
@@ -105,7 +105,7 @@ def _read_jms(settings: dict[str, Any]) -> Iterator[Fact]:
 
 
 def _read_ibmmq(settings: dict[str, Any]) -> Iterator[Fact]:
-    queue, topic = _as_dict(settings.get("queue")), _as_dict(settings.get("topic"))
+    queue, topic = as_dict(settings.get("queue")), as_dict(settings.get("topic"))
     yield Fact((), "name", to_line(queue.get("objectName")) or to_line(topic.get("string")))
 
 
@@ -158,7 +158,7 @@ def _read_extensions(holder: dict[str, Any], place: tuple[str, ...]) -> Iterator
         elif field in ("partitions", "replication_factor"):
             yield Fact((*place, name), field, _to_count(value))
         elif field:
-            yield Fact((*place, name), field, pick_value(value) or to_line(_as_dict(value).get("name")))
+            yield Fact((*place, name), field, pick_value(value) or to_line(as_dict(value).get("name")))
 
 
 def _to_integer(value: Any) -> int | None:
@@ -174,7 +174,3 @@ def _to_integer(value: Any) -> int | None:
 def _to_count(value: Any) -> int | None:
     number = _to_integer(value)
     return number if number is not None and number > 0 else None
-
-
-def _as_dict(value: Any) -> dict[str, Any]:
-    return value if isinstance(value, dict) else {}

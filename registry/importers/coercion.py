@@ -73,9 +73,8 @@ def pick_value(schema: Any) -> str | None:
     """Return the only value that a schema allows, or its first example. A plain value is returned unchanged."""
     if not isinstance(schema, dict):
         return to_line(schema)
-    enum, examples = schema.get("enum"), schema.get("examples")
-    choices = [schema.get("const"), *(enum if isinstance(enum, list) else []), schema.get("default")]
-    choices += [schema.get("example"), *(examples if isinstance(examples, list) else [])]
+    choices = [schema.get("const"), *as_list(schema.get("enum")), schema.get("default")]
+    choices += [schema.get("example"), *as_list(schema.get("examples"))]
     return next((text for choice in choices if (text := to_line(choice))), None)
 
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from .base import Path
-from .coercion import as_text, to_line
+from .coercion import as_dict, as_list, as_text, to_line
 from .report import ImportReport
 from .schemas import Schemas
 
@@ -45,26 +45,26 @@ class ErrorResponses:
         """Add an error response."""
         self.paths.setdefault(status, path)
         self.failures[status, to_line(response.get("description")) or ""] += 1
-        if any(as_text(header).lower() == "retry-after" for header in _as_dict(response.get("headers"))):
+        if any(as_text(header).lower() == "retry-after" for header in as_dict(response.get("headers"))):
             self.with_retry_after.add(status)
-        for media in list(_as_dict(response.get("content")).values())[:1]:
-            self.codes.setdefault(status, set()).update(self._find_codes(_as_dict(media)))
+        for media in list(as_dict(response.get("content")).values())[:1]:
+            self.codes.setdefault(status, set()).update(self._find_codes(as_dict(media)))
 
     def _find_codes(self, media: dict[str, Any]) -> Iterator[str]:
         """Yield the provider's own error codes, from examples and from the values that the schema allows."""
         examples = [
             media.get("example"),
-            *(_as_dict(entry).get("value") for entry in _as_dict(media.get("examples")).values()),
+            *(as_dict(entry).get("value") for entry in as_dict(media.get("examples")).values()),
         ]
-        schema = _as_dict(self.schemas.follow(media.get("schema"), ())[0]) if media.get("schema") else {}
-        examples += [schema.get("example"), *_as_list(schema.get("examples"))]
+        schema = as_dict(self.schemas.follow(media.get("schema"), ())[0]) if media.get("schema") else {}
+        examples += [schema.get("example"), *as_list(schema.get("examples"))]
         for example in examples:
-            inner = _as_dict(_as_dict(example).get("error")) or _as_dict(example)
+            inner = as_dict(as_dict(example).get("error")) or as_dict(example)
             yield from (text for name in CODE_FIELDS if (text := _to_error_code(inner.get(name))))
-        properties = _as_dict(schema.get("properties"))
+        properties = as_dict(schema.get("properties"))
         for name in CODE_FIELDS:
-            allowed = _as_dict(properties.get(name))
-            choices = [allowed.get("const"), *_as_list(allowed.get("enum")), allowed.get("example")]
+            allowed = as_dict(properties.get(name))
+            choices = [allowed.get("const"), *as_list(allowed.get("enum")), allowed.get("example")]
             yield from (text for choice in choices if (text := _to_error_code(choice)))
 
     def rows(self) -> Iterator[dict[str, Any]]:
@@ -108,11 +108,3 @@ class ErrorResponses:
 def _to_error_code(value: Any) -> str | None:
     text = to_line(value, 100)
     return text if text and re.fullmatch(r"[A-Z][A-Z0-9]+(?:_[A-Z0-9]+)*|[a-z]+(?:[_-][a-z0-9]+)+", text) else None
-
-
-def _as_dict(value: Any) -> dict[str, Any]:
-    return value if isinstance(value, dict) else {}
-
-
-def _as_list(value: Any) -> list[Any]:
-    return value if isinstance(value, list) else []

@@ -78,7 +78,7 @@ def _collect_files(text: str, options: ImportOptions) -> dict[str, str]:
 
 
 def _build_report(files: dict[str, str]) -> ImportReport:
-    """Return a ledger that converts lines of the joined text to those of each file."""
+    """Return a report that converts lines of the joined text to those of each file."""
     places = [(path, number + 1) for path, text in files.items() for number in range(text.count("\n") + 1)]
     joined = ImportReport.by_line()
 

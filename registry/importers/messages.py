@@ -14,7 +14,7 @@ from .cloudevents import (
     generate_example,
     guess_domain,
 )
-from .coercion import as_text, make_unique, pick_value, to_line
+from .coercion import as_dict, as_list, as_text, make_unique, pick_value, to_line
 from .report import ImportReport
 from .schemas import Schemas, find_example_problem
 
@@ -54,16 +54,16 @@ class Messages:
         message, message_path = self.schemas.follow(raw, path)
         if not isinstance(message, dict):
             return None, message_path
-        for trait in _as_list(message.get("traits")):
-            added = _as_dict(self.schemas.follow(trait, (*message_path, "traits"))[0])
+        for trait in as_list(message.get("traits")):
+            added = as_dict(self.schemas.follow(trait, (*message_path, "traits"))[0])
             headers = (
-                _as_dict(self.schemas.follow(added.get("headers"), message_path)[0]) if added.get("headers") else {}
+                as_dict(self.schemas.follow(added.get("headers"), message_path)[0]) if added.get("headers") else {}
             )
-            message_headers = _as_dict(message.get("headers"))
+            message_headers = as_dict(message.get("headers"))
             merged_headers = {
                 **headers,
                 **message_headers,
-                "properties": {**_as_dict(headers.get("properties")), **_as_dict(message_headers.get("properties"))},
+                "properties": {**as_dict(headers.get("properties")), **as_dict(message_headers.get("properties"))},
             }
             message = {**added, **message, "headers": merged_headers}
         return message, message_path
@@ -77,7 +77,7 @@ class Messages:
             event["published_by"] = self.app
         else:
             event["consumed_by"] = [self.app]
-        key = _as_dict(_as_dict(_as_dict(message.get("bindings")).get("kafka")).get("key"))
+        key = as_dict(as_dict(as_dict(message.get("bindings")).get("kafka")).get("key"))
         if key and not topic.get("key"):
             topic["key"] = pick_value(key)
             key_path, target = (*path, "bindings", "kafka", "key"), f"topics[{topic['name']}].key"
@@ -97,14 +97,14 @@ class Messages:
         event: dict[str, Any] = {"name": name}
         self.report.note_taken(path, f"events[{name}]", f"Message {name[:100]}")
         payload, payload_path, readable = self.payload(message, path)
-        headers = _as_dict(self.schemas.follow(message.get("headers"), (*path, "headers"))[0])
-        attributes = _as_dict(_as_dict(payload).get("properties"))
+        headers = as_dict(self.schemas.follow(message.get("headers"), (*path, "headers"))[0])
+        attributes = as_dict(as_dict(payload).get("properties"))
         if "specversion" in attributes and "type" in attributes:
             event |= self._read_envelope(attributes, (*payload_path, "properties"), message, path)
         elif payload is not None and readable:
             event["data_schema"] = self.schemas.code(payload, payload_path)
         header_schemas = {
-            re.sub("^ce[-_]", "", header): value for header, value in _as_dict(headers.get("properties")).items()
+            re.sub("^ce[-_]", "", header): value for header, value in as_dict(headers.get("properties")).items()
         }
         if "specversion" in header_schemas:
             event |= self._read_attributes(header_schemas)
@@ -113,7 +113,7 @@ class Messages:
                 (*path, "headers"), f"Headers are not part of an event: {to_line(', '.join(header_schemas))}."
             )
         if readable:
-            examples = map(extract_payload, _as_list(message.get("examples")))
+            examples = map(extract_payload, as_list(message.get("examples")))
             self.payloads[name] = next((example for example in examples if example is not None), None)
         return event
 
@@ -150,9 +150,9 @@ class Messages:
         self.report.note_taken(
             attributes_path, "events", "A CloudEvents envelope: its attributes and data were separated."
         )
-        for index, example in enumerate(_as_list(message.get("examples"))[:1]):
-            payload = _as_dict(example).get("payload")
-            if "specversion" in _as_dict(payload):
+        for index, example in enumerate(as_list(message.get("examples"))[:1]):
+            payload = as_dict(example).get("payload")
+            if "specversion" in as_dict(payload):
                 event["example"] = self.schemas.text(payload, (*path, "examples", index), "example")
         return event
 
@@ -161,7 +161,7 @@ class Messages:
 
     def finish(self, hosts: list[str]) -> list[dict[str, Any]]:
         """Return the events, with the type, source and example that CloudEvents require."""
-        mail = _as_dict(_as_dict(self.value.get("info")).get("contact")).get("email")
+        mail = as_dict(as_dict(self.value.get("info")).get("contact")).get("email")
         identifier = as_text(self.value.get("id")).removeprefix("urn:")
         domain = self.asked.domain or guess_domain(mail, [identifier, *hosts])
         for count, (path, event) in enumerate(self.events.items()):
@@ -201,11 +201,3 @@ class Messages:
             path, target, "Example generated from the schema: replace its values with realistic ones."
         )
         return generated
-
-
-def _as_dict(value: Any) -> dict[str, Any]:
-    return value if isinstance(value, dict) else {}
-
-
-def _as_list(value: Any) -> list[Any]:
-    return value if isinstance(value, list) else []

@@ -9,7 +9,18 @@ from ..record.base import MAX_LIST_LENGTH
 from ..record.findings import InvalidRecord, Problem
 from . import swagger
 from .base import Importer, ImportOptions, ImportResult, Path, Role, accept_nothing
-from .coercion import as_text, make_unique, to_kebab_case, to_line, to_prose, to_slug, to_system_name, to_url
+from .coercion import (
+    as_dict,
+    as_list,
+    as_text,
+    make_unique,
+    to_kebab_case,
+    to_line,
+    to_prose,
+    to_slug,
+    to_system_name,
+    to_url,
+)
 from .error_responses import ErrorResponses
 from .files import MAX_FILE_SIZE
 from .hints import find_policy_hints
@@ -79,7 +90,7 @@ class _OpenApiReader:
         self.webhooks = list_operations(source, section, self.schemas, report)
         # A file with only webhooks describes the caller, so the sides of the contract are exchanged.
         self.calls = bool(source.value.get(section)) and not source.value.get("paths")
-        self.info = _as_dict(source.value.get("info"))
+        self.info = as_dict(source.value.get("info"))
         self.name = to_system_name(self.info.get("title")) or "api"
         self.system = options.sides.own or self.name
         self.tracing: list[str] = []
@@ -195,8 +206,8 @@ class _ContractReader:
         return contract | {"errors": list(self.failures.rows()), **self.idempotent(), "policy": self.policy()}
 
     def authentication(self) -> dict[str, Any]:
-        components = _as_dict(self.source.value.get("components"))
-        schemes = _as_dict(components.get("securitySchemes"))
+        components = as_dict(self.source.value.get("components"))
+        schemes = as_dict(components.get("securitySchemes"))
         required_schemes = self._find_required_schemes()
         schemes = (
             schemes
@@ -211,7 +222,7 @@ class _ContractReader:
             return self._read_missing_authentication()
         scheme, path = self.schemas.follow(schemes[scheme_name], ("components", "securitySchemes", scheme_name))
         target = f"{self.at}.authentication"
-        authentication = _convert_security_scheme(_as_dict(scheme), required_schemes.get(scheme_name, ()))
+        authentication = _convert_security_scheme(as_dict(scheme), required_schemes.get(scheme_name, ()))
         if authentication:
             self.report.note_taken(path, target, f"Authentication by {scheme_name[:100]}.")
         else:
@@ -232,10 +243,10 @@ class _ContractReader:
         securities = [self.root.get("security")]
         securities += [operation.get("security") for operation in self.described().values()]
         for security in securities:
-            for requirement in _as_list(security):
-                for name, scopes in _as_dict(requirement).items():
+            for requirement in as_list(security):
+                for name, scopes in as_dict(requirement).items():
                     scopes_by_scheme.setdefault(
-                        name, tuple(filter(None, (to_line(scope) for scope in _as_list(scopes))))
+                        name, tuple(filter(None, (to_line(scope) for scope in as_list(scopes))))
                     )
         return scopes_by_scheme
 
@@ -279,11 +290,11 @@ class _ContractReader:
         others = []
         seen = set()
         for raw in parameters:
-            parameter = _as_dict(self.schemas.follow(raw, (*path, "parameters"))[0])
+            parameter = as_dict(self.schemas.follow(raw, (*path, "parameters"))[0])
             name, location = to_line(parameter.get("name"), 100), as_text(parameter.get("in")).strip().lower()
             if name and location == "header" and name not in seen:
                 seen.add(name)
-                value = to_line(parameter.get("description")) or to_line(_as_dict(parameter.get("schema")).get("type"))
+                value = to_line(parameter.get("description")) or to_line(as_dict(parameter.get("schema")).get("type"))
                 self._note_header(name, path)
                 yield {"name": name, "value": value, "required": parameter.get("required") is True}
             elif name and location not in ("header", "path"):
@@ -317,10 +328,10 @@ class _ContractReader:
         """Read retries, rate limits and timeouts from extensions of the API, its servers and its operations."""
         policy: dict[str, dict[str, Any]] = {}
         holders: list[tuple[Path, Any]] = [((), self.root), (("info",), self.root.get("info"))]
-        holders += [(("servers", index), server) for index, server in enumerate(_as_list(self.root.get("servers")))]
+        holders += [(("servers", index), server) for index, server in enumerate(as_list(self.root.get("servers")))]
         holders += self.described().items()
         for path, holder in holders:
-            for name, hints in find_policy_hints(_as_dict(holder)):
+            for name, hints in find_policy_hints(as_dict(holder)):
                 hint_path: Path = (*path, name)
                 new_hints = [hint for hint in hints if hint[1] not in policy.get(hint[0], {})]
                 for part, field, value in new_hints:
@@ -337,20 +348,20 @@ class _ContractReader:
         if "requestBody" not in operation:
             return {}
         body, body_path = self.schemas.follow(operation["requestBody"], (*path, "requestBody"))
-        schema, example = self._read_content(_as_dict(body), body_path)
+        schema, example = self._read_content(as_dict(body), body_path)
         return {"request_schema": schema, "request_example": example}
 
     def _read_responses(self, path: Path, operation: dict[str, Any]) -> Iterator[dict[str, Any]]:
         responses = self.schemas.follow(operation.get("responses"), (*path, "responses"))[0]
-        for status, raw in _as_dict(responses).items():
+        for status, raw in as_dict(responses).items():
             status_path: Path = (*path, "responses", status)
             response, response_path = self.schemas.follow(raw, status_path)
             if re.fullmatch("[45](?:[0-9]{2}|[xX]{2})", status):
-                self.failures.add(status.lower(), _as_dict(response), status_path)
+                self.failures.add(status.lower(), as_dict(response), status_path)
             elif status == "default":
                 self.failures.usual = self.failures.usual or status_path
             elif re.fullmatch("[1-3][0-9]{2}", status):
-                schema, example = self._read_content(_as_dict(response), response_path)
+                schema, example = self._read_content(as_dict(response), response_path)
                 yield {"status": int(status), "body_schema": schema, "body_example": example}
             else:
                 self.report.left(
@@ -359,7 +370,7 @@ class _ContractReader:
 
     def _read_content(self, holder: dict[str, Any], path: Path) -> tuple[str | None, str | None]:
         """Return the schema and the example of a body, preferring JSON if it has several formats."""
-        content = _as_dict(holder.get("content"))
+        content = as_dict(holder.get("content"))
         kinds = sorted(content, key=lambda kind: ("json" not in kind, kind))
         for kind in kinds[1:]:
             note = f"{kind[:100]}: not imported, because {kinds[0][:100]} describes the same body."
@@ -367,7 +378,7 @@ class _ContractReader:
         if not kinds:
             return None, None
         raw_media, media_path = self.schemas.follow(content[kinds[0]], (*path, "content", kinds[0]))
-        media = _as_dict(raw_media)
+        media = as_dict(raw_media)
         schema = self._read_schema(media, media_path)
         return schema, self._read_example(media, schema, media_path)
 
@@ -385,8 +396,8 @@ class _ContractReader:
     def _read_example(self, media: dict[str, Any], schema: str | None, path: Path) -> str | None:
         """Return the first stated example, if it is valid for the schema."""
         examples: list[tuple[Any, Path]] = [(media["example"], (*path, "example"))] if "example" in media else []
-        for name, raw in list(_as_dict(media.get("examples")).items())[:1]:
-            value = _as_dict(self.schemas.follow(raw, (*path, "examples", name))[0])
+        for name, raw in list(as_dict(media.get("examples")).items())[:1]:
+            value = as_dict(self.schemas.follow(raw, (*path, "examples", name))[0])
             examples += [(value["value"], (*path, "examples", name))] if "value" in value else []
         for value, example_path in examples[:1]:
             text = self.schemas.text(self.source.follow_with_path(value, example_path)[0], example_path, "example")
@@ -410,9 +421,9 @@ def _convert_security_scheme(scheme: dict[str, Any], scopes: tuple[str, ...]) ->
         return {"type": "mtls"}
     if kind == "openIdConnect":
         return {"type": "bearer_jwt", "header": "Authorization: Bearer <token>", "scopes": list(scopes)}
-    flow = _as_dict(_as_dict(scheme.get("flows")).get("clientCredentials"))
+    flow = as_dict(as_dict(scheme.get("flows")).get("clientCredentials"))
     if kind == "oauth2" and flow:
-        scope_names: list[str | None] = [*scopes] or [to_line(scope) for scope in _as_dict(flow.get("scopes"))]
+        scope_names: list[str | None] = [*scopes] or [to_line(scope) for scope in as_dict(flow.get("scopes"))]
         return {
             "type": "oauth2_client_credentials",
             "header": "Authorization: Bearer <access token>",
@@ -422,14 +433,6 @@ def _convert_security_scheme(scheme: dict[str, Any], scopes: tuple[str, ...]) ->
     if kind == "oauth2":
         return {"type": "bearer_jwt", "header": "Authorization: Bearer <access token>", "scopes": list(scopes)}
     return {}
-
-
-def _as_dict(value: Any) -> dict[str, Any]:
-    return value if isinstance(value, dict) else {}
-
-
-def _as_list(value: Any) -> list[Any]:
-    return value if isinstance(value, list) else []
 
 
 OPENAPI = Importer(

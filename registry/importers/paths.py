@@ -10,7 +10,7 @@ from typing import Any
 
 from ..record.base import MAX_LIST_LENGTH
 from .base import Group, Path
-from .coercion import METHODS, to_line
+from .coercion import METHODS, as_dict, as_list, to_line
 from .report import ImportReport
 from .schemas import Schemas, describe_broken_reference
 from .source import Source
@@ -48,15 +48,15 @@ class Operation:
         operation_params = source.follow_with_path(self.value.get("parameters"), ())[0]
         raw_params = [
             *self.shared,
-            *([operation_params] if isinstance(operation_params, dict) else _as_list(operation_params)),
+            *([operation_params] if isinstance(operation_params, dict) else as_list(operation_params)),
         ]
-        params = [_as_dict(source.follow_with_path(raw, ())[0]) for raw in raw_params]
+        params = [as_dict(source.follow_with_path(raw, ())[0]) for raw in raw_params]
         return list({str([param.get(key) for key in ("in", "name", "$ref")]): param for param in params}.values())
 
 
 def list_operations(source: Source, section: str, schemas: Schemas, report: ImportReport) -> list[Operation]:
     """Return all operations in `paths` or `webhooks`. Broken references and unsupported methods are reported."""
-    items = _as_dict(source.value.get(section))
+    items = as_dict(source.value.get(section))
     if isinstance(items.get("$ref"), str):
         report.left((section,), describe_broken_reference(items["$ref"]))
     return list(_OperationFinder(items, (section,), schemas, report).all())
@@ -64,9 +64,9 @@ def list_operations(source: Source, section: str, schemas: Schemas, report: Impo
 
 def iter_callbacks(operation: Operation, schemas: Schemas, report: ImportReport) -> Iterator[Operation]:
     """Yield the calls that an operation makes to its caller. Their path is what follows the caller's address."""
-    for name, raw in _as_dict(operation.value.get("callbacks")).items():
+    for name, raw in as_dict(operation.value.get("callbacks")).items():
         items, callback_path = schemas.follow(raw, (*operation.path, "callbacks", name))
-        for callback in _OperationFinder(_as_dict(items), callback_path, schemas, report).all():
+        for callback in _OperationFinder(as_dict(items), callback_path, schemas, report).all():
             match = re.fullmatch(r"(?:\{[^}]*\}|https?://[^/?]*)(/[^?${]*)(?:\?.*)?", callback.name)
             yield replace(callback, name=name, template=match[1] if match else "")
 
@@ -93,7 +93,7 @@ class _OperationFinder:
 
     def item(self, name: str, raw: Any) -> tuple[dict[str, Any], Path]:
         """Return a path item, including the content of its reference. Fields next to the reference take precedence."""
-        item, path = _as_dict(raw), (*self.section, name)
+        item, path = as_dict(raw), (*self.section, name)
         if not isinstance(item.get("$ref"), str):
             return item, path
         if not item["$ref"].startswith("#"):
@@ -111,7 +111,7 @@ class _OperationFinder:
             self.sizes[target_path] = len(json.dumps(target))
         else:
             self.repeated_size += self.sizes[target_path]
-        return _as_dict(target), target_path
+        return as_dict(target), target_path
 
     def iter_operations(self, name: str, item: dict[str, Any], path: Path) -> Iterator[Operation]:
         for verb, method, raw, verb_path in self.iter_verbs(name, item, path):
@@ -122,7 +122,7 @@ class _OperationFinder:
                 servers = self.list_servers(value, operation_path) or self.list_servers(
                     item, self.place(name, path, "servers")[:-1]
                 )
-                shared = tuple(_as_list(self.schemas.follow(item.get("parameters"), path)[0]))
+                shared = tuple(as_list(self.schemas.follow(item.get("parameters"), path)[0]))
                 template, webhook_name = (name, "") if self.has_paths else ("", name)
                 yield Operation(verb, template, value, operation_path, shared, servers, webhook_name)
 
@@ -132,18 +132,18 @@ class _OperationFinder:
             if field in VERBS or field in OTHER_VERBS:
                 yield field, field.upper(), raw, self.place(name, path, field)
         additional_path = self.place(name, path, "additionalOperations")
-        for method, raw in _as_dict(item.get("additionalOperations")).items():
+        for method, raw in as_dict(item.get("additionalOperations")).items():
             if method.lower() not in item:
                 yield method.lower(), method, raw, (*additional_path, method)
 
     def list_servers(self, holder: dict[str, Any], path: Path) -> tuple[tuple[Path, Any], ...]:
         return tuple(
-            ((*path, "servers", index), server) for index, server in enumerate(_as_list(holder.get("servers"))[:20])
+            ((*path, "servers", index), server) for index, server in enumerate(as_list(holder.get("servers"))[:20])
         )
 
     def place(self, name: str, path: Path, field: str) -> Path:
         """Return the location of an item's field: next to its reference, or in the reference's target."""
-        path_item = _as_dict(self.items.get(name))
+        path_item = as_dict(self.items.get(name))
         return (*self.section, name, field) if field in path_item else (*path, field)
 
     def resolve_operation(self, verb: str, name: str, raw: dict[str, Any], path: Path) -> tuple[dict[str, Any], Path]:
@@ -188,7 +188,7 @@ def _is_below(template: str, step: str) -> bool:
 
 def get_tags(operation: Operation) -> set[str]:
     """Return the tags of an operation, as they are offered for selection."""
-    return {to_line(tag, 100) or "" for tag in _as_list(operation.value.get("tags"))[:MAX_TAGS]} - {""}
+    return {to_line(tag, 100) or "" for tag in as_list(operation.value.get("tags"))[:MAX_TAGS]} - {""}
 
 
 def build_groups(operations: list[Operation]) -> list[Group]:
@@ -245,11 +245,3 @@ def _get_prefix(template: str, depth: int) -> str:
     steps = template.split("/")[1 : depth + 1]
     fixed = list(itertools.takewhile(lambda step: "{" not in step, steps))
     return to_line("/" + "/".join(fixed), 200) or "/"
-
-
-def _as_dict(value: Any) -> dict[str, Any]:
-    return value if isinstance(value, dict) else {}
-
-
-def _as_list(value: Any) -> list[Any]:
-    return value if isinstance(value, list) else []

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from .base import Path
-from .coercion import as_text, make_unique, to_line, to_url
+from .coercion import as_list, as_text, make_unique, to_line, to_url
 from .environments import guess_environment
 from .paths import Operation
 from .report import ImportReport
@@ -19,9 +19,7 @@ def read_base_urls(
     value: dict[str, Any], operations: list[Operation], pointer: str, report: ImportReport
 ) -> Iterator[dict[str, str]]:
     """Return the servers of the whole file, or those that all its operations use instead. Others are reported."""
-    main_servers: Servers = [
-        (("servers", index), server) for index, server in enumerate(_as_list(value.get("servers")))
-    ]
+    main_servers: Servers = [(("servers", index), server) for index, server in enumerate(as_list(value.get("servers")))]
     operation_servers = _list_operation_servers(operations)
     if len(operation_servers) == 1 and all(operation.servers for operation in operations):
         for path, server in main_servers:
@@ -77,7 +75,3 @@ def _expand_url(server: Any) -> str:
         default = variable.get("default") if isinstance(variable, dict) else None
         address = address.replace("{" + name + "}", as_text(default))[:4_000]
     return address
-
-
-def _as_list(value: Any) -> list[Any]:
-    return value if isinstance(value, list) else []

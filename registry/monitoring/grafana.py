@@ -113,7 +113,6 @@ def _build_panels(subject: Subject, first_id: int, top: int) -> Iterator[dict[st
 
 
 def _build_threshold_lines(alert: Alert | None) -> dict[str, Any]:
-    """Return the threshold of an alert as a line."""
     if alert is None:
         return {"min": 0}
     good, bad = ("green", "red") if alert.condition != "below" else ("red", "green")

@@ -1,4 +1,4 @@
-"""What a design record is held to. A rule is a small function; its docstring is its help page. Pure."""
+"""The rules for design records. A rule is a small function, and its docstring is its help page."""
 
 from collections.abc import Iterable
 
@@ -57,6 +57,6 @@ _ = (
 
 
 def count_by_severity(findings: Iterable[Finding]) -> dict[Severity, int]:
-    """How many there are of each severity, the worst first."""
+    """Return the counts with the worst severity first."""
     severities = [finding.severity for finding in findings]
     return {severity: severities.count(severity) for severity in Severity}

@@ -100,7 +100,7 @@ def check(record: DesignRecord, catalog: Catalog | None = None) -> list[Finding]
                 for outcome in part_rule.check(place):
                     twin = None if place.common is None else _build_finding(part_rule, place.common, outcome)
                     twins[_build_finding(part_rule, place.pointer, outcome)] = twin
-    # What holds everywhere is not said again for each environment.
+    # A finding that applies everywhere is not repeated for each environment.
     return sort_findings(record, (finding for finding, twin in twins.items() if twin not in twins))
 
 

@@ -68,7 +68,7 @@ class Network:
         self._products: dict[tuple[str, int, bool], int] = {}
 
     def attempts(self, call: Call) -> int:
-        """How often it is made at worst; once where nothing is said."""
+        """Return the maximum number of attempts of a call, or 1 if none is stated."""
         return self.numbers[call].attempts or 1
 
     # --- how many calls one becomes -----------------------------------------------------------------------------------

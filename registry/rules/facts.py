@@ -19,9 +19,9 @@ FIELDS = {
 }
 """Where a policy states a number."""
 MAX_MS = 10**10
-"""No call is said to take longer, which is 115 days."""
+"""The upper limit for the duration of a call: 115 days."""
 EVERYWHERE = ""
-"""The environment of what holds wherever nothing else is said."""
+"""The environment name for values that apply unless an environment overrides them."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -52,7 +52,6 @@ class Signers:
 
     @property
     def names(self) -> str:
-        """The names of the users."""
         return ", ".join(person.name for person in self.people)
 
 
@@ -61,7 +60,8 @@ def list_signers(review: Review, roles: Iterable[Role]) -> list[Signers]:
     integration, author = review.integration, review.submitted_by
     teams = {role: review.find_teams_to_sign(role) for role in SIDES if role in review.minimums}
     groups = review.requirement.get("teams", {})
-    all_teams = set().union(*teams.values(), *(group["teams"] for role in groups for group in groups[role]))
+    group_teams = [group["teams"] for role_groups in groups.values() for group in role_groups]
+    all_teams = set().union(*teams.values(), *group_teams)
     memberships = Membership.objects.filter(Q(is_lead=True, team__slug__in=all_teams) | Q(team__is_platform=True))
     members = [
         membership

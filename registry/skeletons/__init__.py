@@ -168,5 +168,4 @@ TEMPLATES: tuple[Template, ...] = tuple(Template(**_read(path)) for path in sort
 
 
 def find_template(name: str) -> Template | None:
-    """Return the template with this name."""
     return next((template for template in TEMPLATES if template.name == name), None)

@@ -50,7 +50,7 @@ class FrontState:
         self.rechecks: list[tuple[int, float, Callable[[], None]]] = []
         self.bookmarked: dict[str, int] = {}
         self.spread_s = self.announced_spread_s = 0.0
-        """The time over which current followers would reconnect, and the value that most of them were told."""
+        """The time over which current followers would reconnect, and the value that most of them received."""
         self.refresh()
 
     async def run(self, connections: Callable[[], Iterable[Any]]) -> None:

@@ -169,7 +169,6 @@ def unpack_integer(value: Value, sizes: Sequence[int]) -> int | None:
 
 
 def parse_count(value: Value) -> int | None:
-    """Return a value as a count."""
     integer = parse_integer(value)
     return integer if integer is not None and 0 <= integer < 2**31 else None
 

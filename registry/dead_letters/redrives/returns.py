@@ -27,7 +27,7 @@ AttemptState = RedriveAttempt.State
 MAX_DIGITS = 18
 IN_DOUBT = (State.PUBLISHING, State.UNCERTAIN)
 NOT_ARRIVED = (State.OPEN, State.QUEUED)
-"""The states of a message after a user or the broker said that it didn't arrive."""
+"""The states of a message after a user or the broker reported that it didn't arrive."""
 UNSETTLED = (ItemState.WAITING, ItemState.SENDING, ItemState.UNCERTAIN)
 DELIVERED_LATE_REASON = "It was delivered after all."
 PROCESSED_REASON = "Its consumer reported that it was processed."

@@ -62,7 +62,9 @@ class _FileChecker:
             if symbol is None:
                 yield from self.report_unknown(name, scope, position)
             elif symbol.kind != "message":
-                yield SyntaxProblem(position, f"{quote_short(name)} is {symbol.said}, not a message", "Name a message.")
+                yield SyntaxProblem(
+                    position, f"{quote_short(name)} is {symbol.kind_description}, not a message", "Name a message."
+                )
 
     def report_unknown(self, name: str, scope: str, position: Position) -> Iterator[SyntaxProblem]:
         if not self.symbols.may_be_elsewhere(name, scope):
@@ -176,7 +178,9 @@ class _FileChecker:
             yield from self.report_unknown(field.type, full_name, field.at)
         elif not symbol.is_type:
             yield SyntaxProblem(
-                field.at, f"{quote_short(field.type)} is {symbol.said}, not a type", "Name a message or an enum."
+                field.at,
+                f"{quote_short(field.type)} is {symbol.kind_description}, not a type",
+                "Name a message or an enum.",
             )
         elif self.file.syntax == "proto3" and symbol.kind == "enum" and symbol.name.startswith("google.protobuf."):
             is_closed = any(symbol.name == name for name, _ in wellknown.FILES["google/protobuf/descriptor.proto"])
@@ -318,7 +322,9 @@ class _FileChecker:
             return
         if symbol.kind != "message":
             yield SyntaxProblem(
-                field.at, f"{quote_short(field.extends)} is {symbol.said}, not a message", "Extend a message."
+                field.at,
+                f"{quote_short(field.extends)} is {symbol.kind_description}, not a message",
+                "Extend a message.",
             )
             return
         if self.file.syntax == "proto3" and symbol.name not in wellknown.DEFINING_OPTIONS:

@@ -114,7 +114,7 @@ class _OptionChecker:
                 return None, None
             return None, (f"the option {quote_short(f'({name})')} is declared nowhere", "Declare it, or remove it.")
         if not isinstance(symbol.node, Field) or not symbol.node.extends:
-            return None, (f"{quote_short(name)} is {symbol.said}, not an option", "Name an extension.")
+            return None, (f"{quote_short(name)} is {symbol.kind_description}, not an option", "Name an extension.")
         extended = self.symbols.find(symbol.node.extends, symbol.name)
         if extended is not None and extended.name != holder:
             return None, (

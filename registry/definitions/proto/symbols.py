@@ -28,8 +28,8 @@ class Symbol:
         return self.kind in ("message", "enum")
 
     @property
-    def said(self) -> str:
-        """A description of the kind of declaration."""
+    def kind_description(self) -> str:
+        """The kind with its article, such as "an enum"."""
         article = "an" if self.kind in ("enum", "oneof") else "a"
         return _KIND_DESCRIPTIONS.get(self.kind, f"{article} {self.kind}")
 
@@ -64,7 +64,7 @@ class Symbols:
             self._by_name[symbol.name] = symbol
         elif not (existing.kind == symbol.kind == "package"):
             name = symbol.name.removeprefix(f"{self.package}.") if self.package else symbol.name
-            message = f"{quote_short(name)} is declared already, as {existing.said}"
+            message = f"{quote_short(name)} is declared already, as {existing.kind_description}"
             if symbol.kind == "value":
                 message += "; values of an enum share the names around it"
             self.problems.append(SyntaxProblem(position, message, "Rename one of the two."))

@@ -298,7 +298,6 @@ def _issue_and_record(
 
 
 def record_event(kind: str, release: Release, before: Release | None, *, by: Person | None, **more: Any) -> None:
-    """Record the event of a release."""
     integration = release.integration
     data = {
         "before": before and {"number": before.number, "content_hash": before.content_hash},

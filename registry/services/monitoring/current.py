@@ -52,7 +52,7 @@ _CURRENT = f"""
             count(breaker.key)
         FROM registry_instancereport report, jsonb_each(report.breakers) breaker
         WHERE report.integration_id = %(integration)s AND report.environment_id = environment.id
-        AND report.reported_at >= %(heard)s
+        AND report.reported_at >= %(reported_since)s
     ) breakers
     CROSS JOIN LATERAL (
         SELECT sum(lag.messages)::bigint FROM registry_consumerlag lag
@@ -76,14 +76,16 @@ def load_by_environment(integration: Integration) -> list[EnvironmentHealth]:
         "integration": integration.pk,
         "in_force": integration.in_force_id,
         "since": now - WINDOW,
-        "heard": now - SILENT_AFTER,
+        "reported_since": now - SILENT_AFTER,
     }
     with connection.cursor() as cursor:
         cursor.execute(_CURRENT, params)
         values_by_id = {key: values for key, *values in cursor.fetchall()}
 
     def build_health(environment: Environment) -> EnvironmentHealth:
-        calls, failed, rejected, is_open, reported, lag, letters = values_by_id.get(environment.pk, [None] * 7)
-        return EnvironmentHealth(environment, calls, failed, rejected, is_open if reported else None, lag, letters)
+        values = values_by_id.get(environment.pk, [None] * 7)
+        calls, failed, rejected, open_count, breaker_count, lag, letters = values
+        open_breakers = open_count if breaker_count else None
+        return EnvironmentHealth(environment, calls, failed, rejected, open_breakers, lag, letters)
 
     return [build_health(environment) for environment in Environment.objects.all()]

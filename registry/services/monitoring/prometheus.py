@@ -31,7 +31,7 @@ class PrometheusError(Exception):
 def fetch_current_values(slug: str, names: Sequence[str]) -> Values | None:
     """Return the highest current value of an integration's metrics in each environment. None without a Prometheus.
 
-    Raises NoAnswer.
+    Raises PrometheusError.
     """
     metric_names = sorted({name for name in names if NAME.fullmatch(name)})
     if not settings.PROMETHEUS_URL:

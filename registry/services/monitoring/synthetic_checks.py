@@ -191,7 +191,6 @@ def _load_pass_rates(keys: list[int]) -> dict[int, tuple[float | None, float | N
 
 
 def record_event(kind: str, check: SyntheticCheck, data: dict[str, str], *, by: Person | None) -> None:
-    """Record an event of a check."""
     event_data = {"environment": check.environment.slug, "contract": check.contract, **data}
     subject = f"integration/{check.integration.slug}"
     events.record(kind, by=by, integration=check.integration, subject=subject, data=event_data)
