@@ -112,7 +112,7 @@ class Address:
 
 
 def parse(kind: str, url: str) -> Address:
-    """Parse an address of this kind of broker. Raises Misread."""
+    """Parse an address of this kind of broker. Raises InvalidAddress."""
     address_format = FORMATS[Broker.Kind(kind)]
     fix = f"Write it as in {address_format.shown}."
     try:

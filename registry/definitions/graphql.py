@@ -7,14 +7,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property, lru_cache
 from typing import Any
 
-from graphql import (
-    GraphQLError,
-    GraphQLSchema,
-    GraphQLSyntaxError,
-    Source,
-    build_ast_schema,
-    parse,
-)
+from graphql import GraphQLError, GraphQLSchema, GraphQLSyntaxError, Source, build_ast_schema, parse
 from graphql.language import (
     DefinitionNode,
     DirectiveNode,
@@ -183,7 +176,7 @@ class ParseResult:
 
 
 def parse_document(text: str) -> DocumentNode:
-    """Return the syntax tree. Raises Flawed."""
+    """Return the syntax tree. Raises ParseError."""
     if len(text) > MAX_LENGTH:
         message = f"is {len(text):,} characters long; the limit is {MAX_LENGTH:,}"
         refuse(START, message, "Keep the types this integration uses.")

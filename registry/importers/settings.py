@@ -14,7 +14,7 @@ __all__ = ["parse_setting"]
 
 
 def parse_setting(label: str, value: str) -> tuple[str, str, Any] | None:
-    """Return the part of the policy, the field and its value. Raises Unclear for an ambiguous value."""
+    """Return the part of the policy, the field and its value. Raises UnclearQuantity for an ambiguous value."""
     for part in LIVE_PARTS:
         group: Any = EnvironmentPolicy.model_fields[part].annotation
         title = labels.format_field(part) + ": "

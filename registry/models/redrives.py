@@ -37,7 +37,7 @@ class RedriveJobQuerySet(models.QuerySet["RedriveJob"]):
         return self.exclude(state__in=[RedriveJob.State.FINISHED, RedriveJob.State.CANCELLED])
 
     def waiting_for(self, person: Person) -> Self:
-        """Select redrives that the user may approve as second user; see `permissions.may_second`."""
+        """Select redrives that the user may approve as second user; see `permissions.may_approve_redrive`."""
         approvers = Person.objects.filter(
             filter_by_permission("redrive_letters") | filter_by_permission("approve_revision"), is_active=True
         )

@@ -49,7 +49,7 @@ class Quantity:
     can_be_none: bool = False
 
     def read(self, text: str) -> int | str | None:
-        """Return the value as it is stored, or None if the text is not such a quantity. Raises Unclear if it is
+        """Return the value as it is stored, or None if the text is not such a quantity. Raises UnclearQuantity if it is
         ambiguous.
         """
         text = " ".join(text.split())

@@ -72,7 +72,10 @@ def parse_lengths(text: str) -> list[tuple[Fraction, str]]:
 
 
 def parse_duration(text: str) -> str | None:
-    """Convert text to an ISO 8601 duration, or return None for other text. Raises Unclear if it is ambiguous."""
+    """Convert text to an ISO 8601 duration, or return None for other text.
+
+    Raises UnclearQuantity if it is ambiguous.
+    """
     text = strip_qualifiers(" ".join(text.split()))
     if len(text) > MAX_LENGTH:
         return None

@@ -235,8 +235,8 @@ class Broker(Protocol):
     def take(
         self, limit: int, *, on_exclusive: Callable[[], None] | None = None
     ) -> AbstractContextManager[MessageBatch]:
-        """Take up to `limit` messages, or MAX_BYTES, exclusively. Raises Busy if another consumer reads and only one
-        may.
+        """Take up to `limit` messages, or MAX_BYTES, exclusively. Raises QueueBusy if another consumer reads and only
+        one may.
 
         `on_exclusive` is called when there is no other consumer, before any message is delivered.
         """

@@ -111,7 +111,7 @@ def create_and_start(source: DeadLetterSource, selector: Selector, *, by: Person
 
 
 def select_approvers(job: RedriveJob) -> QuerySet[Person]:
-    """Select the users who may approve the redrive; see `permissions.may_second`."""
+    """Select the users who may approve the redrive; see `permissions.may_approve_redrive`."""
     may_approve = filter_by_permission("redrive_letters") | filter_by_permission("approve_revision")
     return (
         Person.objects.filter(may_approve, is_active=True)

@@ -77,7 +77,7 @@ def take(job_pk: int) -> Lease | None:
 
 
 def renew(lease: Lease, *states: str) -> RedriveJob:
-    """Lock the redrive's row and renew the lease. Raises Lost."""
+    """Lock the redrive's row and renew the lease. Raises LostLease."""
     ends_at = time.monotonic() + _get_lease_seconds()
     job = RedriveJob.objects.select_for_update(no_key=True).filter(pk=lease.job.pk).first()
     if job is None or job.fence != lease.fence or job.state not in states:

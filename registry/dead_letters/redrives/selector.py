@@ -133,7 +133,7 @@ class Selector:
         """Return a page of messages in this state ("" for all), the latest failures first. Raises Invalid.
 
         The cost doesn't grow with the number of messages: sorted filters use an index, others are searched as described
-        at `keyset_sought`. A query that takes longer than MAX_MS is stopped with advice on how to narrow it.
+        at `paginate_search`. A query that takes longer than MAX_MS is stopped with advice on how to narrow it.
         """
         rows = self._select_base(source).select_related("assignee")
         if state:

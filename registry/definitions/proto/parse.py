@@ -31,7 +31,7 @@ EDITIONS = ("2023", "2024")
 
 
 def parse(text: str) -> ProtoFile:
-    """Parse `text`. Raises Flawed with the position of the first syntax error."""
+    """Parse `text`. Raises ParseError with the position of the first syntax error."""
     if len(text) > MAX_LENGTH:
         message = f"is {len(text):,} characters long; the limit is {MAX_LENGTH:,}"
         refuse(START, message, "Keep the service and its messages only.")

@@ -34,7 +34,7 @@ class Token:
 
 
 def scan(text: str) -> list[Token]:
-    """Return all tokens of `text`, followed by an end token. Raises Flawed."""
+    """Return all tokens of `text`, followed by an end token. Raises ParseError."""
     return _Scanner(text).tokens
 
 

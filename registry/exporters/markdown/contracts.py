@@ -222,6 +222,7 @@ def _list_overrides(part: str, overrides: Part) -> Iterator[tuple[str, str]]:
         if (value := getattr(overrides, name)) in (None, ()):
             continue
         is_choice = any(get_origin(member) is Literal for member in get_args(info.annotation))
+        formatted: str
         if isinstance(value, tuple):
             formatted = join_list(value)
         elif is_choice:

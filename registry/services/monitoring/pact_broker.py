@@ -68,7 +68,7 @@ def _build_problem_key(integration: Integration) -> str:
 def read(integration: Integration) -> int:
     """Store the results that differ from the last ones, as reported by the provider. Return how many.
 
-    Raises NoAnswer.
+    Raises PactBrokerError.
     """
     assert integration.in_force is not None
     version = to_version(integration.in_force)
