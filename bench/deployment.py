@@ -29,7 +29,7 @@ try:
     from registry.services.accounts import tokens
 except ImportError:
     from registry.services import tokens
-people = {each.username: each for each in Person.objects.all()}
+people = {person.username: person for person in Person.objects.all()}
 made = {name: tokens.issue_personal(name="bench", person=people[name], by=people[name])[1] for name in ("ann", "ops")}
 place = {"system": System.objects.get(slug="order-service"), "environment": Environment.objects.get(slug="production")}
 made["service"] = tokens.issue_service(name="bench", by=people["ivy"], **place)[1]

@@ -30,7 +30,7 @@ def main() -> int:
 def run(given: list[str]) -> int:
     # Keep compiled modules, because every worker imports them.
     environment = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
-    command = [sys.executable, "-m", "pytest", "-q", *spread(given), *given]
+    command = [sys.executable, "-m", "pytest", "-q", *choose_worker_options(given), *given]
     with compiling(environment):
         return subprocess.run(command, cwd=PROJECT, env=environment, check=False).returncode
 
@@ -50,12 +50,12 @@ def browser() -> str | None:
     return os.environ.get("CHROME") or next(filter(None, map(shutil.which, BROWSERS)), None)
 
 
-def spread(given: list[str]) -> list[str]:
+def choose_worker_options(given: list[str]) -> list[str]:
     """Distribute the tests over all cores by file, because tests in a file share expensive fixtures. Keep their order.
 
     If tests wait for browsers, brokers and processes, use three workers for two cores.
     """
-    if any(each.startswith(("-n", "--numprocesses")) for each in given):
+    if any(argument.startswith(("-n", "--numprocesses")) for argument in given):
         return []
     cores = os.cpu_count() or 1
     workers = cores if QUICK in given else cores + (cores + 1) // 2

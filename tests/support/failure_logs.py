@@ -14,16 +14,16 @@ def pytest_runtest_makereport(item, call):
     report = yield
     folder = (getattr(item, "funcargs", None) or {}).get("tmp_path")
     if report.failed and folder:
-        report.sections.extend((f"Log {log.relative_to(folder)}", excerpt(log)) for log in logs_in(folder))
+        report.sections.extend((f"Log {log.relative_to(folder)}", read_excerpt(log)) for log in list_logs(folder))
     return report
 
 
-def logs_in(folder: Path) -> list[Path]:
-    return sorted(each for each in folder.rglob("*.log") if each.is_file() and each.stat().st_size)[:MAX_LOGS]
+def list_logs(folder: Path) -> list[Path]:
+    return sorted(path for path in folder.rglob("*.log") if path.is_file() and path.stat().st_size)[:MAX_LOGS]
 
 
-def excerpt(log: Path) -> str:
+def read_excerpt(log: Path) -> str:
     """Return the first errors, which may be long before the end, and the last lines."""
     lines = log.read_text(encoding="utf-8", errors="replace").splitlines()
-    errors = [each for each in lines[:-MAX_LINES] if "error" in each.lower()][:MAX_LINES]
-    return "\n".join(each[:MAX_LINE_LENGTH] for each in (*errors, *lines[-MAX_LINES:]))
+    errors = [line for line in lines[:-MAX_LINES] if "error" in line.lower()][:MAX_LINES]
+    return "\n".join(line[:MAX_LINE_LENGTH] for line in (*errors, *lines[-MAX_LINES:]))

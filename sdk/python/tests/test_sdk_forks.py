@@ -18,8 +18,8 @@ registry = Registry(sys.argv[1], sys.argv[2], instance="parent")
 integration = registry.integration(sys.argv[3])
 client = integration.http("payments-api")
 client.get("before-the-fork")
-told = threading.Event()
-remove = integration.on_change(lambda old, new: told.set() if new.release == 2 else None)
+notified = threading.Event()
+remove = integration.on_change(lambda old, new: notified.set() if new.release == 2 else None)
 closed = Registry(sys.argv[1], sys.argv[2])
 closed.integration(sys.argv[3])
 closed.close()
@@ -28,14 +28,14 @@ ways = {
     "held": lambda: integration.held.settings.release == 2,
     "topic": lambda: integration.topic("orders.events").dead_letter == "second",
     "http": lambda: client.get("after-the-fork").json() and client.base_url.path == "/second/",
-    "a listener": told.is_set,
+    "a listener": notified.is_set,
 }
 children = {}
 for name, is_new in ways.items():
     if name != "a listener":
         remove()
     else:
-        integration.on_change(lambda old, new: told.set())
+        integration.on_change(lambda old, new: notified.set())
     if (child := os.fork()) == 0:
         deadline = time.monotonic() + 10
         while not is_new() and time.monotonic() < deadline:

@@ -42,5 +42,8 @@ HOSTILE = {
 
 @pytest.mark.parametrize("case", HOSTILE)
 @pytest.mark.large_input
-def test_odd_rows_take_no_longer_than_the_budget(case: str) -> None:
-    align(*HOSTILE[case], Budget())
+def test_long_rows_are_aligned_completely(case: str) -> None:
+    old, new = HOSTILE[case]
+    runs = align(old, new, Budget())
+    assert [token for run in runs for token in run.old] == old
+    assert [token for run in runs for token in run.new] == new

@@ -82,11 +82,13 @@ def test_problems_have_line_and_column(text: str, expected: list[str]) -> None:
 
 
 @pytest.mark.parametrize(
-    ("name", "operations", "types"), [("shop.graphql", 0, 0), *if_public(("graphql-payment-service.graphql", 21, 27))]
+    ("name", "operations", "types", "problems"),
+    [("shop.graphql", 4, 3, ["unknown type “Money”"]), *if_public(("graphql-payment-service.graphql", 21, 27, []))],
 )
-def test_whole_schema_has_no_problems(name: str, operations: int, types: int) -> None:
-    found = graphql.read(sample(name))
-    assert (found.problems, len(found.operations), len(found.types)) == ((), operations, types)
+def test_whole_schema_is_read(name: str, operations: int, types: int, problems: list[str]) -> None:
+    schema = graphql.read(sample(name))
+    assert (len(schema.operations), len(schema.types)) == (operations, types)
+    assert [problem.message for problem in schema.problems] == problems
 
 
 def test_schema_comparison_marks_breaking_changes() -> None:

@@ -112,7 +112,7 @@ HOSTILE = {
 
 @pytest.mark.parametrize("name", HOSTILE)
 @pytest.mark.large_input
-def test_hostile_schema_is_checked_within_limits(name: str) -> None:
+def test_hostile_schema_raises_no_exception(name: str) -> None:
     schema, example = HOSTILE[name]
     text = json.dumps(schema)
     schemas.find_problem(text)

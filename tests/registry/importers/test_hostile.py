@@ -77,7 +77,7 @@ HOSTILE = {
 
 @pytest.mark.parametrize("name", HOSTILE)
 @pytest.mark.large_input
-def test_hostile_text_is_handled_within_limits(name: str) -> None:
+def test_hostile_text_is_read_or_refused(name: str) -> None:
     with contextlib.suppress(InvalidRecord):
         documents.parse(read(HOSTILE[name]).document)
 

@@ -134,7 +134,7 @@ HOSTILE = {
 
 @pytest.mark.parametrize("kind", HOSTILE)
 @pytest.mark.large_input
-def test_very_long_values_are_handled_within_limits(kind: str) -> None:
+def test_very_long_values_are_read_or_refused(kind: str) -> None:
     readers = [reads for place in (*PAIRS.values(), *ROWS.values()) for _, reads in place.values()]
     for reads in (*readers, *(reads for _, columns in TABLES.values() for reads in columns.values())):
         with contextlib.suppress(UnclearQuantity):

@@ -42,9 +42,9 @@ EXPECTED = OWN_COUNTS | (PUBLIC_COUNTS if PUBLIC else {})
 
 @pytest.mark.parametrize("name", EXPECTED)
 def test_document_is_imported_with_all_its_parts(name: str) -> None:
-    found = read(sample(name), name)
-    assert count_parts(found) == EXPECTED[name]
-    documents.parse(found.document)
+    imported = read(sample(name), name)
+    assert count_parts(imported) == EXPECTED[name]
+    documents.parse(imported.document)
 
 
 def count_parts(imported: ImportResult) -> Counts:

@@ -38,8 +38,8 @@ SHARED_RABBITMQ = "REGISTRY_TEST_RABBITMQ"
 MOCK_KAFKA = """
 import sys, time
 from confluent_kafka import Consumer
-held = Consumer({"bootstrap.servers": "unused", "group.id": "mock", "test.mock.num.brokers": 1, "log_level": 0})
-broker = next(iter(held.list_topics(timeout=10).brokers.values()))
+owner = Consumer({"bootstrap.servers": "unused", "group.id": "mock", "test.mock.num.brokers": 1, "log_level": 0})
+broker = next(iter(owner.list_topics(timeout=10).brokers.values()))
 print(f"{broker.host}:{broker.port}", flush=True)
 time.sleep(3600)
 """
