@@ -94,7 +94,7 @@ class _AsyncApiReader:
             if channel.path not in selected:
                 self.report.note_skipped(channel.path, "Not selected.")
             elif len(self.topics) == MAX_LIST_LENGTH:
-                self.report.left(
+                self.report.note_left_out(
                     channel.path,
                     f"{channel.address[:200]}: not imported, a record has at most {MAX_LIST_LENGTH} topics.",
                 )
@@ -208,7 +208,7 @@ class _AsyncApiReader:
             value = as_dict(value)
             address = to_line(value.get("address")) if not self.is_v2 else to_line(key)
             if not self.is_v2 and address is None:
-                self.report.left(
+                self.report.note_left_out(
                     path, f"{key[:100]} has no address: its name is used instead.", f"topics[{to_line(key)}]"
                 )
             channels[key] = Channel(address or to_line(key) or "channel", value, path)
@@ -247,7 +247,7 @@ class _AsyncApiReader:
             value, reply_path = self.schemas.follow(reply, (*path, "reply"))
             self._add_use(channels, as_dict(value), operation, reply_path, not sends)
             if location := as_text(as_dict(as_dict(value).get("address")).get("location")):
-                self.report.left(
+                self.report.note_left_out(
                     (*reply_path, "address"),
                     f"The reply address is set at run time, in {location[:100]}: add it to the notes.",
                 )
@@ -258,7 +258,7 @@ class _AsyncApiReader:
         _, channel_path = self.schemas.follow(holder.get("channel"), (*path, "channel"))
         channel = channels.get(channel_path)
         if channel is None:
-            self.report.left(path, "Refers to a channel that is not in this file.")
+            self.report.note_left_out(path, "Refers to a channel that is not in this file.")
             return
         message_refs = holder.get("messages")
         if isinstance(message_refs, list):
@@ -311,7 +311,9 @@ class _AsyncApiReader:
         for use in channel.uses:
             self._apply_use(topic, use)
         if not channel.uses:
-            self.report.left(channel.path, "No operation states who writes and who reads here.", f"topics[{name}]")
+            self.report.note_left_out(
+                channel.path, "No operation states who writes and who reads here.", f"topics[{name}]"
+            )
         if "amqp" in bindings and isinstance(bindings["amqp"], dict):
             self._add_amqp_contract(channel, bindings["amqp"], name)
 
@@ -328,7 +330,7 @@ class _AsyncApiReader:
             )
             return host
         if servers:
-            self.report.left(path, f"On {len(servers)} servers: enter the broker's name yourself.", target)
+            self.report.note_left_out(path, f"On {len(servers)} servers: enter the broker's name yourself.", target)
         return None
 
     def _apply_use(self, topic: dict[str, Any], use: Use) -> None:
@@ -421,7 +423,9 @@ class _AsyncApiReader:
             address = as_text(server.get("url")) or f"https://{host}"
             base_url = to_url(re.sub("^ws", "http", address))
             if base_url is None:
-                self.report.left(("servers", name), "This server has no complete URL: enter the base URLs yourself.")
+                self.report.note_left_out(
+                    ("servers", name), "This server has no complete URL: enter the base URLs yourself."
+                )
                 continue
             description = " ".join(as_text(server.get(field)) for field in ("title", "summary", "description"))
             base_name, is_named = guess_environment(address, description, name)

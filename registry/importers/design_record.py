@@ -22,7 +22,7 @@ def read(text: str, options: ImportOptions) -> ImportResult:
             document[name] = section
             report.note_taken((name,), name, "Unchanged.")
         else:
-            report.left((name,), f"{name[:100]} is not a section of a design record.")
+            report.note_left_out((name,), f"{name[:100]} is not a section of a design record.")
     if not document:
         fix = f"Write sections such as {', '.join(SECTIONS[:3])}."
         raise InvalidRecord([Problem("", "line 1, column 1: contains no section of a design record", fix)])

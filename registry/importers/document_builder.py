@@ -34,8 +34,8 @@ class DocumentBuilder:
     def note_taken(self, line: int, target: str, text: str) -> None:
         self.report.note_taken((line, self.heading), target, text)
 
-    def left(self, line: int, text: str) -> None:
-        self.report.left((line, self.heading), text[:300])
+    def note_left_out(self, line: int, text: str) -> None:
+        self.report.note_left_out((line, self.heading), text[:300])
 
     def add(self, section: str, item: Values, name: str | None) -> Values:
         item["name"] = name
@@ -82,7 +82,7 @@ class DocumentBuilder:
         if NOTHING.fullmatch(raw):
             self.note_taken(line, self.resolve_pointer(target), f"{label}: nothing is stated.")
         elif PLACEHOLDER.search(raw):
-            self.left(line, f"{label} still has a placeholder: {strip_markdown(raw)}")
+            self.note_left_out(line, f"{label} still has a placeholder: {strip_markdown(raw)}")
         elif (values := self.read(line, label, raw, parser, self.resolve_pointer(target))) is not None:
             if target:
                 self.resolve_part(target).update({key: value for key, value in values.items() if value is not None})
@@ -96,15 +96,15 @@ class DocumentBuilder:
         try:
             values = parser(raw)
         except UnclearQuantity as error:
-            self.left(line, f"{label} {error.message}: {strip_markdown(raw)}. {error.fix}")
+            self.note_left_out(line, f"{label} {error.message}: {strip_markdown(raw)}. {error.fix}")
             self.questions.append(question)
             return None
         if values is None:
-            self.left(line, f"{label} was not recognized: {strip_markdown(raw)}")
+            self.note_left_out(line, f"{label} was not recognized: {strip_markdown(raw)}")
             self.questions.append(question)
         elif isinstance(values, AnnotatedValues):
-            if values.left:
-                self.left(line, f"{label}: this part was not kept: {values.left}")
+            if values.left_out:
+                self.note_left_out(line, f"{label}: this part was not kept: {values.left_out}")
                 self.questions.append(question)
             if values.guessed:
                 self.report.note_guessed((line, self.heading), "contracts", f"{label}: {values.guessed}"[:300])

@@ -81,7 +81,7 @@ class _EventReader:
     def records(self, values: list[Any]) -> Iterator[dict[str, Any]]:
         """Yield an event for each Avro record. Records with undeclared types are left out and reported."""
         if len(values) > MAX_LIST_LENGTH:
-            self.report.left(
+            self.report.note_left_out(
                 (MAX_LIST_LENGTH,), f"A record has at most {MAX_LIST_LENGTH} events: the rest is not read."
             )
         siblings = {get_full_name(schema): schema for schema in values}
@@ -97,7 +97,7 @@ class _EventReader:
         for index, (value, schema) in enumerate(converted):
             if schema is None:
                 note = "This Avro type is not a record, or names a type that is not declared in it."
-                self.report.left((index,), note)
+                self.report.note_left_out((index,), note)
             else:
                 yield self.build_avro_event(value, schema, names)
 
@@ -152,7 +152,7 @@ class _EventReader:
             self.guess_system(_split_source(as_text(value.get("source"))))
             self.report.note_taken(path, f"events[{name}]", f"CloudEvent {kind[:200]}, kept as the example.")
             note = "A CloudEvent does not contain the schema of its data: add it beside the example."
-            self.report.left((*path, "data"), note, f"events[{name}].data_schema")
+            self.report.note_left_out((*path, "data"), note, f"events[{name}].data_schema")
             yield {
                 "name": name,
                 **{field: to_line(value.get(field)) for field in ("type", "source", "subject")},

@@ -33,7 +33,7 @@ def read(text: str, options: ImportOptions) -> ImportResult:
     operations = list(_read_operations(document, report, pointer))
     _report_unknown_types(document, report)
     if not operations:
-        report.left(
+        report.note_left_out(
             (1, "file"), "This file has no query, mutation or subscription: enter the operations yourself.", pointer
         )
     contract = {
@@ -107,7 +107,7 @@ def _report_unknown_types(document: DocumentNode, report: ImportReport) -> None:
             types = [field.type, *(argument.type for argument in getattr(field, "arguments", None) or ())]
             for name in map(graphql.get_type_name, types):
                 if name not in graphql.BUILT_IN | declared:
-                    report.left(
+                    report.note_left_out(
                         _build_path(field, field.name.value), f"The type {name[:100]} is not declared in this file."
                     )
 

@@ -120,7 +120,7 @@ class _MarkdownReader(DocumentBuilder):
                 f"{strip_markdown(title)[:100]} is section {block.number} of the template.",
             )
         if place is None:
-            self.left(block.line, f"Not a heading of the template: {title}")
+            self.note_left_out(block.line, f"Not a heading of the template: {title}")
             self.place = "other"
             return
         self.place = place
@@ -149,7 +149,7 @@ class _MarkdownReader(DocumentBuilder):
                 return False
         self.known += 1
         if PLACEHOLDER.search(raw):
-            self.left(block.line, f"{kind} still has a placeholder: {strip_markdown(raw)}")
+            self.note_left_out(block.line, f"{kind} still has a placeholder: {strip_markdown(raw)}")
         else:
             self.note_taken(block.line, self.target(), block.title[:200])
         return True
@@ -185,7 +185,7 @@ class _MarkdownReader(DocumentBuilder):
             self.caption = label
             self.note_taken(block.line, self.target(), f"{block.label}:")
         else:
-            self.left(block.line, f"Unknown label: {block.label}: {strip_markdown(block.value)}")
+            self.note_left_out(block.line, f"Unknown label: {block.label}: {strip_markdown(block.value)}")
 
     def _read_scenarios_pair(self, block: Pair, label: str) -> bool:
         """Read a labelled line among the scenarios.
@@ -235,9 +235,10 @@ class _MarkdownReader(DocumentBuilder):
         elif place in TABLES and (self.contract or not TABLES[place][0].startswith(("contract", "operation"))):
             self._read_rows(block, lambda line, cells: self._read_split_row(line, head, cells, place))
         else:
-            self.left(block.line, f"No table is expected here: {' | '.join(block.head)}")
+            self.note_left_out(block.line, f"No table is expected here: {' | '.join(block.head)}")
             self._read_rows(
-                block, lambda line, cells: self.left(line, f"Not read: {' | '.join(map(strip_markdown, cells))}")
+                block,
+                lambda line, cells: self.note_left_out(line, f"Not read: {' | '.join(map(strip_markdown, cells))}"),
             )
 
     def _read_rows(self, block: Table, read_row: Callable[[int, tuple[str, ...]], None]) -> None:
@@ -255,7 +256,7 @@ class _MarkdownReader(DocumentBuilder):
         row = to_template_label(label)
         rule = ROWS[place].get(row)
         if rule is None or len(cells) < 2:
-            self.left(line, f"Unknown row: {' | '.join(map(strip_markdown, cells))}")
+            self.note_left_out(line, f"Unknown row: {' | '.join(map(strip_markdown, cells))}")
             return
         target, parser = rule
         extra_cells = dict(zip(head[2:], cells[2:], strict=False))
@@ -277,10 +278,10 @@ class _MarkdownReader(DocumentBuilder):
         try:
             parsed = parse_setting(strip_markdown(cells[0]), cells[1]) if len(cells) == 2 else None
         except UnclearQuantity as error:
-            self.left(line, f"This {error.message}: {row}. {error.fix}")
+            self.note_left_out(line, f"This {error.message}: {row}. {error.fix}")
             return
         if parsed is None:
-            self.left(line, f"Unknown setting: {row}")
+            self.note_left_out(line, f"Unknown setting: {row}")
             return
         part, field, value = parsed
         self.policy.setdefault(part, {})[field] = value
@@ -298,11 +299,11 @@ class _MarkdownReader(DocumentBuilder):
                 continue
             parser = columns.get(column)
             if PLACEHOLDER.search(raw):
-                self.left(line, f"{column.capitalize()} still has a placeholder: {strip_markdown(raw)}")
+                self.note_left_out(line, f"{column.capitalize()} still has a placeholder: {strip_markdown(raw)}")
             elif parser is None:
-                self.left(line, f"Unknown column: {column}: {strip_markdown(raw)}")
+                self.note_left_out(line, f"Unknown column: {column}: {strip_markdown(raw)}")
             elif place == "errors" and column == "consumer action" and parser(raw) is None:
-                self.left(line, f"The action was not recognized and is kept as a note: {strip_markdown(raw)}")
+                self.note_left_out(line, f"The action was not recognized and is kept as a note: {strip_markdown(raw)}")
                 item["notes"] = strip_markdown(raw)
             else:
                 pointer = target + pointers.format_key_step(item.get("name") or "")
@@ -325,9 +326,9 @@ class _MarkdownReader(DocumentBuilder):
         elif not block.text:
             self.note_taken(block.line, self.target(), "An empty code block.")
         elif block.info != "verbatim" and PLACEHOLDER.search(block.text):
-            self.left(block.line, "This code block still holds placeholders.")
+            self.note_left_out(block.line, "This code block still holds placeholders.")
         elif not self._keep_code(block, caption):
-            self.left(block.line, f"Not imported: a code block of {block.text.count(chr(10)) + 1} lines.")
+            self.note_left_out(block.line, f"Not imported: a code block of {block.text.count(chr(10)) + 1} lines.")
 
     def _keep_code(self, block: Fence, caption: str) -> bool:
         code_field = self._find_code_field(block, caption)
@@ -367,7 +368,7 @@ class _MarkdownReader(DocumentBuilder):
                 part.setdefault("headers", []).append({"name": header.strip(), "value": value.strip()})
                 self.note_taken(number, self.target(), line[:200])
             elif line.strip():
-                self.left(number, f"This is not a header: {line}")
+                self.note_left_out(number, f"This is not a header: {line}")
         return True
 
     def _read_mermaid(self, block: Fence) -> None:
@@ -404,7 +405,7 @@ class _MarkdownReader(DocumentBuilder):
         elif self.place == "deduplication" and re.match(r"\d\. ", block.text):
             self._read_deduplication_step(block)
         else:
-            self.left(block.line, f"Not recognized: {text}")
+            self.note_left_out(block.line, f"Not recognized: {text}")
 
     def _begins_response(self, line: int, text: str) -> bool:
         """Read `Successful response 201`, or the template's `200 / 201`, of which the first counts."""

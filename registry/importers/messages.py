@@ -84,7 +84,7 @@ class Messages:
             if topic["key"]:
                 self.report.note_taken(key_path, target, f"Message key: {topic['key'][:100]}")
             elif description := to_line(key.get("description"), 150):
-                self.report.left(
+                self.report.note_left_out(
                     key_path, f"The file describes the key as “{description}”. Enter the field's name.", target
                 )
 
@@ -134,7 +134,7 @@ class Messages:
             return converted, payload_path, True
         for schema_format in ("avro", "protobuf", "xml", "raml"):
             if schema_format in kind.lower():
-                self.report.left(
+                self.report.note_left_out(
                     payload_path, f"The payload is written in {schema_format}; an event has a JSON Schema."
                 )
                 return payload, payload_path, False
@@ -193,7 +193,9 @@ class Messages:
                 self.report.note_taken((*path, "examples"), target, "The file's example, in a CloudEvents envelope.")
                 return text
             if mismatch:
-                self.report.left((*path, "examples"), f"Example does not match its schema: {mismatch[:200]}.", target)
+                self.report.note_left_out(
+                    (*path, "examples"), f"Example does not match its schema: {mismatch[:200]}.", target
+                )
         generated = generate_example(event)
         if generated is None:
             return None

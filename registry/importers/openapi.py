@@ -146,7 +146,7 @@ class _OpenApiReader:
         value = self.source.value
         for selector in self.asked.only:
             if not select_operations([*self.paths, *self.webhooks], (selector,)):
-                self.report.left(("paths",), f"No operation has the tag or path {selector[:200]}.")
+                self.report.note_left_out(("paths",), f"No operation has the tag or path {selector[:200]}.")
         for field in ("termsOfService", "license", "version"):
             if field in self.info:
                 self.report.note_skipped(("info", field), f"The {field} of an API is not part of a design record.")
@@ -217,7 +217,9 @@ class _ContractReader:
         scheme_name = next((name for name in (*required_schemes, *schemes) if name in schemes), None)
         for name in schemes:
             if name != scheme_name:
-                self.report.left(("components", "securitySchemes", name), "A contract has one way to authenticate.")
+                self.report.note_left_out(
+                    ("components", "securitySchemes", name), "A contract has one way to authenticate."
+                )
         if scheme_name is None:
             return self._read_missing_authentication()
         scheme, path = self.schemas.follow(schemes[scheme_name], ("components", "securitySchemes", scheme_name))
@@ -226,7 +228,7 @@ class _ContractReader:
         if authentication:
             self.report.note_taken(path, target, f"Authentication by {scheme_name[:100]}.")
         else:
-            self.report.left(path, "This kind of authentication is not supported in a contract.", target)
+            self.report.note_left_out(path, "This kind of authentication is not supported in a contract.", target)
         return authentication
 
     def _read_missing_authentication(self) -> dict[str, Any]:
@@ -234,7 +236,7 @@ class _ContractReader:
         if self.root.get("security") == []:
             self.report.note_taken(("security",), f"{self.at}.authentication", "No authentication.")
             return {"type": "none"}
-        self.report.left(("info",), "Authentication is not described.", f"{self.at}.authentication")
+        self.report.note_left_out(("info",), "Authentication is not described.", f"{self.at}.authentication")
         return {}
 
     def _find_required_schemes(self) -> dict[str, tuple[str, ...]]:
@@ -259,11 +261,13 @@ class _ContractReader:
         for operation in self.wanted[:MAX_LIST_LENGTH]:
             yield self._read_operation(swagger.upgrade_operation(operation, self.source), used_names)
         for operation in self.wanted[MAX_LIST_LENGTH:][:MAX_REPORTED]:
-            self.report.left(
+            self.report.note_left_out(
                 operation.path, f"A contract has at most {MAX_LIST_LENGTH} operations: select them by tag or path."
             )
         if rest := self.wanted[MAX_LIST_LENGTH + MAX_REPORTED :]:
-            self.report.left(rest[0].path, f"{len(rest):,} more operations are left out: select them by tag or path.")
+            self.report.note_left_out(
+                rest[0].path, f"{len(rest):,} more operations are left out: select them by tag or path."
+            )
 
     def _read_operation(self, source_operation: Operation, used_names: set[str]) -> dict[str, Any]:
         verb, operation, path = source_operation.verb, source_operation.value, source_operation.path
@@ -279,9 +283,9 @@ class _ContractReader:
         self.report.note_taken(path, f"{self.at}.operations[{name}]", f"{verb.upper()} {label[:200]}")
         if source_operation.name and operation.get("callbacks"):
             note = "Callbacks of a webhook or callback are not imported: add them yourself."
-            self.report.left((*path, "callbacks"), note)
+            self.report.note_left_out((*path, "callbacks"), note)
         if operation.get("deprecated") is True:
-            self.report.left(
+            self.report.note_left_out(
                 (*path, "deprecated"), f"{name} is marked as deprecated. Consider using another operation."
             )
         return fields
@@ -339,9 +343,11 @@ class _ContractReader:
                     setting = f"{field.replace('_', ' ')}: {to_line(value) or value}"
                     self.report.note_taken(hint_path, f"{self.at}.policy.{part}.{field}", f"{name}, {setting}")
                 if not hints:
-                    self.report.left(hint_path, f"{name} looks like a setting, but was not recognized.")
+                    self.report.note_left_out(hint_path, f"{name} looks like a setting, but was not recognized.")
                 elif not new_hints and len(path) > 2:
-                    self.report.left(hint_path, f"{name}: not imported, a contract has one policy for all operations.")
+                    self.report.note_left_out(
+                        hint_path, f"{name}: not imported, a contract has one policy for all operations."
+                    )
         return policy
 
     def _request(self, path: Path, operation: dict[str, Any]) -> dict[str, Any]:
@@ -364,7 +370,7 @@ class _ContractReader:
                 schema, example = self._read_content(as_dict(response), response_path)
                 yield {"status": int(status), "body_schema": schema, "body_example": example}
             else:
-                self.report.left(
+                self.report.note_left_out(
                     status_path, f"The response “{status[:40]}” has no status: add it to the error table yourself."
                 )
 
@@ -404,7 +410,7 @@ class _ContractReader:
             mismatch = find_example_problem(schema, text) if text else ""
             if not mismatch:
                 return text
-            self.report.left(example_path, f"Example does not match its schema: {mismatch[:200]}.")
+            self.report.note_left_out(example_path, f"Example does not match its schema: {mismatch[:200]}.")
         return None
 
 

@@ -12,7 +12,7 @@ class AnnotatedValues(dict[str, Any]):
 
     def __init__(self, values: dict[str, Any] | None = None, *, left_out: str = "", guessed: str = "") -> None:
         super().__init__(values or {})
-        self.left, self.guessed = left_out, guessed
+        self.left_out, self.guessed = left_out, guessed
 
 
 class ExplicitItem(dict[str, Any]):

@@ -58,7 +58,7 @@ def list_operations(source: Source, section: str, schemas: Schemas, report: Impo
     """Return all operations in `paths` or `webhooks`. Broken references and unsupported methods are reported."""
     items = as_dict(source.value.get(section))
     if isinstance(items.get("$ref"), str):
-        report.left((section,), describe_broken_reference(items["$ref"]))
+        report.note_left_out((section,), describe_broken_reference(items["$ref"]))
     return list(_OperationFinder(items, (section,), schemas, report).all())
 
 
@@ -87,7 +87,9 @@ class _OperationFinder:
                 continue
             item, path = self.item(name, raw)
             if self.repeated_size > MAX_SHARED:
-                self.report.left((*self.section, name), "References repeat too much: the rest of the file is not read.")
+                self.report.note_left_out(
+                    (*self.section, name), "References repeat too much: the rest of the file is not read."
+                )
                 return
             yield from self.iter_operations(name, item, path)
 
@@ -98,7 +100,7 @@ class _OperationFinder:
             return item, path
         if not item["$ref"].startswith("#"):
             note = f"{name[:200]} is in another file, {item['$ref'][:200]}: its operations are missing. {FOLDER_ADVICE}"
-            self.report.left(path, note)
+            self.report.note_left_out(path, note)
             return item, path
         target, target_path = self.follow_reference({"$ref": item["$ref"]}, path)
         siblings = {field: value for field, value in item.items() if field != "$ref"}
@@ -116,7 +118,7 @@ class _OperationFinder:
     def iter_operations(self, name: str, item: dict[str, Any], path: Path) -> Iterator[Operation]:
         for verb, method, raw, verb_path in self.iter_verbs(name, item, path):
             if verb not in VERBS:
-                self.report.left(verb_path, f"{method[:40]} is not a method of a contract.")
+                self.report.note_left_out(verb_path, f"{method[:40]} is not a method of a contract.")
             elif isinstance(raw, dict):
                 value, operation_path = self.resolve_operation(verb, name, raw, verb_path)
                 servers = self.list_servers(value, operation_path) or self.list_servers(
@@ -155,7 +157,7 @@ class _OperationFinder:
             return raw, path
         if not raw["$ref"].startswith("#"):
             note = f"{verb.upper()} {name[:200]} is described in another file, {raw['$ref'][:200]}"
-            self.report.left(path, f"{note}: only its method and path are known. {FOLDER_ADVICE}")
+            self.report.note_left_out(path, f"{note}: only its method and path are known. {FOLDER_ADVICE}")
             return raw, path
         target, target_path = self.follow_reference({"$ref": raw["$ref"]}, path)
         return {**target, **{field: value for field, value in raw.items() if field != "$ref"}}, target_path

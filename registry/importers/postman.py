@@ -44,7 +44,7 @@ def read(text: str, options: ImportOptions) -> ImportResult:
     secret = next(_find_secrets(collection, root), None)
     if secret:
         note = "This looks like a credential, so the file is not kept with the contract. Use an environment variable."
-        converter.report.left(secret, note)
+        converter.report.note_left_out(secret, note)
     imported = read_parsed(source, options, converter.report)
     return replace(imported, format="postman", reference=None if secret else imported.reference)
 
@@ -87,7 +87,7 @@ class _PostmanConverter:
         request = as_dict(entry.item["request"]) or {"url": entry.item["request"]}
         raw_url = _format_url(request.get("url"))
         if not raw_url:
-            self.report.left(entry.path, "This request has no URL.")
+            self.report.note_left_out(entry.path, "This request has no URL.")
             return
         server, template, query = self.split(raw_url)
         method = as_text(request.get("method")).upper() or "GET"
@@ -95,7 +95,7 @@ class _PostmanConverter:
         responses = dict(self.responses(entry))
         if method in operations:
             operations[method]["responses"] = responses | operations[method]["responses"]
-            self.report.left(
+            self.report.note_left_out(
                 entry.path, f"Another request to {method[:20]} {template[:200]}: only new statuses are used."
             )
             return
@@ -153,7 +153,7 @@ class _PostmanConverter:
     def body(self, body: dict[str, Any], path: Path) -> dict[str, Any]:
         mode = as_text(body.get("mode")).strip().lower()
         if mode not in body and any(map(body.get, ("raw", *FORMS))):
-            self.report.left(path, "The mode of this body doesn't match its content: add an example yourself.")
+            self.report.note_left_out(path, "The mode of this body doesn't match its content: add an example yourself.")
         if not body.get(mode) or body.get("disabled"):
             return {}
         if mode in FORMS:
@@ -183,7 +183,9 @@ class _PostmanConverter:
         try:
             return {"content": {"application/json": {"example": parse_untrusted(strip_comments(text))}}}
         except InvalidRecord:
-            self.report.left(path, "This body is not JSON, or has variables outside quotes: add an example yourself.")
+            self.report.note_left_out(
+                path, "This body is not JSON, or has variables outside quotes: add an example yourself."
+            )
             return {}
 
 

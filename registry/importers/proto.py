@@ -43,12 +43,14 @@ class _ProtoReader:
     def read(self) -> ImportResult:
         pointer = f"contracts[{self.name}]"
         self.report.note_taken((1, "file"), f"{pointer}.definition.proto", "The whole source is kept as it is.")
-        operations = list(self.operations(pointer))
+        operations = list(self.iter_operations(pointer))
         if not self.parsed.services:
-            self.report.left((1, "file"), "This file has messages but no service: enter the calls yourself.", pointer)
+            self.report.note_left_out(
+                (1, "file"), "This file has messages but no service: enter the calls yourself.", pointer
+            )
         for file in self.files:
             for import_ in proto.list_missing_imports(file.parsed):
-                if import_.name not in file.found:
+                if import_.name not in file.import_paths:
                     note = "Refers to another file, which is not imported."
                     self.report.left_out.append(
                         Note(import_.at.line, f"import › {import_.name[:100]}", "", note, "left", file.path)
@@ -56,7 +58,7 @@ class _ProtoReader:
         contract = {
             "name": self.name,
             "protocol": "grpc",
-            "definition": {"proto": self.source(f"{pointer}.definition.proto")},
+            "definition": {"proto": self.build_source(f"{pointer}.definition.proto")},
             "operations": operations,
         }
         document = {"overview": {"type": "synchronous"}, "contracts": [contract]}
@@ -67,7 +69,7 @@ class _ProtoReader:
             interface=lambda: build_interface([file.parsed for file in self.files if file not in self.included]),
         )
 
-    def source(self, pointer: str) -> str:
+    def build_source(self, pointer: str) -> str:
         """Return the file with the imported files of its package, if they fit into a contract."""
         paths = {file.path for file in self.included}
         for file in self.files[1:]:
@@ -79,7 +81,7 @@ class _ProtoReader:
             self.report.understood.append(Note(1, "file", pointer, note, "taken", file.path))
         return join_sources(self.included)
 
-    def operations(self, pointer: str) -> Iterator[dict[str, str | None]]:
+    def iter_operations(self, pointer: str) -> Iterator[dict[str, str | None]]:
         used_names: set[str] = set()
         package = [file.parsed for file in self.files if file.parsed.package == self.parsed.package]
         for service in (service for file in package for service in file.services):
@@ -97,7 +99,7 @@ class _ProtoReader:
     def _check_types(self, method: Method, service: Service) -> None:
         for name in (method.request, method.response):
             if "." not in name and not any(file.parsed.message(name) for file in self.files):
-                self.report.left(
+                self.report.note_left_out(
                     (method.line, service.name, method.name), f"{name[:100]} is not declared in this file."
                 )
 

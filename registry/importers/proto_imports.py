@@ -22,7 +22,7 @@ class ProtoSource:
     path: str
     text: str
     parsed: proto.ProtoFile
-    found: dict[str, str] = field(default_factory=dict)
+    import_paths: dict[str, str] = field(default_factory=dict)
 
 
 def read_with_imports(text: str, main: MainFile | None) -> list[ProtoSource]:
@@ -53,7 +53,7 @@ def _follow(main: MainFile, files: dict[str, ProtoSource], trail: tuple[str, ...
             refuse(message, "Move the shared messages to a file of their own.", origin)
         if len(trail) > MAX_DEPTH:
             refuse(f"line {import_.at.line}: imports are nested more than {MAX_DEPTH} deep", "Join some files.", origin)
-        files[origin].found[import_.name] = path
+        files[origin].import_paths[import_.name] = path
         if path not in files:
             files[path] = _parse(path, main.text(path))
             _follow(main, files, (*trail, path))
@@ -66,7 +66,10 @@ def join_sources(files: list[ProtoSource]) -> str:
         return first.text.strip()
     paths = {file.path for file in others}
     imports = {
-        import_.name for file in files for import_ in file.parsed.imports if file.found.get(import_.name) not in paths
+        import_.name
+        for file in files
+        for import_ in file.parsed.imports
+        if file.import_paths.get(import_.name) not in paths
     }
     parts = [_remove_statements(first.text, ("import",)), "\n".join(f'import "{name}";' for name in sorted(imports))]
     parts += [_remove_statements(file.text, HEADER) for file in others]

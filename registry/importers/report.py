@@ -41,7 +41,7 @@ class ImportReport:
         """Report that something was inferred that the source does not state explicitly."""
         self._add(self.understood, path, target, text, "guessed")
 
-    def left(self, path: Path, text: str, target: str = "") -> None:
+    def note_left_out(self, path: Path, text: str, target: str = "") -> None:
         """Report that something was not imported, and why."""
         self._add(self.left_out, path, target, text, "left")
 
@@ -60,7 +60,7 @@ class ImportReport:
         interface: Callable[[], Interface] = lambda: Interface({}),
     ) -> ImportResult:
         """Finish the import and return its result."""
-        valid_document = drop_invalid_values(document, self.left)
+        valid_document = drop_invalid_values(document, self.note_left_out)
         understood, left_out = tuple(_sort_notes(self.understood)), tuple(_sort_notes(self.left_out))
         return ImportResult(
             format, valid_document, understood, left_out, title, tuple(groups)[:MAX_GROUPS], reference, interface

@@ -38,7 +38,7 @@ class Schemas:
     def code(self, schema: Any, path: Path) -> str | None:
         """Return a schema as text. If it is too long, report that and return None."""
         if self._nodes > MAX_TOTAL_NODES:
-            self._report.left(path, "The schemas of this file are too large together: import a part of it.")
+            self._report.note_left_out(path, "The schemas of this file are too large together: import a part of it.")
             return None
         text = self._accept_within_limit(self._inline(schema, path), path, "schema")
         if text is not None:
@@ -63,7 +63,7 @@ class Schemas:
 
     def _accept_within_limit(self, text: str | None, path: Path, what: str) -> str | None:
         if text is None or self._total_length + len(text) > MAX_TOTAL_LENGTH:
-            self._report.left(path, f"The {what} is too long to be kept in a record.")
+            self._report.note_left_out(path, f"The {what} is too long to be kept in a record.")
             return None
         self._total_length += len(text)
         return text
@@ -77,10 +77,10 @@ class Schemas:
                 return value, path
             target = self._source.resolve(value["$ref"])
             if target is None:
-                self._report.left(path, describe_broken_reference(value["$ref"]))
+                self._report.note_left_out(path, describe_broken_reference(value["$ref"]))
                 return None, path
             value, path = target
-        self._report.left(path, "This reference is circular.")
+        self._report.note_left_out(path, "This reference is circular.")
         return None, path
 
 
@@ -154,7 +154,7 @@ class _Inliner:
         """Read `properties: {$ref: …}`, which bundlers accept."""
         reference, properties = value["$ref"], self._source.follow_with_path(value, ())[0]
         if not isinstance(properties, dict) or "$ref" in properties or reference in chain or self.nodes > MAX_NODES:
-            self._report.left(
+            self._report.note_left_out(
                 self._path, f"The properties in {format_reference(reference)[:200]} could not be included."
             )
             return {}
@@ -164,7 +164,7 @@ class _Inliner:
         reference = value["$ref"]
         resolved = self._source.resolve(reference)
         if resolved is None:
-            self._report.left(self._path, describe_broken_reference(reference))
+            self._report.note_left_out(self._path, describe_broken_reference(reference))
             return {"$comment": describe_broken_reference(reference)}
         siblings = {name: sibling for name, sibling in value.items() if name in ("description", "title", "default")}
         if reference in chain or reference in self._names or self.nodes > MAX_NODES or len(chain) > 20:

@@ -32,7 +32,7 @@ def read_base_urls(
         note = (
             f"Some operations are at {to_line(_expand_url(first), 200)} instead: create a separate contract for them."
         )
-        report.left(path, note)
+        report.note_left_out(path, note)
     yield from _read_servers(main_servers, pointer, report)
 
 
@@ -52,7 +52,7 @@ def _read_servers(servers: Servers, pointer: str, report: ImportReport) -> Itera
     for path, server in servers:
         address = to_url(_expand_url(server))
         if address is None:
-            report.left(path, "This server has no complete URL (https://…): enter the base URLs yourself.")
+            report.note_left_out(path, "This server has no complete URL (https://…): enter the base URLs yourself.")
             continue
         base_name, is_named = guess_environment(
             address, as_text(server.get("description")), as_text(server.get("name"))

@@ -22,8 +22,8 @@ def make_token_client(secret: str) -> CheckedClient:
 
 
 @pytest.fixture
-def speak() -> ClientFactory:
-    """`speak(ann)` returns a client with a personal token of ann."""
+def client_for() -> ClientFactory:
+    """`client_for(ann)` returns a client with a personal token of ann."""
 
     def make_client(person: Person) -> CheckedClient:
         _, secret = tokens.issue_personal(name="laptop", person=person, by=person)

@@ -54,10 +54,10 @@ SEND = {"save": ("put", DRAFT), "create": ("post", LIST), "submit": ("post", f"{
 @pytest.mark.parametrize("text", TEXTS)
 @pytest.mark.large_input
 def test_hostile_body_is_refused_and_leaves_the_draft_unchanged(
-    draft: Revision, ann: Person, speak: ClientFactory, text: str
+    draft: Revision, ann: Person, client_for: ClientFactory, text: str
 ) -> None:
     kind, body, status = TEXTS[text]
-    client = speak(ann)
+    client = client_for(ann)
     response = client.put(DRAFT, body, content_type=f"application/{kind}", headers={"If-Match": draft.etag})
     assert response.status_code == status, response.content
     assert response.json()["detail"]
@@ -70,10 +70,10 @@ def test_hostile_body_is_refused_and_leaves_the_draft_unchanged(
 @pytest.mark.parametrize("text", [name for name, (kind, _, _) in TEXTS.items() if kind == "json"])
 @pytest.mark.parametrize("way", ["create", "submit"])
 def test_create_and_submit_refuse_hostile_bodies(
-    draft: Revision, ann: Person, speak: ClientFactory, way: str, text: str
+    draft: Revision, ann: Person, client_for: ClientFactory, way: str, text: str
 ) -> None:
     method, address = SEND[way]
-    response = get_client_method(speak(ann), method)(
+    response = get_client_method(client_for(ann), method)(
         address, TEXTS[text][1], content_type="application/json", headers={"If-Match": draft.etag}
     )
     assert response.status_code in (400, 413, 415, 422), response.content
@@ -92,10 +92,10 @@ def test_create_and_submit_refuse_hostile_bodies(
 )
 @pytest.mark.parametrize("way", SEND)
 def test_unsupported_content_type_lists_the_supported_types(
-    draft: Revision, ann: Person, speak: ClientFactory, way: str, content_type: str
+    draft: Revision, ann: Person, client_for: ClientFactory, way: str, content_type: str
 ) -> None:
     method, address = SEND[way]
-    response = get_client_method(speak(ann), method)(
+    response = get_client_method(client_for(ann), method)(
         address, b"{}", content_type=content_type, headers={"If-Match": draft.etag}
     )
     assert response.status_code == 415
@@ -121,15 +121,15 @@ def test_unsupported_content_type_lists_the_supported_types(
         "/api/",
     ],
 )
-def test_malformed_url_returns_404(draft: Revision, ann: Person, speak: ClientFactory, address: str) -> None:
-    response = speak(ann).get(address)
+def test_malformed_url_returns_404(draft: Revision, ann: Person, client_for: ClientFactory, address: str) -> None:
+    response = client_for(ann).get(address)
     assert response.status_code == 404
     assert response.json()["type"] == "/api/problems/not-found"
 
 
 @pytest.mark.parametrize("etag", ["\x00", "é" * 100, '"' * 3_000, ",", "W/", "*, *", "'"])
-def test_malformed_etags_match_nothing(draft: Revision, ann: Person, speak: ClientFactory, etag: str) -> None:
-    client = speak(ann)
+def test_malformed_etags_match_nothing(draft: Revision, ann: Person, client_for: ClientFactory, etag: str) -> None:
+    client = client_for(ann)
     assert client.get(DRAFT, headers={"If-None-Match": etag}).status_code == 200
     response = client.put(DRAFT, b"{}", content_type="application/json", headers={"If-Match": etag})
     assert response.status_code == 412
@@ -137,16 +137,16 @@ def test_malformed_etags_match_nothing(draft: Revision, ann: Person, speak: Clie
 
 @pytest.mark.parametrize("accept", ["text/html", "image/png", "application/json;q=x", "\x00", ","])
 def test_malformed_accept_header_causes_no_error(
-    draft: Revision, ann: Person, speak: ClientFactory, accept: str
+    draft: Revision, ann: Person, client_for: ClientFactory, accept: str
 ) -> None:
-    assert speak(ann).get(DRAFT, headers={"Accept": accept}).status_code in (200, 406)
+    assert client_for(ann).get(DRAFT, headers={"Accept": accept}).status_code in (200, 406)
 
 
-def test_findings_and_diff_handle_an_unusual_record(draft: Revision, ann: Person, speak: ClientFactory) -> None:
+def test_findings_and_diff_handle_an_unusual_record(draft: Revision, ann: Person, client_for: ClientFactory) -> None:
     odd = (
         b'{"parties": [{}, {}], "contracts": [{"name": "a]b[c"}, {}], "overview": {"purpose": "\xe2\x80\xae<script>"}}'
     )
-    client = speak(ann)
+    client = client_for(ann)
     saved = client.put(DRAFT, odd, content_type="application/json", headers={"If-Match": draft.etag})
     assert saved.status_code in (200, 422)
     assert client.get(f"{DRAFT}/findings").status_code == 200

@@ -186,7 +186,7 @@ def callers(
     ann: Person,
     mallory: Person,
     ada: Person,
-    speak: ClientFactory,
+    client_for: ClientFactory,
     issue: TokenFactory,
     foreign: str,
 ) -> dict[str, CheckedClient]:
@@ -197,8 +197,8 @@ def callers(
         "revoked": make_token_client(revoked),
         "foreign service": make_token_client(foreign),
         "own service": make_token_client(issue("order-service", "production")[1]),
-        "mallory": speak(mallory),
-        "ann": speak(ann),
+        "mallory": client_for(mallory),
+        "ann": client_for(ann),
     }
 
 

@@ -26,15 +26,15 @@ BROKEN = "{" * 1_000
     ],
 )
 def test_permission_is_checked_before_parsing_the_body(
-    draft: Revision, speak: ClientFactory, mallory: Person, method: str, path: str
+    draft: Revision, client_for: ClientFactory, mallory: Person, method: str, path: str
 ) -> None:
-    client = speak(mallory)
+    client = client_for(mallory)
     headers = {"If-Match": draft.etag}
     response = getattr(client, method)(path, BROKEN, content_type="application/json", headers=headers)
     assert response.status_code == 403
 
 
-def test_architect_gets_400_for_a_broken_body(draft: Revision, speak: ClientFactory, ann: Person) -> None:
-    response = speak(ann).post("/api/v1/integrations", BROKEN, content_type="application/json")
+def test_architect_gets_400_for_a_broken_body(draft: Revision, client_for: ClientFactory, ann: Person) -> None:
+    response = client_for(ann).post("/api/v1/integrations", BROKEN, content_type="application/json")
     assert response.status_code == 400
     assert Integration.objects.count() == 1

@@ -28,10 +28,10 @@ def test_browsers_find_an_icon(client: Client) -> None:
     ("charset", "status"), [("utf-8", 200), ("iso-8859-1", 200), ("foo", 415), ("punycode", 415), ("ascii", 400)]
 )
 def test_body_is_decoded_with_its_declared_charset(
-    draft: Revision, speak: ClientFactory, ann: Person, charset: str, status: int
+    draft: Revision, client_for: ClientFactory, ann: Person, charset: str, status: int
 ) -> None:
     encoding = charset if status == 200 else "utf-8"
-    response = speak(ann).put(
+    response = client_for(ann).put(
         "/api/v1/integrations/orders-to-payments/revisions/draft",
         '{"overview": {"project": "Größe"}}'.encode(encoding),
         content_type=f"application/json; charset={charset}",

@@ -8,8 +8,8 @@ from tests.api.conftest import ClientFactory
 SEARCH = "/api/v1/search"
 
 
-def test_everything_is_searched(draft: Revision, ann: Person, speak: ClientFactory) -> None:
-    assert speak(ann).get(SEARCH, {"q": "create"}).json() == {
+def test_everything_is_searched(draft: Revision, ann: Person, client_for: ClientFactory) -> None:
+    assert client_for(ann).get(SEARCH, {"q": "create"}).json() == {
         "groups": [
             {
                 "kind": "operation",
@@ -34,18 +34,18 @@ def test_everything_is_searched(draft: Revision, ann: Person, speak: ClientFacto
     }
 
 
-def test_a_revision_is_found_with_its_address(approved: Integration, ann: Person, speak: ClientFactory) -> None:
+def test_a_revision_is_found_with_its_address(approved: Integration, ann: Person, client_for: ClientFactory) -> None:
     revision = approved.in_force
     assert revision is not None
-    client = speak(ann)
+    client = client_for(ann)
     [revisions, releases] = client.get(SEARCH, {"q": revision.content_hash}).json()["groups"]
     assert client.get(revisions["items"][0]["url"]).status_code == 200
     assert len(releases["items"]) == 3
     assert {hit["url"] for hit in releases["items"]} == {"/api/v1/integrations/orders-to-payments"}
 
 
-def test_size_parameter_limits_hits(approved: Integration, ann: Person, speak: ClientFactory) -> None:
-    client = speak(ann)
+def test_size_parameter_limits_hits(approved: Integration, ann: Person, client_for: ClientFactory) -> None:
+    client = client_for(ann)
     [group] = client.get(SEARCH, {"q": "error in:errors"}).json()["groups"]
     assert group["count"] == len(group["items"]) == 2
     group = client.get(SEARCH, {"q": "error", "size": "1"}).json()["groups"][0]
@@ -53,9 +53,9 @@ def test_size_parameter_limits_hits(approved: Integration, ann: Person, speak: C
 
 
 def test_search_reports_corrections_and_invalid_filters(
-    approved: Integration, ann: Person, speak: ClientFactory
+    approved: Integration, ann: Person, client_for: ClientFactory
 ) -> None:
-    body = speak(ann).get(SEARCH, {"q": "pyaments type:magic"}).json()
+    body = client_for(ann).get(SEARCH, {"q": "pyaments type:magic"}).json()
     assert body["instead"] == {"pyaments": ["payments"]}
     assert body["problems"] == ["type: takes synchronous, asynchronous, bidirectional, file_based"]
 
@@ -75,6 +75,6 @@ def test_search_reports_corrections_and_invalid_filters(
     ],
 )
 def test_unusual_queries_return_200_or_422(
-    draft: Revision, ann: Person, speak: ClientFactory, query: dict[str, str], status: int
+    draft: Revision, ann: Person, client_for: ClientFactory, query: dict[str, str], status: int
 ) -> None:
-    assert speak(ann).get(SEARCH, query).status_code == status
+    assert client_for(ann).get(SEARCH, query).status_code == status

@@ -34,7 +34,7 @@ class Registry:
 
     def __init__(self, folder: Path) -> None:
         self.state = folder / "state"
-        self.output_file = folder / "told"
+        self.output_file = folder / "output"
         self.port = find_free_port()
         self.process: subprocess.Popen[bytes] | None = None
 
@@ -199,7 +199,7 @@ def test_killed_processes_restart_and_committed_rows_survive(running: Registry) 
 
 def test_two_supervisors_cannot_share_a_state_folder(running: Registry) -> None:
     second = Registry(running.output_file.parent)
-    second.output_file = running.output_file.with_name("told by the second")
+    second.output_file = running.output_file.with_name("second output")
 
     assert f"The registry is already running here (process {running.pid})" in second.start_and_fail()
     assert wait_until(running.is_ready)

@@ -193,7 +193,7 @@ def _send_all(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[Sen
             stop_reason = truncate(str(error), MAX_REASON_LENGTH)
             results.append(SendResult(current_claim, AttemptOutcome.NOT_SENT, stop_reason))
         except Exception as unexpected_error:
-            log.exception("sending failed in a way its client does not speak of")
+            log.exception("sending failed with an unexpected error")
             stop_reason = _clean_answer(f"{type(unexpected_error).__name__}: {unexpected_error}", current_claim)
             results.append(SendResult(current_claim, AttemptOutcome.UNKNOWN, stop_reason))
     return results

@@ -12,12 +12,12 @@ HOME = "/api/v1/integrations/orders-to-payments"
 BINARY, JSON = "application/octet-stream", "application/json"
 
 
-def test_description_downloads_byte_for_byte(integration, ann, mallory, speak, django_assert_num_queries):
+def test_description_downloads_byte_for_byte(integration, ann, mallory, client_for, django_assert_num_queries):
     client, content = (
-        speak(ann),
+        client_for(ann),
         "# é\r\nopenapi: 3.1.0\r\npaths: {/payments: {post: {}}, /b: {get: {}}}".encode("utf-16"),
     )
-    assert speak(mallory).post(f"{HOME}/descriptions", content, BINARY).status_code == 403
+    assert client_for(mallory).post(f"{HOME}/descriptions", content, BINARY).status_code == 403
     assert client.post(f"{HOME}/descriptions?only=/payments", content, BINARY).json()["changed"]
     assert not client.post(f"{HOME}/descriptions?contract=payments-api", content, BINARY).json()["changed"]
     assert not client.post(f"{HOME}/descriptions", content, BINARY).json()["changed"]
@@ -27,9 +27,9 @@ def test_description_downloads_byte_for_byte(integration, ann, mallory, speak, d
         assert Client(**client.defaults).get(item["url"]).getvalue() == content
 
 
-def test_a_source_is_followed_read_and_removed(integration, ann, speak, file_host, django_assert_num_queries):
+def test_a_source_is_followed_read_and_removed(integration, ann, client_for, file_host, django_assert_num_queries):
     file_host.publish(PAYMENTS)
-    client, payload = speak(ann), {"url": f"{file_host.url}/api/openapi.yaml", "credential": "s3cret"}
+    client, payload = client_for(ann), {"url": f"{file_host.url}/api/openapi.yaml", "credential": "s3cret"}
     key = client.post(f"{HOME}/sources", payload, JSON).json()["id"]
     assert client.post(f"{HOME}/sources", payload | {"schedule": "manual"}, JSON).json()["id"] == key
     with django_assert_num_queries(3):
@@ -41,8 +41,12 @@ def test_a_source_is_followed_read_and_removed(integration, ann, speak, file_hos
     assert client.get(f"{HOME}/sources").json() == {"items": []}
 
 
-def test_a_landscape_is_saved_on_request_and_only_as_a_whole(ann, speak, django_assert_num_queries):
-    client, url, content = speak(ann), "/api/v1/import/landscape", build_zip(PAYMENTS | {"catalog-info.yaml": CATALOG})
+def test_a_landscape_is_saved_on_request_and_only_as_a_whole(ann, client_for, django_assert_num_queries):
+    client, url, content = (
+        client_for(ann),
+        "/api/v1/import/landscape",
+        build_zip(PAYMENTS | {"catalog-info.yaml": CATALOG}),
+    )
     response = client.post(f"{url}?apply=true&filename=a.csv", "Name,From,To\nGood,a,b\nNew,a,c", "text/csv")
     assert response.json()["detail"] == "a.csv: line 3: slug: is reserved"
     with django_assert_num_queries(9):
@@ -53,8 +57,8 @@ def test_a_landscape_is_saved_on_request_and_only_as_a_whole(ann, speak, django_
     assert Event.objects.filter(kind="system.added").count() == 3
 
 
-def test_an_outdated_plan_is_refused_and_nothing_is_half_applied(catalog, ann, speak, django_assert_num_queries):
-    client, files = speak(ann), {"files": {"a.json": json.dumps(landscape.build_document())}}
+def test_an_outdated_plan_is_refused_and_nothing_is_half_applied(catalog, ann, client_for, django_assert_num_queries):
+    client, files = client_for(ann), {"files": {"a.json": json.dumps(landscape.build_document())}}
     with django_assert_num_queries(8):
         assert client.post("/api/v1/plan", files, JSON).json()["items"][0]["state"] == "new"
     with django_assert_num_queries(14):
@@ -63,6 +67,6 @@ def test_an_outdated_plan_is_refused_and_nothing_is_half_applied(catalog, ann, s
     assert not Integration.objects.exists()
 
 
-def test_a_description_may_be_larger_than_other_bodies(ann, speak):
-    client = speak(ann)
+def test_a_description_may_be_larger_than_other_bodies(ann, client_for):
+    client = client_for(ann)
     assert client.post("/api/v1/import", {"openapi": "3.1.0", "x-long": "a" * 2_200_000}, JSON).status_code == 200

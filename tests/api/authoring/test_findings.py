@@ -13,8 +13,8 @@ ALL = "/api/v1/findings"
 
 
 @pytest.fixture
-def client_of_ann(speak: ClientFactory, ann: Person) -> CheckedClient:
-    return speak(ann)
+def client_of_ann(client_for: ClientFactory, ann: Person) -> CheckedClient:
+    return client_for(ann)
 
 
 @pytest.fixture

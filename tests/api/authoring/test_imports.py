@@ -16,9 +16,9 @@ IMPORT = "/api/v1/import"
 BINARY = "application/octet-stream"
 
 
-def test_import_returns_document_with_source_positions(ann: Person, speak: ClientFactory) -> None:
+def test_import_returns_document_with_source_positions(ann: Person, client_for: ClientFactory) -> None:
     text = read_sample("van-positions.asyncapi3.yaml").encode()
-    response = speak(ann).post(f"{IMPORT}?filename=vans.yaml", text, content_type=BINARY)
+    response = client_for(ann).post(f"{IMPORT}?filename=vans.yaml", text, content_type=BINARY)
     assert response.status_code == 200
     body = response.json()
     assert (body["format"], body["title"]) == ("asyncapi", "Van tracker events")
@@ -42,8 +42,8 @@ def test_import_returns_document_with_source_positions(ann: Person, speak: Clien
     assert not Integration.objects.exists()
 
 
-def test_imported_document_can_create_an_integration(ann: Person, speak: ClientFactory) -> None:
-    client = speak(ann)
+def test_imported_document_can_create_an_integration(ann: Person, client_for: ClientFactory) -> None:
+    client = client_for(ann)
     document = client.post(IMPORT, read_sample("orders.openapi.yaml"), content_type="application/yaml").json()[
         "document"
     ]
@@ -55,8 +55,8 @@ def test_imported_document_can_create_an_integration(ann: Person, speak: ClientF
     assert response.status_code == 201
 
 
-def test_only_parameter_limits_imported_operations(ann: Person, speak: ClientFactory) -> None:
-    response = speak(ann).post(
+def test_only_parameter_limits_imported_operations(ann: Person, client_for: ClientFactory) -> None:
+    response = client_for(ann).post(
         f"{IMPORT}?only=reading,/orders/", read_sample("orders.openapi.yaml"), content_type=BINARY
     )
     [contract] = response.json()["document"]["contracts"]
@@ -68,15 +68,15 @@ def test_only_parameter_limits_imported_operations(ann: Person, speak: ClientFac
     [("as=word", 422, "as"), ("colour=blue", 422, "colour"), ("filename=%00", 422, "filename")],
 )
 def test_invalid_query_parameters_are_refused(
-    ann: Person, speak: ClientFactory, query: str, status: int, pointer: str
+    ann: Person, client_for: ClientFactory, query: str, status: int, pointer: str
 ) -> None:
-    response = speak(ann).post(f"{IMPORT}?{query}", "openapi: 3.1.0", content_type=BINARY)
+    response = client_for(ann).post(f"{IMPORT}?{query}", "openapi: 3.1.0", content_type=BINARY)
     assert response.status_code == status
     assert [error["pointer"] for error in response.json()["errors"]] == [pointer]
 
 
-def test_a_broken_file_is_refused_with_line_and_column(ann: Person, speak: ClientFactory) -> None:
-    response = speak(ann).post(f"{IMPORT}?as=openapi", "openapi: 3.1.0\npaths: *x", content_type=BINARY)
+def test_a_broken_file_is_refused_with_line_and_column(ann: Person, client_for: ClientFactory) -> None:
+    response = client_for(ann).post(f"{IMPORT}?as=openapi", "openapi: 3.1.0\npaths: *x", content_type=BINARY)
     assert response.status_code == 400
     [problem] = response.json()["errors"]
     assert problem["detail"].startswith("line 2, column 8: ")
@@ -84,8 +84,8 @@ def test_a_broken_file_is_refused_with_line_and_column(ann: Person, speak: Clien
 
 
 @pytest.mark.parametrize("content_type", ["multipart/form-data; boundary=x", "application/x-www-form-urlencoded"])
-def test_form_content_types_are_refused(ann: Person, speak: ClientFactory, content_type: str) -> None:
-    response = speak(ann).post(IMPORT, b"openapi: 3.1.0", content_type=content_type)
+def test_form_content_types_are_refused(ann: Person, client_for: ClientFactory, content_type: str) -> None:
+    response = client_for(ann).post(IMPORT, b"openapi: 3.1.0", content_type=content_type)
     assert response.status_code == 415
     assert "application/octet-stream" in response.json()["fix"]
 
@@ -102,8 +102,8 @@ BODIES: dict[str, Any] = {
 
 @pytest.mark.parametrize("name", BODIES)
 @pytest.mark.large_input
-def test_hostile_files_are_read_or_refused_without_hanging(ann: Person, speak: ClientFactory, name: str) -> None:
-    client = speak(ann)
+def test_hostile_files_are_read_or_refused_without_hanging(ann: Person, client_for: ClientFactory, name: str) -> None:
+    client = client_for(ann)
     response = client.post(f"{IMPORT}?filename=a.yaml", BODIES[name], content_type=BINARY)
     assert response.status_code in (200, 400, 413), response.content[:500]
     if response.status_code == 400:

@@ -21,8 +21,8 @@ DRAFT = f"{DETAIL}/revisions/draft"
 
 
 @pytest.fixture
-def client_of_ann(speak: ClientFactory, ann: Person) -> CheckedClient:
-    client = speak(ann)
+def client_of_ann(client_for: ClientFactory, ann: Person) -> CheckedClient:
+    client = client_for(ann)
     client.get("/api/v1/teams")  # records the first use of the token, which must not count below
     return client
 

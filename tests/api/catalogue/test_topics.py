@@ -17,8 +17,8 @@ TOPICS, EVENTS = "/api/v1/topics", "/api/v1/events"
 
 
 @pytest.fixture
-def by_ann(speak: ClientFactory, ann: Person, catalog: Any) -> CheckedClient:
-    client = speak(ann)
+def by_ann(client_for: ClientFactory, ann: Person, catalog: Any) -> CheckedClient:
+    client = client_for(ann)
     client.get("/api/v1/teams")  # records the first use of the token, which must not count below
     for slug, partitions in (("payments", 12), ("points", 6)):
         document = build_record(

@@ -72,9 +72,11 @@ def create_sent_attempt(letter: DeadLetter, by: Person) -> RedriveAttempt:
     )
 
 
-def test_sources_are_listed_with_last_known_depth(source: DeadLetterSource, speak: ClientFactory, mia: Person) -> None:
+def test_sources_are_listed_with_last_known_depth(
+    source: DeadLetterSource, client_for: ClientFactory, mia: Person
+) -> None:
     DeadLetterSource.objects.update(depth=3)
-    [row] = speak(mia).get(SOURCES).json()["items"]
+    [row] = client_for(mia).get(SOURCES).json()["items"]
     assert row == {
         "id": source.pk,
         "integration": "orders-to-payments",
@@ -90,10 +92,10 @@ def test_sources_are_listed_with_last_known_depth(source: DeadLetterSource, spea
     }
 
 
-def test_letters_are_paged_and_filtered(source: DeadLetterSource, speak: ClientFactory, ann: Person) -> None:
+def test_letters_are_paged_and_filtered(source: DeadLetterSource, client_for: ClientFactory, ann: Person) -> None:
     dead_letters = [letters.create_letter(source, error_class=name) for name in ("A", "B", "B")]
     ledger.move(dead_letters[2], State.PARKED)
-    client, address = speak(ann), f"{SOURCES}/{source.pk}/letters"
+    client, address = client_for(ann), f"{SOURCES}/{source.pk}/letters"
     first = client.get(f"{address}?size=2").json()
     rest = client.get(first["next"]).json()
     assert [row["id"] for row in first["items"] + rest["items"]] == [letter.pk for letter in reversed(dead_letters)]
@@ -104,7 +106,7 @@ def test_letters_are_paged_and_filtered(source: DeadLetterSource, speak: ClientF
 
 
 def test_letters_are_filtered_by_each_attribute(
-    approved: Integration, source: DeadLetterSource, speak: ClientFactory, ann: Person
+    approved: Integration, source: DeadLetterSource, client_for: ClientFactory, ann: Person
 ) -> None:
     DeadLetterSource.objects.update(searchable=["tenant", "a=b"])
     letters.create_letter(source, died_at=timezone.now().replace(year=2020))
@@ -112,7 +114,7 @@ def test_letters_are_filtered_by_each_attribute(
     target = letters.create_letter(
         source, error_class="E", event_type="order.placed", message="Bank closed", key=b"k", assignee=ann, facts=facts
     )
-    client, address = speak(ann), f"{SOURCES}/{source.pk}/letters"
+    client, address = client_for(ann), f"{SOURCES}/{source.pk}/letters"
     queries = [
         *(f"group={target.group_id}", "error_class=E", "event_type=order.placed", "ordering_key=k", "q=bank%20clo"),
         *("assignee=ann", "assignee=~me", "age=under-1h", "since=2021-01-01T00:00Z", f"wire_id={target.wire_id}"),
@@ -128,9 +130,9 @@ def test_letters_are_filtered_by_each_attribute(
 
 
 def test_invalid_letter_filters_are_refused_by_name(
-    source: DeadLetterSource, speak: ClientFactory, ann: Person
+    source: DeadLetterSource, client_for: ClientFactory, ann: Person
 ) -> None:
-    client = speak(ann)
+    client = client_for(ann)
     pointers_by_query = {
         "age=old": "age",
         "since=yesterday": "since",
@@ -147,32 +149,32 @@ def test_invalid_letter_filters_are_refused_by_name(
         )
 
 
-def test_letter_detail_hides_masked_fields(source: DeadLetterSource, speak: ClientFactory, ann: Person) -> None:
+def test_letter_detail_hides_masked_fields(source: DeadLetterSource, client_for: ClientFactory, ann: Person) -> None:
     letter = letters.create_letter(
         source, body=b'{"order": 1, "email": "cora@example.com"}', headers=[("traceparent", "00-1")]
     )
-    body = speak(ann).get(f"{SOURCES}/letters/{letter.pk}").json()
+    body = client_for(ann).get(f"{SOURCES}/letters/{letter.pk}").json()
     assert (body["id"], body["wire_id"], body["payload"]["form"]) == (letter.pk, letter.wire_id, "json")
     assert body["payload"]["headers"] == [{"name": "traceparent", "value": "00-1", "hidden": False}]
     assert '"order": 1' in body["payload"]["body"]
     assert "cora@example.com" not in str(body)
 
 
-def test_only_on_call_users_draft_a_redrive(source: DeadLetterSource, speak: ClientFactory, ann: Person) -> None:
+def test_only_on_call_users_draft_a_redrive(source: DeadLetterSource, client_for: ClientFactory, ann: Person) -> None:
     letter = letters.create_letter(source)
     payload = {"letters": [letter.pk], "reason": "Mended", "idempotency_key": "1"}
-    assert post(speak(ann), f"{SOURCES}/{source.pk}/redrives", **payload).status_code == 403
+    assert post(client_for(ann), f"{SOURCES}/{source.pk}/redrives", **payload).status_code == 403
     assert not RedriveJob.objects.exists()
 
 
 def test_redrive_selects_only_by_searchable_facts(
-    source: DeadLetterSource, speak: ClientFactory, oncall: Person
+    source: DeadLetterSource, client_for: ClientFactory, oncall: Person
 ) -> None:
     payload: dict[str, Any] = {"facts": {"email": "cora@example.com"}, "reason": "Mended", "idempotency_key": "1"}
-    response = post(speak(oncall), f"{SOURCES}/{source.pk}/redrives", **payload)
+    response = post(client_for(oncall), f"{SOURCES}/{source.pk}/redrives", **payload)
     assert [error["pointer"] for error in response.json()["errors"]] == ["facts.email"]
     payload |= {"facts": {}, "q": "bank", "event_type": "order.placed", "ordering_key": "k", "assignee": "~me"}
-    allowed = post(speak(oncall), f"{SOURCES}/{source.pk}/redrives", **payload)
+    allowed = post(client_for(oncall), f"{SOURCES}/{source.pk}/redrives", **payload)
     # The selection is accepted. The redrive only fails because the design doesn't contain the topic.
     assert (allowed.status_code, "orders.events" in allowed.json()["detail"]) == (409, True)
 
@@ -185,7 +187,7 @@ def served(source: DeadLetterSource, monkeypatch: pytest.MonkeyPatch) -> DeadLet
 
 
 def test_redrive_accepts_every_letter_list_filter(
-    served: DeadLetterSource, speak: ClientFactory, oncall: Person
+    served: DeadLetterSource, client_for: ClientFactory, oncall: Person
 ) -> None:
     DeadLetterSource.objects.update(searchable=["tenant"])
     now = timezone.now()
@@ -207,7 +209,7 @@ def test_redrive_accepts_every_letter_list_filter(
     }
     assert {"fact" if key == "facts" else key for key in filters} == {*FILTERS} - {"state", "cursor", "size"}
     assert {*get_args(Age)} == {"", *AGES}
-    client, address = speak(oncall), f"{SOURCES}/{served.pk}/redrives"
+    client, address = client_for(oncall), f"{SOURCES}/{served.pk}/redrives"
     for number, (name, value) in enumerate(filters.items()):
         drafted = post(client, address, **{name: value}, reason="Mended", idempotency_key=str(number))
         assert (drafted.status_code, drafted.json()["plan"]["total"]) == (201, 2 if name in ("since", "until") else 1)
@@ -224,9 +226,9 @@ def test_age_filter_is_fixed_to_a_time_when_drafting(served: DeadLetterSource, o
 
 
 def test_redrive_list_query_count_is_constant(
-    source: DeadLetterSource, speak: ClientFactory, oncall: Person, django_assert_num_queries: Any
+    source: DeadLetterSource, client_for: ClientFactory, oncall: Person, django_assert_num_queries: Any
 ) -> None:
-    client, address = speak(oncall), f"{SOURCES}/{source.pk}/redrives"
+    client, address = client_for(oncall), f"{SOURCES}/{source.pk}/redrives"
     assert client.get(address).json() == {"items": [], "next": None, "previous": None}
     for size in (1, 5):
         while RedriveJob.objects.count() < size:
@@ -240,19 +242,19 @@ def test_redrive_list_query_count_is_constant(
 
 
 def test_redrive_is_refused_if_design_lacks_the_topic(
-    source: DeadLetterSource, speak: ClientFactory, oncall: Person
+    source: DeadLetterSource, client_for: ClientFactory, oncall: Person
 ) -> None:
     letter = letters.create_letter(source)
     payload = {"letters": [letter.pk], "reason": "Mended", "idempotency_key": "1"}
-    response = post(speak(oncall), f"{SOURCES}/{source.pk}/redrives", **payload)
+    response = post(client_for(oncall), f"{SOURCES}/{source.pk}/redrives", **payload)
     assert (response.status_code, "orders.events" in response.json()["detail"]) == (409, True)
 
 
 def test_a_redrive_is_paused_resumed_and_cancelled(
-    source: DeadLetterSource, speak: ClientFactory, oncall: Person
+    source: DeadLetterSource, client_for: ClientFactory, oncall: Person
 ) -> None:
     attempt = create_sent_attempt(letters.create_letter(source), oncall)
-    job, client = attempt.item.job, speak(oncall)
+    job, client = attempt.item.job, client_for(oncall)
     RedriveJob.objects.update(state=RedriveJob.State.RUNNING, total=1)
     address = f"/api/v1/redrives/{job.pk}"
     body = post(client, address, act="pause", reason="Too many integrations").json()

@@ -40,10 +40,10 @@ def ask(ann: Person, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixt
 
 
 def test_the_newest_version_is_checked_unless_another_is_named(
-    approved: Integration, speak: ClientFactory, ann: Person
+    approved: Integration, client_for: ClientFactory, ann: Person
 ) -> None:
     revisions.start_draft(approved, by=ann)
-    client = speak(ann)
+    client = client_for(ann)
     body = client.get(f"{DETAIL}/can-release?environment=production").json()
     assert (body["version"], body["environment"], body["can_release"]) == ("1.1", "production", False)
     assert [check["name"] for check in body["checks"] if check["state"] == "failed"] == ["approval"]
@@ -54,9 +54,9 @@ def test_the_newest_version_is_checked_unless_another_is_named(
 
 
 def test_the_number_of_queries_is_fixed(
-    approved: Integration, speak: ClientFactory, ann: Person, django_assert_num_queries: Any
+    approved: Integration, client_for: ClientFactory, ann: Person, django_assert_num_queries: Any
 ) -> None:
-    client = speak(ann)
+    client = client_for(ann)
     client.get(f"{DETAIL}/can-retire")
     with django_assert_num_queries(10):
         assert client.get(f"{DETAIL}/can-release?environment=production").status_code == 200

@@ -21,8 +21,8 @@ def send(client: Any, address: str, body: Any) -> Any:
     return client.post(f"{DETAIL}/{address}", body, content_type="application/json")
 
 
-def test_releases_are_listed_and_rolled_back(second: None, speak: ClientFactory, zoe: Person) -> None:
-    client = speak(zoe)
+def test_releases_are_listed_and_rolled_back(second: None, client_for: ClientFactory, zoe: Person) -> None:
+    client = client_for(zoe)
     page = client.get(f"{DETAIL}/releases?environment=staging&size=1").json()
     assert [(row["number"], row["revision"], row["kind"]) for row in page["items"]] == [(2, "1.1", "approval")]
     assert [row["number"] for row in client.get(page["next"]).json()["items"]] == [1]
@@ -45,20 +45,20 @@ def test_releases_are_listed_and_rolled_back(second: None, speak: ClientFactory,
 
 
 def test_release_is_promoted_from_another_environment(
-    second: None, speak: ClientFactory, zoe: Person, ada: Person
+    second: None, client_for: ClientFactory, zoe: Person, ada: Person
 ) -> None:
     source = Environment.objects.get(slug="production")
     catalogs.save_environment(slug="later", name="Later", position=9, promoted_from=source, by=ada)
-    created = send(speak(zoe), "releases/promote", {"environment": "later", "seen": 0})
+    created = send(client_for(zoe), "releases/promote", {"environment": "later", "seen": 0})
     assert (created.status_code, created.json()["kind"], created.json()["number"]) == (201, "promoted", 1)
-    again = send(speak(zoe), "releases/promote", {"environment": "later"})
+    again = send(client_for(zoe), "releases/promote", {"environment": "later"})
     assert (again.status_code, again.json()["detail"]) == (409, "Later serves 1.1 already.")
 
 
 def test_override_is_started_served_and_ended(
-    approved: Integration, speak: ClientFactory, oncall: Person, ann: Person, issue: TokenFactory
+    approved: Integration, client_for: ClientFactory, oncall: Person, ann: Person, issue: TokenFactory
 ) -> None:
-    client = speak(oncall)
+    client = client_for(oncall)
     payload = {"environment": "production", "patch": PATCH, "reason": "The bank is down", "minutes": 30}
     out_of_range = send(
         client, "overrides", payload | {"patch": {"contracts": {"payments-api": {"retry": {"max_retries": 99}}}}}
@@ -79,7 +79,7 @@ def test_override_is_started_served_and_ended(
     body = make_token_client(issue("order-service", "production")[1]).get("/api/v1/settings/orders-to-payments").json()
     assert body["override"]["id"] == key
     assert body["contracts"]["payments-api"]["circuit_breaker"]["forced"] == "open"
-    [line] = [row for row in speak(ann).get(f"{DETAIL}/board").json()["environments"] if row["override"]]
+    [line] = [row for row in client_for(ann).get(f"{DETAIL}/board").json()["environments"] if row["override"]]
     assert (line["environment"], line["override"]["id"], line["instances"]) == ("production", key, {})
     ended = send(client, f"overrides/{key}/end", {"note": "It is back"})
     assert (ended.status_code, ended.json()["ended_by"], ended.json()["end_note"]) == (200, "otto", "It is back")
@@ -99,15 +99,15 @@ def test_override_is_started_served_and_ended(
     ],
 )
 def test_invalid_override_patch_names_a_field(
-    approved: Integration, speak: ClientFactory, oncall: Person, patch: Any
+    approved: Integration, client_for: ClientFactory, oncall: Person, patch: Any
 ) -> None:
-    response = send(speak(oncall), "overrides", {"environment": "production", "patch": patch, "reason": "x"})
+    response = send(client_for(oncall), "overrides", {"environment": "production", "patch": patch, "reason": "x"})
     assert response.status_code == 422, response.content
     assert response.json()["errors"][0]["pointer"]
 
 
 def test_board_counts_instances_per_environment(
-    approved: Integration, speak: ClientFactory, mallory: Person, issue: TokenFactory
+    approved: Integration, client_for: ClientFactory, mallory: Person, issue: TokenFactory
 ) -> None:
     report = {
         "instance": "a",
@@ -117,7 +117,7 @@ def test_board_counts_instances_per_environment(
     }
     service = make_token_client(issue("order-service", "production")[1])
     assert service.post("/api/v1/instances", report, content_type="application/json").status_code == 200
-    board = speak(mallory).get(f"{DETAIL}/board").json()
+    board = client_for(mallory).get(f"{DETAIL}/board").json()
     assert board["approved"] == "1.0"
     assert {row["environment"]: row["instances"] for row in board["environments"]} == {
         "local": {},

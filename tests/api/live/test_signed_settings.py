@@ -185,9 +185,9 @@ def test_revoked_or_expired_token_is_refused(release: Release, issue: TokenFacto
 
 
 def test_personal_token_is_refused_with_a_service_token_hint(
-    release: Release, ann: Person, speak: ClientFactory
+    release: Release, ann: Person, client_for: ClientFactory
 ) -> None:
-    response = speak(ann).get(ADDRESS)
+    response = client_for(ann).get(ADDRESS)
     assert response.status_code == 403
     assert "service token" in response.json()["fix"]
 

@@ -43,8 +43,10 @@ def get_alert_check_state(integration: Integration) -> str:
     return next(check.state for check in checks if check.name == "alerts")
 
 
-def test_an_alert_is_shown_until_it_is_resolved(approved: Integration, speak: ClientFactory, oncall: Person) -> None:
-    client, firing = speak(oncall), build_alert()
+def test_an_alert_is_shown_until_it_is_resolved(
+    approved: Integration, client_for: ClientFactory, oncall: Person
+) -> None:
+    client, firing = client_for(oncall), build_alert()
     assert get_alert_check_state(approved) == "not_checked"
 
     def send(*alerts: dict[str, Any]) -> dict[str, Any]:
@@ -69,9 +71,9 @@ def test_an_alert_is_shown_until_it_is_resolved(approved: Integration, speak: Cl
 
 
 def test_alerts_that_are_not_repeated_end_and_old_ones_are_deleted(
-    approved: Integration, speak: ClientFactory, oncall: Person
+    approved: Integration, client_for: ClientFactory, oncall: Person
 ) -> None:
-    speak(oncall).post(WEBHOOK, build_message(build_alert()), content_type="application/json")
+    client_for(oncall).post(WEBHOOK, build_message(build_alert()), content_type="application/json")
     Alert.objects.update(seen_at=timezone.now() - timedelta(hours=25))
     assert get_alert_check_state(approved) == "passed"
     assert alerts.prune() == 0
@@ -90,9 +92,9 @@ def test_alerts_that_are_not_repeated_end_and_old_ones_are_deleted(
     ids=str,
 )
 def test_invalid_alert_is_refused_with_a_pointer(
-    approved: Integration, speak: ClientFactory, oncall: Person, changes: dict[str, Any]
+    approved: Integration, client_for: ClientFactory, oncall: Person, changes: dict[str, Any]
 ) -> None:
-    response = speak(oncall).post(WEBHOOK, build_message(build_alert(**changes)), content_type="application/json")
+    response = client_for(oncall).post(WEBHOOK, build_message(build_alert(**changes)), content_type="application/json")
     assert response.status_code == 422
     assert response.json()["errors"][0]["pointer"].startswith("alerts")
     assert not Alert.objects.exists()
@@ -111,12 +113,12 @@ def test_invalid_alert_is_refused_with_a_pointer(
 )
 def test_only_the_last_start_of_an_alert_can_be_firing(
     approved: Integration,
-    speak: ClientFactory,
+    client_for: ClientFactory,
     oncall: Person,
     messages: list[tuple[int, int | None]],
     expected: list[bool],
 ) -> None:
-    client, now = speak(oncall), timezone.now()
+    client, now = client_for(oncall), timezone.now()
     unrelated = build_alert(fingerprint="other", startsAt=(now - timedelta(minutes=20)).isoformat())
     for started_minutes_ago, ended_minutes_ago in messages:
         payload = build_alert(startsAt=(now - timedelta(minutes=started_minutes_ago)).isoformat())

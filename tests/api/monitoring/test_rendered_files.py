@@ -16,8 +16,8 @@ ALL = "/api/v1/monitoring"
 
 
 @pytest.fixture
-def reader(mallory: Person, speak: ClientFactory) -> CheckedClient:
-    return speak(mallory)
+def reader(mallory: Person, client_for: ClientFactory) -> CheckedClient:
+    return client_for(mallory)
 
 
 @pytest.mark.parametrize("where", [DETAIL, ALL])

@@ -31,7 +31,7 @@ def get_outcomes(response: Any) -> dict[str, str]:
 
 
 def test_service_token_reports_results_that_any_user_reads(
-    approved: Integration, issue: TokenFactory, speak: ClientFactory, mallory: Person
+    approved: Integration, issue: TokenFactory, client_for: ClientFactory, mallory: Person
 ) -> None:
     service = make_token_client(issue("order-service", "staging")[1])
     scenario_result = {
@@ -42,7 +42,7 @@ def test_service_token_reports_results_that_any_user_reads(
     }
     response = post(service, scenario_result)
     assert (response.status_code, get_outcomes(response)) == (200, {PAID: "not_checked", FAILS: "failed"})
-    response = speak(mallory).get(ADDRESS)
+    response = client_for(mallory).get(ADDRESS)
     assert response.json()["version"] == "1.0"
     unchecked, failed = response.json()["scenarios"]
     assert failed.pop("reported_at") is not None
@@ -57,8 +57,8 @@ def test_service_token_reports_results_that_any_user_reads(
     }
 
 
-def test_a_version_keeps_its_own_results(approved: Integration, speak: ClientFactory, ann: Person) -> None:
-    client = speak(ann)
+def test_a_version_keeps_its_own_results(approved: Integration, client_for: ClientFactory, ann: Person) -> None:
+    client = client_for(ann)
     assert post(client, {"scenario": PAID, "outcome": "passed"}).json()["scenarios"][0]["reported_by"] == "ann"
     revisions.start_draft(approved, by=ann)
     response = post(client, {"scenario": PAID, "outcome": "failed"}, version="draft")
@@ -69,8 +69,8 @@ def test_a_version_keeps_its_own_results(approved: Integration, speak: ClientFac
     assert client.get(f"{ADDRESS}?version=x").status_code == 422
 
 
-def test_version_is_required_when_none_is_in_force(draft: Revision, speak: ClientFactory, ann: Person) -> None:
-    client = speak(ann)
+def test_version_is_required_when_none_is_in_force(draft: Revision, client_for: ClientFactory, ann: Person) -> None:
+    client = client_for(ann)
     response = client.get(ADDRESS)
     assert (response.status_code, response.json()["fix"]) == (422, "Name a version, such as draft.")
     assert post(client, {"scenario": PAID, "outcome": "passed"}).status_code == 422
@@ -89,26 +89,26 @@ def test_version_is_required_when_none_is_in_force(draft: Revision, speak: Clien
     ],
 )
 def test_invalid_result_names_the_field(
-    approved: Integration, speak: ClientFactory, ann: Person, result: dict[str, Any], pointer: str
+    approved: Integration, client_for: ClientFactory, ann: Person, result: dict[str, Any], pointer: str
 ) -> None:
-    response = post(speak(ann), result)
+    response = post(client_for(ann), result)
     assert (response.status_code, response.json()["errors"][0]["pointer"]) == (422, pointer)
     assert not ScenarioResult.objects.exists()
 
 
 def test_unauthorized_callers_cannot_report_results(
-    approved: Integration, speak: ClientFactory, mallory: Person, foreign: str
+    approved: Integration, client_for: ClientFactory, mallory: Person, foreign: str
 ) -> None:
     scenario_result = {"scenario": PAID, "outcome": "passed"}
-    assert post(speak(mallory), scenario_result).status_code == 403
+    assert post(client_for(mallory), scenario_result).status_code == 403
     assert post(make_token_client(foreign), scenario_result).status_code == 404
     assert post(CheckedClient(), scenario_result).status_code == 401
 
 
 def test_the_number_of_queries_is_fixed(
-    approved: Integration, speak: ClientFactory, ann: Person, django_assert_num_queries: Any
+    approved: Integration, client_for: ClientFactory, ann: Person, django_assert_num_queries: Any
 ) -> None:
-    client, results = speak(ann), [{"scenario": scenario, "outcome": "passed"} for scenario in (PAID, FAILS)]
+    client, results = client_for(ann), [{"scenario": scenario, "outcome": "passed"} for scenario in (PAID, FAILS)]
     client.get(ADDRESS)
     with django_assert_num_queries(4):
         client.get(ADDRESS)

@@ -7,9 +7,9 @@ from tests.api.conftest import ClientFactory
 
 
 def test_a_text_is_verified_by_its_hash_and_by_an_etag(
-    approved: Integration, speak: ClientFactory, ann: Person
+    approved: Integration, client_for: ClientFactory, ann: Person
 ) -> None:
-    client, digest = speak(ann), Review.objects.get().content_hash
+    client, digest = client_for(ann), Review.objects.get().content_hash
     body = client.get(f"/api/v1/verify/{digest}").json()
     assert (body["genuine"], body["approved"], body["page"]) == (True, True, f"/verify/{digest}/")
     [review] = body["reviews"]

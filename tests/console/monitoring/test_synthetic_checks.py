@@ -4,7 +4,7 @@ import pytest
 from django.urls import reverse
 
 from registry.models import Event, Integration, Person, SyntheticCheck
-from tests.api.conftest import speak  # noqa: F401 - a fixture
+from tests.api.conftest import client_for  # noqa: F401 - a fixture
 from tests.console.browsing import browse, text
 
 PAGE = reverse("monitoring", args=["orders-to-payments"])
@@ -28,12 +28,12 @@ def test_an_administrator_starts_changes_and_stops_a_check(approved: Integration
     assert SyntheticCheck.objects.get().due_at is None
 
 
-def test_scripts_start_and_stop_checks(approved: Integration, speak, ada: Person, ann: Person) -> None:  # noqa: F811
-    client = speak(ada)
+def test_scripts_start_and_stop_checks(approved: Integration, client_for, ada: Person, ann: Person) -> None:  # noqa: F811
+    client = client_for(ada)
     body = client.get(API).json()
     assert {check["outcome"] for check in body["checks"]} == {"not_checked"}
     assert body["outages"] == []
-    assert speak(ann).put(CHECK_URL, {}, content_type="application/json").status_code == 403
+    assert client_for(ann).put(CHECK_URL, {}, content_type="application/json").status_code == 403
     response = client.put(CHECK_URL, {}, content_type="application/json")
     assert (response.status_code, response.json()["errors"][0]["pointer"]) == (422, "path")
     started = client.put(CHECK_URL, {"path": "/payments/1"}, content_type="application/json")
@@ -48,6 +48,6 @@ def test_scripts_start_and_stop_checks(approved: Integration, speak, ada: Person
 
 
 @pytest.mark.parametrize("place", ["nowhere/payments-api", "production/unknown"])
-def test_an_unknown_place_is_not_found_or_invalid(approved: Integration, speak, ada: Person, place: str) -> None:  # noqa: F811
-    response = speak(ada).put(f"{API}/{place}", {"path": "/x"}, content_type="application/json")
+def test_an_unknown_place_is_not_found_or_invalid(approved: Integration, client_for, ada: Person, place: str) -> None:  # noqa: F811
+    response = client_for(ada).put(f"{API}/{place}", {"path": "/x"}, content_type="application/json")
     assert response.status_code in (404, 422)

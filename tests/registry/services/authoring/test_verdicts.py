@@ -15,7 +15,7 @@ from registry.record import documents
 from registry.services.authoring import description_updates, readiness, revisions, verdicts
 from registry.services.review import approvals, reviews, submitting
 from tests import landscape, states
-from tests.api.conftest import speak as speak
+from tests.api.conftest import client_for as client_for
 
 PAGES = "/integrations/orders-to-payments"
 MONEY = {"type": "object", "required": ["cents"], "properties": {"cents": {"type": "integer"}}}
@@ -247,12 +247,12 @@ def test_change_to_an_imported_proto_package_is_not_compared(judge_sync):
     ids=["breaking", "not compared"],
 )
 def test_reviewers_see_the_verdict_of_sync(
-    judge_sync, ann, zoe, sign, client, speak, path, value, in_inbox, on_pages, version
+    judge_sync, ann, zoe, sign, client, client_for, path, value, in_inbox, on_pages, version
 ):
     judge_sync(API, edit(API, path, value))
     draft = Revision.objects.latest("number")
     assert not readiness.assess(draft).is_ready
-    [sentence] = speak(ann).get(f"/api/v1{PAGES}/descriptions").json()["breaking_changes"]
+    [sentence] = client_for(ann).get(f"/api/v1{PAGES}/descriptions").json()["breaking_changes"]
     assert sentence.endswith(on_pages)
     review = submit(draft, ann)
     client.force_login(zoe)
