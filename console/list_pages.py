@@ -51,7 +51,7 @@ def render_list(
     part = f"console/lists/{listing.page}.html"
     context = (
         listings.build_head_context(list_query, by)
-        | {"asked": list_query, "is_part": is_partial, "part": part}
+        | {"list_query": list_query, "is_part": is_partial, "part": part}
         | results(list_query)
     )
     if is_partial:
@@ -61,7 +61,7 @@ def render_list(
     visible_menus = [menu for menu in all_menus if menu.choices is None or menu.choices or menu.chosen]
     context |= {
         "menus": visible_menus,
-        "kept": _list_hidden_params(list_query, {menu.name for menu in visible_menus}),
+        "hidden_params": _list_hidden_params(list_query, {menu.name for menu in visible_menus}),
     } | page_context()
     return render(request, "console/lists/list.html", context)
 

@@ -38,7 +38,7 @@ class Listing:
     """The placeholder of the search field, which names the fields that are searched."""
     filters: tuple[str, ...]
     columns: tuple[Column, ...]
-    usual: tuple[str, ...]
+    default_columns: tuple[str, ...]
     orders: Mapping[str, str] = field(default_factory=lambda: {"name": "name"})
 
     @property
@@ -48,7 +48,7 @@ class Listing:
     def pick_columns(self, names: list[str]) -> tuple[Column, ...]:
         """Return the columns with these names in the list's own order, or the default columns if no name is known."""
         selected = tuple(column for column in self.columns if column.name in names)
-        return selected or tuple(column for column in self.columns if column.name in self.usual)
+        return selected or tuple(column for column in self.columns if column.name in self.default_columns)
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,7 +88,7 @@ class ListQuery:
     def column_names(self) -> str:
         """The columns for the query string, or an empty string for the default columns."""
         names = [column.name for column in self.columns]
-        return "" if set(names) == set(self.listing.usual) else ",".join(names)
+        return "" if set(names) == set(self.listing.default_columns) else ",".join(names)
 
     @property
     def query(self) -> str:
@@ -191,7 +191,7 @@ INTEGRATIONS = Listing(
         Column("created", "Begun", order="created"),
         Column("updated", "Changed", order="updated"),
     ),
-    usual=("parties", "criticality", "state", "revision", "findings", "tags", "updated"),
+    default_columns=("parties", "criticality", "state", "revision", "findings", "tags", "updated"),
     orders={
         "name": "name",
         "criticality": "criticality_rank",
@@ -213,7 +213,7 @@ SYSTEMS = Listing(
         Column("consumes", "Consumer in", is_number=True),
         Column("tokens", "Tokens", is_number=True),
     ),
-    usual=("team", "description", "provides", "consumes", "tokens"),
+    default_columns=("team", "description", "provides", "consumes", "tokens"),
 )
 
 TEAMS = Listing(
@@ -228,7 +228,7 @@ TEAMS = Listing(
         Column("systems", "Systems", is_number=True),
         Column("integrations", "Integrations", is_number=True),
     ),
-    usual=("leads", "contact", "people", "systems", "integrations"),
+    default_columns=("leads", "contact", "people", "systems", "integrations"),
 )
 
 TOPICS = Listing(
@@ -244,7 +244,7 @@ TOPICS = Listing(
         Column("integrations", "Integrations", is_number=True),
         Column("differing", "Differences"),
     ),
-    usual=("kind", "broker", "producers", "groups", "integrations", "differing"),
+    default_columns=("kind", "broker", "producers", "groups", "integrations", "differing"),
 )
 
 EVENTS = Listing(
@@ -259,7 +259,7 @@ EVENTS = Listing(
         Column("integrations", "Integrations", is_number=True),
         Column("schemas", "Schemas", is_number=True),
     ),
-    usual=("names", "publishers", "consumers", "integrations", "schemas"),
+    default_columns=("names", "publishers", "consumers", "integrations", "schemas"),
     orders={"name": "type"},
 )
 

@@ -22,7 +22,7 @@ def search(request: PageRequest) -> HttpResponse:
     context = {
         "pages": navigation.search_pages(query.text, by) if target == "jump-found" else [],
         "answer": finder.find(query, by=by, per_kind=per_kind),
-        "asked": query,
+        "query": query,
         "kinds": question.KINDS.values(),
         "longest": question.MAX_LENGTH,
     }

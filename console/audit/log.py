@@ -22,13 +22,13 @@ def audit_log(request: PageRequest) -> HttpResponse:
     page = paginate(matching_events if is_unfolded else matching_events.collapse_saves(), order="-id", cursor=cursor)
     chains = log_filters.find_chains(filters["chain"]) if filters["chain"] else []
     context = {
-        "asked": filters,
+        "filters": filters,
         "first_day": filters["from"],
         "last_day": filters["to"],
         "kinds": event_names.LABELS,
         "people": Person.objects.order_by("first_name", "last_name", "username")[:MAX_NAMES],
         "integrations": Integration.objects.order_by("name").values_list("name", flat=True)[:MAX_NAMES],
-        "each": is_unfolded,
+        "is_unfolded": is_unfolded,
         "page": page,
         "chain": chains[0] if len(chains) == 1 else "",
         "verdict": events.verify(chain=chains[0]) if len(chains) == 1 else None,

@@ -63,7 +63,7 @@ def reference(request: PageRequest, slug: str, name: str) -> HttpResponse:
     kinds = list(entries.values_list("kind").annotate(count=Count("id")).order_by("kind"))
     entries = entries.filter(kind=filters["kind"]) if filters["kind"] else entries
     page = paginate(entries.defer("words"), order="id", cursor=request.GET.get("cursor", ""), size=PAGE_SIZE)
-    context |= {"description": description, "asked": filters, "kinds": kinds, "page": page}
+    context |= {"description": description, "filters": filters, "kinds": kinds, "page": page}
     return render(request, "console/authoring/descriptions/reference.html", context)
 
 

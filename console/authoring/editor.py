@@ -40,7 +40,7 @@ class SectionState:
     text: fields.Text
     parsed: fields.ParsedSection
     focus: str = ""
-    said: Mapping[str, fields.ListMessage] = field(default_factory=dict)
+    list_messages: Mapping[str, fields.ListMessage] = field(default_factory=dict)
     notice: str = ""
 
     @property
@@ -291,7 +291,9 @@ def _handle_action(sheet: SectionState, command: str) -> HttpResponse:
         return _render_page(replace(sheet, notice="That item no longer exists. Nothing was changed."), status=422)
     undo = saving.seal([outcome.index, outcome.item]) if outcome.item is not None else ""
     list_messages = {outcome.list_name: fields.ListMessage(outcome.message, undo)}
-    sheet = replace(sheet, parsed=fields.parse_text(sheet.section, sheet.text), focus=outcome.focus, said=list_messages)
+    sheet = replace(
+        sheet, parsed=fields.parse_text(sheet.section, sheet.text), focus=outcome.focus, list_messages=list_messages
+    )
     return _render_page(sheet, part="console/authoring/edit/acted.html", only=outcome.list_name)
 
 
@@ -343,7 +345,9 @@ def build_context(sheet: SectionState) -> dict[str, Any]:
     """Return the template context of a sheet."""
     section = sheet.section
     findings = revisions.check_record_cached(sheet.draft, sheet.record)
-    form = fields.build_form(section, sheet.text, sheet.parsed, findings, focus=sheet.focus, list_messages=sheet.said)
+    form = fields.build_form(
+        section, sheet.text, sheet.parsed, findings, focus=sheet.focus, list_messages=sheet.list_messages
+    )
     remarks = progress.list_remarks(form)
     noted = [node.name for node in fields.walk(form) if node.problem or node.findings or getattr(node, "fits", False)]
     noted_before = sheet.request.POST.get("noted", "").split()

@@ -23,10 +23,10 @@ def findings(request: PageRequest) -> HttpResponse:
     context = {
         "survey": Survey.objects.first(),
         "page": paginate(SurveyFinding.objects.listing(**filters), order="id", cursor=cursor),
-        "asked": filters,
+        "filters": filters,
         "is_filtered": any(filters.values()),
         "rules": [(code, RULES[code].title if code in RULES else code, count) for code, count in by_rule.items()],
         "severities": sorted(by_severity.items(), key=lambda pair: pair[0] != "warning"),
-        "kept": sum(by_rule.values()),
+        "listed_count": sum(by_rule.values()),
     }
     return render(request, "console/authoring/findings.html", context)

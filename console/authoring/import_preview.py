@@ -76,7 +76,7 @@ class Answers:
     only: tuple[str, ...] = ()
     paths: str = ""
     """Tags or paths that were typed in addition to those in `only`."""
-    usual: bool = True
+    with_defaults: bool = True
     take: Mapping[str, Side] = field(default_factory=dict)
 
     @classmethod
@@ -96,7 +96,7 @@ class Answers:
             for name, value in post.items()
             if name.startswith("take:")
         }
-        return cls(**values, only=only, usual="usual" in post, take=take)
+        return cls(**values, only=only, with_defaults="usual" in post, take=take)
 
     @property
     def sides(self) -> Sides:
@@ -111,7 +111,7 @@ class Preview:
 
     upload: Upload
     answers: Answers
-    found: ImportResult
+    parsed: ImportResult
     asks_sides: bool
     before: DesignRecord | None
     imported: DesignRecord
@@ -130,22 +130,22 @@ class Preview:
 
     @property
     def has_one_contract(self) -> bool:
-        return _has_one_contract(self.found.document)
+        return _has_one_contract(self.parsed.document)
 
     @property
     def descriptions(self) -> list[Description]:
         """The API descriptions to keep, with the names that they have in the record."""
-        guessed = importers.guess_sides(self.found) or Sides()
+        guessed = importers.guess_sides(self.parsed) or Sides()
         name = self.answers.contract if self.has_one_contract else ""
         return [
             updates.adapt_description(
                 description, guessed, self.answers.sides, name if "contracts" in description.document else ""
             )
-            for description in self.found.descriptions
+            for description in self.parsed.descriptions
         ]
 
     @property
-    def usual(self) -> list[diff.Change]:
+    def default_changes(self) -> list[diff.Change]:
         """The default values, which neither the file nor the draft contains."""
         return diff.compare(self.merged, self.record)
 
@@ -154,7 +154,7 @@ class Preview:
         """The file, as recorded in the audit log."""
         touched = {change.section for change in self.changes}
         sections = tuple(section for section in SECTIONS if section in touched)
-        return uploads.Source(self.upload.filename, self.upload.sha256, self.found.format, sections)
+        return uploads.Source(self.upload.filename, self.upload.sha256, self.parsed.format, sections)
 
 
 @uploads.convert_errors()
@@ -163,7 +163,7 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
     files.
     """
     before = draft.record if draft else None
-    effective = answers or Answers(format=upload.format, usual=draft is None)
+    effective = answers or Answers(format=upload.format, with_defaults=draft is None)
     parsed = _read(upload, effective)
     guessed = importers.guess_sides(parsed)
     document = parsed.document
@@ -183,7 +183,9 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
     merged = importers.merge(documents.dump(before) if before else {}, document, take=effective.take)
     slug = draft.integration.slug if draft else effective.slug or suggest_slug(effective.name) or "integration"
     completed = (
-        skeletons.apply_defaults(merged.document, slug, parsed.questions) if effective.usual else merged.document
+        skeletons.apply_defaults(merged.document, slug, parsed.questions)
+        if effective.with_defaults
+        else merged.document
     )
     return Preview(
         upload,

@@ -256,8 +256,8 @@ def _render_page(
 ) -> HttpResponse:
     context: dict[str, Any] = {
         "upload": upload,
-        "shown": preview,
-        "said": preview.answers if preview else answers or Answers(format=upload.format),
+        "preview": preview,
+        "answers": preview.answers if preview else answers or Answers(format=upload.format),
         "formats": importers.IMPORTERS,
         "choices": import_preview.CHOICES,
         "problems": problems or [],
@@ -274,24 +274,24 @@ def _render_page(
 
 
 def _build_preview_context(preview: Preview, draft: Revision | None) -> dict[str, Any]:
-    reasons = import_preview.group_by_reason(preview.found.left_out, FileLines(bytes(preview.upload.content)))
+    reasons = import_preview.group_by_reason(preview.parsed.left_out, FileLines(bytes(preview.upload.content)))
     catalog_names = entries.load_catalog(preview.imported)
     findings = revisions.check_record(draft, preview.record) if draft else check(preview.record, catalog_names)
     return {
-        "label": importers.get_label(preview.found.format),
-        "understood": import_preview.list_imported_sections(preview.found, preview.imported),
+        "label": importers.get_label(preview.parsed.format),
+        "understood": import_preview.list_imported_sections(preview.parsed, preview.imported),
         "left": [reason for reason in reasons if reason.kind == "left"],
         "passed": [reason for reason in reasons if reason.kind == "passed"],
-        "guesses": [note for note in preview.found.understood if note.kind == "guessed" and not note.target_pointer],
+        "guesses": [note for note in preview.parsed.understood if note.kind == "guessed" and not note.target_pointer],
         "comparison": build_comparison(preview.before, preview.record, limit=import_preview.MAX_CHANGES),
         "conflicts": [
             (conflict, preview.answers.take.get(conflict.path) == "theirs") for conflict in preview.conflicts
         ],
-        "usual": import_preview.summarize_changes(preview.usual),
+        "default_changes": import_preview.summarize_changes(preview.default_changes),
         "missing": import_preview.summarize_missing(findings, Severity.ERROR),
         "doubtful": import_preview.summarize_missing(findings, Severity.WARNING),
         "unknown": {preview.answers.own, preview.answers.other} - catalog_names.systems,
-        "operations": sum(group.count for group in preview.found.groups),
+        "operations": sum(group.count for group in preview.parsed.groups),
         "contracts": [contract.name for contract in preview.before.contracts if contract.name]
         if preview.before
         else [],

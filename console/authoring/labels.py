@@ -109,7 +109,7 @@ def _render_page(
     count = changeable.count()
     context = {
         "act": action,
-        "asked": list_query,
+        "list_query": list_query,
         "problem": problem,
         "too_many": too_many,
         "most": MAX_AT_ONCE,

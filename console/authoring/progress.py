@@ -28,7 +28,7 @@ class NavEntry:
     label: str
     url: str
     is_current: bool
-    stated: int
+    filled: int
     missing: int
     errors: int
     warnings: int
@@ -37,12 +37,12 @@ class NavEntry:
     @property
     def needed(self) -> int:
         """The number of stated fields plus the required fields that are missing."""
-        return self.stated + self.missing
+        return self.filled + self.missing
 
     @property
     def percent(self) -> int:
         """The percentage of needed fields that are stated."""
-        return 100 * self.stated // self.needed if self.needed else 0
+        return 100 * self.filled // self.needed if self.needed else 0
 
     @property
     def state(self) -> str:
@@ -51,7 +51,7 @@ class NavEntry:
             return "error"
         if self.warnings or self.missing:
             return "warning"
-        return "complete" if self.stated else "empty"
+        return "complete" if self.filled else "empty"
 
 
 def build_navigation(
@@ -159,13 +159,13 @@ class SectionOutline:
 
     section: str
     label: str
-    stated: int
+    filled: int
     names: tuple[str, ...]
 
 
 def build_outline(record: DesignRecord) -> list[SectionOutline]:
     """Summarize the stated sections of a record for a first-time reader."""
-    return [line for section in SECTIONS if (line := _outline_section(section, getattr(record, section))).stated]
+    return [line for section in SECTIONS if (line := _outline_section(section, getattr(record, section))).filled]
 
 
 def _outline_section(section: str, value: Any) -> SectionOutline:

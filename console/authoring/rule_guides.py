@@ -31,8 +31,8 @@ class Guide:
     """The help page of one rule, split into its parts."""
 
     rule: Rule
-    why: str
-    asked: str
+    reason: str
+    requirement: str
     examples: tuple[Example, ...]
     fix: str
     places: tuple[str, ...]

@@ -40,7 +40,7 @@ def rule(request: PageRequest, code: str) -> HttpResponse:
         "guide": guide,
         "rule": guide.rule,
         "related": rule_guides.list_related(guide),
-        "found": integrations.order_by("name", "id")[:MAX_INTEGRATIONS],
+        "integrations": integrations.order_by("name", "id")[:MAX_INTEGRATIONS],
         "count": integrations[: MAX_COUNT + 1].count(),
         "counted_up_to": MAX_COUNT,
     }

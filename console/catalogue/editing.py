@@ -45,7 +45,12 @@ def _edit(
     if request.method == "POST" and form.is_valid() and _try_save(form, save, by):
         messages.success(request, f"{form.cleaned_data['name']} is saved.")
         return redirect(model._meta.model_name or "", form.cleaned_data["slug"])
-    context = {"form": form, "held": instance, "noun": model._meta.verbose_name, "back": f"{model._meta.model_name}s"}
+    context = {
+        "form": form,
+        "instance": instance,
+        "noun": model._meta.verbose_name,
+        "back": f"{model._meta.model_name}s",
+    }
     return render(request, "console/catalogue/edit.html", context, status=400 if form.errors else 200)
 
 

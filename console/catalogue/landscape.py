@@ -24,7 +24,7 @@ def landscape(request: PageRequest) -> HttpResponse:
     view = maps.build_view(filters, system)
     places = view.graph.places
     context = {
-        "shown": view,
+        "map_view": view,
         "system": system,
         "lines": [(maps.build_line_id(link), link, places[link.start], places[link.end]) for link in view.graph.links],
         **(_draw(view) if places else {}),

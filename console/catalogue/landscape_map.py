@@ -47,9 +47,9 @@ class MapView:
     focus: Place | None = None
     dependents: tuple[Reach, ...] = ()
     """The systems that depend on the one in focus, the nearest first."""
-    needed: tuple[Reach, ...] = ()
+    dependencies: tuple[Reach, ...] = ()
     affected: frozenset[str] = frozenset()
-    is_whole: bool = True
+    is_complete: bool = True
     by_team: bool = False
 
     @property

@@ -49,7 +49,9 @@ def topic(request: PageRequest, name: str) -> HttpResponse:
         "readers": _list_readers(declarations),
         "feeding": feeding,
         "events": _list_events(declarations),
-        "known": set(System.objects.filter(slug__in=_collect_systems(declarations)).values_list("slug", flat=True)),
+        "known_systems": set(
+            System.objects.filter(slug__in=_collect_systems(declarations)).values_list("slug", flat=True)
+        ),
         "is_cut": len(declarations) == read.MAX_DECLARATIONS,
     }
     return render(request, "console/catalogue/topic.html", context)
@@ -86,7 +88,7 @@ def event(request: PageRequest, type: str) -> HttpResponse:  # noqa: A002 - the 
         "schemas": {schema_hash: f"schema {number}" for number, schema_hash in enumerate(hashes, 1)}
         if len(hashes) > 1
         else {},
-        "shown": primary,
+        "primary": primary,
         "event": next((candidate for candidate in record.events if candidate.type == type), None),
     }
     return render(request, "console/catalogue/event.html", context)

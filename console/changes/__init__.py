@@ -23,7 +23,7 @@ REFORMATTED = mark_safe('<span class="soft">Only the formatting changed.</span>'
 class Cells(NamedTuple):
     """A change as HTML, either in one cell or with the old and new values in separate cells."""
 
-    whole: SafeString = SafeString()
+    combined: SafeString = SafeString()
     old: SafeString = SafeString()
     new: SafeString = SafeString()
 

@@ -41,7 +41,7 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
             request, f"{saved.slug} in {saved.environment.name} is saved. You can test the connection now."
         )
         return redirect("broker-edit", saved.pk)
-    context: dict[str, Any] = {"form": form, "held": broker, "place": request.POST.get("place", "")}
+    context: dict[str, Any] = {"form": form, "broker": broker, "place": request.POST.get("place", "")}
     if is_test and broker:
         context |= _test_connection(broker, request, by)
     status = 422 if form.errors or "refused" in context else 200

@@ -84,7 +84,7 @@ def bulk_action(request: PageRequest, source: int) -> HttpResponse:
         "needs_reason": bulk_actions.BULK_ACTIONS[action].needs_reason,
         "most": MAX_AT_ONCE,
         "refused": refusal,
-        "why": request.POST.get("why", request.GET.get("why", "")),
+        "reason": request.POST.get("why", request.GET.get("why", "")),
     }
     status = get_status(refusal) if refusal else HTTPStatus.OK
     return render(request, "console/dead_letters/all.html", context, status=status)

@@ -41,7 +41,7 @@ def cause(request: PageRequest, source: int, group: int) -> HttpResponse:
         "trend": charts.draw_trend(trend, with_axes=True),
         "recent": trend.recent,
         "newest": newest,
-        "shown": actions.get_masked_content(newest, by=by) if newest and may_read else None,
+        "content": actions.get_masked_content(newest, by=by) if newest and may_read else None,
         "may_read": may_read,
         "clause": clause,
         "advice": advise(

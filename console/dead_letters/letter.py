@@ -198,7 +198,7 @@ def _locate_error(context: dict[str, Any]) -> str:
     """Return where on the page to show an error: next to the form it is about, if that form is on the page."""
     forms = {"reveal": ("hidden", context["hidden"]), "download": ("body", context["source"].masked)}
     place, is_on_page = forms.get(context["act"], ("top", False))
-    return place if is_on_page and context["may_reveal"] and context["shown"].form != "gone" else "top"
+    return place if is_on_page and context["may_reveal"] and context["content"].form != "gone" else "top"
 
 
 def _build_context(dead_letter: DeadLetter, by: Person) -> dict[str, Any]:
@@ -210,7 +210,7 @@ def _build_context(dead_letter: DeadLetter, by: Person) -> dict[str, Any]:
         "letter": dead_letter,
         "source": dead_letter.source,
         "clause": _find_clause(dead_letter),
-        "shown": content,
+        "content": content,
         "died": causes.describe_failure(content.headers),
         "headers": [causes.build_row(header) for header in content.headers],
         "facts": {

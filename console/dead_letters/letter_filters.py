@@ -91,10 +91,10 @@ class LetterFilters:
         """The canonical query string of these filters."""
         params = [(name, value) for name, value in self.texts.items() if value]
         params += [("letters", ",".join(self.selected))] if self.selected else []
-        return urlencode(params + [("fact", fact) for fact in self.kept])
+        return urlencode(params + [("fact", fact) for fact in self.fact_params])
 
     @property
-    def kept(self) -> list[str]:
+    def fact_params(self) -> list[str]:
         """The facts as they are written in an address."""
         return [f"{name}={value}" for name, value in self.facts.items()]
 

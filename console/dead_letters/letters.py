@@ -129,7 +129,7 @@ def letter_list(request: PageRequest, source: int) -> HttpResponse:
         group = DeadLetterGroup.objects.filter(source=letter_source, pk=key).first()
     context = {
         "source": letter_source,
-        "asked": filters,
+        "filters": filters,
         "chips": list(filters.chips(group)),
         "group": group,
         "problems": problems,
@@ -140,7 +140,7 @@ def letter_list(request: PageRequest, source: int) -> HttpResponse:
         "fixed": {edit.letter_id: edit for edit in edits.select_newest([row.pk for row in page.rows])},
         "refused": list_problems(refusal) if refusal else [],
         "marked": _parse_selected_keys(request),
-        "why": request.POST.get("why", ""),
+        "reason": request.POST.get("why", ""),
     }
     return render(request, LIST_TEMPLATE, context, status=get_status(refusal) if refusal else HTTPStatus.OK)
 
@@ -222,7 +222,9 @@ def _apply_action(
     if action == "discard":
         # Discarding cannot be undone, so another page first shows its effect and the number of messages.
         return redirect(
-            reverse("letters-all", args=[letter_source.pk], query={"act": action, "letters": key_list, "why": reason})
+            reverse(
+                "letters-all", args=[letter_source.pk], query={"act": action, "letters": key_list, "reason": reason}
+            )
         )
     if action not in ACTIONS:
         return render(request, "400.html", status=HTTPStatus.BAD_REQUEST)

@@ -233,7 +233,7 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
         "how": SETTLE_LABEL,
         "seconds": jobs.select_approvers(job)[:MAX_NAMES] if awaits_approval else [],
         "show": show,
-        "shown": labels.get(show, ""),
+        "filter_label": labels.get(show, ""),
         "has_edited": awaits_approval and edited.exists(),
         "page": paginate(
             items,

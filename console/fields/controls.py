@@ -76,7 +76,7 @@ class Control:
         return self.kind in ("line", "choice") and 0 < len(self.text.strip()) <= 60
 
     @property
-    def shown(self) -> str:
+    def display_text(self) -> str:
         """The value as it is displayed."""
         return dict(self.spec.choices).get(self.text, self.text)
 
@@ -183,7 +183,7 @@ class Group:
     def gist(self) -> str:
         """The summary next to the title of a collapsed block: its first three short values."""
         key = self.spec.inner.KEY
-        texts = [control.shown for control in self.controls if control.spec.name != key and control.fits_summary]
+        texts = [control.display_text for control in self.controls if control.spec.name != key and control.fits_summary]
         return " · ".join(texts[:3])
 
     @property
@@ -210,7 +210,7 @@ class Items:
     items: tuple[Group, ...]
     findings: tuple[Finding, ...] = ()
     problem: Problem | None = None
-    said: ListMessage | None = None
+    last_action: ListMessage | None = None
     add_focused: bool = False
 
     @property

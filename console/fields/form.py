@@ -21,7 +21,7 @@ class FieldState:
     problems: Mapping[str, Problem]
     findings: Mapping[str, tuple[Finding, ...]]
     focus: str = ""
-    said: Mapping[str, ListMessage] | None = None
+    list_messages: Mapping[str, ListMessage] | None = None
 
 
 def build_form(
@@ -124,7 +124,7 @@ def _build_field(spec: Spec, text: Text, value: Any, name: str, pointer: str, no
         return _build_group(spec, text, value, name, pointer, notes)
     if isinstance(text, list):
         items = tuple(_build_items(spec, text, value, name, pointer, notes))
-        last_action = (notes.said or {}).get(name)
+        last_action = (notes.list_messages or {}).get(name)
         return Items(spec, name, pointer, items, findings, problem, last_action, notes.focus == f"{name}.add")
     return Control(spec, name, pointer, text, problem, findings, notes.focus == name)
 

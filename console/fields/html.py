@@ -82,7 +82,7 @@ def _render_text_input(control: Control, described_by: str, in_cell: bool) -> Sa
         control.id,
         control.name,
         control.text,
-        format_html(' list="known-{}"', control.spec.known) if control.spec.known else _NOTHING,
+        format_html(' list="known-{}"', control.spec.suggestions) if control.spec.suggestions else _NOTHING,
         _NUMBER if control.kind == "whole" else _NOTHING,
         format_html(' placeholder="e.g. {}"', control.spec.typed_example) if control.spec.example else _NOTHING,
         described_by,

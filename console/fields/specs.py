@@ -42,8 +42,8 @@ class Spec:
     """The protocol, if the field belongs to only one."""
     quantity: Quantity | None = None
     """The quantity that the field measures."""
-    known: str = ""
-    """The kind of names to suggest. See `known.CHOICES`."""
+    suggestions: str = ""
+    """The kind of names to suggest. See `CHOICES`."""
     is_slug: bool = False
     """Whether the value must be a slug."""
 
@@ -83,7 +83,7 @@ class Spec:
 def get_specs(part: type[Part]) -> tuple[Spec, ...]:
     """The fields of a part."""
     return tuple(
-        replace(_build_spec(name, info), known=CHOICES.get((part, name), ""))
+        replace(_build_spec(name, info), suggestions=CHOICES.get((part, name), ""))
         for name, info in part.model_fields.items()
     )
 
@@ -92,7 +92,7 @@ def get_specs(part: type[Part]) -> tuple[Spec, ...]:
 def list_suggestion_kinds(part: type[Part]) -> frozenset[str]:
     """Return the kinds of names that are suggested anywhere in a part."""
     nested = (list_suggestion_kinds(spec.part) for spec in get_specs(part) if spec.part)
-    return frozenset({spec.known for spec in get_specs(part) if spec.known}).union(*nested)
+    return frozenset({spec.suggestions for spec in get_specs(part) if spec.suggestions}).union(*nested)
 
 
 @functools.cache

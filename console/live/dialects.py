@@ -72,7 +72,7 @@ def _build_head_context(
     request: PageRequest, integration: Integration, selection: ChosenSettings | None
 ) -> dict[str, Any]:
     return subject.build_head_context(integration, by=get_user(request), tab="live") | {
-        "asked": selection,
+        "selection": selection,
         "dialects": DIALECTS,
         "environments": Environment.objects.all(),
         "newest": integration.current,

@@ -30,7 +30,7 @@ def live(request: PageRequest, slug: str) -> HttpResponse:
     context: dict[str, Any] = {
         "integration": integration,
         "served": served,
-        "shown": selected,
+        "selected": selected,
         "most_instances": MAX_INSTANCES,
         **(_build_instance_context(integration, selected) if selected else {}),
     }

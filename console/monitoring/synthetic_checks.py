@@ -76,7 +76,7 @@ def edit(request: PageRequest, slug: str, environment: str, contract: str) -> Ht
         else:
             return redirect(f"{reverse('monitoring', args=[slug])}#checks")
     context = subject.build_head_context(integration, by=by, tab="monitoring") | {
-        "found": target,
+        "target": target,
         "help": dict(zip(("does", "label", "path", "secret"), HELP[target.protocol], strict=True)),
         "path": path,
         "secret": secret,

@@ -40,7 +40,7 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
                 return _render_page(request, saved, {"secret": secret})
             messages.success(request, f"{saved.name} is saved.")
             return redirect("webhook", saved.pk)
-    context = {"form": form, "held": existing}
+    context = {"form": form, "webhook": existing}
     return render(request, "console/notifications/webhooks/edit.html", context, status=422 if form.errors else 200)
 
 

@@ -38,7 +38,7 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
         else:
             messages.success(request, f"{saved.name} is saved. It applies to new reviews.")
             return redirect("approval-rules")
-    context = {"form": form, "held": rule, "noun": "approval rule", "back": "approval-rules"}
+    context = {"form": form, "rule": rule, "noun": "approval rule", "back": "approval-rules"}
     return render(request, "console/review/approval_rule.html", context, status=422 if form.errors else 200)
 
 

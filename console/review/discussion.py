@@ -23,7 +23,7 @@ class CommentDisplay:
     """A comment, with its proposed value next to the current one."""
 
     comment: Comment
-    now: Any
+    current_value: Any
     is_new: bool
 
 

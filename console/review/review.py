@@ -156,8 +156,8 @@ class RoleStatus:
 
     signers: Signers
     offer: RoleOffer
-    wanted: int
-    standing: tuple[SignOff, ...]
+    required: int
+    valid: tuple[SignOff, ...]
     voided: tuple[SignOff, ...]
     """The voided signatures of this round and of earlier rounds of the same revision."""
     changed_sections: tuple[str, ...] = ()
@@ -177,7 +177,7 @@ class RoleStatus:
     @property
     def missing(self) -> int:
         """The number of missing signatures."""
-        return max(self.wanted - len(self.standing), 0)
+        return max(self.required - len(self.valid), 0)
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
@@ -281,8 +281,8 @@ def _render_review_page(
         else None,
         "next_to_sign": _find_next_to_sign(by, selected_round) if "signed" in request.GET else None,
         "has_signed": "signed" in request.GET,
-        "signed": sum(len(seat.standing) for seat in seats),
-        "wanted": selected_round.wanted,
+        "signed": sum(len(seat.valid) for seat in seats),
+        "required": selected_round.wanted,
         "is_review_page": True,
         "threads": threads,
         "threads_at": threads_at,
@@ -386,7 +386,7 @@ def _build_finding(selected_round: Review, stored: dict[str, Any]) -> dict[str, 
     return {
         **stored,
         "fix": stored["mend"],
-        "why": selected_round.justifications.get(stored["key"], ""),
+        "justification": selected_round.justifications.get(stored["key"], ""),
         "url": _build_document_url(selected_round, stored["path"]),
         "others": [RelatedPlace(**other) for other in stored.get("others", [])],
     }

@@ -14,14 +14,14 @@ register = template.Library()
 
 
 @register.simple_tag(takes_context=True)
-def main_navigation(context: dict[str, Any], *, whole: bool = False) -> SafeString:
-    """Render the main navigation with the current entry marked. With `whole`, include the pages of each entry."""
+def main_navigation(context: dict[str, Any], *, with_pages: bool = False) -> SafeString:
+    """Render the main navigation with the current entry marked. With `with_pages`, include the pages of each entry."""
     request = context["request"]
     current_entry, is_restricted = navigation.find_entry(request.path), request.user.is_restricted
     is_first = (
         current_entry is not None and current_entry.list_pages(is_restricted=is_restricted)[0].url == request.path
     )
-    return _render_navigation(current_entry, is_first=is_first, with_pages=whole, is_restricted=is_restricted)
+    return _render_navigation(current_entry, is_first=is_first, with_pages=with_pages, is_restricted=is_restricted)
 
 
 @functools.cache

@@ -109,9 +109,9 @@ def test_every_rule_has_a_complete_guide_in_a_single_group() -> None:
     assert sorted(codes) == sorted(RULES)
     for code in RULES:
         guide = rule_guides.get_guide(code)
-        assert guide.why
+        assert guide.reason
         assert guide.fix
-        assert guide.examples or guide.asked
+        assert guide.examples or guide.requirement
         assert guide.places, code
         for example in guide.examples:
             assert not {"Bad:", "Good:", "Example:", "Better:"} & {*example.bad.split(), *example.good.split()}

@@ -272,7 +272,7 @@ def test_large_api_imports_only_selected_groups(browser: Client, name: str) -> N
     page = upload_file(browser, sample(name))
     assert "604 in the file, at most 200 per contract" in text(page) or "operations: " in text(page)
     filtered_page = resubmit(browser, page, only=["Audit", "Analytics"])
-    [contract] = filtered_page.context["shown"].record.contracts
+    [contract] = filtered_page.context["preview"].record.contracts
     assert len(contract.operations) == 9
     assert len(filtered_page.content) < 200_000
 
