@@ -300,6 +300,10 @@ def _build_change_tasks(visits: Iterable[Any]) -> Iterator[Task]:
         if visit.comments:
             news.append(format_count(visit.comments, "comment"))
         url = reverse("review", args=[visit.revision.integration.slug])
+        if visit.newer:
+            url += "?since=seen"
+        elif visit.comments:
+            url += "#discussion"
         yield Task(
             NEWS,
             visit.at,
@@ -308,6 +312,6 @@ def _build_change_tasks(visits: Iterable[Any]) -> Iterator[Task]:
             visit.revision.integration.name,
             visit.newer or visit.review.version,
             "; ".join(news),
-            f"{url}?since=seen" if visit.newer else f"{url}#discussion" if visit.comments else url,
+            url,
             "View changes",
         )

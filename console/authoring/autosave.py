@@ -5,6 +5,7 @@ from typing import Any
 
 from django.http import Http404, JsonResponse
 from django.middleware.csrf import get_token
+from django.template.defaultfilters import pluralize
 from django.template.loader import render_to_string
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_GET, require_POST
@@ -119,8 +120,8 @@ def _render_parts(sheet: SectionState) -> str:
 
 
 def _describe_merge(sheet: SectionState, count: int) -> str:
-    subject = "the rows here" if not count else "1 field here" if count == 1 else f"{count} fields here"
-    return f"{progress.name_other_writers(sheet.work)} changed {subject}."
+    subject = "the rows" if not count else f"{count} field{pluralize(count)}"
+    return f"{progress.name_other_writers(sheet.work)} changed {subject} here."
 
 
 def _describe_conflict(sheet: SectionState, error: saving.EditConflict) -> str:

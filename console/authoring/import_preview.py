@@ -181,7 +181,7 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
         )
     document = _apply_answers(document, effective, before)
     merged = importers.merge(documents.dump(before) if before else {}, document, take=effective.take)
-    slug = draft.integration.slug if draft else effective.slug or suggest_slug(effective.name) or "integration"
+    slug = draft.integration.slug if draft else _choose_slug(effective)
     completed = (
         skeletons.apply_defaults(merged.document, slug, parsed.questions)
         if effective.with_defaults
@@ -272,7 +272,14 @@ def _find_target_contract(document: dict[str, Any], before: DesignRecord | None)
     candidates = [
         contract.name or "" for contract in before.contracts if contract.protocol == contracts[0].get("protocol")
     ]
-    return contracts[0]["name"] if contracts[0]["name"] in candidates else candidates[0] if len(candidates) == 1 else ""
+    name: str = contracts[0]["name"]
+    if name in candidates:
+        return name
+    return candidates[0] if len(candidates) == 1 else ""
+
+
+def _choose_slug(answers: Answers) -> str:
+    return answers.slug or suggest_slug(answers.name) or "integration"
 
 
 def _apply_answers(document: dict[str, Any], answers: Answers, before: DesignRecord | None) -> dict[str, Any]:

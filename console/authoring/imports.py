@@ -254,10 +254,12 @@ def _render_page(
     field_problems: dict[str, Problem] | None = None,
     notice: str = "",
 ) -> HttpResponse:
+    if preview:
+        answers = preview.answers
     context: dict[str, Any] = {
         "upload": upload,
         "preview": preview,
-        "answers": preview.answers if preview else answers or Answers(format=upload.format),
+        "answers": answers or Answers(format=upload.format),
         "formats": importers.IMPORTERS,
         "choices": import_preview.CHOICES,
         "problems": problems or [],
@@ -269,7 +271,11 @@ def _render_page(
         context |= {"integration": draft.integration, "revision": draft}
     if preview is not None:
         context |= _build_preview_context(preview, draft)
-    status = 422 if problems or field_problems else 409 if notice else 200
+    status = 200
+    if problems or field_problems:
+        status = 422
+    elif notice:
+        status = 409
     return render(request, "console/authoring/import/preview.html", context, status=status)
 
 

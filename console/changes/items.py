@@ -72,9 +72,11 @@ def _is_row(value: Any) -> bool:
 
 
 def _format_row(value: dict[str, Any]) -> str:
-    return " · ".join(
-        (labels.format_field(key).lower() if child else f"not {labels.format_field(key).lower()}")
-        if isinstance(child, bool)
-        else format_value(child)
-        for key, child in value.items()
-    )
+    return " · ".join(_format_cell(key, child) for key, child in value.items())
+
+
+def _format_cell(key: str, value: Any) -> str:
+    if not isinstance(value, bool):
+        return format_value(value)
+    label = labels.format_field(key).lower()
+    return label if value else f"not {label}"

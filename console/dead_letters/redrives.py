@@ -203,7 +203,10 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
     items = RedriveItem.objects.filter(job=job).select_related("letter", "edit__by")
     items = items.defer("letter__facts", "edit__body", "edit__headers")
     edited = items.filter(edit__isnull=False)
-    items = edited if show == EDITED else items.filter(jobs.PROGRESS_FILTERS[show]) if show else items
+    if show == EDITED:
+        items = edited
+    elif show:
+        items = items.filter(jobs.PROGRESS_FILTERS[show])
     is_over, now = job.state in jobs.ENDED, timezone.now()
     until = jobs.get_return_deadline(job) if is_over else None
     awaits_approval = job.state == RedriveJob.State.AWAITING_APPROVAL
@@ -256,12 +259,13 @@ def _build_error_context(error: DomainError, posted: QueryDict, status_context: 
     label = SETTLE_LABEL if letter else status_context["note_label"]
     uncertain = {row.letter_id for row in status_context["page"].rows if row.state == ItemState.UNCERTAIN}
     field = letter or "note"
+    may_settle_letter = status_context["may_settle"] and letter in uncertain
     return {
         "refused": describe_error(error, {"why": label, "note": label}),
         "note": posted.get("note", ""),
         "typed_in": field,
         "wrong": field if isinstance(error, Invalid) else None,
-        "has_field": status_context["may_settle"] and letter in uncertain if letter else status_context["may_act"],
+        "has_field": may_settle_letter if letter else status_context["may_act"],
         "refreshes": False,
     }
 

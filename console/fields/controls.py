@@ -1,6 +1,6 @@
 """The tree of a form: controls in groups and lists, with everything that their templates show."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from registry.record.findings import Finding, Problem, Severity
@@ -177,7 +177,9 @@ class Group:
             return True
         if self.open_text:
             return self.open_text == "1"
-        return bool(self.count or self.notes) if self.index is None else self.index == 0 and self.is_last
+        if self.index is None:
+            return bool(self.count or self.notes)
+        return self.index == 0 and self.is_last
 
     @property
     def gist(self) -> str:
@@ -313,10 +315,16 @@ def build_element_id(name: str) -> str:
     return "f-" + name.replace(".", "-")
 
 
+def _get_children(field: Field) -> Iterable[Field]:
+    if isinstance(field, Group):
+        return field.fields
+    return field.items if isinstance(field, Items) else ()
+
+
 def walk(field: Field) -> Iterator[Field]:
     """Yield `field` and everything in it, in the order of the page."""
     yield field
-    for child in field.fields if isinstance(field, Group) else field.items if isinstance(field, Items) else ():
+    for child in _get_children(field):
         yield from walk(child)
 
 
@@ -358,5 +366,5 @@ def walk_with_labels(field: Field, parent_labels: tuple[str, ...] = ()) -> Itera
     child_labels = (
         (*parent_labels, field.label) if isinstance(field, Group) and field.index is not None else parent_labels
     )
-    for child in field.fields if isinstance(field, Group) else field.items if isinstance(field, Items) else ():
+    for child in _get_children(field):
         yield from walk_with_labels(child, child_labels)

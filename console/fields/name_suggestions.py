@@ -66,4 +66,6 @@ def strip_base_urls(part: type[Part], data: dict[str, Any]) -> dict[str, Any]:
 def to_slug(text: str) -> str:
     """Convert a name such as `Web Shop` to `web-shop`. Names that are valid or cannot be converted stay unchanged."""
     stripped = text.strip()
-    return stripped if not stripped or is_slug(stripped) else names.slugify(stripped) or text
+    if not stripped or is_slug(stripped):
+        return stripped
+    return names.slugify(stripped) or text

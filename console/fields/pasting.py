@@ -212,11 +212,17 @@ def to_control_text(spec: Spec, cell: str) -> str | None:
     if spec.kind == "choice":
         return find_choice((value for value, _ in spec.choices if value), cell) if cell else ""
     if spec.kind == "yesno":
-        word = cell.casefold()
-        return "" if not cell else "yes" if word in _YES else "no" if word in _NO else None
+        return _parse_yes_no(cell) if cell else ""
     if spec.kind == "words":
         return re.sub(r"\s*\n\s*", ", ", cell)
     return cell if spec.kind in ("prose", "lines") else " ".join(cell.split("\n"))
+
+
+def _parse_yes_no(cell: str) -> str | None:
+    word = cell.casefold()
+    if word in _YES:
+        return "yes"
+    return "no" if word in _NO else None
 
 
 def _describe_added(added: int, count: int) -> str:

@@ -71,7 +71,9 @@ class Spec:
             return "is-long" if max(len(label) for _, label in self.choices) > 16 else ""
         if self.kind != "line":
             return ""
-        return "is-narrow" if (self.longest or 300) <= 20 else "is-long" if len(self.example) > 26 else ""
+        if self.longest and self.longest <= 20:
+            return "is-narrow"
+        return "is-long" if len(self.example) > 26 else ""
 
     @property
     def is_short(self) -> bool:
