@@ -33,8 +33,8 @@ from console.catalogue import editing, environments, landscape, systems, teams, 
 from console.dead_letters import brokers, bulk_actions, cause, letter, letters, redrives, sources
 from console.live import board, dialects, live, overrides, releases, rollouts
 from console.monitoring import alerts, monitoring, synthetic_checks
-from console.notifications import notices, webhooks
-from console.review import approval_rules, review, signing, threads, verification
+from console.notifications import delegations, notices, webhooks
+from console.review import approval_rules, review, signing, submit, threads, verification
 from registry.record.base import SLUG_PATTERN
 
 View = Callable[..., HttpResponseBase]
@@ -77,8 +77,8 @@ urlpatterns = [
     protected_path("search/", search.search, "search"),
     protected_path("account/", account.account, "account"),
     protected_path("account/mail/", notices.set_mail, "account-mail"),
-    protected_path("account/away/", notices.away, "away"),
-    protected_path("account/away/<int:key>/end/", notices.end_delegation, "away-end"),
+    protected_path("account/away/", delegations.away, "away"),
+    protected_path("account/away/<int:key>/end/", delegations.end_delegation, "away-end"),
     protected_path("account/security/", security.security, "security"),
     protected_path("account/security/password/", security.password, "password-change"),
     protected_path("account/security/app/", security.add_app, "app-new"),
@@ -139,7 +139,7 @@ urlpatterns = [
     ),
     protected_path("integrations/<plain:slug>/import/", imports.choose_file, "import"),
     protected_path("integrations/<plain:slug>/import/<uuid:upload>/", imports.into_draft, "import-into"),
-    protected_path("integrations/<plain:slug>/submit/", review.submit, "submit"),
+    protected_path("integrations/<plain:slug>/submit/", submit.submit, "submit"),
     protected_path("integrations/<plain:slug>/review/", review.review, "review"),
     protected_path("integrations/<plain:slug>/review/carry/<str:role>/", signing.carry, "carry-over"),
     protected_path("integrations/<plain:slug>/review/viewed/", threads.mark_viewed, "review-viewed"),

@@ -1,4 +1,4 @@
-"""Notices, their delivery by e-mail, and delegation of signatures during absences."""
+"""Notices and their delivery by e-mail."""
 
 from django.contrib import messages
 from django.contrib.auth.views import redirect_to_login
@@ -7,15 +7,11 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_POST, require_safe
 
-from console.accounts.account import render_page as account_page
-from console.accounts.forms import AwayForm
 from console.current_user import get_user
-from console.forms import add_form_errors
 from console.requests import PageRequest
-from registry.errors import Invalid
-from registry.models import Delegation, Notice, paginate
-from registry.services.accounts import delegations, preferences
-from registry.services.notifications import notices as telling
+from registry.models import Notice, paginate
+from registry.services.accounts import preferences
+from registry.services.notifications import notices as notice_service
 
 MAX_COUNT = 99
 STOP_POLLING = 286
@@ -26,7 +22,7 @@ def notices(request: PageRequest) -> HttpResponse:
     """List the user's notices, newest first. A POST request marks some or all of them as read."""
     by = get_user(request)
     if request.method == "POST":
-        telling.mark_read(by, [int(key) for key in request.POST.getlist("notice") if _is_key(key)] or None)
+        notice_service.mark_read(by, [int(key) for key in request.POST.getlist("notice") if _is_key(key)] or None)
         return redirect("notices")
     cursor = request.GET.get("cursor", "").replace("\x00", "")
     page = paginate(Notice.objects.filter(person=by), order="-id", cursor=cursor)
@@ -38,7 +34,7 @@ def open_notice(request: PageRequest, key: int) -> HttpResponse:
     """Mark a notice as read, and redirect to its subject."""
     by = get_user(request)
     notice = get_object_or_404(Notice, pk=key, person=by)
-    telling.mark_read(by, [notice.pk])
+    notice_service.mark_read(by, [notice.pk])
     return redirect(notice.url)
 
 
@@ -63,35 +59,6 @@ def set_mail(request: PageRequest) -> HttpResponse:
     wants_mail = "wants_mail" in request.POST
     preferences.choose_mail(get_user(request), wants_mail=wants_mail)
     messages.success(request, "Notices are also sent by e-mail." if wants_mail else "Notices are shown here only.")
-    return redirect("account")
-
-
-@require_POST
-def away(request: PageRequest) -> HttpResponse:
-    """Delegate the user's signatures to someone else."""
-    by = get_user(request)
-    form = AwayForm(request.POST, by=by)
-    if form.is_valid():
-        try:
-            delegation = delegations.delegate(by=by, **form.to_arguments())
-        except Invalid as error:
-            add_form_errors(form, error)
-        else:
-            until = f"{delegation.last_moment:%d %B %Y}"
-            messages.success(request, f"{delegation.delegate.name} can sign for you until {until}.")
-            return redirect("account")
-    return account_page(request, {"away_form": form}, status=422)
-
-
-@require_POST
-def end_delegation(request: PageRequest, key: int) -> HttpResponse:
-    """End a delegation now."""
-    delegation = get_object_or_404(Delegation.objects.select_related("holder", "delegate"), pk=key)
-    delegations.end_delegation(delegation, by=get_user(request))
-    messages.success(
-        request,
-        f"{delegation.delegate.name} no longer signs for {delegation.holder.name}. Existing signatures stay valid.",
-    )
     return redirect("account")
 
 

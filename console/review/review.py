@@ -1,25 +1,21 @@
-"""Submitting a draft, and the page of its review."""
+"""The page of a review."""
 
-from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from django.contrib import messages
 from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
-from django.urls import reverse
-from django.utils.http import urlencode
 from django.views.decorators.http import require_http_methods
 
 from console import subject
-from console.authoring import progress
-from console.authoring.editor import load_draft, render_no_draft
-from console.comparison import Comparison, build_comparison
+from console.comparison import Comparison
 from console.current_user import get_user
 from console.requests import PageRequest
 from console.review import discussion
+from console.review.submit import build_diff_context
 from registry import permissions, scoping
-from registry.errors import DomainError, Invalid, NotAllowed, Stale
+from registry.errors import DomainError, Invalid, NotAllowed
 from registry.models import (
     Environment,
     Integration,
@@ -33,121 +29,11 @@ from registry.models import (
     to_version,
 )
 from registry.permissions import RoleOffer
-from registry.record import DesignRecord, labels
-from registry.record.findings import Finding, Problem, RelatedPlace, Severity
-from registry.services.authoring import across, revisions, verdicts
-from registry.services.review import approvals, reviews, submitting, viewed
+from registry.record import labels
+from registry.record.findings import Problem, RelatedPlace, Severity
+from registry.services.authoring import across, verdicts
+from registry.services.review import reviews, viewed
 from registry.services.signers import Signers, get_signed_ids, list_signers
-
-# --- submitting -----------------------------------------------------------------------------------------------------
-
-
-@require_http_methods(["GET", "HEAD", "POST"])
-def submit(request: PageRequest, slug: str) -> HttpResponse:
-    """Show the changes, findings and signers of a draft, and submit it for review."""
-    integration, draft = load_draft(request, slug)
-    if draft is None or not draft.may_change:
-        return render_no_draft(request, integration)
-    if request.method != "POST":
-        return _render_submit_page(request, integration, draft)
-    justifications = {name.removeprefix("why:"): request.POST[name] for name in request.POST if name.startswith("why:")}
-    try:
-        review = submitting.submit(
-            draft,
-            by=get_user(request),
-            if_match=request.POST.get("etag", ""),
-            change_note=request.POST.get("change_note", ""),
-            justifications=justifications,
-        )
-    except Invalid as invalid:
-        notice = "Not submitted. Missing information is marked below."
-        return _render_submit_page(request, integration, draft, invalid.problems, notice, status=422)
-    except Stale:
-        notice = "The draft has changed since you opened this page. Read the changes, then submit again."
-        return _render_submit_page(request, *_reload(integration, draft), [], notice, status=409)
-    except DomainError as error:
-        return _render_submit_page(request, integration, draft, [], f"{error.message} {error.fix}", status=409)
-    waiting = [role_signers.names for role_signers in list_signers(review, review.minimums)[1:] if role_signers.people]
-    messages.success(request, f"Submitted. Waiting for signatures: {', '.join(waiting)}. Sign as author next.")
-    return redirect("review", slug)
-
-
-def _reload(integration: Integration, draft: Revision) -> tuple[Integration, Revision]:
-    fresh = Revision.objects.get(pk=draft.pk)
-    fresh.integration = integration
-    return integration, fresh
-
-
-@dataclass(frozen=True, slots=True)
-class Question:
-    """A finding on the submit page, with the link to fix it and its justification."""
-
-    finding: Finding
-    url: str
-    text: str = ""
-    problem: Problem | None = None
-
-
-def _render_submit_page(
-    request: PageRequest,
-    integration: Integration,
-    draft: Revision,
-    problems: list[Problem] | None = None,
-    notice: str = "",
-    *,
-    status: int = 200,
-) -> HttpResponse:
-    by_path = {problem.path: problem for problem in problems or []}
-    questions = [_build_question(request, integration, finding, by_path) for finding in revisions.list_findings(draft)]
-    by_severity = {
-        severity: [question for question in questions if question.finding.severity == severity] for severity in Severity
-    }
-    base = integration.in_force
-    author = get_user(request)
-    requirement = approvals.decide_requirement(base, draft, author)
-    preview = Review(integration=integration, document=draft.document, requirement=requirement, submitted_by=author)
-    context = {
-        "integration": integration,
-        "revision": draft,
-        "errors": by_severity[Severity.ERROR],
-        "warnings": by_severity[Severity.WARNING],
-        "hints": by_severity[Severity.HINT],
-        "change_note": request.POST.get("change_note", draft.change_note),
-        "note_problem": by_path.get("change_note"),
-        # The page scrolls to the first missing answer.
-        "first_missing": next(
-            (question.finding.key for question in questions if question.problem), "change_note" if problems else ""
-        ),
-        "notice": notice,
-        "signers": list_signers(preview, preview.minimums),
-        "requirement": requirement,
-        "verdict": verdicts.judge_draft(base, draft),
-        "impact": across.compute_impact(draft, base.record if base else None, draft.record),
-        **_build_diff_context(integration, base, draft.version, draft.record),
-    }
-    return render(request, "console/review/submit.html", context, status=status)
-
-
-def _build_question(
-    request: PageRequest, integration: Integration, finding: Finding, problems: Mapping[str, Problem]
-) -> Question:
-    url = progress.build_field_url(integration, finding.path)
-    return Question(finding, url, request.POST.get(f"why:{finding.key}", ""), problems.get(finding.key))
-
-
-def _build_diff_context(
-    integration: Integration, base: Revision | Review | None, name: str, after: DesignRecord
-) -> dict[str, Any]:
-    """Return the context for console/authoring/difference.html. `name` is the version of the newer text."""
-    params = {"from": base.version, "to": name} if base else {"to": name}
-    return {
-        "base": base,
-        "comparison": build_comparison(base.record if base else None, after),
-        "diff_url": f"{reverse('diff', args=[integration.slug])}?{urlencode(params)}",
-    }
-
-
-# --- reviewing --------------------------------------------------------------------------------------------------------
 
 
 @dataclass(frozen=True, slots=True)
@@ -249,41 +135,81 @@ def _render_review_page(
     status: int = 200,
 ) -> HttpResponse:
     by, record = get_user(request), selected_round.record
+    selected_round.integration = selected_round.revision.integration = integration
     base = selected_round.revision.based_on
-    verdict = judge_review(selected_round)
-    seats = _build_seats(by, integration, selected_round, rounds)
+    is_newest = selected_round.pk == rounds[0].pk
     visit = Visit.objects.filter(person=by, revision=selected_round.revision_id).select_related("review").first()
-    difference = _build_diff_context(
-        integration, _get_comparison_base(request, base, visit), selected_round.version, record
+    comparison_base = _get_comparison_base(request, base, visit)
+    difference = build_diff_context(integration, comparison_base, selected_round.version, record)
+    discussion_context = _build_discussion_context(
+        request, selected_round, difference["comparison"], visit, thread=thread, comment_problem=comment_problem
     )
-    selected_round.revision.integration = integration
-    threads = discussion.list_threads(selected_round.revision, record, by=by, since=visit)
-    unsent = discussion.list_pending(selected_round.revision, by=by)
-    comment_path, visible_paths = (
-        request.POST.get("path", request.GET.get("on", "")),
-        _list_visible_paths(difference["comparison"]),
-    )
-    threads_at, elsewhere = discussion.group_by_path(threads, visible_paths)
-    pending_at, pending_elsewhere = discussion.group_by_path(unsent, visible_paths)
-    is_commenting = not thread and (bool(comment_path) or bool(comment_problem))
-    open_seats = [seat for seat in seats if selected_round.is_open and seat.missing and seat.offer.allowed]
-    if request.method == "GET" and selected_round.pk == rounds[0].pk:
+    if request.method == "GET" and is_newest:
         reviews.note_visit(selected_round, by=by)
-    findings = [_build_finding(selected_round, stored) for stored in scoping.redact_stored(selected_round.findings)]
     context = subject.build_head_context(integration, by=by, tab="review") | {
         "review": selected_round,
         "rounds": rounds,
+        "is_review_page": True,
+        "may_mark": selected_round.is_open and is_newest,
+        "may_comment": is_newest and selected_round.revision.state in _OPEN_STATES and permissions.may_comment(by),
+        "viewed": viewed.get_sections(selected_round, by=by),
+        "seen": visit,
+        "text_changed": visit is not None and visit.review.content_hash != selected_round.content_hash,
+        "since_seen": _is_since_visit(request, visit),
+        "act": request.POST.get("act", ""),
+        "words": request.POST.get("words", ""),
+        "notice": notice,
+        "problem": problem,
+        **_build_signing_context(request, selected_round, rounds),
+        **_build_findings_context(selected_round),
+        **discussion_context,
+        **difference,
+    }
+    return render(request, "console/review/review.html", context, status=status)
+
+
+def _build_signing_context(request: PageRequest, selected_round: Review, rounds: list[Review]) -> dict[str, Any]:
+    """Return who has signed, what this user can sign, and whether they can end the review."""
+    by, is_open = get_user(request), selected_round.is_open
+    verdict = judge_review(selected_round)
+    seats = _build_seats(by, selected_round, rounds)
+    offers = [seat.offer for seat in seats]
+    open_seats = [seat for seat in seats if is_open and seat.missing and seat.offer.allowed]
+    signs_last = bool(open_seats) and sum(seat.missing for seat in seats) == 1
+    has_signed = "signed" in request.GET
+    return {
         "verdict": verdict,
         "seats": seats,
         "yours": open_seats,
-        "last": describe_last_signature(selected_round, verdict)
-        if open_seats and sum(seat.missing for seat in seats) == 1
-        else None,
-        "next_to_sign": _find_next_to_sign(by, selected_round) if "signed" in request.GET else None,
-        "has_signed": "signed" in request.GET,
+        "last": describe_last_signature(selected_round, verdict) if signs_last else None,
+        "next_to_sign": _find_next_to_sign(by, selected_round) if has_signed else None,
+        "has_signed": has_signed,
         "signed": sum(len(seat.valid) for seat in seats),
         "required": selected_round.wanted,
-        "is_review_page": True,
+        "may_withdraw": is_open and permissions.may_withdraw(by, selected_round),
+        "may_request_changes": is_open and permissions.may_request_changes(by, selected_round, offers),
+    }
+
+
+def _build_discussion_context(
+    request: PageRequest,
+    selected_round: Review,
+    comparison: Comparison,
+    visit: Visit | None,
+    *,
+    thread: int,
+    comment_problem: str,
+) -> dict[str, Any]:
+    """Return the threads and unsent comments by their place on the page, and the state of the comment form."""
+    by = get_user(request)
+    threads = discussion.list_threads(selected_round.revision, selected_round.record, by=by, since=visit)
+    unsent = discussion.list_pending(selected_round.revision, by=by)
+    comment_path = request.POST.get("path", request.GET.get("on", ""))
+    visible_paths = _list_visible_paths(comparison)
+    threads_at, elsewhere = discussion.group_by_path(threads, visible_paths)
+    pending_at, pending_elsewhere = discussion.group_by_path(unsent, visible_paths)
+    is_commenting = not thread and bool(comment_path or comment_problem)
+    return {
         "threads": threads,
         "threads_at": threads_at,
         "elsewhere": elsewhere,
@@ -292,38 +218,30 @@ def _render_review_page(
         "pending_elsewhere": pending_elsewhere,
         "say_at": comment_path if is_commenting and comment_path in visible_paths else None,
         "say_elsewhere": is_commenting and comment_path not in visible_paths,
-        "may_mark": selected_round.is_open and selected_round.pk == rounds[0].pk,
-        "viewed": viewed.get_sections(selected_round, by=by),
         "open_threads": sum(not display.thread.is_resolved for display in threads),
         "new_comments": sum(comment.is_new for display in threads for comment in display.comments),
         "refused_thread": thread,
         "comment_problem": comment_problem,
-        "may_comment": selected_round.pk == rounds[0].pk
-        and selected_round.revision.state in _OPEN_STATES
-        and permissions.may_comment(by),
         "may_take": permissions.may_edit(by, selected_round.integration),
-        "places": discussion.list_subjects(difference["comparison"].changes, comment_path),
+        "places": discussion.list_subjects(comparison.changes, comment_path),
         "on": comment_path,
         "typed": {name: request.POST.get(name, "") for name in ("text", "value", "propose")},
-        "seen": visit,
-        "text_changed": visit is not None and visit.review.content_hash != selected_round.content_hash,
-        "since_seen": _is_since_visit(request, visit),
-        "impact": across.compute_impact(selected_round.revision, base.record if base else None, record)
-        if selected_round.is_open
-        else None,
+    }
+
+
+def _build_findings_context(selected_round: Review) -> dict[str, Any]:
+    """Return the findings that were stored with a round, and the impact of an open one on other integrations."""
+    findings = [_build_finding(selected_round, stored) for stored in scoping.redact_stored(selected_round.findings)]
+    impact = None
+    if selected_round.is_open:
+        base = selected_round.revision.based_on
+        impact = across.compute_impact(selected_round.revision, base.record if base else None, selected_round.record)
+    return {
+        "impact": impact,
         "findings": findings,
         "serious": [finding for finding in findings if finding["severity"] != Severity.HINT],
         "hints": [finding for finding in findings if finding["severity"] == Severity.HINT],
-        "may_withdraw": selected_round.is_open and permissions.may_withdraw(by, selected_round),
-        "may_request_changes": selected_round.is_open
-        and permissions.may_request_changes(by, selected_round, [seat.offer for seat in seats]),
-        "act": request.POST.get("act", ""),
-        "words": request.POST.get("words", ""),
-        "notice": notice,
-        "problem": problem,
-        **difference,
     }
-    return render(request, "console/review/review.html", context, status=status)
 
 
 _OPEN_STATES = (Revision.State.DRAFT, Revision.State.IN_REVIEW)
@@ -396,9 +314,7 @@ def _build_document_url(selected_round: Review, path: str) -> str:
     return f"#{path.split('.')[0].split('[')[0]}"
 
 
-def _build_seats(
-    by: Person, integration: Integration, selected_round: Review, rounds: list[Review]
-) -> list[RoleStatus]:
+def _build_seats(by: Person, selected_round: Review, rounds: list[Review]) -> list[RoleStatus]:
     rounds_so_far = [
         candidate
         for candidate in rounds
@@ -406,7 +322,6 @@ def _build_seats(
     ]
     sign_offs = [sign_off for past_round in rounds_so_far for sign_off in past_round.sign_offs.all()]
     signer_ids = get_signed_ids(selected_round)
-    selected_round.integration = integration
     offers = {offer.role: offer for offer in permissions.list_role_offers(by, selected_round)}
     seats = []
     for role_signers in list_signers(selected_round, selected_round.minimums):

@@ -1,0 +1,134 @@
+"""The page that submits a draft for review."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from django.contrib import messages
+from django.http import HttpResponse
+from django.shortcuts import redirect, render
+from django.urls import reverse
+from django.utils.http import urlencode
+from django.views.decorators.http import require_http_methods
+
+from console.authoring import progress
+from console.authoring.editor import load_draft, render_no_draft
+from console.comparison import build_comparison
+from console.current_user import get_user
+from console.requests import PageRequest
+from registry.errors import DomainError, Invalid, Stale
+from registry.models import (
+    Integration,
+    Review,
+    Revision,
+)
+from registry.record import DesignRecord
+from registry.record.findings import Finding, Problem, Severity
+from registry.services.authoring import across, revisions, verdicts
+from registry.services.review import approvals, submitting
+from registry.services.signers import list_signers
+
+
+@require_http_methods(["GET", "HEAD", "POST"])
+def submit(request: PageRequest, slug: str) -> HttpResponse:
+    """Show the changes, findings and signers of a draft, and submit it for review."""
+    integration, draft = load_draft(request, slug)
+    if draft is None or not draft.may_change:
+        return render_no_draft(request, integration)
+    if request.method != "POST":
+        return _render_submit_page(request, integration, draft)
+    justifications = {name.removeprefix("why:"): request.POST[name] for name in request.POST if name.startswith("why:")}
+    try:
+        review = submitting.submit(
+            draft,
+            by=get_user(request),
+            if_match=request.POST.get("etag", ""),
+            change_note=request.POST.get("change_note", ""),
+            justifications=justifications,
+        )
+    except Invalid as invalid:
+        notice = "Not submitted. Missing information is marked below."
+        return _render_submit_page(request, integration, draft, invalid.problems, notice, status=422)
+    except Stale:
+        notice = "The draft has changed since you opened this page. Read the changes, then submit again."
+        return _render_submit_page(request, *_reload(integration, draft), [], notice, status=409)
+    except DomainError as error:
+        return _render_submit_page(request, integration, draft, [], f"{error.message} {error.fix}", status=409)
+    waiting = [role_signers.names for role_signers in list_signers(review, review.minimums)[1:] if role_signers.people]
+    messages.success(request, f"Submitted. Waiting for signatures: {', '.join(waiting)}. Sign as author next.")
+    return redirect("review", slug)
+
+
+def _reload(integration: Integration, draft: Revision) -> tuple[Integration, Revision]:
+    fresh = Revision.objects.get(pk=draft.pk)
+    fresh.integration = integration
+    return integration, fresh
+
+
+@dataclass(frozen=True, slots=True)
+class Question:
+    """A finding on the submit page, with the link to fix it and its justification."""
+
+    finding: Finding
+    url: str
+    text: str = ""
+    problem: Problem | None = None
+
+
+def _render_submit_page(
+    request: PageRequest,
+    integration: Integration,
+    draft: Revision,
+    problems: list[Problem] | None = None,
+    notice: str = "",
+    *,
+    status: int = 200,
+) -> HttpResponse:
+    by_path = {problem.path: problem for problem in problems or []}
+    questions = [_build_question(request, integration, finding, by_path) for finding in revisions.list_findings(draft)]
+    by_severity = {
+        severity: [question for question in questions if question.finding.severity == severity] for severity in Severity
+    }
+    base = integration.in_force
+    author = get_user(request)
+    requirement = approvals.decide_requirement(base, draft, author)
+    preview = Review(integration=integration, document=draft.document, requirement=requirement, submitted_by=author)
+    context = {
+        "integration": integration,
+        "revision": draft,
+        "errors": by_severity[Severity.ERROR],
+        "warnings": by_severity[Severity.WARNING],
+        "hints": by_severity[Severity.HINT],
+        "change_note": request.POST.get("change_note", draft.change_note),
+        "note_problem": by_path.get("change_note"),
+        # The page scrolls to the first missing answer.
+        "first_missing": next(
+            (question.finding.key for question in questions if question.problem), "change_note" if problems else ""
+        ),
+        "notice": notice,
+        "signers": list_signers(preview, preview.minimums),
+        "requirement": requirement,
+        "verdict": verdicts.judge_draft(base, draft),
+        "impact": across.compute_impact(draft, base.record if base else None, draft.record),
+        **build_diff_context(integration, base, draft.version, draft.record),
+    }
+    return render(request, "console/review/submit.html", context, status=status)
+
+
+def _build_question(
+    request: PageRequest, integration: Integration, finding: Finding, problems: Mapping[str, Problem]
+) -> Question:
+    url = progress.build_field_url(integration, finding.path)
+    return Question(finding, url, request.POST.get(f"why:{finding.key}", ""), problems.get(finding.key))
+
+
+def build_diff_context(
+    integration: Integration, base: Revision | Review | None, name: str, after: DesignRecord
+) -> dict[str, Any]:
+    """Return the context for console/authoring/difference.html. `name` is the version of the newer text."""
+    params = {"from": base.version, "to": name} if base else {"to": name}
+    return {
+        "base": base,
+        "comparison": build_comparison(base.record if base else None, after),
+        "diff_url": f"{reverse('diff', args=[integration.slug])}?{urlencode(params)}",
+    }
