@@ -29,7 +29,7 @@ from registry.models import (
     to_version,
 )
 from registry.permissions import RoleOffer
-from registry.record import labels
+from registry.record import DesignRecord, labels
 from registry.record.findings import Problem, RelatedPlace, Severity
 from registry.services.authoring import across, verdicts
 from registry.services.review import reviews, viewed
@@ -142,7 +142,7 @@ def _render_review_page(
     comparison_base = _get_comparison_base(request, base, visit)
     difference = build_diff_context(integration, comparison_base, selected_round.version, record)
     discussion_context = _build_discussion_context(
-        request, selected_round, difference["comparison"], visit, thread=thread, comment_problem=comment_problem
+        request, selected_round, record, difference["comparison"], visit, thread=thread, comment_problem=comment_problem
     )
     if request.method == "GET" and is_newest:
         reviews.note_visit(selected_round, by=by)
@@ -161,7 +161,7 @@ def _render_review_page(
         "notice": notice,
         "problem": problem,
         **_build_signing_context(request, selected_round, rounds),
-        **_build_findings_context(selected_round),
+        **_build_findings_context(selected_round, record),
         **discussion_context,
         **difference,
     }
@@ -194,6 +194,7 @@ def _build_signing_context(request: PageRequest, selected_round: Review, rounds:
 def _build_discussion_context(
     request: PageRequest,
     selected_round: Review,
+    record: DesignRecord,
     comparison: Comparison,
     visit: Visit | None,
     *,
@@ -202,7 +203,7 @@ def _build_discussion_context(
 ) -> dict[str, Any]:
     """Return the threads and unsent comments by their place on the page, and the state of the comment form."""
     by = get_user(request)
-    threads = discussion.list_threads(selected_round.revision, selected_round.record, by=by, since=visit)
+    threads = discussion.list_threads(selected_round.revision, record, by=by, since=visit)
     unsent = discussion.list_pending(selected_round.revision, by=by)
     comment_path = request.POST.get("path", request.GET.get("on", ""))
     visible_paths = _list_visible_paths(comparison)
@@ -229,13 +230,13 @@ def _build_discussion_context(
     }
 
 
-def _build_findings_context(selected_round: Review) -> dict[str, Any]:
+def _build_findings_context(selected_round: Review, record: DesignRecord) -> dict[str, Any]:
     """Return the findings that were stored with a round, and the impact of an open one on other integrations."""
     findings = [_build_finding(selected_round, stored) for stored in scoping.redact_stored(selected_round.findings)]
     impact = None
     if selected_round.is_open:
         base = selected_round.revision.based_on
-        impact = across.compute_impact(selected_round.revision, base.record if base else None, selected_round.record)
+        impact = across.compute_impact(selected_round.revision, base.record if base else None, record)
     return {
         "impact": impact,
         "findings": findings,

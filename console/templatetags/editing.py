@@ -1,12 +1,16 @@
 """Template tags for the fields of the editor and for values in comparisons."""
 
 from typing import Any
+from urllib.parse import quote
 
 import yaml
 from django import template
+from django.urls import reverse
 from django.utils.safestring import SafeString
 
 from console.fields import Control, html
+from registry.importers.base import Note
+from registry.models import Integration, Upload
 
 register = template.Library()
 
@@ -21,6 +25,14 @@ def control(field: Control) -> SafeString:
 def cell(field: Control, help_id: str) -> SafeString:
     """Render a field in a table cell, with its problems and findings. The help is in the column's header."""
     return html.render_input(field, in_cell=True, help_id=help_id) + html.render_notes(field)
+
+
+@register.simple_tag
+def source_line_url(upload: Upload, note: Note, integration: Integration | None) -> str:
+    """Return the address of the line of an uploaded file that a note of its import is about."""
+    file = f"&file={quote(note.file)}" if note.file else ""
+    draft = f"&draft={integration.slug}" if integration else ""
+    return f"{reverse('import-source', args=[upload.key])}?line={note.line}{file}{draft}#L{note.line}"
 
 
 @register.filter
