@@ -68,7 +68,7 @@ def test_filter_applies_to_list_chips_and_export(
     assert f"{chip} × , remove" in text(page)
     sheet = by_ann.get(reverse("letters-export", args=[source.pk, "json"]), params)
     assert [row["id"] for row in json.loads(b"".join(sheet))] == [matching_letter.pk]
-    again = by_ann.get(f"{reverse('letters', args=[source.pk])}?{page.context['asked'].query}")
+    again = by_ann.get(f"{reverse('letters', args=[source.pk])}?{page.context['filters'].query}")
     assert again.context["filters"] == page.context["filters"]
     assert [row.pk for row in again.context["page"].rows] == [matching_letter.pk]
 
