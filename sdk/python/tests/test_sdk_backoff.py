@@ -9,7 +9,7 @@ from random import Random
 
 import httpx
 import pytest
-from conftest import Clock, Connect, settled
+from conftest import Clock, Connect, connect_without_threads
 from integration_registry import Registry as Sdk
 from integration_registry.acceptance import Answer
 from integration_registry.cadence import Cadence
@@ -29,7 +29,7 @@ FAULTS: dict[str, Callable[[Release], Release | None]] = {
 def test_failing_registry_is_polled_with_backoff(registry: Registry, connect: Connect, kind: str) -> None:
     registry.publish(1)
     clock = Clock()
-    sdk, integration = settled(registry, connect, clock=clock, random=Random(3))
+    sdk, integration = connect_without_threads(registry, connect, clock=clock, random=Random(3))
     faulty = FAULTS[kind](registry.release(2))
     registry.releases = {} if faulty is None else {integration.name: faulty}
     clock.now += 36
@@ -49,7 +49,7 @@ def test_failing_registry_is_polled_with_backoff(registry: Registry, connect: Co
 def test_retry_after_of_the_registry_is_honored(registry: Registry, connect: Connect, status: int) -> None:
     registry.publish(1)
     clock = Clock()
-    sdk, integration = settled(registry, connect, clock=clock)
+    sdk, integration = connect_without_threads(registry, connect, clock=clock)
     registry.serve(replace(registry.release(2), status=status, more={"Retry-After": "200"}))
     clock.now += 36
     assert 200 <= sdk.turn() <= 220
@@ -146,7 +146,7 @@ class Crowd:
             if self.clock.now < self.ill_at <= due[0][0]:
                 self.clock.now = self.ill_at
                 for index in self.listening:
-                    self.broke(index, was_well=True)
+                    self.broke(index, was_healthy=True)
                 due = [(min(at, self.sdks[index]._reconnection.due_at), index) for at, index in due]
                 heapq.heapify(due)
                 self.listening.clear()
@@ -166,7 +166,7 @@ class Crowd:
         if index not in self.listening and sdk._reconnection.due_at <= self.clock.now:
             self.asked_at.append(self.clock.now)
             if self.is_ill:
-                self.broke(index, was_well=False)
+                self.broke(index, was_healthy=False)
             else:
                 self.listening.add(index)
                 sdk._handle_connected(index in self.known)

@@ -10,7 +10,7 @@ from random import Random
 from typing import Any
 
 import pytest
-from conftest import Clock, Connect, Hurried, asked, settled, wait_until
+from conftest import Clock, Connect, ShortestWait, connect_without_threads, poll_now, wait_until
 from integration_registry import Integration, NoSettings
 from integration_registry import Registry as Sdk
 from integration_registry.remote import Away, Remote
@@ -77,13 +77,13 @@ def test_invalid_response_is_ignored_and_the_next_release_is_applied(
     registry: Registry, connect: Connect, trouble: dict[str, Callable[[Release], Release]], kind: str
 ) -> None:
     registry.publish(1)
-    sdk, integration = settled(registry, connect)
+    sdk, integration = connect_without_threads(registry, connect)
     registry.serve(trouble[kind](registry.release(2)))
-    asked(sdk, registry)
+    poll_now(sdk, registry)
     assert integration.settings.release == 1
     assert get_stored_release(sdk, INTEGRATION) == 1
     registry.publish(3)
-    asked(sdk, registry)
+    poll_now(sdk, registry)
     assert (integration.settings.release, integration.refused, get_stored_release(sdk, INTEGRATION)) == (3, None, 3)
 
 
@@ -111,21 +111,21 @@ def test_a_refused_release_is_reported_with_its_reason(
 
 def test_restored_registry_with_a_higher_epoch_is_followed(registry: Registry, connect: Connect) -> None:
     registry.publish(9)
-    sdk, integration = settled(registry, connect)
+    sdk, integration = connect_without_threads(registry, connect)
     registry.publish(3, epoch=2)
-    asked(sdk, registry)
+    poll_now(sdk, registry)
     assert (integration.settings.release, get_stored_release(sdk, INTEGRATION)) == (3, 3)
 
 
 def test_new_key_is_fetched_unless_keys_are_pinned(registry: Registry, connect: Connect) -> None:
     registry.publish(1)
-    pinned, before = settled(registry, connect, public_keys=dict(registry.keys))
-    trusting, after = settled(registry, connect)
+    pinned, before = connect_without_threads(registry, connect, public_keys=dict(registry.keys))
+    trusting, after = connect_without_threads(registry, connect)
     new = Key()
     registry.keys[new.id] = new.public
     registry.publish(2, key=new)
-    asked(pinned, registry)
-    asked(trusting, registry)
+    poll_now(pinned, registry)
+    poll_now(trusting, registry)
     assert (before.settings.release, after.settings.release) == (1, 2)
     assert "is not known here" in (before.refused or "")
 
@@ -165,7 +165,7 @@ def test_precedence_is_server_then_cache_then_bootstrap_then_defaults(registry: 
 
 def test_tampered_cache_file_is_refused(registry: Registry, connect: Connect, tmp_path: Path) -> None:
     registry.publish(1)
-    settled(registry, connect)
+    connect_without_threads(registry, connect)
     path = tmp_path / "kept" / f"{INTEGRATION}.json"
     document = json.loads(path.read_text())
     path.write_text(json.dumps(document | {"body": document["body"].replace("5000", "9000")}))
@@ -176,7 +176,7 @@ def test_tampered_cache_file_is_refused(registry: Registry, connect: Connect, tm
 
 def test_registry_that_starts_later_is_found(registry: Registry, connect: Connect) -> None:
     registry.stop()
-    sdk = connect(random=Hurried())
+    sdk = connect(random=ShortestWait())
     integration = sdk.integration(INTEGRATION, wait_s=0.2)
     assert integration.held is None
     registry.publish(4)
@@ -190,7 +190,7 @@ def test_settings_stay_in_use_and_polling_continues_through_a_long_outage(
 ) -> None:
     registry.publish(1)
     clock, attempts = Clock(), []
-    sdk, integration = settled(registry, connect, clock=clock, random=Random(5))
+    sdk, integration = connect_without_threads(registry, connect, clock=clock, random=Random(5))
 
     def raise_unreachable(*args: object) -> None:
         attempts.append(clock.now)
@@ -214,7 +214,7 @@ def test_settings_stay_in_use_and_polling_continues_through_a_long_outage(
 def test_refused_token_slows_polling_without_stopping(registry: Registry, connect: Connect, status: int) -> None:
     registry.publish(1)
     clock = Clock()
-    sdk, integration = settled(registry, connect, clock=clock)
+    sdk, integration = connect_without_threads(registry, connect, clock=clock)
     registry.status = status
     clock.now += 40
     waits = []
@@ -261,7 +261,7 @@ def test_resumed_stream_announces_changes_without_extra_requests(registry: Regis
 
 def test_reconnecting_sends_a_conditional_request(registry: Registry, connect: Connect) -> None:
     release = registry.publish(1)
-    integration = connect(random=Hurried()).integration(INTEGRATION)
+    integration = connect(random=ShortestWait()).integration(INTEGRATION)
     wait_until(lambda: is_listening(integration))
     before = len(registry.asked)
     registry.cut_streams()

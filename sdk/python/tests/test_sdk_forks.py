@@ -7,7 +7,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from conftest import Connect, settled, wait_until
+from conftest import Connect, connect_without_threads, wait_until
 from sdk_contract.provider import Provider
 from sdk_contract.registry import INTEGRATION, TOKEN, Registry
 
@@ -71,7 +71,7 @@ def test_each_forked_process_follows_the_settings(registry: Registry, provider: 
 
 def test_process_forked_during_a_request_polls_by_itself(registry: Registry, connect: Connect) -> None:
     registry.publish(1)
-    sdk, integration = settled(registry, connect)
+    sdk, integration = connect_without_threads(registry, connect)
     integration._follower._cadence.record_request(sdk._clock())
     assert sdk.turn() == float("inf"), "an answer is on its way"
     integration._follower.begin_anew("child")

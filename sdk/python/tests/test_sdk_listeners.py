@@ -6,7 +6,7 @@ from typing import Any
 
 import httpx
 import pytest
-from conftest import Connect, asked, said, settled, wait_until
+from conftest import Connect, connect_without_threads, list_sdk_logs, poll_now, wait_until
 from integration_registry import NoSettings, OfflineRegistry, Settings
 from sdk_contract.registry import Registry
 
@@ -15,18 +15,18 @@ NAME = "orders-to-payments"
 
 def test_listener_receives_old_and_new_settings_until_removed(registry: Registry, connect: Connect) -> None:
     registry.publish(1)
-    sdk, integration = settled(registry, connect)
+    sdk, integration = connect_without_threads(registry, connect)
     changes: list[Any] = []
     remove = integration.on_change(lambda old, new: changes.append((old and old.release, new.release)))
-    asked(sdk, registry)
+    poll_now(sdk, registry)
     for number in (2, 3):
         registry.publish(number)
-        asked(sdk, registry)
+        poll_now(sdk, registry)
     wait_until(lambda: len(changes) == 2)
     remove()
     remove()
     registry.publish(4)
-    asked(sdk, registry)
+    poll_now(sdk, registry)
     assert integration.settings.release == 4 and changes == [(1, 2), (2, 3)]
 
 
@@ -34,7 +34,7 @@ def test_failing_or_hanging_listener_blocks_nothing(
     registry: Registry, connect: Connect, caplog: pytest.LogCaptureFixture
 ) -> None:
     registry.publish(1)
-    sdk, integration = settled(registry, connect)
+    sdk, integration = connect_without_threads(registry, connect)
     go_on, releases = threading.Event(), []
 
     def hang(old: Settings | None, new: Settings) -> None:
@@ -46,11 +46,11 @@ def test_failing_or_hanging_listener_blocks_nothing(
     integration.on_change(lambda old, new: releases.append(new.release))
     for number in (2, 3):
         registry.publish(number)
-        asked(sdk, registry)
+        poll_now(sdk, registry)
         assert integration.settings.release == number
     go_on.set()
     wait_until(lambda: releases == [2, 3])
-    failures = [record.message for record in said(caplog) if record.levelname == "ERROR"]
+    failures = [record.message for record in list_sdk_logs(caplog) if record.levelname == "ERROR"]
     assert failures == [f"{NAME}: a listener failed on release {n}" for n in (2, 3)]
 
 

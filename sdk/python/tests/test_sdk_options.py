@@ -8,7 +8,7 @@ from uuid import UUID
 
 import httpx
 import pytest
-from conftest import Call, certified
+from conftest import Call, create_certificate
 from integration_registry import VERDICT, Integration, OfflineRegistry
 from integration_registry.routes import Pattern, Routes
 from sdk_contract.provider import Provider, Reply
@@ -86,7 +86,7 @@ def test_a_shorter_timeout_of_the_client_counts(call: Call, obeying: Obeying, pr
 def test_private_ca_and_client_certificate_work_for_providers(
     call: Call, obeying: Obeying, tmp_path: Path, how: str
 ) -> None:
-    file, context = certified(tmp_path)
+    file, context = create_certificate(tmp_path)
     ours = ssl.create_default_context(cafile=file)
     ours.load_cert_chain(file)
     with Provider() as provider:

@@ -8,7 +8,16 @@ from typing import Any
 
 import httpx
 import pytest
-from conftest import Clock, Connect, Hurried, asked, certified, said, settled, wait_until
+from conftest import (
+    Clock,
+    Connect,
+    ShortestWait,
+    connect_without_threads,
+    create_certificate,
+    list_sdk_logs,
+    poll_now,
+    wait_until,
+)
 from integration_registry import NoSettings
 from integration_registry import Registry as Sdk
 from sdk_contract.provider import Provider, Reply
@@ -30,11 +39,11 @@ def test_settings_arrive_through_a_compressing_proxy(
 ) -> None:
     registry.edge = compressing(etag, always=always)
     registry.publish(1)
-    sdk, integration = settled(registry, connect)
-    asked(sdk, registry)
+    sdk, integration = connect_without_threads(registry, connect)
+    poll_now(sdk, registry)
     assert registry.asked[-1][1:] == (registry.releases[INTEGRATION].etag, 304)
     registry.publish(2)
-    asked(sdk, registry)
+    poll_now(sdk, registry)
     assert integration.settings.release == 2
 
 
@@ -56,14 +65,14 @@ def test_unchanged_settings_sent_again_are_not_a_change(
     registry: Registry, connect: Connect, caplog: pytest.LogCaptureFixture
 ) -> None:
     registry.publish(1)
-    sdk, integration = settled(registry, connect)
+    sdk, integration = connect_without_threads(registry, connect)
     applied_at = integration._follower.applied_at
     registry.releases[INTEGRATION].etag = ""  # so that no If-None-Match matches
     caplog.clear()
     with caplog.at_level(logging.INFO, "integration_registry"):
-        asked(sdk, registry)
+        poll_now(sdk, registry)
     assert registry.asked[-1][2] == 200
-    assert integration._follower.applied_at == applied_at and not said(caplog)
+    assert integration._follower.applied_at == applied_at and not list_sdk_logs(caplog)
 
 
 # --- tokens ------------------------------------------------------------------------------------------------------
@@ -81,7 +90,7 @@ def test_a_token_in_a_file_is_read_again_when_it_changes(registry: Registry, con
     file.write_text(f"{TOKEN}\n")
     registry.publish(1)
     clock = Clock()
-    sdk, integration = settled(registry, connect, token=file, clock=clock)
+    sdk, integration = connect_without_threads(registry, connect, token=file, clock=clock)
     registry.token = "reg_second"
     clock.now += 36
     assert sdk.turn() > 200 and "401" in str(integration.problem)
@@ -91,19 +100,19 @@ def test_a_token_in_a_file_is_read_again_when_it_changes(registry: Registry, con
     assert str(integration.problem) == "None", "nobody waits five minutes for it"
 
     file.write_text("")
-    asked(sdk, registry)
+    poll_now(sdk, registry)
     assert str(integration.problem) == "None", "half a file takes the last token from nobody"
 
 
 def test_a_function_is_asked_for_another_token_when_it_is_refused(registry: Registry, connect: Connect) -> None:
     issued = [TOKEN, "reg_second"]
     registry.publish(1)
-    sdk, integration = settled(registry, connect, token=lambda: issued.pop(0))
-    asked(sdk, registry)
+    sdk, integration = connect_without_threads(registry, connect, token=lambda: issued.pop(0))
+    poll_now(sdk, registry)
     assert len(issued) == 1, "one token serves many questions"
     registry.token = "reg_second"
     registry.publish(2)
-    asked(sdk, registry)
+    poll_now(sdk, registry)
     assert (integration.settings.release, issued) == (2, [])
 
 
@@ -156,7 +165,7 @@ def test_last_problem_is_exposed_and_logged_once(
     with pytest.raises(NoSettings) as caught:
         _ = integration.settings
     assert reason in str(caught.value)
-    assert [(record.levelname, reason in record.message) for record in said(caplog)] == [("WARNING", True)]
+    assert [(record.levelname, reason in record.message) for record in list_sdk_logs(caplog)] == [("WARNING", True)]
 
 
 # --- waiting -----------------------------------------------------------------------------------------------------
@@ -165,7 +174,7 @@ def test_last_problem_is_exposed_and_logged_once(
 def test_errors_within_the_wait_time_are_retried(registry: Registry, connect: Connect) -> None:
     registry.publish(1)
     registry.statuses.extend([503])
-    assert connect(random=Hurried()).integration(INTEGRATION, wait_s=10).settings.release == 1
+    assert connect(random=ShortestWait()).integration(INTEGRATION, wait_s=10).settings.release == 1
 
 
 def test_startup_does_not_wait_with_defaults_or_a_refused_token(registry: Registry, connect: Connect) -> None:
@@ -199,7 +208,7 @@ def test_the_registry_is_reached_through_a_companys_proxy(
 
 
 def test_private_ca_and_client_certificate_work_for_the_registry(tmp_path: Path) -> None:
-    authority, context = certified(tmp_path)
+    authority, context = create_certificate(tmp_path)
     with Registry() as registry:
         registry.secure(context)
         registry.publish(1)

@@ -1,6 +1,6 @@
 """The SDK reports each redriven message that was processed, and retries until the registry accepts the report."""
 
-from conftest import Connect, Hurried, wait_until
+from conftest import Connect, ShortestWait, wait_until
 from sdk_contract.registry import INTEGRATION, Registry
 
 
@@ -16,7 +16,7 @@ def test_resolved_attempts_are_reported(registry: Registry, connect: Connect) ->
 def test_failed_resolved_report_is_sent_again(registry: Registry, connect: Connect) -> None:
     registry.publish(1)
     registry.resolved_status = 500
-    integration = connect(random=Hurried()).integration(INTEGRATION)
+    integration = connect(random=ShortestWait()).integration(INTEGRATION)
     integration.resolved(17)
     wait_until(lambda: registry.resolved)
     registry.resolved_status = 200
