@@ -23,7 +23,7 @@ class Endpoint(APIView):
     """Whether read-only tokens may POST to it."""
 
 
-def json_response(shape: shapes.Shape, *, status: int = 200, headers: dict[str, str] | None = None) -> Response:
+def build_json_response(shape: shapes.Shape, *, status: int = 200, headers: dict[str, str] | None = None) -> Response:
     return Response(shape.model_dump(mode="json", by_alias=True), status=status, headers=headers)
 
 

@@ -8,7 +8,7 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 
 from api import shapes
-from api.endpoints import Endpoint, json_response
+from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import describe
 from api.problems import ApiError, read_only
 from registry import signing
@@ -25,7 +25,7 @@ class Verify(Endpoint):
         verified = verification.verify(verification.extract_hash(digest))
         if not verified.is_known:
             raise ApiError("not-found", "No review or release has this hash.")
-        return json_response(
+        return build_json_response(
             shapes.Verification(
                 content_hash=verified.content_hash,
                 genuine=verified.is_genuine,

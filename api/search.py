@@ -5,7 +5,7 @@ from rest_framework.response import Response
 
 from api import query_params, shapes
 from api.auth import get_person
-from api.endpoints import Endpoint, build_integration_url, json_response
+from api.endpoints import Endpoint, build_integration_url, build_json_response
 from api.openapi_decorators import describe, query_parameter
 from registry.models import Revision
 from registry.search import finder, question
@@ -33,7 +33,7 @@ class Search(Endpoint):
         params = query_params.parse(request, {"q": (), "size": ()})
         size = query_params.parse_size(params["size"], default=finder.PER_KIND, limit=finder.MAX_OF_ONE_KIND)
         results = finder.find(question.parse(params["q"]), by=get_person(request), per_kind=size)
-        return json_response(
+        return build_json_response(
             shapes.SearchAnswer(
                 groups=[shapes.Hits.model_validate(_serialize_group(group)) for group in results.groups],
                 instead={word: list(near) for word, near in results.instead.items()},

@@ -21,7 +21,7 @@ Bar = tuple[str, int, float, int, float, str]
 def draw_last_hour(traffic: Traffic) -> SafeString:
     """Draw the calls of the last hour by minute. Screen readers get the totals."""
     busiest = max((minute["calls"] for minute in traffic.minutes), default=0)
-    calls, failures = traffic.total("calls"), traffic.total("failures")
+    calls, failures = traffic.sum_counter("calls"), traffic.sum_counter("failures")
     description = f"{calls:,} calls in the last hour, {failures:,} failed; {busiest:,} in the busiest minute"
     chart = _draw(description, len(traffic.minutes), _build_traffic_bars(traffic, max(busiest, 1)))
     return _add_axes(chart, top=f"{busiest:,} a minute", start="1 hour ago")

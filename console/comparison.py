@@ -177,7 +177,9 @@ def _build_group(
     rows = []
     for change in changes:
         name = change.label.split(" › ")[-1]
-        rows.append(Row(change, name, id(change) in breaking, marker.cells(change), not list_not_compared(change)))
+        rows.append(
+            Row(change, name, id(change) in breaking, marker.render_cells(change), not list_not_compared(change))
+        )
     return Group(
         " › ".join(parent_labels), tuple(rows), tuple(_list_unchanged(path, {change.path for change in changes}, after))
     )
@@ -192,9 +194,13 @@ def _list_unchanged(path: str, changed: set[str], record: DesignRecord) -> Itera
     if isinstance(part, Part):
         for field in list_fields(type(part)):
             value = getattr(part, field.name)
-            if pointers.join(path, field.name) not in changed and value not in (None, ()) and not _holds_parts(value):
+            if (
+                pointers.join(path, field.name) not in changed
+                and value not in (None, ())
+                and not _contains_parts(value)
+            ):
                 yield field.title, format_value(dump(value), field.unit, field.widget)
 
 
-def _holds_parts(value: Any) -> bool:
+def _contains_parts(value: Any) -> bool:
     return isinstance(value, Part) or (isinstance(value, tuple) and isinstance(value[0], Part))

@@ -45,10 +45,10 @@ class _Merger:
             field_title = info.title or labels.format_field(name)
             title = f"{label} › {field_title}" if label else field_title
             sides = getattr(base, name), getattr(mine, name), getattr(theirs, name)
-            merged[name] = self.value(*sides, pointers.join(path, name), title)
+            merged[name] = self.merge_value(*sides, pointers.join(path, name), title)
         return mine.model_copy(update=merged)
 
-    def value(self, base: Any, mine: Any, theirs: Any, path: str, label: str) -> Any:
+    def merge_value(self, base: Any, mine: Any, theirs: Any, path: str, label: str) -> Any:
         if mine == theirs or theirs == base:
             return mine
         if mine == base:
@@ -56,19 +56,19 @@ class _Merger:
         if isinstance(mine, Part) and isinstance(theirs, Part):
             return self.merge_part(base if isinstance(base, Part) else type(mine)(), mine, theirs, path, label)
         if any(isinstance(side, tuple) and side and isinstance(side[0], Part) for side in (base, mine, theirs)):
-            return tuple(self.items(base, mine, theirs, path, label))
+            return tuple(self.merge_items(base, mine, theirs, path, label))
         path = self._make_path_unique(path)
         self.conflicts.append(Conflict(path, label, dump(base), dump(mine), dump(theirs)))
         return mine if self.take.get(path) == "mine" else theirs
 
-    def items(self, base: Any, mine: Any, theirs: Any, path: str, label: str) -> Iterator[Part]:
+    def merge_items(self, base: Any, mine: Any, theirs: Any, path: str, label: str) -> Iterator[Part]:
         steps = [pointers.list_item_steps(side) for side in (base, mine, theirs)]
         for row in _align_items(base, mine, theirs):
             step = next(steps[side][place] for side in (2, 1, 0) if (place := row[side]) is not None)
             base_item, my_item, their_item = (
                 _get_item(items, place) for items, place in zip((base, mine, theirs), row, strict=True)
             )
-            merged = self.value(base_item, my_item, their_item, path + step, f"{label} › {step.strip('[]')}")
+            merged = self.merge_value(base_item, my_item, their_item, path + step, f"{label} › {step.strip('[]')}")
             if merged is not None:
                 yield merged
 

@@ -57,7 +57,7 @@ class Postgres:
         locale = ("--encoding=UTF8", "--locale-provider=builtin", "--builtin-locale=C.UTF-8", "--locale=C")
         self._run("initdb", "-D", self.data, "-U", "registry", "--auth=trust", "--no-instructions", *locale)
 
-    def command(self) -> list[str]:
+    def build_command(self) -> list[str]:
         settings = ["listen_addresses=", f"unix_socket_directories={self.sockets}", "unix_socket_permissions=0700"]
         settings += ["log_min_messages=warning", "timezone=UTC", *self.options]
         return [str(find_postgres_bin() / "postgres"), "-D", str(self.data), *(f"-c{setting}" for setting in settings)]
@@ -72,7 +72,7 @@ class Postgres:
         return self.process
 
     def _launch(self) -> subprocess.Popen[bytes]:
-        command, user = wrap_unprivileged(self.command())
+        command, user = wrap_unprivileged(self.build_command())
         return spawn(
             command, log=self.log, exit_signal=signal.SIGINT, env=build_server_environment(), user=user, cwd="/"
         )
@@ -130,7 +130,7 @@ class Valkey:
     def url(self) -> str:
         return f"unix://{quote(str(self.socket))}"
 
-    def command(self) -> list[str]:
+    def build_command(self) -> list[str]:
         location_args = [
             "--port",
             "0",
@@ -150,7 +150,7 @@ class Valkey:
         return self.process
 
     def _launch(self) -> subprocess.Popen[bytes]:
-        return spawn(self.command(), log=self.log, exit_signal=signal.SIGTERM, env=build_server_environment())
+        return spawn(self.build_command(), log=self.log, exit_signal=signal.SIGTERM, env=build_server_environment())
 
     def is_ready(self) -> bool:
         # Imported here, because the settings of every process import this package, but few processes need the client.

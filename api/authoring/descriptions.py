@@ -14,7 +14,7 @@ from api import query_params
 from api.auth import get_person
 from api.authoring import imports
 from api.authoring.exports import FormatFromPath
-from api.endpoints import Endpoint, build_integration_url, get_integration, get_version, json_response
+from api.endpoints import Endpoint, build_integration_url, build_json_response, get_integration, get_version
 from api.openapi_decorators import describe, query_parameter
 from api.shapes import Shape
 from registry import permissions
@@ -78,7 +78,7 @@ class DescriptionList(Endpoint):
     @describe(ApiDescriptions, "not-found", "invalid", parameters=(VERSION,), operation_id="list_descriptions")
     def get(self, request: Request, slug: str) -> Response:
         """List the API descriptions of a version."""
-        return json_response(
+        return build_json_response(
             _serialize_descriptions(_get_revision(slug, query_params.parse(request, {"version": ()})["version"]))
         )
 
@@ -113,7 +113,7 @@ class DescriptionList(Endpoint):
             params["contract"], uploads.split_selection(params["only"]), params["main"]
         )
         draft = description_updates.apply(owner, description_updates.read(owner, folder, selection), by=by)
-        return json_response(
+        return build_json_response(
             DescriptionUpdate(
                 **dict(_serialize_descriptions(draft or _get_revision(slug, ""))), changed=draft is not None
             )

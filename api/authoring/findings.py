@@ -7,7 +7,7 @@ from rest_framework.response import Response
 
 from api import query_params
 from api.authoring import shapes
-from api.endpoints import Endpoint, json_response
+from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import PAGING_HELP, describe, query_parameter
 from registry.models import Survey, SurveyFinding, paginate
 from registry.rules import CROSS_RULES
@@ -40,7 +40,7 @@ class LandscapeFindings(Endpoint):
         cursor, size = query_params.pop_paging(params)
         page = paginate(SurveyFinding.objects.listing(**params), order="id", cursor=cursor, size=size)
         survey = Survey.objects.first()
-        return json_response(
+        return build_json_response(
             shapes.LandscapeFindings(
                 taken_at=survey and survey.taken_at,
                 items=[_serialize_finding(row) for row in page.rows],

@@ -10,7 +10,7 @@ from rest_framework.response import Response
 
 from api import bodies
 from api.auth import get_person
-from api.endpoints import Endpoint, get_integration, json_response
+from api.endpoints import Endpoint, build_json_response, get_integration
 from api.openapi_decorators import describe
 from api.shapes import Shape, Text
 from registry import models, permissions
@@ -66,7 +66,7 @@ class FollowedSourceList(Endpoint):
     @describe(FollowedSources, "not-found", operation_id="list_followed_sources")
     def get(self, request: Request, slug: str) -> Response:
         """List the sources that an integration follows."""
-        return json_response(
+        return build_json_response(
             FollowedSources(
                 items=[_serialize_source(source) for source in get_integration(slug).followed_sources.all()]
             )
@@ -92,7 +92,7 @@ class FollowedSourceList(Endpoint):
         source = followed_sources.follow(
             owner, url=body.url, credential=body.credential, schedule=body.schedule, selection=selection, by=by
         )
-        return json_response(_serialize_source(source))
+        return build_json_response(_serialize_source(source))
 
 
 class FollowedSourceDetail(Endpoint):
@@ -103,7 +103,7 @@ class FollowedSourceDetail(Endpoint):
         """Stop following a source. What was imported from it stays."""
         source = get_object_or_404(get_integration(slug).followed_sources, pk=key)
         followed_sources.unfollow(source, by=get_person(request))
-        return json_response(_serialize_source(source))
+        return build_json_response(_serialize_source(source))
 
 
 class ReadFollowedSource(Endpoint):
@@ -113,7 +113,7 @@ class ReadFollowedSource(Endpoint):
     def post(self, request: Request, slug: str, key: int) -> Response:
         """Read a source now. A change is saved to a draft. The request has no body."""
         source = get_object_or_404(get_integration(slug).followed_sources, pk=key)
-        return json_response(_serialize_source(followed_sources.read_now(source, by=get_person(request))))
+        return build_json_response(_serialize_source(followed_sources.read_now(source, by=get_person(request))))
 
 
 def _serialize_source(source: models.FollowedSource) -> FollowedSource:

@@ -7,7 +7,7 @@ from rest_framework.response import Response
 
 from api import bodies, query_params
 from api.authoring import shapes
-from api.endpoints import Endpoint, json_response
+from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import describe, query_parameter
 from api.problems import ApiError
 from registry.errors import Invalid
@@ -64,7 +64,7 @@ class Import(Endpoint):
             )
         except Invalid as error:
             raise ApiError("malformed", "The file cannot be read.", errors=error.problems) from None
-        return json_response(
+        return build_json_response(
             shapes.ImportedFile(
                 format=imported.format,
                 title=imported.title,

@@ -9,7 +9,7 @@ from rest_framework.response import Response
 from api import bodies, query_params
 from api.auth import get_person
 from api.authoring import imports
-from api.endpoints import Endpoint, json_response
+from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import describe, query_parameter
 from api.shapes import Shape
 from registry import permissions
@@ -73,7 +73,7 @@ class LandscapeImport(Endpoint):
             [LandscapeItem(**asdict(entry)) for entry in items]
             for items in (plan.teams, plan.systems, plan.integrations)
         )
-        return json_response(
+        return build_json_response(
             ImportedLandscape(
                 applied=applied, teams=teams, systems=systems, integrations=integrations, notes=plan.notes
             )

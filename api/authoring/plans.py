@@ -10,7 +10,7 @@ from api import bodies
 from api.auth import get_person
 from api.authoring import record_responses
 from api.authoring.shapes import Difference
-from api.endpoints import Endpoint, json_response
+from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import describe
 from api.shapes import Shape, Text
 from registry import permissions
@@ -107,7 +107,7 @@ class Plan(Endpoint):
     def post(self, request: Request) -> Response:
         """Check design records with all rules, and compare them with the registry. Nothing is saved."""
         body = bodies.parse_body(request, RecordFiles, max_size=MAX_BODY_SIZE)
-        return json_response(
+        return build_json_response(
             RecordPlan(
                 items=[
                     _serialize_step(step)
@@ -128,7 +128,7 @@ class Apply(Endpoint):
         steps = applying.apply(
             _build_plan_request(body), states=body.states, change_note=body.change_note, by=get_person(request)
         )
-        return json_response(RecordPlan(items=[_serialize_step(step) for step in steps]))
+        return build_json_response(RecordPlan(items=[_serialize_step(step) for step in steps]))
 
 
 def _build_plan_request(body: RecordFiles) -> plans.PlanRequest:

@@ -18,7 +18,14 @@ from api.authoring.record_responses import (
     serialize_review,
     serialize_revision,
 )
-from api.endpoints import Endpoint, build_integration_url, get_integration, get_revision, get_version, json_response
+from api.endpoints import (
+    Endpoint,
+    build_integration_url,
+    build_json_response,
+    get_integration,
+    get_revision,
+    get_version,
+)
 from api.openapi_decorators import ETAG, IF_MATCH, IF_NONE_MATCH, PAGING_HELP, describe, query_parameter
 from api.problems import ApiError
 from api.query_params import Choices
@@ -85,7 +92,7 @@ class IntegrationList(Endpoint):
         field = ("-" if order.startswith("-") else "") + ORDERS[order.removeprefix("-")]
         queryset = Integration.objects.listing(search=params.pop("q"), **params).with_tags()
         page = paginate(queryset, order=field, cursor=cursor, size=size)
-        return json_response(
+        return build_json_response(
             record_shapes.IntegrationPage(
                 items=[serialize_integration(row) for row in page.rows],
                 next=query_params.build_page_url(request, page.next),
@@ -112,7 +119,7 @@ class IntegrationList(Endpoint):
             name=body.name, slug=body.slug, project=body.project, document=body.document, by=by
         )
         shape = serialize_integration(get_integration(created.slug))
-        return json_response(shape, status=201, headers={"Location": shape.url})
+        return build_json_response(shape, status=201, headers={"Location": shape.url})
 
 
 class IntegrationDetail(Endpoint):
@@ -121,7 +128,7 @@ class IntegrationDetail(Endpoint):
     @describe(record_shapes.Integration, "not-found", operation_id="get_integration")
     def get(self, request: Request, slug: str) -> Response:
         """Get an integration with its latest version and the version in force."""
-        return json_response(serialize_integration(get_integration(slug)))
+        return build_json_response(serialize_integration(get_integration(slug)))
 
 
 class RevisionList(Endpoint):
@@ -132,14 +139,14 @@ class RevisionList(Endpoint):
         """List the versions of an integration, newest first, without their documents."""
         owner = get_integration(slug)
         rows = defer_documents(owner.revisions.order_by("-number"))
-        return json_response(record_shapes.Revisions(items=[serialize_revision(slug, row) for row in rows]))
+        return build_json_response(record_shapes.Revisions(items=[serialize_revision(slug, row) for row in rows]))
 
     @describe(record_shapes.Revision, "not-found", "conflict", status=201, operation_id="start_draft")
     def post(self, request: Request, slug: str) -> Response:
         """Create a draft as a copy of the version in force. The request has no body."""
         draft = revisions.start_draft(get_integration(slug), by=get_person(request))
         shape = serialize_revision(slug, draft)
-        return json_response(shape, status=201, headers={"Location": shape.url, "ETag": draft.etag})
+        return build_json_response(shape, status=201, headers={"Location": shape.url, "ETag": draft.etag})
 
 
 class RevisionDetail(Endpoint):
@@ -209,7 +216,7 @@ class RevisionFindings(Endpoint):
             )
             for finding in revisions.list_findings(target)
         ]
-        return json_response(record_shapes.Findings(version=target.version, etag=target.etag, items=items))
+        return build_json_response(record_shapes.Findings(version=target.version, etag=target.etag, items=items))
 
 
 class RevisionSubmit(Endpoint):
@@ -244,7 +251,7 @@ class RevisionSubmit(Endpoint):
         review = submitting.submit(
             draft, by=by, if_match=etag, change_note=body.change_note, justifications=body.justifications
         )
-        return json_response(
+        return build_json_response(
             serialize_review(review), status=201, headers={"Location": f"{build_integration_url(slug)}/reviews"}
         )
 
@@ -281,7 +288,7 @@ class RevisionRestore(Endpoint):
         body = bodies.parse_body(request, record_shapes.Restoration)
         draft = revisions.restore(owner, source, by=by, sections=body.sections, if_match=etag)
         shape = serialize_revision(slug, draft)
-        return json_response(shape, headers={"Content-Location": shape.url, "ETag": draft.etag})
+        return build_json_response(shape, headers={"Content-Location": shape.url, "ETag": draft.etag})
 
 
 class Diff(Endpoint):
@@ -310,7 +317,7 @@ class Diff(Endpoint):
             raise Http404
         old = get_version(owner, params["from"]) if params["from"] else find_version(owner, "in-force")
         new = get_version(owner, params["to"] or owner.current.version)
-        return json_response(serialize_difference(old, new.record, new.number, verdicts.judge(old, new)))
+        return build_json_response(serialize_difference(old, new.record, new.number, verdicts.judge(old, new)))
 
 
 class ReviewList(Endpoint):
@@ -320,7 +327,7 @@ class ReviewList(Endpoint):
     def get(self, request: Request, slug: str) -> Response:
         """List all review rounds with their signatures, newest first."""
         rounds = get_integration(slug).reviews.select_related("submitted_by", "ended_by").prefetch_related("sign_offs")
-        return json_response(
+        return build_json_response(
             record_shapes.Reviews(
                 items=[serialize_review(review) for review in rounds.order_by("-submitted_at", "-id")]
             )

@@ -4,7 +4,7 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 
 from api.catalogue import shapes
-from api.endpoints import Endpoint, json_response
+from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import describe
 from registry.models import Environment, System, Team
 
@@ -25,7 +25,7 @@ class SystemList(Endpoint):
             )
             for system in rows
         ]
-        return json_response(shapes.Systems(items=items))
+        return build_json_response(shapes.Systems(items=items))
 
 
 class TeamList(Endpoint):
@@ -38,7 +38,7 @@ class TeamList(Endpoint):
             shapes.Team(slug=team.slug, name=team.name, contact=team.contact, is_platform=team.is_platform)
             for team in Team.objects.all()
         ]
-        return json_response(shapes.Teams(items=items))
+        return build_json_response(shapes.Teams(items=items))
 
 
 class EnvironmentList(Endpoint):
@@ -56,4 +56,4 @@ class EnvironmentList(Endpoint):
             )
             for environment in Environment.objects.all()
         ]
-        return json_response(shapes.Environments(items=items))
+        return build_json_response(shapes.Environments(items=items))

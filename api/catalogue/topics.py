@@ -8,7 +8,7 @@ from rest_framework.response import Response
 
 from api import query_params
 from api.catalogue import shapes
-from api.endpoints import Endpoint, build_integration_url, json_response
+from api.endpoints import Endpoint, build_integration_url, build_json_response
 from api.openapi_decorators import PAGING_HELP, describe, query_parameter
 from api.query_params import Choices
 from registry.models import IndexedEvent, IndexedTopic, Revision, topics
@@ -59,7 +59,7 @@ class TopicDetail(Endpoint):
         declarations = topics.list_declarations(topic)
         if not declarations:
             raise Http404
-        return json_response(
+        return build_json_response(
             shapes.DeclaredTopic(
                 name=topic, declarations=[_serialize_topic(declaration) for declaration in declarations]
             )
@@ -93,7 +93,7 @@ class EventDetail(Endpoint):
         declarations = topics.list_event_declarations(event)
         if not declarations:
             raise Http404
-        return json_response(
+        return build_json_response(
             shapes.DeclaredEvent(
                 type=event, declarations=[_serialize_event(declaration) for declaration in declarations]
             )
@@ -108,7 +108,7 @@ def _build_page_response(
         "next": query_params.build_page_url(request, page.next),
         "previous": query_params.build_page_url(request, page.previous),
     }
-    return json_response(shape.model_validate(body, from_attributes=True))
+    return build_json_response(shape.model_validate(body, from_attributes=True))
 
 
 def _serialize_topic(declaration: Declaration) -> shapes.TopicDeclaration:

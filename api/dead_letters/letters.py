@@ -16,7 +16,7 @@ from rest_framework.views import APIView
 from api import bodies, query_params
 from api.auth import ServiceCaller, get_person
 from api.dead_letters import shapes
-from api.endpoints import Endpoint, json_response
+from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
 from api.permissions import IsService
 from registry import permissions
@@ -86,7 +86,7 @@ class SourceList(Endpoint):
         queryset = DeadLetterSource.objects.select_related("integration", "broker__environment")
         size = query_params.parse_size(params["size"], default=50, limit=200)
         page = paginate(queryset, order="id", cursor=params["cursor"], size=size)
-        return json_response(
+        return build_json_response(
             shapes.SourcePage(
                 items=[serialize_source(row) for row in page.rows],
                 next=query_params.build_page_url(request, page.next),
@@ -113,8 +113,8 @@ class LetterList(Endpoint):
             raise Http404
         size = query_params.parse_size(params["size"], default=50, limit=200)
         selector = build_selector(request, params, source, by)
-        page = selector.page(source, state=params["state"], cursor=params["cursor"], size=size)
-        return json_response(
+        page = selector.load_page(source, state=params["state"], cursor=params["cursor"], size=size)
+        return build_json_response(
             shapes.LetterPage(
                 items=[shapes.Letter(**get_letter_fields(letter)) for letter in page.rows],
                 next=query_params.build_page_url(request, page.next),
@@ -143,7 +143,7 @@ class LetterDetail(Endpoint):
                 for header in content.headers
             ],
         )
-        return json_response(shapes.WholeLetter(**get_letter_fields(letter), payload=payload))
+        return build_json_response(shapes.WholeLetter(**get_letter_fields(letter), payload=payload))
 
 
 class RedriveList(Endpoint):
@@ -164,7 +164,7 @@ class RedriveList(Endpoint):
         size = query_params.parse_size(params["size"], default=20, limit=100)
         page = paginate(queryset, order="-requested_at", cursor=params["cursor"], size=size)
         progress_by_job = jobs.load_progress(page.rows)
-        return json_response(
+        return build_json_response(
             shapes.Redrives(
                 items=[serialize_redrive(job, progress_by_job[job.pk]) for job in page.rows],
                 next=query_params.build_page_url(request, page.next),
@@ -200,7 +200,7 @@ class RedriveList(Endpoint):
             override_reason=body.override_reason,
             by=by,
         )
-        return json_response(serialize_redrive(job), status=201)
+        return build_json_response(serialize_redrive(job), status=201)
 
 
 class RedriveDetail(Endpoint):
@@ -209,7 +209,7 @@ class RedriveDetail(Endpoint):
     @describe(shapes.Redrive, "not-found", operation_id="get_redrive", tags=["dead letters"])
     def get(self, request: Request, key: int) -> Response:
         """Get a redrive with its current progress."""
-        return json_response(serialize_redrive(get_redrive(key)))
+        return build_json_response(serialize_redrive(get_redrive(key)))
 
     @describe(
         shapes.Redrive, *PROBLEMS, request=shapes.RedriveAct, operation_id="act_on_redrive", tags=["dead letters"]
@@ -220,7 +220,7 @@ class RedriveDetail(Endpoint):
         permissions.require_redrive_canceller(by, job)
         body = bodies.parse_body(request, shapes.RedriveAct)
         ACTIONS[body.act](job, by, body.reason)
-        return json_response(serialize_redrive(get_redrive(key)))
+        return build_json_response(serialize_redrive(get_redrive(key)))
 
 
 class ResolvedReports(APIView):
@@ -250,7 +250,7 @@ class ResolvedReports(APIView):
         if integration is None or not parties.filter(revision=integration.in_force_id).exists():
             raise Http404
         resolved_count = returns.resolve(integration, report.attempts, environment=by.token.environment)
-        return json_response(shapes.ResolvedTaken(resolved=resolved_count))
+        return build_json_response(shapes.ResolvedTaken(resolved=resolved_count))
 
 
 def get_source(key: int) -> DeadLetterSource:

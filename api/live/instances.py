@@ -7,7 +7,7 @@ from rest_framework.views import APIView
 
 from api import bodies
 from api.auth import ServiceCaller
-from api.endpoints import json_response
+from api.endpoints import build_json_response
 from api.live import shapes
 from api.openapi_decorators import describe
 from api.permissions import IsService
@@ -54,7 +54,7 @@ class InstanceReports(APIView):
                 slug: _convert_report(integration_report) for slug, integration_report in report.integrations.items()
             },
         )
-        return json_response(
+        return build_json_response(
             shapes.ReportTaken(
                 report_every_seconds=REPORT_EVERY_SECONDS,
                 latency_buckets_ms=[*LATENCY_BUCKETS_MS],

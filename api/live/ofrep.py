@@ -24,18 +24,18 @@ class Evaluation(View):
     @method_decorator(csrf_exempt)
     def dispatch(self, request: HttpRequest, *args: Any, **place: Any) -> HttpResponse:
         if request.method != "POST":
-            return error_response(405, "Send POST.", headers={"Allow": "POST"}, **place)
+            return build_error_response(405, "Send POST.", headers={"Allow": "POST"}, **place)
         try:
             grant = protocol_clients.load_grant(protocol_clients.hash_request_token(request, "X-API-Key"))
         except protocol_clients.AccessError as error:
             challenge = {"WWW-Authenticate": 'Bearer realm="registry"'} if error.status == 401 else {}
-            return error_response(error.status, error.detail, headers=challenge, **place)
+            return build_error_response(error.status, error.detail, headers=challenge, **place)
         try:
             body = protocol_clients.parse_body(request)
         except ValueError as unreadable:
-            return error_response(400, f"{str(unreadable).capitalize()}.", code="PARSE_ERROR", **place)
+            return build_error_response(400, f"{str(unreadable).capitalize()}.", code="PARSE_ERROR", **place)
         if not isinstance(body.get("context", {}), dict):
-            return error_response(400, "The context is not an object.", code="INVALID_CONTEXT", **place)
+            return build_error_response(400, "The context is not an object.", code="INVALID_CONTEXT", **place)
         self.grant = grant
         return super().dispatch(request, *args, **place)  # type: ignore[return-value]
 
@@ -53,7 +53,7 @@ class SingleEvaluation(Evaluation):
                 if flag_value is not None:
                     body = protocol_clients.dump_json(build_flag(key, flag_value, release, settings))
                     return respond(request, self.grant, body)
-        return error_response(404, "No such setting is served to this token.", code="FLAG_NOT_FOUND", key=key)
+        return build_error_response(404, "No such setting is served to this token.", code="FLAG_NOT_FOUND", key=key)
 
 
 class BulkEvaluation(Evaluation):
@@ -108,7 +108,7 @@ def respond(request: HttpRequest, grant: Grant, body: bytes) -> HttpResponse:
     return protocol_clients.respond(request, grant, body, "application/json", tag, {"Vary": "Authorization, X-API-Key"})
 
 
-def error_response(
+def build_error_response(
     status: int, detail: str, *, code: str = "GENERAL", headers: dict[str, str] | None = None, **place: str
 ) -> HttpResponse:
     """Return an error in the protocol's format, with the flag's key if the request named one."""

@@ -92,7 +92,7 @@ def respond(
     """
     response_headers = {**wire.build_headers(tag), **(headers or {})}
     if is_unchanged(request.headers.get("If-None-Match"), tag):
-        return signed_settings.not_modified_response(grant, response_headers)
+        return signed_settings.respond_not_modified(grant, response_headers)
     return signed_settings.full_response(request, grant, body, content_type, response_headers)
 
 

@@ -7,7 +7,7 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 
 from api import query_params
-from api.endpoints import Endpoint, get_integration, get_version, json_response
+from api.endpoints import Endpoint, build_json_response, get_integration, get_version
 from api.live.releases import get_environment
 from api.openapi_decorators import describe, query_parameter
 from api.shapes import Shape
@@ -81,7 +81,7 @@ class CanRelease(Endpoint):
         revision = get_version(owner, params["version"]).revision if params["version"] else owner.current
         assert revision is not None
         checks = release_checks.check_release(owner, revision, target_environment)
-        return json_response(
+        return build_json_response(
             ReleaseChecks(
                 can_release=release_checks.is_possible(checks),
                 version=revision.version,
@@ -98,7 +98,7 @@ class CanRetire(Endpoint):
     def get(self, request: Request, slug: str) -> Response:
         """Check for open reviews, instances that still use the settings, and open dead letters."""
         checks = release_checks.check_retirement(get_integration(slug))
-        return json_response(
+        return build_json_response(
             RetirementChecks(
                 can_retire=release_checks.is_possible(checks),
                 checks=[ReleaseCheck(**asdict(check)) for check in checks],

@@ -8,7 +8,7 @@ from rest_framework.response import Response
 
 from api import bodies, query_params
 from api.auth import get_person
-from api.endpoints import Endpoint, get_integration, json_response
+from api.endpoints import Endpoint, build_json_response, get_integration
 from api.live import shapes
 from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
 from api.problems import ApiError
@@ -42,7 +42,7 @@ class ReleaseList(Endpoint):
         page = paginate(
             with_related.defer("body", "revision__document"), order="-id", cursor=params["cursor"], size=size
         )
-        return json_response(
+        return build_json_response(
             shapes.ReleasePage(
                 items=[serialize_release(release) for release in page.rows],
                 next=query_params.build_page_url(request, page.next),
@@ -71,7 +71,7 @@ class RollBack(Endpoint):
                 ],
             )
         release = releases.roll_back(target, by=by, reason=body.reason, seen_release=body.seen)
-        return json_response(serialize_release(release), status=201)
+        return build_json_response(serialize_release(release), status=201)
 
 
 class Promote(Endpoint):
@@ -86,7 +86,7 @@ class Promote(Endpoint):
         release = releases.promote(
             owner, get_environment(body.environment), by=by, reason=body.reason, seen_release=body.seen
         )
-        return json_response(serialize_release(release), status=201)
+        return build_json_response(serialize_release(release), status=201)
 
 
 class OverrideList(Endpoint):
@@ -96,7 +96,9 @@ class OverrideList(Endpoint):
     def get(self, request: Request, slug: str) -> Response:
         """List the last hundred overrides, newest first."""
         queryset = Override.objects.filter(integration=get_integration(slug)).select_related(*OVERRIDE_RELATIONS)
-        return json_response(shapes.Overrides(items=[serialize_override(override) for override in queryset[:100]]))
+        return build_json_response(
+            shapes.Overrides(items=[serialize_override(override) for override in queryset[:100]])
+        )
 
     @describe(shapes.Override, *PROBLEMS, status=201, request=shapes.NewOverride, operation_id="begin_override")
     def post(self, request: Request, slug: str) -> Response:
@@ -117,7 +119,7 @@ class OverrideList(Endpoint):
             by=by,
             seen=body.seen,
         )
-        return json_response(serialize_override(override), status=201)
+        return build_json_response(serialize_override(override), status=201)
 
 
 class EndOverride(Endpoint):
@@ -132,7 +134,7 @@ class EndOverride(Endpoint):
         permissions.require_override_ender(by)
         body = bodies.parse_body(request, shapes.EndOfOverride)
         overrides.end(override, by=by, note=body.note)
-        return json_response(serialize_override(Override.objects.select_related(*OVERRIDE_RELATIONS).get(pk=key)))
+        return build_json_response(serialize_override(Override.objects.select_related(*OVERRIDE_RELATIONS).get(pk=key)))
 
 
 class Board(Endpoint):
@@ -142,7 +144,7 @@ class Board(Endpoint):
     def get(self, request: Request, slug: str) -> Response:
         """Get the release that each environment serves, and the releases that instances use."""
         owner = get_integration(slug)
-        return json_response(
+        return build_json_response(
             shapes.Board(
                 approved=owner.in_force.version if owner.in_force else None,
                 environments=[serialize_board_line(row) for row in board.list_environment_statuses(owner)],

@@ -6,7 +6,7 @@ from rest_framework.response import Response
 
 from api import bodies
 from api.auth import get_person
-from api.endpoints import Endpoint, get_integration, json_response
+from api.endpoints import Endpoint, build_json_response, get_integration
 from api.live import shapes
 from api.live.releases import PROBLEMS, get_environment
 from api.openapi_decorators import describe
@@ -24,7 +24,7 @@ class RolloutList(Endpoint):
     def get(self, request: Request, slug: str) -> Response:
         """List the last hundred rollouts, newest first."""
         queryset = Rollout.objects.filter(integration=get_integration(slug)).with_related().without_documents()
-        return json_response(shapes.Rollouts(items=[_serialize_rollout(rollout) for rollout in queryset[:100]]))
+        return build_json_response(shapes.Rollouts(items=[_serialize_rollout(rollout) for rollout in queryset[:100]]))
 
     @describe(shapes.Rollout, *PROBLEMS, status=201, request=shapes.NewRollout, operation_id="start_rollout")
     def post(self, request: Request, slug: str) -> Response:
@@ -45,7 +45,7 @@ class RolloutList(Endpoint):
         started = rollouts.start(
             revision, get_environment(body.environment), plan, by=by, reason=body.reason, seen_release=body.seen
         )
-        return json_response(_serialize_rollout(started), status=201)
+        return build_json_response(_serialize_rollout(started), status=201)
 
 
 class RolloutDetail(Endpoint):
@@ -54,7 +54,7 @@ class RolloutDetail(Endpoint):
     @describe(shapes.Rollout, "not-found", operation_id="get_rollout")
     def get(self, request: Request, slug: str, key: int) -> Response:
         """Get the state of a rollout, and the errors with both versions."""
-        return json_response(_serialize_rollout(_get_rollout(slug, key)))
+        return build_json_response(_serialize_rollout(_get_rollout(slug, key)))
 
 
 class CompleteRollout(Endpoint):
@@ -65,7 +65,7 @@ class CompleteRollout(Endpoint):
         """Release the version to all instances now. Approvers only."""
         by, rollout = get_person(request), _get_rollout(slug, key)
         permissions.require_releaser(by)
-        return json_response(
+        return build_json_response(
             _serialize_rollout(
                 rollouts.complete(rollout, by=by, note=bodies.parse_body(request, shapes.EndOfRollout).note)
             )
@@ -80,7 +80,7 @@ class RollBackRollout(Endpoint):
         """Return all instances to the previous version. On-call engineers and approvers only."""
         by, rollout = get_person(request), _get_rollout(slug, key)
         permissions.require_rollout_stopper(by)
-        return json_response(
+        return build_json_response(
             _serialize_rollout(
                 rollouts.roll_back(rollout, by=by, note=bodies.parse_body(request, shapes.EndOfRollout).note)
             )

@@ -112,7 +112,7 @@ def _respond(request: HttpRequest, grant: Grant, body: bytes, headers: dict[str,
         # Without this header, Django would add Content-Length: 0. In a 304 response, HTTP only allows the length of the
         # full body.
         length = {"Content-Length": str(len(body))}
-        return not_modified_response(grant, {**wire.build_not_modified_headers(etag), **length})
+        return respond_not_modified(grant, {**wire.build_not_modified_headers(etag), **length})
     return full_response(request, grant, body, "application/json", headers)
 
 
@@ -128,7 +128,7 @@ def full_response(
     return response
 
 
-def not_modified_response(grant: Grant, headers: Mapping[str, str]) -> TokenUseResponse:
+def respond_not_modified(grant: Grant, headers: Mapping[str, str]) -> TokenUseResponse:
     """Return 304 Not Modified. The use of the token is recorded after the response."""
     response = TokenUseResponse(status=304, headers=dict(headers))
     del response.headers["Content-Type"]

@@ -47,7 +47,7 @@ class Discovery(View):
     @method_decorator(csrf_exempt)
     def dispatch(self, request: HttpRequest, *args: Any, **place: Any) -> HttpResponse:
         if request.method != "POST":
-            return error_response(405, "Send POST.", {"Allow": "POST"})
+            return build_error_response(405, "Send POST.", {"Allow": "POST"})
         return super().dispatch(request, *args, **place)  # type: ignore[return-value]
 
     def post(self, request: HttpRequest, kind: str) -> HttpResponse:
@@ -55,7 +55,7 @@ class Discovery(View):
             body = protocol_clients.parse_body(request)
             discovery = _parse_request(body, TYPES[kind])
         except ValueError as unreadable:
-            return error_response(400, f"{str(unreadable).capitalize()}.")
+            return build_error_response(400, f"{str(unreadable).capitalize()}.")
         try:
             # Envoy's REST client can't send custom headers, but it sends the metadata of its node.
             grant = protocol_clients.load_grant(
@@ -64,14 +64,14 @@ class Discovery(View):
             )
         except protocol_clients.AccessError as error:
             challenge = {"WWW-Authenticate": 'Bearer realm="registry"'} if error.status == 401 else {}
-            return error_response(error.status, error.detail, challenge)
+            return build_error_response(error.status, error.detail, challenge)
         resources = _build_resources(grant, kind, discovery.authorities)
         digest = hashlib.sha256(protocol_clients.dump_json(resources)).hexdigest()
         version = f"{protocol_clients.get_newest_number(grant)}-{digest[:16]}"
         try:
             _record_node(grant, kind, discovery, version)
         except Invalid as invalid:
-            return error_response(400, f"{invalid.problems[0].path} {invalid.problems[0].message}.")
+            return build_error_response(400, f"{invalid.problems[0].path} {invalid.problems[0].message}.")
         if discovery.version == version and not discovery.refusal:
             return HttpResponse(status=304, headers=wire.CACHING)
         requested = [resource for resource in resources if not discovery.names or resource["name"] in discovery.names]
@@ -210,7 +210,7 @@ def _load_last_reports(grant: Grant, name: str) -> dict[str, IntegrationReport]:
     return {slug: IntegrationReport(release=number, content_hash=content_hash) for slug, number, content_hash in values}
 
 
-def error_response(status: int, detail: str, headers: dict[str, str] | None = None) -> HttpResponse:
+def build_error_response(status: int, detail: str, headers: dict[str, str] | None = None) -> HttpResponse:
     """Return an error with a message, which Envoy logs."""
     response_headers = {"Cache-Control": "private, no-store", "Vary": "Authorization", **(headers or {})}
     return HttpResponse(

@@ -9,7 +9,7 @@ from rest_framework.response import Response
 
 from api import bodies
 from api.auth import get_person
-from api.endpoints import Endpoint, get_integration, json_response
+from api.endpoints import Endpoint, build_json_response, get_integration
 from api.openapi_decorators import describe
 from api.shapes import Shape, Text, Total
 from registry import permissions
@@ -130,7 +130,7 @@ class AlertWebhook(Endpoint):
         permissions.require_alert_reporter(by)
         received_alerts = bodies.parse_body(request, AlertmanagerMessage).alerts
         stored = alerts.receive([_convert_alert(alert) for alert in received_alerts], by=by)
-        return json_response(AlertsReceived(stored=stored, ignored=len(received_alerts) - stored))
+        return build_json_response(AlertsReceived(stored=stored, ignored=len(received_alerts) - stored))
 
 
 class AlertList(Endpoint):
@@ -142,7 +142,7 @@ class AlertList(Endpoint):
         queryset: Any = (
             Alert.objects.with_state().filter(integration=get_integration(slug)).select_related("environment")
         )
-        return json_response(
+        return build_json_response(
             IntegrationAlerts(
                 items=[
                     IntegrationAlert(

@@ -6,7 +6,7 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 
 from api import query_params
-from api.endpoints import Endpoint, build_integration_url, get_integration, get_version, json_response
+from api.endpoints import Endpoint, build_integration_url, build_json_response, get_integration, get_version
 from api.openapi_decorators import describe, query_parameter
 from api.shapes import Shape
 from registry.exporters.pact import PactFile, build_pacts
@@ -62,7 +62,7 @@ class PactList(Endpoint):
             )
             for pact in pact_files
         ]
-        return json_response(Pacts(version=version.number, pacts=summaries))
+        return build_json_response(Pacts(version=version.number, pacts=summaries))
 
 
 class PactDetail(Endpoint):
@@ -76,7 +76,7 @@ class PactDetail(Endpoint):
         if pact is None:
             raise Http404
         headers = {"Content-Disposition": f'inline; filename="{consumer}-{provider}.json"'}
-        return HttpResponse(pact.text(), content_type="application/json; charset=utf-8", headers=headers)
+        return HttpResponse(pact.to_text(), content_type="application/json; charset=utf-8", headers=headers)
 
 
 def _load_pacts(request: Request, slug: str) -> tuple[Version, list[PactFile]]:

@@ -102,5 +102,5 @@ def _parse_shared_slack(request: Request) -> bool:
     validator = Validator()
     if choice not in ("true", "false"):
         validator.add_error(SHARED_SLACK.name, "is not a valid value", "Use true or false.")
-    validator.done()
+    validator.raise_if_invalid()
     return choice == "true"

@@ -11,7 +11,7 @@ from rest_framework.response import Response
 
 from api import bodies, query_params
 from api.auth import ServiceCaller, get_person
-from api.endpoints import Endpoint, get_integration, get_version, json_response
+from api.endpoints import Endpoint, build_json_response, get_integration, get_version
 from api.openapi_decorators import describe, query_parameter
 from api.permissions import IsPersonOrReportingService
 from api.problems import ApiError
@@ -90,7 +90,7 @@ class ScenarioResultList(Endpoint):
     def get(self, request: Request, slug: str) -> Response:
         """List all test scenarios of a version, each with its last result."""
         owner = get_integration(slug)
-        return json_response(
+        return build_json_response(
             _serialize_results(_get_version(owner, query_params.parse(request, {"version": ()})["version"]))
         )
 
@@ -121,7 +121,7 @@ class ScenarioResultList(Endpoint):
         version = _get_version(owner, report.version)
         results = [Reported(**new_result.model_dump()) for new_result in report.results]
         scenario_results.report(owner, version, results, by=by)
-        return json_response(_serialize_results(version))
+        return build_json_response(_serialize_results(version))
 
 
 def _get_reporter(request: Request) -> Person | System:

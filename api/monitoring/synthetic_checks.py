@@ -10,7 +10,7 @@ from rest_framework.response import Response
 
 from api import bodies
 from api.auth import get_person
-from api.endpoints import Endpoint, get_integration, json_response
+from api.endpoints import Endpoint, build_json_response, get_integration
 from api.openapi_decorators import describe
 from api.shapes import Shape, Text
 from registry import permissions
@@ -90,7 +90,7 @@ class SyntheticCheckList(Endpoint):
         """List the synthetic checks with their results and outages."""
         owner = get_integration(slug)
         record = owner.in_force.record if owner.in_force else DesignRecord()
-        return json_response(
+        return build_json_response(
             SyntheticChecks(
                 checks=[_serialize_result(target) for target in synthetic_checks.list_targets(owner, record)],
                 outages=[_serialize_outage(outage) for outage in synthetic_checks.list_outages(owner)],
@@ -121,7 +121,7 @@ class SyntheticCheckDetail(Endpoint):
             raise Http404
         body = bodies.parse_body(request, NewSyntheticCheck)
         synthetic_checks.start(owner, target_environment, contract, path=body.path, secret=body.secret, by=by)
-        return json_response(_load_result(owner, environment, contract))
+        return build_json_response(_load_result(owner, environment, contract))
 
     @describe(SyntheticCheckResult, "not-found", operation_id="stop_synthetic_check")
     def delete(self, request: Request, slug: str, environment: str, contract: str) -> Response:
@@ -133,7 +133,7 @@ class SyntheticCheckDetail(Endpoint):
         if check is None:
             raise Http404
         synthetic_checks.stop(check, by=by)
-        return json_response(_load_result(owner, environment, contract))
+        return build_json_response(_load_result(owner, environment, contract))
 
 
 def _load_result(owner: Integration, environment: str, contract: str) -> SyntheticCheckResult:

@@ -30,7 +30,7 @@ def forgot(request: PageRequest) -> HttpResponse:
 def reset(request: PageRequest) -> HttpResponse:
     token = request.GET.get("token", "")
     try:
-        context = {"person": links.RESET.owner(token)}
+        context = {"person": links.RESET.find_owner(token)}
     except NotAllowed as error:
         return _render_expired(request, error)
 
@@ -45,7 +45,7 @@ def reset(request: PageRequest) -> HttpResponse:
 def invitation(request: PageRequest) -> HttpResponse:
     token = request.GET.get("token", "")
     try:
-        context = {"person": links.INVITATION.owner(token)}
+        context = {"person": links.INVITATION.find_owner(token)}
     except NotAllowed as error:
         return _render_expired(request, error)
     if "sso" in request.POST:

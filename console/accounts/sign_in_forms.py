@@ -4,19 +4,19 @@ from django import forms
 from django.contrib.auth.forms import UsernameField
 
 
-def _password_field(label: str, autocomplete: str, help_text: str = "") -> forms.CharField:
+def _build_password_field(label: str, autocomplete: str, help_text: str = "") -> forms.CharField:
     widget = forms.PasswordInput(attrs={"autocomplete": autocomplete})
     return forms.CharField(label=label, strip=False, widget=widget, help_text=help_text)
 
 
-def _code_field(help_text: str, **attrs: object) -> forms.CharField:
+def _build_code_field(help_text: str, **attrs: object) -> forms.CharField:
     widget = forms.TextInput(attrs={"autocomplete": "one-time-code", "autocapitalize": "none", **attrs})
     return forms.CharField(max_length=40, widget=widget, help_text=help_text)
 
 
 class SignInForm(forms.Form):
     username = UsernameField(max_length=150, widget=forms.TextInput(attrs={"autofocus": True}))
-    password = _password_field("Password", "current-password")
+    password = _build_password_field("Password", "current-password")
 
     def clean(self) -> None:
         # PostgreSQL cannot store NUL characters, so no user has such a name.
@@ -25,7 +25,7 @@ class SignInForm(forms.Form):
 
 
 class CodeForm(forms.Form):
-    code = _code_field("The six digits from your authenticator app, or a recovery code.", autofocus=True)
+    code = _build_code_field("The six digits from your authenticator app, or a recovery code.", autofocus=True)
 
 
 class EmailForm(forms.Form):
@@ -33,12 +33,14 @@ class EmailForm(forms.Form):
 
 
 class ConfirmForm(forms.Form):
-    password = _password_field("Current password", "current-password")
+    password = _build_password_field("Current password", "current-password")
 
 
 class NewPasswordForm(forms.Form):
-    new_password = _password_field("New password", "new-password", "At least 8 characters, and not a common password.")
-    repeated = _password_field("Repeat the new password", "new-password")
+    new_password = _build_password_field(
+        "New password", "new-password", "At least 8 characters, and not a common password."
+    )
+    repeated = _build_password_field("Repeat the new password", "new-password")
 
     def clean(self) -> None:
         if not self.errors and self.cleaned_data["new_password"] != self.cleaned_data["repeated"]:
@@ -50,7 +52,7 @@ class ChangePasswordForm(NewPasswordForm, ConfirmForm):
 
 
 class AppForm(ConfirmForm):
-    code = _code_field("The six digits that the app shows.", inputmode="numeric")
+    code = _build_code_field("The six digits that the app shows.", inputmode="numeric")
     field_order = ("code", "password")
 
 

@@ -87,7 +87,7 @@ def _respond_saved(sheet: SectionState, saved: saving.SaveResult) -> JsonRespons
         base=saving.Base.from_draft(saved.revision, sheet.section),
         text=update.text,
         parsed=fields.parse_text(sheet.section, update.text),
-        focus=update.now(sheet.request.POST.get("focus", "")) if update.lists else "",
+        focus=update.get_new_name(sheet.request.POST.get("focus", "")) if update.lists else "",
     )
     context = build_context(new_sheet)
     changed = {

@@ -69,7 +69,7 @@ class ProtoTables:
 def build_tables(text: str, prefix: str) -> ProtoTables | None:
     """Return the tables of a source, or None if it cannot be parsed. Anchors start with `prefix`."""
     file = proto.read(text).file
-    return _TableBuilder(file, prefix).source() if file is not None else None
+    return _TableBuilder(file, prefix).build_tables() if file is not None else None
 
 
 class _TableBuilder:
@@ -78,7 +78,7 @@ class _TableBuilder:
         self.prefix = prefix
         self.symbols = Symbols(file)
 
-    def source(self) -> ProtoTables:
+    def build_tables(self) -> ProtoTables:
         services = tuple((service, tuple(self.calls(service))) for service in self.file.services)
         tables: list[TypeTable] = []
         rows_left = MAX_ROWS
@@ -96,14 +96,14 @@ class _TableBuilder:
 
     def groups(self) -> Iterator[TypeTable]:
         for message in self.file.walk():
-            yield self.message(message)
+            yield self.build_message_table(message)
         for enum in self.file.iter_enums():
             yield self.build_enum(enum)
 
-    def message(self, message: Message) -> TypeTable:
-        return TypeTable(message.name, self.anchor(message.name), message.doc, tuple(self.fields(message)))
+    def build_message_table(self, message: Message) -> TypeTable:
+        return TypeTable(message.name, self.get_anchor(message.name), message.doc, tuple(self.iter_field_rows(message)))
 
-    def fields(self, message: Message) -> Iterator[Row]:
+    def iter_field_rows(self, message: Message) -> Iterator[Row]:
         for field in message.fields:
             type_ = self.link_type(field.type, self.symbols.qualify(f"{message.name}.{field.name}"))
             prefix, suffix = (f"map<{field.key}, ", ">") if field.label == "map" else ("", "")
@@ -115,14 +115,14 @@ class _TableBuilder:
 
     def build_enum(self, enum: Enum) -> TypeTable:
         rows = tuple(Row(member.number, member.name, TypeLink(""), doc=member.doc) for member in enum.values)
-        return TypeTable(enum.name, self.anchor(enum.name), enum.doc, rows, is_enum=True)
+        return TypeTable(enum.name, self.get_anchor(enum.name), enum.doc, rows, is_enum=True)
 
     def link_type(self, name: str, scope: str) -> TypeLink:
         symbol = self.symbols.find(name, scope, types_only=True)
         if symbol is None or symbol.node is None or not symbol.is_type:
             return TypeLink(name)
         local_name = symbol.name.removeprefix(f"{self.file.package}." if self.file.package else "")
-        return TypeLink(name, self.anchor(local_name))
+        return TypeLink(name, self.get_anchor(local_name))
 
-    def anchor(self, name: str) -> str:
+    def get_anchor(self, name: str) -> str:
         return f"{self.prefix}-{name.replace('.', '-')}"

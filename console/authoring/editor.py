@@ -139,7 +139,7 @@ def parse_posted_sheet(
     request: PageRequest, integration: Integration, draft: Revision, section: str
 ) -> SectionState | None:
     """Return the section as typed, or None if the form arrived incomplete."""
-    base = saving.Base.opened(request.POST.get("base", ""))
+    base = saving.Base.from_form_value(request.POST.get("base", ""))
     if base is None or "whole" not in request.POST:
         return None
     text = fields.read_posted_text(section, request.POST)

@@ -317,7 +317,7 @@ class FileLines:
         path = file if self._folder.main is None else self._folder.main
         if path in self._folder.files and path not in self._lines:
             with suppress(InvalidRecord):
-                self._lines[path] = self._folder.text(path).split("\n")
+                self._lines[path] = self._folder.read_text(path).split("\n")
         return self._lines.get(path, [])
 
 

@@ -67,7 +67,7 @@ def _build_initial_document(values: dict[str, str]) -> dict[str, Any]:
         fix = "Choose the one to copy." if values["start"] == "copy" else "Select “A copy”, or clear the menu."
         raise Invalid([Problem("copy", "doesn't match the selected option", fix)])
     template = skeletons.find_template(values["start"])
-    return template.document(values["slug"] or "integration") if template else {}
+    return template.build_document(values["slug"] or "integration") if template else {}
 
 
 def _copy_document(slug: str) -> dict[str, Any]:

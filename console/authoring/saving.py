@@ -48,7 +48,7 @@ class Base:
         return cls(draft.etag, _extract_section(documents.dump(draft.record), section))
 
     @classmethod
-    def opened(cls, text: str) -> "Base | None":
+    def from_form_value(cls, text: str) -> "Base | None":
         """Return the base in a form field, or None if there is no valid one."""
         match unseal(text):
             case [str(etag), dict(document)]:

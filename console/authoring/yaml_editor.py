@@ -43,7 +43,7 @@ class YamlState:
     text: str
     notice: str = ""
 
-    def findings(self, record: DesignRecord) -> list[Finding]:
+    def list_findings(self, record: DesignRecord) -> list[Finding]:
         """Return the findings for the draft with this record."""
         return revisions.check_record(self.draft, record)
 
@@ -65,7 +65,7 @@ def edit_yaml(request: PageRequest, slug: str) -> HttpResponse:
         return _render_page(source)
     if "clash" in request.POST:
         return _resolve_conflict(source)
-    posted_base = saving.Base.opened(request.POST.get("base", "")) or base
+    posted_base = saving.Base.from_form_value(request.POST.get("base", "")) or base
     source = replace(source, base=posted_base, text=request.POST.get("text", ""))
     return _check(source) if "check" in request.POST else _save(source)
 
@@ -153,10 +153,10 @@ def _render_page(source: YamlState, *, status: int = 200) -> HttpResponse:
 
 
 def _build_context(source: YamlState) -> dict[str, Any]:
-    parsed = yaml_marks.parse(source.text, source.findings)
+    parsed = yaml_marks.parse(source.text, source.list_findings)
     # While the text is invalid, the navigation shows the state of the saved record.
     record = source.draft.record if parsed.record is None else parsed.record
-    findings = source.findings(record) if parsed.record is None else parsed.findings
+    findings = source.list_findings(record) if parsed.record is None else parsed.findings
     count = min(source.text.count("\n") + 1, MAX_NUMBERED_LINES)
     return {
         "integration": source.integration,

@@ -36,7 +36,7 @@ class Marker:
         self.budget = Budget()
         self.room = LineBudget()
 
-    def cells(self, change: Change) -> Cells:
+    def render_cells(self, change: Change) -> Cells:
         """Return the change as marked HTML."""
         before, after = change.before, change.after
         if change.kind == "moved":

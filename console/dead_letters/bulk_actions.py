@@ -54,7 +54,7 @@ def bulk_action(request: PageRequest, source: int) -> HttpResponse:
     if action not in ACTION_TEXTS:
         raise Http404("Unknown action.")
     try:
-        rows = filters.letters(letter_source, by)
+        rows = filters.select_letters(letter_source, by)
     except Invalid:
         # The list shows which filter is invalid.
         return redirect(f"{reverse('letters', args=[letter_source.pk])}?{request.GET.urlencode()}")

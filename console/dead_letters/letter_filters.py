@@ -81,7 +81,7 @@ class LetterFilters:
         criteria["letters"] = [parse_number(key) or key for key in self.selected]
         return Selector.read(criteria, by=by).require_searchable(source)
 
-    def letters(self, source: DeadLetterSource, by: Person) -> DeadLetterQuerySet:
+    def select_letters(self, source: DeadLetterSource, by: Person) -> DeadLetterQuerySet:
         """Return the matching messages, unordered. Raises Invalid."""
         rows = self.build_selector(source, by).select(source)
         return rows.of_state(self.state) if self.state else rows

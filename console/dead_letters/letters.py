@@ -150,7 +150,7 @@ def export(request: PageRequest, source: int, format: str) -> HttpResponseBase: 
     by = get_user(request)
     letter_source = get_readable_source(source, by)
     filters = LetterFilters.from_query(request.GET, letter_source)
-    return letters_export.export(request, filters.letters(letter_source, by), format)
+    return letters_export.export(request, filters.select_letters(letter_source, by), format)
 
 
 def select_sources() -> Any:
@@ -197,7 +197,9 @@ def _load_page(
 ) -> tuple[Page[DeadLetter], list[Problem]]:
     """Return the matching messages, or an empty page with the reasons if a filter is invalid."""
     try:
-        return filters.build_selector(letter_source, by).page(letter_source, state=filters.state, cursor=cursor), []
+        return filters.build_selector(letter_source, by).load_page(
+            letter_source, state=filters.state, cursor=cursor
+        ), []
     except Invalid as error:
         if any(problem.path == "cursor" for problem in error.problems):
             raise

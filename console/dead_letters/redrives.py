@@ -138,7 +138,7 @@ def _describe_selection(source: DeadLetterSource, selector: Selector) -> list[tu
     """Describe how the messages were selected."""
     group = DeadLetterGroup.objects.filter(source=source, pk=selector.group).first() if selector.group else None
     by_hand = {"letters": f"{len(selector.letters):,} by hand"} if selector.letters else {}
-    criteria = selector.kept() | by_hand
+    criteria = selector.to_json() | by_hand
     facts = criteria.pop("facts", {})
     return [(LABELS[name], describe_value(name, value, group)) for name, value in criteria.items()] + list(
         facts.items()

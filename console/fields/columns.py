@@ -45,7 +45,7 @@ class Header:
         """The columns that the list does not have."""
         return tuple(column.label for column in self.columns if column.label and not column.is_known)
 
-    def rows(self, cells: Sequence[str]) -> list[tuple[str, ...]]:
+    def split_row(self, cells: Sequence[str]) -> list[tuple[str, ...]]:
         """Split a row into several if one of its cells contains several items."""
         return split_row(self.place, self.words, cells) if self.place else [tuple(cells)]
 

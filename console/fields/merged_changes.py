@@ -20,7 +20,7 @@ class MergedText:
     lists: tuple[str, ...]
     moved: Mapping[str, str]
 
-    def now(self, name: str) -> str:
+    def get_new_name(self, name: str) -> str:
         """Return the new name of the field `name`, or an empty string if its item was deleted."""
         steps = name.split(".")
         for end in range(len(steps), 0, -1):
@@ -36,13 +36,13 @@ class _TextMerger:
     lists: list[str] = field(default_factory=list)
     moved: dict[str, str] = field(default_factory=dict)
 
-    def value(self, spec: Spec, text: Text, mine: Any, merged: Any, old_name: str, new_name: str) -> Text:
+    def merge_value(self, spec: Spec, text: Text, mine: Any, merged: Any, old_name: str, new_name: str) -> Text:
         if mine == merged:
             return text
         if isinstance(text, dict):
             return self.merge_part(spec, text, mine, merged, old_name, new_name)
         if isinstance(text, list):
-            return self.items(spec, text, mine, merged, old_name, new_name)
+            return self.merge_items(spec, text, mine, merged, old_name, new_name)
         self.names.append(new_name)
         return value_to_text(spec, merged)
 
@@ -50,7 +50,7 @@ class _TextMerger:
         self, spec: Spec, text: Mapping[str, Text], mine: Any, merged: Any, old_name: str, new_name: str
     ) -> dict[str, Text]:
         inner = {
-            child.name: self.value(
+            child.name: self.merge_value(
                 child,
                 text[child.name],
                 getattr(mine, child.name),
@@ -62,7 +62,7 @@ class _TextMerger:
         }
         return {**inner, OPEN: text[OPEN]} if OPEN in text else inner
 
-    def items(
+    def merge_items(
         self,
         spec: Spec,
         texts: Sequence[Text],
@@ -129,6 +129,6 @@ def _list_filled_names(text: Text, name: str) -> Iterator[str]:
 def merge_into_text(section: str, text: Text, mine: Any, merged: Any) -> MergedText:
     """Return `text`, whose parsed value is `mine`, updated wherever `merged` differs."""
     merger = _TextMerger()
-    merged_text = merger.value(get_section_spec(section), text, mine, merged, section, section)
+    merged_text = merger.merge_value(get_section_spec(section), text, mine, merged, section, section)
     outermost = [name for name in merger.lists if not any(name.startswith(f"{parent}.") for parent in merger.lists)]
     return MergedText(merged_text, tuple(merger.names), tuple(outermost), merger.moved)

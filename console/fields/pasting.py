@@ -36,7 +36,7 @@ def paste(section: str, text: Text, name: str, pasted: str) -> ActionResult | No
     spec, items, list_name, row, column = target
     rows, above, header = _split_header(spec, pasted)
     if header is not None:
-        rows = [list(split_row) for row in rows if any(row) for split_row in header.rows(row)]
+        rows = [list(split_row) for row in rows if any(row) for split_row in header.split_row(row)]
     elif any(len(cells) > 1 for cells in rows):
         rows = [cells for cells in rows if any(cells)]
     columns = (

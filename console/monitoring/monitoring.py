@@ -79,7 +79,7 @@ def monitoring(request: PageRequest, slug: str) -> HttpResponse:
 def _build_rows(integration: Integration, design: Subject) -> list[EnvironmentRow]:
     performances, allowed = service_levels.load_by_environment(integration), compute_budget(design)
     return [
-        EnvironmentRow(values, performance, performance.budget_left(allowed) if performance else None)
+        EnvironmentRow(values, performance, performance.compute_budget_left(allowed) if performance else None)
         for values in current.load_by_environment(integration)
         for performance in [performances.get(values.environment.pk)]
     ]

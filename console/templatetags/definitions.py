@@ -121,4 +121,4 @@ def schedule_words(text: str) -> str:
 @register.filter
 def next_times(text: str) -> list[datetime]:
     """Return the next three times of a schedule in UTC."""
-    return schedules.read(text).after(timezone.now())
+    return schedules.read(text).list_times_after(timezone.now())

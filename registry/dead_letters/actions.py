@@ -185,7 +185,7 @@ def add_note(letter: DeadLetter, *, text: str, by: Person) -> LetterNote:
     permissions.require_letter_editor(by)
     validator = Validator()
     text = validator.clean_text("text", text, max_length=MAX_NOTE_LENGTH)
-    validator.done()
+    validator.raise_if_invalid()
     locks.lock_integration(letter.source.integration_id)
     letter_note = LetterNote.objects.create(letter=letter, by=by, at=timezone.now(), text=text)
     # A note may quote hidden values, and the audit log is never deleted: log only the note's hash.
@@ -256,8 +256,8 @@ def download_unmasked(letter: DeadLetter, *, by: Person) -> bytes:
 def _validate_reveal(reason: str, by: Person) -> str:
     permissions.require_revealer(by)
     validator = Validator()
-    reason = validator.line("reason", reason, max_length=MAX_REMARK_LENGTH)
-    validator.done()
+    reason = validator.clean_line("reason", reason, max_length=MAX_REMARK_LENGTH)
+    validator.raise_if_invalid()
     return reason
 
 
@@ -301,8 +301,8 @@ def _move_letters(
 def _validate_reason(reason: str, by: Person) -> str:
     permissions.require_letter_editor(by)
     validator = Validator()
-    reason = validator.line("why", reason, max_length=MAX_REMARK_LENGTH)
-    validator.done()
+    reason = validator.clean_line("why", reason, max_length=MAX_REMARK_LENGTH)
+    validator.raise_if_invalid()
     return reason
 
 

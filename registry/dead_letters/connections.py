@@ -55,7 +55,7 @@ def save(
     permissions.require_broker_editor(by)
     validator = Validator()
     row = Broker.objects.select_for_update(no_key=True).get(pk=broker.pk) if broker else None
-    slug, kind = (row.slug, row.kind) if row else (validator.slug("slug", slug), kind)
+    slug, kind = (row.slug, row.kind) if row else (validator.clean_slug("slug", slug), kind)
     if kind not in Broker.Kind.values:
         validator.add_error("kind", "is not a kind of broker", f"Choose one of {', '.join(Broker.Kind.values)}.")
     fields = {
@@ -67,7 +67,7 @@ def save(
         validator.add_error(
             "slug", f"already exists in {environment.name}", "Change that broker, or choose another name."
         )
-    validator.done()
+    validator.raise_if_invalid()
     before = {name: getattr(row, name) for name in fields} if row else {}
     if row is None:
         row = Broker.objects.create(slug=slug, environment=environment, kind=kind, created_at=timezone.now(), **fields)
@@ -136,16 +136,16 @@ def check_connection(broker: Broker, place: str, kind: str = "", *, by: Person) 
     """Test whether the broker responds and has this queue, stream or topic. Nothing is changed there."""
     permissions.require_broker_editor(by)
     validator = Validator()
-    place = validator.line("place", place, max_length=300)
-    kind = validator.line("place_kind", kind, max_length=20, required=False)
-    validator.done()
+    place = validator.clean_line("place", place, max_length=300)
+    kind = validator.clean_line("place_kind", kind, max_length=20, required=False)
+    validator.raise_if_invalid()
     try:
         if missing := list_missing_networks(broker):
             return ConnectionTest(
                 False, f"Connections there are not allowed: add {', '.join(missing)} to BROKER_NETWORKS."
             )
         with open(broker, place, kind) as client:
-            count = client.depth().messages
+            count = client.measure_depth().messages
             if count is None:
                 return ConnectionTest(
                     True, f"The broker responds, and {place} exists. The broker did not report the number of messages."
@@ -170,7 +170,7 @@ def list_missing_networks(broker: Broker) -> list[str]:
 
 
 def _validate_url(validator: Validator, kind: str, value: str) -> str:
-    url = validator.line("url", value, max_length=500)
+    url = validator.clean_line("url", value, max_length=500)
     if url and kind in Broker.Kind.values:
         try:
             addresses.parse(kind, url)
@@ -181,7 +181,7 @@ def _validate_url(validator: Validator, kind: str, value: str) -> str:
 
 def _validate_credentials(validator: Validator, value: str) -> str:
     """Validate where the password is stored. Whether it exists there is only checked when it is used."""
-    text = validator.line("credentials", value, max_length=300, required=False)
+    text = validator.clean_line("credentials", value, max_length=300, required=False)
     source, _, name = text.partition(":")
     if text and not (source == "env" and name.startswith(VARIABLE_PREFIX) and name.isidentifier()) and source != "file":
         validator.add_error(

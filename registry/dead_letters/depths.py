@@ -30,7 +30,7 @@ def _count(source: DeadLetterSource) -> bool:
     trouble, depth = "", None
     try:
         with connections.open(source.broker, source.place, source.place_kind) as broker:
-            depth = broker.depth(reads=source.reads)
+            depth = broker.measure_depth(reads=source.reads)
     except BrokerError as error:
         trouble = str(error)
     except Exception as error:

@@ -179,16 +179,16 @@ class Mask:
             return [self.apply(element, (*steps, index)) for index, element in enumerate(value)]
         return value
 
-    def found(self, value: Any, steps: tuple[str | int, ...] = ()) -> Iterator[tuple[str | int, ...]]:
+    def iter_hidden_paths(self, value: Any, steps: tuple[str | int, ...] = ()) -> Iterator[tuple[str | int, ...]]:
         """Yield the paths of hidden values."""
         if self.hides(steps) or self.is_opaque(value, steps) or self._is_copy(value):
             yield steps
         elif isinstance(value, dict):
             for name, member in value.items():
-                yield from self.found(member, (*steps, name))
+                yield from self.iter_hidden_paths(member, (*steps, name))
         elif isinstance(value, list):
             for index, element in enumerate(value):
-                yield from self.found(element, (*steps, index))
+                yield from self.iter_hidden_paths(element, (*steps, index))
 
     def is_opaque(self, value: Any, steps: tuple[str | int, ...] = ()) -> bool:
         """Whether a value may contain hidden fields in a form that isn't parsed, such as JSON in a string or bytes."""
@@ -299,7 +299,7 @@ def _mask_body(body: bytes, mask: Mask) -> tuple[str, str, tuple[str, ...]]:
         if mask:
             return HIDDEN, "hidden", (BODY,)
         return (*_decode(body), ())
-    hidden = tuple(format_path(steps) for steps in mask.found(value))
+    hidden = tuple(format_path(steps) for steps in mask.iter_hidden_paths(value))
     if BODY in hidden or (mask and isinstance(value, str)):
         return HIDDEN, "hidden", (BODY,)
     return exact_json.dump(mask.apply(value), indent=2), "json", hidden

@@ -86,7 +86,7 @@ class ParsedBody:
     def data(self) -> Any:
         return self.value if self.event is None else self.event.get("data")
 
-    def at(self, path: str) -> str:
+    def get_text_at(self, path: str) -> str:
         """Return the value at a path such as customer.email as text, or "" if it isn't a scalar."""
         for start in (self.value, self.data):
             node = start
@@ -318,11 +318,11 @@ def _read_key(message: BrokerMessage, body: ParsedBody, design: TopicDesign) -> 
             return f"0x{message.key.hex()}"
     if not design.key:
         return ""
-    return get_header(message.headers, design.key) or body.at(design.key)
+    return get_header(message.headers, design.key) or body.get_text_at(design.key)
 
 
 def _read_fact(headers: Headers, body: ParsedBody, name: str, mask: Mask) -> str:
-    text = get_header(headers, name) or body.at(name)
+    text = get_header(headers, name) or body.get_text_at(name)
     if text and (mask.covers(name) or mask.is_opaque(text)):
         return HIDDEN
     return truncate(mask.copies.redact(text), MAX_FACT_LENGTH)

@@ -63,7 +63,7 @@ def define(
         returns_within_seconds=returns_within_seconds,
     )
     fields |= _validate_routing(validator, origin_aliases, partitioner)
-    validator.done()
+    validator.raise_if_invalid()
     source = DeadLetterSource.objects.create(
         integration=locked_integration,
         broker=broker,
@@ -105,7 +105,7 @@ def change(
     ) | {"is_active": is_active}
     aliases = locked_source.origin_aliases if origin_aliases is None else origin_aliases
     fields |= _validate_routing(validator, aliases, partitioner or locked_source.partitioner)
-    validator.done()
+    validator.raise_if_invalid()
     before = {name: getattr(locked_source, name) for name in fields}
     if before != fields:
         _write(locked_source, fields)
@@ -125,7 +125,7 @@ def change_mode(source: DeadLetterSource, mode: str, *, agreed: bool = False, by
         validator.add_error("mode", f"is not possible at {broker}", f"Choose {' or '.join(list_modes(locked_source))}.")
     elif mode != Mode.COUNTS and not agreed:
         validator.add_error("agreed", "is missing", f"Confirm this: {describe_risk(locked_source, mode)}")
-    validator.done()
+    validator.raise_if_invalid()
     if mode == locked_source.mode:
         return locked_source
     before, now = locked_source.mode, timezone.now()
@@ -178,8 +178,8 @@ def _validate_place(
 ) -> dict[str, Any]:
     """Validate topic and place against the approved design, because messages are only redriven to the topic."""
     fields = {
-        "topic": validator.line("topic", topic, max_length=300),
-        "place": validator.line("place", place, max_length=300),
+        "topic": validator.clean_line("topic", topic, max_length=300),
+        "place": validator.clean_line("place", place, max_length=300),
         "topic_kind": _validate_kind(validator, "topic_kind", topic_kind, broker, TOPIC_KINDS),
         "place_kind": _validate_kind(validator, "place_kind", place_kind, broker, PLACE_KINDS),
     }
@@ -209,7 +209,7 @@ def _validate_place(
 def _validate_kind(
     validator: Validator, path: str, value: str, broker: Broker, kinds_by_broker: Mapping[Broker.Kind, tuple[str, ...]]
 ) -> str:
-    kind = validator.line(path, value, max_length=20, required=False)
+    kind = validator.clean_line(path, value, max_length=20, required=False)
     allowed = kinds_by_broker.get(Broker.Kind(broker.kind), ())
     if allowed and kind not in allowed:
         validator.add_error(path, "is missing", f"Choose one of {', '.join(allowed)}.")
@@ -274,7 +274,7 @@ def _validate_names(validator: Validator, path: str, values: Iterable[str]) -> l
     names = list(dict.fromkeys(name.strip() for name in values if name.strip()))
     if len(names) > MAX_FIELDS:
         validator.add_error(path, f"are more than {MAX_FIELDS}", "Name fewer.")
-    return [validator.line(path, name) for name in names[:MAX_FIELDS]]
+    return [validator.clean_line(path, name) for name in names[:MAX_FIELDS]]
 
 
 def _check_range(validator: Validator, path: str, value: int, minimum: int, maximum: int) -> None:

@@ -40,7 +40,7 @@ def generate(part: Part) -> str | None:
     body = get_body(part)
     if body.schema is None or read(body.schema).problem or is_too_large(body.schema) or find_problem(body.schema):
         return None
-    value = _ExampleBuilder(read(body.schema).value).whole()
+    value = _ExampleBuilder(read(body.schema).value).build()
     return json.dumps(_build_envelope(part, value) if isinstance(part, Event) else value, indent=2, ensure_ascii=False)
 
 
@@ -63,10 +63,10 @@ class _ExampleBuilder:
         self.definitions = Definitions(schema)
         self.steps = 0
 
-    def whole(self) -> Any:
-        return self.value(self.schema, 0)
+    def build(self) -> Any:
+        return self.build_value(self.schema, 0)
 
-    def value(self, schema: Any, depth: int) -> Any:
+    def build_value(self, schema: Any, depth: int) -> Any:
         self.steps += 1
         schema, _ = self.definitions.follow(schema)
         if not isinstance(schema, dict) or depth > MAX_DEPTH or self.steps > MAX_STEPS:
@@ -105,16 +105,16 @@ class _ExampleBuilder:
         # At deeper levels, only required properties are included, because a recursive type would never end.
         names = [*properties, *(name for name in required if name not in properties)]
         included = names if depth < 3 else [name for name in names if name in required]
-        return {name: self.value(properties.get(name, {}), depth + 1) for name in included}
+        return {name: self.build_value(properties.get(name, {}), depth + 1) for name in included}
 
     def list(self, schema: dict[str, Any], depth: int) -> list[Any]:
-        prefix = [self.value(subschema, depth + 1) for subschema in schema.get("prefixItems", ())]
+        prefix = [self.build_value(subschema, depth + 1) for subschema in schema.get("prefixItems", ())]
         min_count = max(schema.get("minItems", 0), 0 if prefix else 1)
         count = min(min_count, schema.get("maxItems", min_count), MAX_ITEMS)
         items = schema.get("items", {})
         if items is False:
             return prefix
-        return [*prefix, *(self.value(items, depth + 1) for _ in range(int(count) - len(prefix)))]
+        return [*prefix, *(self.build_value(items, depth + 1) for _ in range(int(count) - len(prefix)))]
 
 
 def _list_examples(schema: dict[str, Any]) -> list[Any]:

@@ -73,7 +73,7 @@ def build_table(text: str) -> Table:
     if parsed.problem or not isinstance(parsed.value, dict):
         return Table()
     rows: list[Row] = []
-    for row in _TableBuilder(parsed.value).whole():
+    for row in _TableBuilder(parsed.value).iter_rows():
         if len(rows) == MAX_ROWS:
             return Table(tuple(rows), is_cut=True)
         rows.append(row)
@@ -86,57 +86,61 @@ class _TableBuilder:
         self.definitions = Definitions(schema)
         self.steps = 0
 
-    def whole(self) -> Iterator[Row]:
+    def iter_rows(self) -> Iterator[Row]:
         schema, chain = self.definitions.follow(self.schema)
-        child_rows = self.inside(schema, 0, chain)
+        child_rows = self.iter_nested_rows(schema, 0, chain)
         first = next(child_rows, None)
-        if first is None and isinstance(schema, dict) and self.type(schema):
-            yield Row("(the whole)", self.type(schema), range=_describe_range(schema), doc=_get_doc(schema))
+        if first is None and isinstance(schema, dict) and self.describe_type(schema):
+            yield Row("(the whole)", self.describe_type(schema), range=_describe_range(schema), doc=_get_doc(schema))
         elif first is not None:
             if _is_list(schema):
-                yield Row("(the whole)", self.type(schema), range=_describe_range(schema), doc=_get_doc(schema))
+                yield Row(
+                    "(the whole)", self.describe_type(schema), range=_describe_range(schema), doc=_get_doc(schema)
+                )
             yield first
             yield from child_rows
 
-    def inside(self, schema: Any, depth: int, chain: tuple[str, ...]) -> Iterator[Row]:
+    def iter_nested_rows(self, schema: Any, depth: int, chain: tuple[str, ...]) -> Iterator[Row]:
         """Yield the rows below a schema, for its properties, those of its items, and its alternatives."""
         self.steps += 1
         if not isinstance(schema, dict) or depth > MAX_DEPTH or self.steps > MAX_STEPS:
             return
-        yield from self.properties(schema, depth, chain)
+        yield from self.iter_property_rows(schema, depth, chain)
         inner, refs = self.definitions.follow(schema.get("items"))
         if not set(refs) & set(chain):
-            yield from self.inside(inner, depth, (*chain, *refs))
+            yield from self.iter_nested_rows(inner, depth, (*chain, *refs))
         for index, subschema in enumerate(get_list(schema, "prefixItems")):
-            yield from self.row(f"[{index}]", subschema, depth, chain, is_required=False)
+            yield from self.iter_field_rows(f"[{index}]", subschema, depth, chain, is_required=False)
         yield from self.iter_alternative_rows(schema, depth, chain)
 
-    def properties(self, schema: dict[str, Any], depth: int, chain: tuple[str, ...]) -> Iterator[Row]:
+    def iter_property_rows(self, schema: dict[str, Any], depth: int, chain: tuple[str, ...]) -> Iterator[Row]:
         required = {name for name in get_list(schema, "required") if isinstance(name, str)}
         for name, inner in get_object(schema, "properties").items():
-            yield from self.row(name, inner, depth, chain, is_required=name in required)
+            yield from self.iter_field_rows(name, inner, depth, chain, is_required=name in required)
         for pattern, inner in get_object(schema, "patternProperties").items():
-            yield from self.row(f"/{pattern}/", inner, depth, chain, is_required=False)
+            yield from self.iter_field_rows(f"/{pattern}/", inner, depth, chain, is_required=False)
         if get_object(schema, "additionalProperties"):
             name = "(any other name)" if "properties" in schema else "(any name)"
-            yield from self.row(name, schema["additionalProperties"], depth, chain, is_required=False)
+            yield from self.iter_field_rows(name, schema["additionalProperties"], depth, chain, is_required=False)
         for subschema in get_list(schema, "allOf"):
             inner, refs = self.definitions.follow(subschema)
             if not set(refs) & set(chain):
-                yield from self.inside(inner, depth, (*chain, *refs))
+                yield from self.iter_nested_rows(inner, depth, (*chain, *refs))
 
-    def row(self, name: str, schema: Any, depth: int, chain: tuple[str, ...], *, is_required: bool) -> Iterator[Row]:
+    def iter_field_rows(
+        self, name: str, schema: Any, depth: int, chain: tuple[str, ...], *, is_required: bool
+    ) -> Iterator[Row]:
         inner, refs = self.definitions.follow(schema)
         if not isinstance(inner, dict):
             yield Row(name, "nothing" if inner is False else "anything", is_required, depth=depth)
             return
         is_seen = bool(set(refs) & set(chain))
-        type_ = self.type(inner)
+        type_ = self.describe_type(inner)
         if is_seen:
             type_ = f"{type_}, as above" if type_ else "as above"
         yield Row(name, type_ or "anything", is_required, _describe_range(inner), _get_doc(inner), depth)
         if not is_seen:
-            yield from self.inside(inner, depth + 1, (*chain, *refs))
+            yield from self.iter_nested_rows(inner, depth + 1, (*chain, *refs))
 
     def iter_alternative_rows(self, schema: dict[str, Any], depth: int, chain: tuple[str, ...]) -> Iterator[Row]:
         for keyword, label in _ALTERNATIVES:
@@ -151,15 +155,15 @@ class _TableBuilder:
                 )
                 yield Row(
                     f"{label}: {name}",
-                    self.type(subschema) or "anything",
+                    self.describe_type(subschema) or "anything",
                     doc=_get_doc(subschema),
                     depth=depth,
                     is_way=True,
                 )
                 if not set(refs) & set(chain):
-                    yield from self.inside(subschema, depth + 1, (*chain, *refs))
+                    yield from self.iter_nested_rows(subschema, depth + 1, (*chain, *refs))
 
-    def type(self, schema: Any, depth: int = 0) -> str:
+    def describe_type(self, schema: Any, depth: int = 0) -> str:
         """Return the type of a schema in words, or an empty string if it has none."""
         if not isinstance(schema, dict):
             return ""
@@ -170,7 +174,7 @@ class _TableBuilder:
             return " or ".join(str(name) for name in kind) + _describe_format(schema)
         if kind == "array" and depth < MAX_DEPTH:
             inner, _ = self.definitions.follow(schema.get("items"))
-            item_type = self.type(inner, depth + 1)
+            item_type = self.describe_type(inner, depth + 1)
             return f"list of {item_type}" if item_type else "list"
         if isinstance(kind, str):
             return kind + _describe_format(schema)
@@ -179,11 +183,11 @@ class _TableBuilder:
     def _infer_type(self, schema: dict[str, Any], depth: int) -> str:
         for keyword, _ in _ALTERNATIVES:
             alternatives = [self.definitions.follow(subschema)[0] for subschema in get_list(schema, keyword)[:8]]
-            types = [self.type(subschema, depth + 1) for subschema in alternatives] if depth < 3 else []
+            types = [self.describe_type(subschema, depth + 1) for subschema in alternatives] if depth < 3 else []
             if types and all(types):
                 return " or ".join(dict.fromkeys(types))[:120]
         for subschema in get_list(schema, "allOf")[:8]:
-            if depth < MAX_DEPTH and (type_ := self.type(self.definitions.follow(subschema)[0], depth + 1)):
+            if depth < MAX_DEPTH and (type_ := self.describe_type(self.definitions.follow(subschema)[0], depth + 1)):
                 return type_
         if "properties" in schema:
             return "object"

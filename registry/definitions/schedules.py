@@ -67,7 +67,7 @@ class Schedule:
     """Problems, each with its fix."""
     runs: tuple[NextTimes, ...] = ()
 
-    def after(self, start: datetime, count: int = 3) -> list[datetime]:
+    def list_times_after(self, start: datetime, count: int = 3) -> list[datetime]:
         """Return the next times in UTC."""
         times = heapq.merge(*(run(start) for run in self.runs))
         return [time for time, _ in itertools.islice(itertools.groupby(times), count)]

@@ -51,7 +51,7 @@ def list_effects(old: str, new: str, side: ChangedSide) -> list[Effect] | None:
     """
     if any(read(text).problem or not isinstance(read(text).value, dict | bool) for text in (old, new)):
         return None
-    changes = _SchemaComparer(read(old).value, read(new).value).all()
+    changes = _SchemaComparer(read(old).value, read(new).value).iter_changes()
     return [Effect(change.what, change.breaks(side), change.is_compared) for change in dict.fromkeys(changes)]
 
 
@@ -64,7 +64,7 @@ class _SchemaComparer:
         self.seen: dict[tuple[int, int], tuple[Any, Any]] = {}
         self.finder = DifferenceFinder(*(partial(_follow, definitions) for definitions in self.definitions))
 
-    def all(self) -> Iterator[SchemaChange]:
+    def iter_changes(self) -> Iterator[SchemaChange]:
         return self.compare(*self.sides, "", 0)
 
     def compare(self, old: Any, new: Any, path: str, depth: int) -> Iterator[SchemaChange]:
@@ -82,7 +82,7 @@ class _SchemaComparer:
         yield from _compare_types(old_schema, new_schema, name)
         yield from _compare_values(old_schema, new_schema, name)
         yield from _compare_bounds(old_schema, new_schema, name)
-        yield from self.properties(old_schema, new_schema, path, depth)
+        yield from self.compare_properties(old_schema, new_schema, path, depth)
         for keyword, step in (("items", "[]"), ("additionalProperties", "[*]")):
             inner = old_schema.get(keyword, True), new_schema.get(keyword, True)
             if any(isinstance(schema, dict) for schema in inner) and all(map(_is_schema, inner)):
@@ -101,7 +101,9 @@ class _SchemaComparer:
             if any(self.finder.find(Pair(old, new, (keyword,), has_names=keyword in NAMED_SCHEMAS))):
                 yield SchemaChange(f"{name}: {keyword[:80]} changed", is_compared=False)
 
-    def properties(self, old: dict[str, Any], new: dict[str, Any], path: str, depth: int) -> Iterator[SchemaChange]:
+    def compare_properties(
+        self, old: dict[str, Any], new: dict[str, Any], path: str, depth: int
+    ) -> Iterator[SchemaChange]:
         before, after = get_object(old, "properties"), get_object(new, "properties")
         old_required, new_required = _get_required(old), _get_required(new)
         for name in dict.fromkeys([*before, *after, *sorted(old_required | new_required)]):
@@ -173,7 +175,7 @@ def _is_understood(keyword: str, value: Any) -> bool:
 
 def _follow(definitions: Definitions, schema: Any) -> Any:
     reference = schema.get("$ref") if isinstance(schema, dict) else None
-    target = definitions.at(reference) if isinstance(reference, str) else None
+    target = definitions.find_target(reference) if isinstance(reference, str) else None
     return schema if target is None else target
 
 

@@ -69,7 +69,7 @@ class Definitions:
             if isinstance(subschema.get(key), str)
         }
 
-    def at(self, reference: str) -> Any:
+    def find_target(self, reference: str) -> Any:
         """Return the target of `#/$defs/Money` or `#money`, or None if there is none."""
         fragment = reference.removeprefix("#")
         if not reference.startswith("#"):
@@ -95,7 +95,7 @@ class Definitions:
             reference = schema["$ref"]
             chain.append(reference)
             siblings = {name: value for name, value in schema.items() if name != "$ref"}
-            target = self.at(reference)
+            target = self.find_target(reference)
             schema = {**target, **siblings} if isinstance(target, dict) else siblings
         return schema, tuple(chain)
 

@@ -264,7 +264,7 @@ def _find_dangling_references(schema: Any) -> Iterator[str]:
     definitions = Definitions(schema)
     has_own_base = any(isinstance(subschema.get("$id"), str) for subschema in iter_subschemas(schema))
     for reference in iter_references(schema):
-        if reference.startswith("#") and not has_own_base and definitions.at(reference) is None:
+        if reference.startswith("#") and not has_own_base and definitions.find_target(reference) is None:
             yield f"The reference {_truncate(reference)} can't be resolved."
 
 

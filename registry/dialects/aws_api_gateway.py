@@ -49,11 +49,11 @@ def _pick_timeout(contract: Contract) -> int:
         contract.lose_part("retry", "Doesn't retry. The timeout applies to the only attempt.")
     paths = [path for path in ("timeouts.total_ms", "retry.attempt_timeout_ms") if contract.take(path)]
     if not paths:
-        contract.default("timeouts.total_ms", "Ends a call after 30 s.")
+        contract.note_default("timeouts.total_ms", "Ends a call after 30 s.")
     shortest = min(paths, key=contract.peek, default="timeouts.total_ms")
     if shortest != "timeouts.total_ms":
         contract.lose("timeouts.total_ms", "The call ends with its only attempt.", Severity.HINT)
-    return contract.within(shortest, MIN_TIMEOUT_MS, MAX_TIMEOUT_MS, LIBRARY, unit=" ms") or MAX_TIMEOUT_MS
+    return contract.get_within_limits(shortest, MIN_TIMEOUT_MS, MAX_TIMEOUT_MS, LIBRARY, unit=" ms") or MAX_TIMEOUT_MS
 
 
 def _build_throttling(contract: Contract) -> dict[str, Any]:

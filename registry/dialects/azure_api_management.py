@@ -91,7 +91,7 @@ def _build_forwarding(contract: Contract) -> Element:
     contract.lose("timeouts.total_ms", "Only the response headers have a timeout.")
     contract.take("timeouts.read_ms")
     if not get_idle_timeout(contract):
-        contract.default("timeouts.read_ms", "Waits 300 s for the response headers.", Severity.HINT)
+        contract.note_default("timeouts.read_ms", "Waits 300 s for the response headers.", Severity.HINT)
     fragment, retry = Element("fragment"), _build_retry(contract)
     options = {
         "timeout-ms": str(get_idle_timeout(contract) or 300_000),

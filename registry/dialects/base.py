@@ -146,7 +146,7 @@ class Contract:
         designed = designed or f"{labels.format_field(path.rpartition('.')[2])}: not stated"
         self.losses.append(Loss(f"{self.pointer}.{path}", designed, instead, Severity.WARNING))
 
-    def default(self, path: str, instead: str, severity: Severity = Severity.WARNING) -> None:
+    def note_default(self, path: str, instead: str, severity: Severity = Severity.WARNING) -> None:
         """Record the library's default if the settings do not state the value."""
         if self.peek(path) in (None, []):
             description = f"{labels.format_field(path.rpartition('.')[2])}: not stated"
@@ -155,7 +155,7 @@ class Contract:
     def note_difference(self, path: str, instead: str, severity: Severity = Severity.WARNING) -> None:
         """Record what the library does, whether or not the settings state the value."""
         self.lose(path, instead, severity)
-        self.default(path, instead, severity)
+        self.note_default(path, instead, severity)
 
     def leave(self, part: str) -> None:
         """Mark a part as used because it has no effect with these settings, so that it causes no losses."""
@@ -208,7 +208,7 @@ class Contract:
             self.assume("idempotent", otherwise, "Not marked as idempotent")
         return bool(self.peek("idempotent"))
 
-    def within(self, path: str, low: int, high: int | None, library: str, *, unit: str = "") -> int | None:
+    def get_within_limits(self, path: str, low: int, high: int | None, library: str, *, unit: str = "") -> int | None:
         """Return an integer within the library's limits. A value outside them is replaced by the nearest limit, with an
         error.
         """
@@ -268,7 +268,7 @@ class Contract:
             self.handled |= {f"retry.{name}" for name in WAIT_SETTINGS} | {"retry.delays_ms"}
         elif self.peek("retry.delays_ms") is not None:
             self.handled |= {f"retry.{name}" for name in WAIT_SETTINGS}
-        for path in self.stated():
+        for path in self.iter_stated_paths():
             if path not in self.handled:
                 self.lose(path, self._explain_no_effect(path) or f"{library} has no such setting.")
         self.lose("idempotency_header", "Your code sets the header.", Severity.HINT)
@@ -286,7 +286,7 @@ class Contract:
             return "Omitted: the failure threshold is not stated."
         return ""
 
-    def stated(self) -> Iterator[str]:
+    def iter_stated_paths(self) -> Iterator[str]:
         """Yield the path of every stated value that a library should support."""
         for part in LIVE_PARTS:
             section = self.peek(part)

@@ -68,8 +68,8 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
     contract.is_idempotent(otherwise="Retries all methods.")
     if not contract.on_network_errors:
         contract.note_difference("retry.retry_on_network_errors", "Always retries network errors.")
-    contract.default("retry.retry_on_statuses", "Retries every failed status.")
-    contract.default("retry.delays_ms", "Waits 5 s.")
+    contract.note_default("retry.retry_on_statuses", "Retries every failed status.")
+    contract.note_default("retry.delays_ms", "Waits 5 s.")
     waits = contract.take("retry.delays_ms") or [5_000]
     wait = sum(waits) // len(waits)
     if len(set(waits)) > 1:

@@ -48,8 +48,8 @@ def _pick_timeouts(contract: Contract) -> tuple[int | None, int | None]:
 
     The library refuses an attempt that is longer than the call, even if that is due to its own defaults.
     """
-    attempt = contract.within("retry.attempt_timeout_ms", MIN_MS, DAY_MS, LIBRARY, unit=" ms")
-    total = contract.within("timeouts.total_ms", MIN_MS, DAY_MS, LIBRARY, unit=" ms")
+    attempt = contract.get_within_limits("retry.attempt_timeout_ms", MIN_MS, DAY_MS, LIBRARY, unit=" ms")
+    total = contract.get_within_limits("timeouts.total_ms", MIN_MS, DAY_MS, LIBRARY, unit=" ms")
     if attempt and total and attempt > total:
         instead = f"{LIBRARY} refuses one longer than the whole call: the file contains {total:,} ms."
         contract.lose("retry.attempt_timeout_ms", instead, Severity.ERROR)
@@ -61,8 +61,8 @@ def _pick_timeouts(contract: Contract) -> tuple[int | None, int | None]:
         window = (contract.peek("circuit_breaker.window_seconds") or 60) * 1_000
         fitting = min(DEFAULT_ATTEMPT_MS, total or DEFAULT_TOTAL_MS, window // 2)
         attempt = fitting if fitting < DEFAULT_ATTEMPT_MS else None
-    contract.default("timeouts.total_ms", f"Ends a call after {total or DEFAULT_TOTAL_MS:,} ms.")
-    contract.default("retry.attempt_timeout_ms", f"Ends an attempt after {attempt or DEFAULT_ATTEMPT_MS:,} ms.")
+    contract.note_default("timeouts.total_ms", f"Ends a call after {total or DEFAULT_TOTAL_MS:,} ms.")
+    contract.note_default("retry.attempt_timeout_ms", f"Ends an attempt after {attempt or DEFAULT_ATTEMPT_MS:,} ms.")
     return attempt, total
 
 
@@ -72,15 +72,15 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
         reasons = f"HTTP's {reasons}, but no gRPC errors, which count as success"
         contract.lose("circuit_breaker.failure_percent", "Counts no gRPC error as a failure.")
     contract.note_difference("retry.retry_on_statuses", f"Retries {reasons}.")
-    contract.default("retry.max_retries", f"Makes 3 retries, on {reasons}.")
+    contract.note_default("retry.max_retries", f"Makes 3 retries, on {reasons}.")
     if contract.take("retry.retry_on_network_errors") is False:
         contract.lose("retry.retry_on_network_errors", "Retries them.")
-    retries = contract.within("retry.max_retries", 1, None, LIBRARY)
+    retries = contract.get_within_limits("retry.max_retries", 1, None, LIBRARY)
     if retries is None:
         return {}
     config: dict[str, Any] = {"MaxRetryAttempts": retries}
     backoff = fit_curve(contract, factor=2.0)
-    contract.default("retry.delays_ms", "Waits 2, 4 and 8 s.")
+    contract.note_default("retry.delays_ms", "Waits 2, 4 and 8 s.")
     if backoff is None:
         contract.handled.add("retry.jitter")
         return config
@@ -95,7 +95,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
 
 def _build_breaker(contract: Contract, attempt: int) -> dict[str, Any]:
     percent = contract.take("circuit_breaker.failure_percent")
-    minimum = contract.within("circuit_breaker.minimum_calls", 2, None, LIBRARY)
+    minimum = contract.get_within_limits("circuit_breaker.minimum_calls", 2, None, LIBRARY)
     window, open_seconds = (
         contract.take("circuit_breaker.window_seconds"),
         contract.take("circuit_breaker.open_seconds"),
@@ -104,9 +104,9 @@ def _build_breaker(contract: Contract, attempt: int) -> dict[str, Any]:
     if half_open_calls not in (None, 1):
         contract.lose("circuit_breaker.half_open_calls", "One trial call.")
     contract.lose("circuit_breaker.forced", "Use CircuitBreakerManualControl in code.")
-    contract.default("circuit_breaker.failure_percent", "Opens at 10 % of failures.")
-    contract.default("circuit_breaker.minimum_calls", "Needs at least 100 calls.")
-    contract.default("circuit_breaker.open_seconds", "Stays open for 5 s.", Severity.HINT)
+    contract.note_default("circuit_breaker.failure_percent", "Opens at 10 % of failures.")
+    contract.note_default("circuit_breaker.minimum_calls", "Needs at least 100 calls.")
+    contract.note_default("circuit_breaker.open_seconds", "Stays open for 5 s.", Severity.HINT)
     sampling = window * 1_000 if window else None
     if (sampling or DEFAULT_SAMPLING_MS) < 2 * attempt:
         if sampling:
@@ -114,7 +114,7 @@ def _build_breaker(contract: Contract, attempt: int) -> dict[str, Any]:
             contract.lose("circuit_breaker.window_seconds", instead, Severity.ERROR)
         sampling = -(-attempt // 500) * 1_000
     window_seconds = (sampling or DEFAULT_SAMPLING_MS) // 1_000
-    contract.default("circuit_breaker.window_seconds", f"Counts the calls of {window_seconds:,} s.", Severity.HINT)
+    contract.note_default("circuit_breaker.window_seconds", f"Counts the calls of {window_seconds:,} s.", Severity.HINT)
     config = {
         "FailureRatio": percent and percent / 100,
         "MinimumThroughput": minimum,

@@ -93,7 +93,7 @@ def build_cluster(contract: Contract, name: str, authorities: str = "") -> dict[
     config: dict[str, Any] = {"name": name, "type": "STRICT_DNS", "dns_lookup_family": "V4_PREFERRED"}
     if connect := contract.take("timeouts.connect_ms"):
         config["connect_timeout"] = format_seconds(connect)
-    contract.default("timeouts.connect_ms", "Waits 5 s for a connection.", Severity.HINT)
+    contract.note_default("timeouts.connect_ms", "Waits 5 s for a connection.", Severity.HINT)
     endpoints = [_build_endpoint(provider)] if provider else []
     config["load_assignment"] = {"cluster_name": name, "endpoints": [{"lb_endpoints": endpoints}] if provider else []}
     if outliers := _build_outlier_detection(contract):
@@ -167,9 +167,9 @@ def _build_outlier_detection(contract: Contract) -> dict[str, Any]:
     contract.lose("circuit_breaker.failure_percent", "Ejects individual hosts, not the whole provider.")
     contract.lose("circuit_breaker.half_open_calls", "An ejected host receives all its calls again at once.")
     contract.lose("circuit_breaker.window_seconds", "Checks once per interval, not continuously.", Severity.HINT)
-    contract.default("circuit_breaker.window_seconds", "Checks every 10 s.", Severity.HINT)
-    contract.default("circuit_breaker.open_seconds", "Ejects a host for 30 s, longer each time.", Severity.HINT)
-    contract.default("circuit_breaker.minimum_calls", "Needs at least 50 calls per host.")
+    contract.note_default("circuit_breaker.window_seconds", "Checks every 10 s.", Severity.HINT)
+    contract.note_default("circuit_breaker.open_seconds", "Ejects a host for 30 s, longer each time.", Severity.HINT)
+    contract.note_default("circuit_breaker.minimum_calls", "Needs at least 50 calls per host.")
     config: dict[str, Any] = {
         "failure_percentage_threshold": percent,
         "enforcing_failure_percentage": 100,
@@ -196,7 +196,7 @@ def _build_call_timeout(contract: Contract) -> dict[str, Any]:
         contract.note_difference("timeouts.total_ms", "Closes an idle connection after 5 minutes.")
         return {"timeout": format_seconds(deadline_ms or 0)}
     if not deadline_ms:
-        contract.default("timeouts.total_ms", "Ends a call after 5 minutes without data.", Severity.HINT)
+        contract.note_default("timeouts.total_ms", "Ends a call after 5 minutes without data.", Severity.HINT)
         return {"timeout": "0s"}
     config = {"timeout": format_seconds(deadline_ms)}
     return config | ({"idle_timeout": config["timeout"]} if deadline_ms > DEFAULT_IDLE_MS else {})
@@ -224,7 +224,7 @@ def _build_retry_policy(contract: Contract) -> dict[str, Any]:
         config["retriable_status_codes"] = statuses
     if not contract.peek("idempotent"):
         contract.assume("idempotent", "Retries POST as well.", "Not marked as idempotent")
-    contract.default("retry.delays_ms", "Starts with up to 25 ms and increases.", Severity.HINT)
+    contract.note_default("retry.delays_ms", "Starts with up to 25 ms and increases.", Severity.HINT)
     if backoff := fit_curve(contract, factor=2.0):
         take_jitter(contract, "Envoy", "uses a random delay between 0 and the full value", exact=("full",))
         config["retry_back_off"] = {

@@ -57,7 +57,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
     per_retry: dict[str, Any] = {}
     if attempt := contract.take("retry.attempt_timeout_ms"):
         per_retry["timeout"] = units.format_compound(attempt)
-    contract.default("retry.delays_ms", "Waits up to 25 ms, and twice as long each time, up to 250 ms.")
+    contract.note_default("retry.delays_ms", "Waits up to 25 ms, and twice as long each time, up to 250 ms.")
     if backoff := fit_curve(contract, factor=2.0):
         per_retry["backOff"] = {
             "baseInterval": units.format_compound(backoff.first),
@@ -70,13 +70,13 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
 
 def _build_timeouts(contract: Contract, *, is_retried: bool) -> dict[str, Any]:
     timeouts = {}
-    contract.default("timeouts.connect_ms", "Waits 10 s for a connection.", Severity.HINT)
+    contract.note_default("timeouts.connect_ms", "Waits 10 s for a connection.", Severity.HINT)
     if connect := contract.take("timeouts.connect_ms"):
         timeouts["tcp"] = {"connectTimeout": units.format_compound(connect)}
     if total := contract.take_deadline_ms(is_retried=is_retried):
         timeouts["http"] = {"requestTimeout": units.format_compound(total)}
     else:
-        contract.default("timeouts.total_ms", "Ends a call after 15 s.")
+        contract.note_default("timeouts.total_ms", "Ends a call after 15 s.")
     return timeouts
 
 

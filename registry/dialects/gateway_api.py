@@ -100,7 +100,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
         contract.lose("retry.retry_on_network_errors", "The gateway decides whether to retry failed connections.")
     if not contract.is_retried():
         contract.handled |= {"retry.jitter", "retry.delays_ms"}
-        contract.default("retry.max_retries", "The gateway decides what to retry.", Severity.HINT)
+        contract.note_default("retry.max_retries", "The gateway decides what to retry.", Severity.HINT)
         return {}
     if not contract.peek("idempotent"):
         contract.assume("idempotent", "The gateway decides whether to retry POST.", "Not marked as idempotent")
@@ -110,7 +110,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
         config["codes"] = codes
     if len(codes) < len(set(statuses)):
         contract.lose("retry.retry_on_statuses", f"{LIBRARY} refuses statuses below {MIN_STATUS}.", Severity.ERROR)
-    contract.default("retry.delays_ms", "The gateway decides.", Severity.HINT)
+    contract.note_default("retry.delays_ms", "The gateway decides.", Severity.HINT)
     if backoff := fit_curve(contract, factor=2.0):
         config["backoff"] = format_compound(backoff.first)
         contract.lose("retry.delays_ms", "Sets the minimum delay; the gateway decides how it increases.", Severity.HINT)

@@ -56,7 +56,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
     if retries + 1 > MAX_ATTEMPTS:
         contract.lose("retry.max_retries", f"Makes {MAX_ATTEMPTS} attempts at most, including the first.")
     backoff = fit_curve(contract)
-    contract.default("retry.delays_ms", "Waits 1 s.", Severity.HINT)
+    contract.note_default("retry.delays_ms", "Waits 1 s.", Severity.HINT)
     take_jitter(contract, "gRPC", "uses 80 to 120 % of the delay", exact=())
     return {
         "maxAttempts": min(retries + 1, MAX_ATTEMPTS),

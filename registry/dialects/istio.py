@@ -147,7 +147,7 @@ def _build_traffic_policy(contract: Contract, address: Address) -> dict[str, Any
     policy: dict[str, Any] = {}
     if connect := contract.take("timeouts.connect_ms"):
         policy["connectionPool"] = {"tcp": {"connectTimeout": units.format_seconds(connect)}}
-    contract.default("timeouts.connect_ms", "Waits 10 s for a connection.", Severity.HINT)
+    contract.note_default("timeouts.connect_ms", "Waits 10 s for a connection.", Severity.HINT)
     if outliers := _build_outlier_detection(contract):
         policy["outlierDetection"] = outliers
     if address.is_tls:
@@ -176,7 +176,7 @@ def _build_outlier_detection(contract: Contract) -> dict[str, Any]:
     contract.lose("circuit_breaker.minimum_calls", "Has no minimum number of calls.", Severity.HINT)
     contract.lose("circuit_breaker.half_open_calls", "An ejected host receives all its calls again at once.")
     contract.lose("circuit_breaker.open_seconds", "Each ejection is longer than the previous one.")
-    contract.default("circuit_breaker.open_seconds", "Ejects a host for 30 s, longer each time.", Severity.HINT)
+    contract.note_default("circuit_breaker.open_seconds", "Ejects a host for 30 s, longer each time.", Severity.HINT)
     contract.lose("circuit_breaker.window_seconds", "Checks once per interval.", Severity.HINT)
     window = contract.peek("circuit_breaker.window_seconds")
     return {
@@ -197,7 +197,7 @@ def _build_retries(contract: Contract) -> dict[str, Any]:
     if not is_retried:
         # Without a number of attempts or a retry condition, Istio would use its defaults.
         contract.handled |= {"retry.jitter", "retry.delays_ms"}
-        contract.default("retry.max_retries", "The file says 0: by default Istio retries twice.")
+        contract.note_default("retry.max_retries", "The file says 0: by default Istio retries twice.")
         return {"attempts": 0}
     config: dict[str, Any] = {"attempts": contract.retries, "retryOn": ",".join(reasons)}
     if attempt := contract.take("retry.attempt_timeout_ms"):
@@ -212,7 +212,7 @@ def _build_retries(contract: Contract) -> dict[str, Any]:
         if backoff.waits(len(waits)) != waits:
             contract.lose("retry.delays_ms", f"Waits {backoff.describe(len(waits))}: each is twice the previous one.")
         take_jitter(contract, "Istio", "uses a random delay between 0 and the full value", exact=("full",))
-    contract.default("retry.delays_ms", "Waits 25 ms at first.", Severity.HINT)
+    contract.note_default("retry.delays_ms", "Waits 25 ms at first.", Severity.HINT)
     return config
 
 

@@ -63,7 +63,7 @@ def _build_service(contract: Contract) -> tuple[dict[str, Any], list[dict[str, A
 
 
 def _build_retries(contract: Contract) -> dict[str, Any]:
-    contract.default("retry.max_retries", "Retries failed connections and timeouts up to 5 times.")
+    contract.note_default("retry.max_retries", "Retries failed connections and timeouts up to 5 times.")
     if contract.take("retry.retry_on_network_errors") is False:
         contract.lose("retry.retry_on_network_errors", "Retries them.")
     if (retries := contract.retries) is None:
@@ -81,11 +81,11 @@ def _build_timeouts(contract: Contract) -> dict[str, Any]:
     timeouts = {}
     if connect := contract.take("timeouts.connect_ms"):
         timeouts["connect_timeout"] = connect
-    contract.default("timeouts.connect_ms", "Waits 60 s for a connection.", Severity.HINT)
+    contract.note_default("timeouts.connect_ms", "Waits 60 s for a connection.", Severity.HINT)
     if idle_ms := get_idle_timeout(contract):
         timeouts |= {"read_timeout": idle_ms, "write_timeout": idle_ms}
     else:
-        contract.default("timeouts.read_ms", "Ends a call after 60 s without data.", Severity.HINT)
+        contract.note_default("timeouts.read_ms", "Ends a call after 60 s without data.", Severity.HINT)
     contract.lose("timeouts.read_ms", "Applies to pauses between reads, not only to the first byte.", Severity.HINT)
     contract.lose("retry.attempt_timeout_ms", "An attempt can continue as long as data arrives.")
     contract.lose("timeouts.total_ms", "No timeout for all attempts together.")

@@ -128,14 +128,14 @@ def _render_timeouts(contract: Contract) -> list[str]:
     lines = []
     if connect := contract.take("timeouts.connect_ms"):
         lines.append(f"proxy_connect_timeout {units.format_simple(connect)};")
-    contract.default("timeouts.connect_ms", "Waits 60 s for a connection.", Severity.HINT)
+    contract.note_default("timeouts.connect_ms", "Waits 60 s for a connection.", Severity.HINT)
     if idle_ms := get_idle_timeout(contract):
         lines += [
             f"proxy_read_timeout {units.format_simple(idle_ms)};",
             f"proxy_send_timeout {units.format_simple(idle_ms)};",
         ]
     else:
-        contract.default("timeouts.read_ms", "Ends a call after 60 s without data.", Severity.HINT)
+        contract.note_default("timeouts.read_ms", "Ends a call after 60 s without data.", Severity.HINT)
     contract.lose("timeouts.read_ms", "Applies to pauses between reads, not only to the first byte.", Severity.HINT)
     contract.lose("retry.attempt_timeout_ms", "An attempt can continue as long as data arrives.")
     return lines

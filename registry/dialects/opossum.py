@@ -61,11 +61,11 @@ def _build_options(contract: Contract) -> dict[str, Any]:
 def _note_defaults(contract: Contract) -> None:
     """Record the defaults of opossum for settings that are not stated."""
     if not contract.peek("retry.attempt_timeout_ms"):
-        contract.default("timeouts.total_ms", "Ends a call after 10 s.")
-    contract.default("circuit_breaker.failure_percent", "Opens above 50 %.")
-    contract.default("circuit_breaker.minimum_calls", "Opens at the first failure.")
-    contract.default("circuit_breaker.window_seconds", "Counts the calls of 10 s.", Severity.HINT)
-    contract.default("circuit_breaker.open_seconds", "Stays open for 30 s.", Severity.HINT)
+        contract.note_default("timeouts.total_ms", "Ends a call after 10 s.")
+    contract.note_default("circuit_breaker.failure_percent", "Opens above 50 %.")
+    contract.note_default("circuit_breaker.minimum_calls", "Opens at the first failure.")
+    contract.note_default("circuit_breaker.window_seconds", "Counts the calls of 10 s.", Severity.HINT)
+    contract.note_default("circuit_breaker.open_seconds", "Stays open for 30 s.", Severity.HINT)
 
 
 OPOSSUM = Dialect(

@@ -40,7 +40,7 @@ def _build_options(contract: Contract) -> dict[str, Any]:
         contract.note_difference(
             "retry.retry_on_network_errors", "Retries network errors. Exclude them with shouldRetry."
         )
-    contract.default("retry.delays_ms", "Waits 1 s, and twice as long each time.")
+    contract.note_default("retry.delays_ms", "Waits 1 s, and twice as long each time.")
     if backoff := fit_curve(contract):
         is_random = take_jitter(contract, "p-retry", "waits at least half of each delay", exact=("none",)) != "none"
         # With randomize, each wait is multiplied by a number between 1 and 2.

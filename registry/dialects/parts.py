@@ -37,11 +37,11 @@ def take_breaker(contract: Contract) -> Breaker | None:
     breaker = Breaker(
         **{name: value for name in Breaker._fields if (value := contract.take(f"circuit_breaker.{name}"))}
     )
-    contract.default("circuit_breaker.minimum_calls", f"Assumes {breaker.minimum_calls} calls.")
-    contract.default(
+    contract.note_default("circuit_breaker.minimum_calls", f"Assumes {breaker.minimum_calls} calls.")
+    contract.note_default(
         "circuit_breaker.window_seconds", f"Counts the calls of {breaker.window_seconds} s.", Severity.HINT
     )
-    contract.default("circuit_breaker.open_seconds", f"Stays open for {breaker.open_seconds} s.", Severity.HINT)
+    contract.note_default("circuit_breaker.open_seconds", f"Stays open for {breaker.open_seconds} s.", Severity.HINT)
     return breaker
 
 

@@ -59,7 +59,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
     contract.note_difference("retry.retry_on_statuses", "Set a resultPredicate or retryExceptionPredicate in code.")
     if contract.take("retry.retry_on_network_errors") is False:
         contract.lose("retry.retry_on_network_errors", "Every exception is retried, unless you list some to ignore.")
-    contract.default("retry.max_retries", "Makes 3 attempts if a retry is configured.")
+    contract.note_default("retry.max_retries", "Makes 3 attempts if a retry is configured.")
     if retries is None:
         return {}
     config: dict[str, Any] = {"maxAttempts": retries + 1}
@@ -67,7 +67,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
     if retries == 0 or backoff is None:
         contract.handled |= {"retry.jitter"}
         if retries:
-            contract.default("retry.delays_ms", "Waits 500 ms.", Severity.HINT)
+            contract.note_default("retry.delays_ms", "Waits 500 ms.", Severity.HINT)
         return config
     jitter_kind = take_jitter(contract, "resilience4j", "uses 0.5 to 99.5 % of the delay", exact=("none", "equal"))
     # Jitter is defined around the middle: full is half the wait ± 100 %, and equal is three quarters of the wait.
@@ -108,10 +108,12 @@ def build_breaker_properties(contract: Contract) -> dict[str, Any]:
 
 def _note_defaults(contract: Contract) -> None:
     """Record the defaults of the circuit breaker for settings that are not stated."""
-    contract.default("circuit_breaker.minimum_calls", f"Waits for {DEFAULT_MINIMUM_CALLS} calls before it can open.")
-    contract.default("circuit_breaker.window_seconds", "Counts the last 100 calls, regardless of time.")
-    contract.default("circuit_breaker.open_seconds", "Stays open for 60 s.", Severity.HINT)
-    contract.default("circuit_breaker.half_open_calls", "Lets 10 trial calls through.", Severity.HINT)
+    contract.note_default(
+        "circuit_breaker.minimum_calls", f"Waits for {DEFAULT_MINIMUM_CALLS} calls before it can open."
+    )
+    contract.note_default("circuit_breaker.window_seconds", "Counts the last 100 calls, regardless of time.")
+    contract.note_default("circuit_breaker.open_seconds", "Stays open for 60 s.", Severity.HINT)
+    contract.note_default("circuit_breaker.half_open_calls", "Lets 10 trial calls through.", Severity.HINT)
 
 
 def _build_rate_limiters(contract: Contract) -> dict[str, Any]:
@@ -148,7 +150,7 @@ def _build_time_limiter(contract: Contract) -> dict[str, Any]:
         contract.lose("timeouts.total_ms", "No timeout for all attempts together.")
     contract.lose("retry.attempt_timeout_ms", "Ends asynchronous calls only.", Severity.HINT)
     if not attempt:
-        contract.default("retry.attempt_timeout_ms", "Ends asynchronous calls after 1 s if a time limiter is set.")
+        contract.note_default("retry.attempt_timeout_ms", "Ends asynchronous calls after 1 s if a time limiter is set.")
     return {"timeoutDuration": units.format_simple(attempt)} if attempt else {}
 
 

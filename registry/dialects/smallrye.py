@@ -35,7 +35,7 @@ def _list_properties(contract: Contract) -> Iterator[tuple[str, Any]]:
         yield "timeout.value", attempt
         yield "timeout.unit", "millis"
     else:
-        contract.default("retry.attempt_timeout_ms", "Ends an attempt after 1 s if the guard has a timeout.")
+        contract.note_default("retry.attempt_timeout_ms", "Ends an attempt after 1 s if the guard has a timeout.")
     for name in ("connect_ms", "read_ms"):
         contract.lose(f"timeouts.{name}", "Set it on the REST client: quarkus.rest-client.<name>.", Severity.HINT)
 
@@ -45,7 +45,7 @@ def _list_retry_properties(contract: Contract) -> Iterator[tuple[str, Any]]:
     contract.note_difference("retry.retry_on_statuses", "Set retryOn or @RetryWhen in code.")
     if contract.take("retry.retry_on_network_errors") is False:
         contract.lose("retry.retry_on_network_errors", "Every exception is retried, unless abortOn names it.")
-    contract.default("retry.max_retries", "Makes 3 retries if the guard has a retry.")
+    contract.note_default("retry.max_retries", "Makes 3 retries if the guard has a retry.")
     if retries is None:
         return
     yield "retry.max-retries", retries
@@ -83,7 +83,7 @@ def _fit_backoff(contract: Contract) -> tuple[int, int, int, int]:
     """Return the first wait, its jitter, the growth factor and the maximum wait. Times are in milliseconds."""
     backoff, jitter_kind = fit_curve(contract, integer_factor=True), contract.take("retry.jitter")
     if backoff is None:
-        contract.default("retry.delays_ms", "Waits up to 200 ms.", Severity.HINT)
+        contract.note_default("retry.delays_ms", "Waits up to 200 ms.", Severity.HINT)
         return 0, 200, 1, 200
     # Jitter is defined around the middle of the random range.
     spread = {"full": backoff.first // 2, "equal": backoff.first // 4}.get(jitter_kind, 0)
@@ -111,9 +111,9 @@ def _list_breaker_properties(contract: Contract) -> Iterator[tuple[str, Any]]:
         yield "circuit-breaker.request-volume-threshold", minimum
         contract.lose("circuit_breaker.minimum_calls", "Counts the last calls, regardless of time.")
     elif percent:
-        contract.default("circuit_breaker.minimum_calls", "Counts the last 20 calls.")
+        contract.note_default("circuit_breaker.minimum_calls", "Counts the last 20 calls.")
     if percent:
-        contract.default("circuit_breaker.open_seconds", "Stays open for 5 s.", Severity.HINT)
+        contract.note_default("circuit_breaker.open_seconds", "Stays open for 5 s.", Severity.HINT)
     contract.lose("circuit_breaker.window_seconds", "Its window counts calls, not seconds.")
     if open_seconds := contract.take("circuit_breaker.open_seconds"):
         yield "circuit-breaker.delay", open_seconds

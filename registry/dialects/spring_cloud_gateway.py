@@ -33,7 +33,7 @@ def _render(targets: list[Target]) -> str:
             contract.lose("circuit_breaker.failure_percent", "Counts a call with its retries once.", Severity.HINT)
             breakers[format_property_key(contract.name)] = build_breaker_properties(contract)
             # The filter always has a time limit, which is 1 s by default.
-            contract.default("timeouts.total_ms", "Ends a call after a day.", Severity.HINT)
+            contract.note_default("timeouts.total_ms", "Ends a call after a day.", Severity.HINT)
             time_limits[format_property_key(contract.name)] = {
                 "timeoutDuration": units.format_simple(contract.take("timeouts.total_ms") or DAY_MS)
             }
@@ -68,7 +68,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
         "series": "",
         "exceptions": NETWORK_ERRORS if contract.on_network_errors else "",
     }
-    contract.default("retry.delays_ms", "Retries immediately.")
+    contract.note_default("retry.delays_ms", "Retries immediately.")
     if backoff := fit_curve(contract, integer_factor=True):
         take_jitter(contract, "The filter", "waits the full time", exact=("none",))
         arguments["backoff"] = {
@@ -82,7 +82,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
 
 
 def _build_timeouts(contract: Contract) -> dict[str, int]:
-    contract.default("timeouts.connect_ms", "Waits 30 s for a connection.", Severity.HINT)
+    contract.note_default("timeouts.connect_ms", "Waits 30 s for a connection.", Severity.HINT)
     contract.lose("retry.attempt_timeout_ms", "The body of a response has no time limit.")
     contract.take("timeouts.read_ms")
     limits = {"connect-timeout": contract.take("timeouts.connect_ms"), "response-timeout": get_idle_timeout(contract)}

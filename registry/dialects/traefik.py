@@ -50,7 +50,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
     instead = "Once a request is sent, a network error is retried like 502, and a timeout like 504."
     contract.lose("retry.retry_on_network_errors", instead, Severity.HINT)
     options["retryNonIdempotentMethod"] = contract.is_idempotent(otherwise="Doesn't retry POST and PATCH.")
-    contract.default("retry.delays_ms", "Retries immediately.")
+    contract.note_default("retry.delays_ms", "Retries immediately.")
     if contract.waits:
         options["initialInterval"] = units.format_simple(contract.waits[0])
         contract.lose("retry.delays_ms", f"Waits about {contract.waits[0]:,} ms, and at most twice as long in the end.")
@@ -66,7 +66,7 @@ def _build_breaker(contract: Contract) -> dict[str, Any]:
     contract.note_difference(
         "circuit_breaker.half_open_calls", "Lets more and more calls through for 10 s.", Severity.HINT
     )
-    contract.default("circuit_breaker.open_seconds", "Stays open for 10 s.", Severity.HINT)
+    contract.note_default("circuit_breaker.open_seconds", "Stays open for 10 s.", Severity.HINT)
     return {
         "expression": f"ResponseCodeRatio(500, 600, 0, 600) >= {percent / 100:.2f}",
         "fallbackDuration": f"{contract.take('circuit_breaker.open_seconds') or 10}s",
@@ -82,7 +82,7 @@ def _build_rate_limit(contract: Contract) -> dict[str, Any]:
 
 
 def _build_timeouts(contract: Contract) -> dict[str, str]:
-    contract.default("timeouts.connect_ms", "Waits 30 s for a connection.", Severity.HINT)
+    contract.note_default("timeouts.connect_ms", "Waits 30 s for a connection.", Severity.HINT)
     contract.lose("retry.attempt_timeout_ms", "The body of a response has no time limit.")
     contract.take("timeouts.read_ms")
     connect, headers = contract.take("timeouts.connect_ms") or 30_000, get_idle_timeout(contract)

@@ -29,7 +29,7 @@ def _build_arguments(contract: Contract) -> dict[str, Any]:
 def _build_retry(contract: Contract) -> dict[str, Any]:
     retries = contract.retries
     statuses, on_errors = contract.take("retry.retry_on_statuses") or [], contract.take("retry.retry_on_network_errors")
-    contract.default("retry.max_retries", "urllib3 retries failed connections 3 times, requests doesn't.")
+    contract.note_default("retry.max_retries", "urllib3 retries failed connections 3 times, requests doesn't.")
     if retries is None:
         return {}
     arguments: dict[str, Any] = {"total": retries, "redirect": False}
@@ -73,7 +73,7 @@ def _build_backoff(contract: Contract) -> dict[str, Any]:
     waits, jitter_kind = contract.waits, contract.take("retry.jitter")
     contract.take("retry.delays_ms")
     if not waits:
-        contract.default("retry.delays_ms", "Retries immediately.")
+        contract.note_default("retry.delays_ms", "Retries immediately.")
         return {}
     cap = max(waits)
     second = waits[1] if len(waits) > 1 else waits[0]
@@ -106,7 +106,7 @@ def _build_timeout(contract: Contract) -> dict[str, Any]:
     )
     contract.lose("retry.attempt_timeout_ms", per_read_note, Severity.HINT)
     if not any(limits.values()):
-        contract.default("retry.attempt_timeout_ms", "Has no time limit.")
+        contract.note_default("retry.attempt_timeout_ms", "Has no time limit.")
     return {name: ms / 1_000 for name, ms in limits.items() if ms}
 
 

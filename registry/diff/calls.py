@@ -106,10 +106,10 @@ class Side:
     policy: Policy
     promised_ms: int | None
 
-    def inside(self, environment: str) -> "Side":
-        return replace(self, policy=self.contract.policy.inside(environment))
+    def for_environment(self, environment: str) -> "Side":
+        return replace(self, policy=self.contract.policy.for_environment(environment))
 
-    def number(self, measure: Measure) -> float | None:
+    def get_number(self, measure: Measure) -> float | None:
         return measure.compute(self.contract, self.policy)
 
     @property
@@ -139,7 +139,7 @@ UNSAFE = "retries now include writes without an idempotency key"
 def assess_new_contract(side: Side, name: str, path: str) -> Iterator[Consequence]:
     """Yield the most important properties of a new contract."""
     for measure in KEY_MEASURES:
-        value = side.number(measure)
+        value = side.get_number(measure)
         if value is not None:
             yield Consequence(name, measure.what, after=measure.show(value), path=f"{path}.policy.{measure.at}")
     if side.retries_unsafely:
@@ -149,11 +149,12 @@ def assess_new_contract(side: Side, name: str, path: str) -> Iterator[Consequenc
 def assess_policy(old: Side, new: Side, name: str, path: str) -> Iterator[Consequence]:
     """Yield the effects for all environments, then for each environment with different ones."""
     sides = {
-        environment: (old.inside(environment), new.inside(environment)) for environment in _list_environments(old, new)
+        environment: (old.for_environment(environment), new.for_environment(environment))
+        for environment in _list_environments(old, new)
     }
     for measure in MEASURES:
         values = {
-            environment: (before.number(measure), after.number(measure))
+            environment: (before.get_number(measure), after.get_number(measure))
             for environment, (before, after) in sides.items()
         }
         yield from _assess_measure(measure, values, name, f"{path}.policy.{measure.at}")

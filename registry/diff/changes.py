@@ -74,11 +74,11 @@ class _Place:
     old_path: str
     label: str
 
-    def field(self, name: str, title: str) -> "_Place":
+    def enter_field(self, name: str, title: str) -> "_Place":
         label = f"{self.label} › {title}" if self.label else title
         return _Place(pointers.join(self.path, name), pointers.join(self.old_path, name), label)
 
-    def item(self, part: Part, step: str, old_step: str) -> "_Place":
+    def enter_item(self, part: Part, step: str, old_step: str) -> "_Place":
         return _Place(self.path + step, self.old_path + old_step, f"{self.label} › {part.item_key or step.strip('[]')}")
 
     def change(self, kind: Kind, before: Any = None, after: Any = None, **details: Any) -> Change:
@@ -117,10 +117,10 @@ def _compare_parts(old: Part, new: Part, place: _Place, *, skip_field: str | Non
         before, after = getattr(old, field.name), getattr(new, field.name)
         if field.name == skip_field or before == after:
             continue
-        field_place = place.field(field.name, field.title)
+        field_place = place.enter_field(field.name, field.title)
         if isinstance(after, Part):
             yield from _compare_parts(before, after, field_place)
-        elif _holds_parts(before) or _holds_parts(after):
+        elif _contains_parts(before) or _contains_parts(after):
             yield from _compare_items(before, after, field_place)
         else:
             widget = field.widget or _infer_widget(before, after)
@@ -133,10 +133,12 @@ def _compare_items(old: tuple[Part, ...], new: tuple[Part, ...], place: _Place) 
     moved_indexes = find_moved(pairs)
     for index, part in enumerate(new):
         if index not in pairs:
-            yield place.item(part, new_steps[index], new_steps[index]).change("added", after=part, place=index + 1)
+            yield place.enter_item(part, new_steps[index], new_steps[index]).change(
+                "added", after=part, place=index + 1
+            )
             continue
         origin = pairs[index]
-        item_place, before = place.item(part, new_steps[index], old_steps[origin]), old[origin]
+        item_place, before = place.enter_item(part, new_steps[index], old_steps[origin]), old[origin]
         is_renamed = _is_renamed(before, part)
         if is_renamed:
             yield item_place.change("renamed", before.item_key, part.item_key)
@@ -155,7 +157,7 @@ def _is_renamed(old: Part, new: Part) -> bool:
     return has_keys and old.item_key != new.item_key
 
 
-def _holds_parts(value: Any) -> bool:
+def _contains_parts(value: Any) -> bool:
     return isinstance(value, tuple) and bool(value) and isinstance(value[0], Part)
 
 

@@ -17,7 +17,7 @@ class WorstCase:
 
 def compute_worst_case(contract: Contract, environment: str = "") -> WorstCase:
     """Return the worst case of one call, limited by the total timeout if there is one."""
-    policy = contract.policy.inside(environment)
+    policy = contract.policy.for_environment(environment)
     return WorstCase(policy.retry.attempts, compute_longest_ms(policy))
 
 

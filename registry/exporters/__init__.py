@@ -44,9 +44,9 @@ def _write_archive(record: DesignRecord, cover: Cover) -> bytes:
     contents: dict[str, str | bytes] = {}
     for file in list_files(record, chain(*GROUPS.values())):
         try:
-            contents[file.name(cover)] = file.write(record, cover)
+            contents[file.build_name(cover)] = file.write(record, cover)
         except CannotExport as error:
-            contents[f"{file.name(cover)}.error.txt"] = f"{error}\n"
+            contents[f"{file.build_name(cover)}.error.txt"] = f"{error}\n"
     return write_zip((name, content) for name, content in contents.items() if content)
 
 

@@ -13,7 +13,7 @@ from .base import to_identifier
 from .cloudevents import build_envelope_schema
 from .markdown import Cover
 from .schemas import Schemas, parse_json
-from .yaml_json import as_yaml, non_empty
+from .yaml_json import as_yaml, drop_empty
 
 PROTOCOLS = ("websocket", "amqp")
 
@@ -22,28 +22,29 @@ def write_asyncapi(record: DesignRecord, cover: Cover) -> str:
     builder = _AsyncApiBuilder()
     dead_letters = {topic.dead_letter for topic in record.topics}
     channels = [
-        (topic, builder.channel(topic.name, topic.name, description=_describe_topic(topic))) for topic in record.topics
+        (topic, builder.add_channel(topic.name, topic.name, description=_describe_topic(topic)))
+        for topic in record.topics
     ]
     produced = [(topic.producer, key) for topic, key in channels if topic.producer and topic.name not in dead_letters]
     for event in record.events:
         # A record doesn't say which topic carries an event. That is only certain if its publisher has a single one.
         publisher_channels = [key for producer, key in produced if producer == event.published_by]
-        builder.event(
-            event, publisher_channels[0] if len(publisher_channels) == 1 else builder.channel(event.name, None)
+        builder.add_event(
+            event, publisher_channels[0] if len(publisher_channels) == 1 else builder.add_channel(event.name, None)
         )
     for contract in record.contracts:
         if contract.protocol in PROTOCOLS:
-            builder.contract(contract)
+            builder.add_contract(contract)
     if not builder.channels:
         return ""
     return as_yaml(
-        non_empty(
+        drop_empty(
             asyncapi="3.0.0",
-            info=non_empty(title=cover.name, version=cover.version, description=record.overview.purpose),
+            info=drop_empty(title=cover.name, version=cover.version, description=record.overview.purpose),
             servers=builder.servers,
             channels=builder.channels,
             operations=builder.operations,
-            components=non_empty(schemas=builder.schemas.by_name),
+            components=drop_empty(schemas=builder.schemas.by_name),
         )
     )
 
@@ -70,18 +71,18 @@ class _AsyncApiBuilder:
         self.operations: dict[str, Any] = {}
         self.schemas = Schemas("#/components/schemas", is_draft_7=True)
 
-    def channel(self, name: str | None, address: str | None, **fields: Any) -> str:
+    def add_channel(self, name: str | None, address: str | None, **fields: Any) -> str:
         """Add a channel and return its key. In AsyncAPI, an address of null is unknown."""
         key = to_identifier(name, self.channels)
         parameters = {parameter: dict[str, str]() for parameter in PARAMETER.findall(address or "")}
-        self.channels[key] = {"address": address, **non_empty(parameters=parameters, **fields)}
+        self.channels[key] = {"address": address, **drop_empty(parameters=parameters, **fields)}
         return key
 
-    def event(self, event: Event, channel: str) -> None:
+    def add_event(self, event: Event, channel: str) -> None:
         name = to_identifier(event.name or event.type)
-        data = self.schemas.reference(event.data_schema, name) if event.data_schema else None
+        data = self.schemas.build_reference(event.data_schema, name) if event.data_schema else None
         sides = {"Published by": event.published_by, "Consumed by": ", ".join(event.consumed_by)}
-        message = non_empty(
+        message = drop_empty(
             name=event.name,
             summary=" ".join(f"{side} {systems}." for side, systems in sides.items() if systems),
             contentType="application/cloudevents+json",
@@ -89,7 +90,7 @@ class _AsyncApiBuilder:
         )
         self._add_message(channel, name, "send", message, event.example)
 
-    def contract(self, contract: Contract) -> None:
+    def add_contract(self, contract: Contract) -> None:
         servers = [
             self._add_server(contract, base_url.environment, base_url.url)
             for base_url in contract.base_urls
@@ -97,9 +98,9 @@ class _AsyncApiBuilder:
         ]
         definition = contract.definition
         if contract.protocol == "amqp":
-            exchange = non_empty(name=definition.exchange, type=definition.exchange_type)
+            exchange = drop_empty(name=definition.exchange, type=definition.exchange_type)
             routing_key = definition.routing_key or ""
-            channel = self.channel(
+            channel = self.add_channel(
                 contract.name,
                 # AsyncAPI reads these characters as the query and the fragment of a URL.
                 None if "#" in routing_key or "?" in routing_key else definition.routing_key,
@@ -108,28 +109,30 @@ class _AsyncApiBuilder:
                 bindings={"amqp": {"is": "routingKey", "exchange": exchange}},
             )
             headers = {
-                header.name: non_empty(description=header.value) for header in definition.message_headers if header.name
+                header.name: drop_empty(description=header.value)
+                for header in definition.message_headers
+                if header.name
             }
             message = {"headers": {"type": "object", "properties": headers}} if headers else {}
             self._add_message(channel, channel, "send", message, None)
             return
-        channel = self.channel(contract.name, None, servers=servers)
+        channel = self.add_channel(contract.name, None, servers=servers)
         for frame in definition.frames:
             name = to_identifier(frame.name)
-            payload = frame.body_schema and self.schemas.reference(frame.body_schema, name)
+            payload = frame.body_schema and self.schemas.build_reference(frame.body_schema, name)
             action = {"provider": "send", "consumer": "receive", None: ""}[frame.sent_by]
-            self._add_message(channel, name, action, non_empty(name=frame.name, payload=payload), frame.example)
+            self._add_message(channel, name, action, drop_empty(name=frame.name, payload=payload), frame.example)
 
     def _add_server(self, contract: Contract, environment: str | None, url: str) -> dict[str, str]:
         parts = urlsplit(url)
         key = to_identifier("-".join(filter(None, (contract.name, environment))).replace(".", "-"), self.servers)
-        self.servers[key] = non_empty(host=parts.netloc.rpartition("@")[2], protocol=parts.scheme, pathname=parts.path)
+        self.servers[key] = drop_empty(host=parts.netloc.rpartition("@")[2], protocol=parts.scheme, pathname=parts.path)
         return {"$ref": f"#/servers/{key}"}
 
     def _add_message(self, channel: str, name: str, action: str, message: dict[str, Any], example: str | None) -> None:
         messages = self.channels[channel].setdefault("messages", {})
         key = to_identifier(name, messages)
-        messages[key] = message | non_empty(examples=example and [{"payload": parse_json(example, name)}])
+        messages[key] = message | drop_empty(examples=example and [{"payload": parse_json(example, name)}])
         if action:
             self.operations[to_identifier(f"{action}-{key}", self.operations)] = {
                 "action": action,

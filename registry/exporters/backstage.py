@@ -10,7 +10,7 @@ from .base import to_identifier
 from .definitions import write_graphql, write_proto
 from .markdown import Cover
 from .openapi import write_openapi
-from .yaml_json import as_yaml, non_empty
+from .yaml_json import as_yaml, drop_empty
 
 UNKNOWN = "unknown"
 """For the fields that Backstage requires and a record doesn't state."""
@@ -29,7 +29,10 @@ def write_backstage(record: DesignRecord, cover: Cover) -> str:
     builder = _EntityBuilder(record, cover)
     # Components come last, because the other entities add their relations.
     return "---\n".join(
-        map(as_yaml, [builder.system(), *builder.build_apis(), *builder.build_resources(), *builder.build_components()])
+        map(
+            as_yaml,
+            [builder.build_system(), *builder.build_apis(), *builder.build_resources(), *builder.build_components()],
+        )
     )
 
 
@@ -42,12 +45,12 @@ class _EntityBuilder:
             party.system: {} for party in record.parties if party.system
         }
 
-    def system(self) -> Entity:
+    def build_system(self) -> Entity:
         overview = self._record.overview
         provider = next((party.system for party in self._record.parties if party.role == "provider"), None)
         entity = self._build_entity("System", self._system, provider)
-        links = [non_empty(url=link.url, title=link.title, type=link.kind) for link in overview.links if link.url]
-        entity["metadata"] |= non_empty(title=self._cover.name, description=overview.purpose, links=links)
+        links = [drop_empty(url=link.url, title=link.title, type=link.kind) for link in overview.links if link.url]
+        entity["metadata"] |= drop_empty(title=self._cover.name, description=overview.purpose, links=links)
         return entity
 
     def build_apis(self) -> Iterator[Entity]:
@@ -69,7 +72,7 @@ class _EntityBuilder:
             entity = self._build_entity(
                 "Resource", topic.name, topic.producer, type=topic.kind or UNKNOWN, system=self._system
             )
-            entity["metadata"] |= non_empty(title=topic.name)
+            entity["metadata"] |= drop_empty(title=topic.name)
             if topic.producer in self._relations:
                 self._relate([topic.producer], "dependsOn", f"resource:{entity['metadata']['name']}")
             yield entity

@@ -44,7 +44,7 @@ class File:
     exporter: Exporter
     contract: str = ""
 
-    def name(self, cover: Cover) -> str:
+    def build_name(self, cover: Cover) -> str:
         return "-".join(filter(None, (cover.slug, cover.version, self.contract))) + self.exporter.ending
 
     def write(self, record: DesignRecord, cover: Cover) -> str | bytes:

@@ -6,7 +6,7 @@ from ..record import DesignRecord
 from ..record.events import Event
 from .markdown import Cover
 from .schemas import parse_json
-from .yaml_json import as_json, non_empty
+from .yaml_json import as_json, drop_empty
 
 
 def write_batch(record: DesignRecord, cover: Cover) -> str:
@@ -20,11 +20,11 @@ def build_envelope_schema(event: Event, data: dict[str, str] | None) -> dict[str
     return {
         "type": "object",
         "required": ["specversion", "id", "source", "type"],
-        "properties": non_empty(
+        "properties": drop_empty(
             specversion={"const": "1.0"},
             id={"type": "string"},
-            source=non_empty(type="string", examples=event.source and [event.source]),
-            type=non_empty(type="string", const=event.type),
+            source=drop_empty(type="string", examples=event.source and [event.source]),
+            type=drop_empty(type="string", const=event.type),
             subject=event.subject and {"type": "string", "description": event.subject},
             data=data,
         ),

@@ -114,7 +114,7 @@ class _FlowBuilder:
         self.teams = {party.system: party.team for party in record.parties}
         for party in record.parties:
             if party.system:
-                self.service(party.system, party.role or "consumer")
+                self.get_or_add_service(party.system, party.role or "consumer")
 
     def build(self) -> Flow:
         dead_letter_names = {topic.dead_letter for topic in self.record.topics if topic.dead_letter}
@@ -128,14 +128,14 @@ class _FlowBuilder:
         channels = self.build_channels(topics, amqp_topics)
         return Flow(
             services=tuple(self.services.values()),
-            calls=tuple(sorted(calls, key=self.order)),
+            calls=tuple(sorted(calls, key=self.get_sort_key)),
             channels=tuple(_group_by_dead_letter(channels)),
             store=self.record.topology.provider_store,
             store_users=tuple(self.list_store_users()),
             alert=self.get_alert_name(),
         )
 
-    def service(self, system: str, side: Side) -> Service:
+    def get_or_add_service(self, system: str, side: Side) -> Service:
         if system not in self.services:
             name = self.get_topology_name(side)
             team = self.teams.get(system)
@@ -155,7 +155,7 @@ class _FlowBuilder:
         """Return the service that handles the messages of `system`: its worker if one is stated, or else the system
         itself.
         """
-        service = self.service(system, side)
+        service = self.get_or_add_service(system, side)
         name = self.record.topology.worker
         first = next((candidate for candidate in self.services.values() if candidate.side == "provider"), None)
         if service.side == "consumer" or not name or service is not first:
@@ -172,7 +172,7 @@ class _FlowBuilder:
         """Return one end of a contract. If it is not stated, it is placed on the opposite side of the other end."""
         if not system and opposite in self.services:
             side = "consumer" if self.services[opposite].side == "provider" else "provider"
-        return self.service(system or side, side)
+        return self.get_or_add_service(system or side, side)
 
     def build_intermediary(self, contract: Contract) -> Intermediary | None:
         definition = contract.definition
@@ -186,7 +186,7 @@ class _FlowBuilder:
         gateway = self.record.topology.gateway
         return Intermediary("gateway", gateway) if gateway else None
 
-    def order(self, call: Call) -> tuple[int, int, int, int]:
+    def get_sort_key(self, call: Call) -> tuple[int, int, int, int]:
         kinds = ("gateway", "exchange", "files")
         keys = list(self.services)
         kind = kinds.index(call.through.kind) if call.through else len(kinds)
@@ -195,14 +195,16 @@ class _FlowBuilder:
 
     def build_channels(self, topics: list[Topic], amqp_topics: dict[str | None, Topic | None]) -> list[Channel]:
         topology = self.record.topology
-        channels = [self.channel(topic, topics, amqp_topics) for topic in topics]
+        channels = [self.build_channel(topic, topics, amqp_topics) for topic in topics]
         if not channels and topology.queue:
             channels = [
-                self.channel(Topic(name=topology.queue, dead_letter=topology.dead_letter_queue), topics, amqp_topics)
+                self.build_channel(
+                    Topic(name=topology.queue, dead_letter=topology.dead_letter_queue), topics, amqp_topics
+                )
             ]
         return channels
 
-    def channel(self, topic: Topic, topics: list[Topic], amqp_topics: dict[str | None, Topic | None]) -> Channel:
+    def build_channel(self, topic: Topic, topics: list[Topic], amqp_topics: dict[str | None, Topic | None]) -> Channel:
         events = _list_topic_events(topic, self.record.events, topics)
         contract = next(
             (candidate for candidate in self.record.contracts if amqp_topics.get(candidate.name) is topic), None
@@ -219,7 +221,7 @@ class _FlowBuilder:
         if contract and contract.consumer and contract.consumer not in systems:
             systems.append(contract.consumer)
         writer = self.find_writer(topic, events, contract)
-        readers = [system for system in systems if system != writer] or self.others(writer)
+        readers = [system for system in systems if system != writer] or self.list_readers(writer)
         readers = [system for system in readers if _find_consumer_group(system, topic)] or readers
         is_only_reader = len(readers) == 1 and len(topic.consumer_groups) > 0
         return [
@@ -232,9 +234,9 @@ class _FlowBuilder:
             for system in readers
         ]
 
-    def others(self, writer: str) -> list[str]:
+    def list_readers(self, writer: str) -> list[str]:
         """Return the parties opposite the writer, which are the readers if the record names none."""
-        side = self.service(writer, "provider").side
+        side = self.get_or_add_service(writer, "provider").side
         return [service.key for service in self.services.values() if service.side != side and service.kind == "service"]
 
     def find_writer(self, topic: Topic, events: list[Event], contract: Contract | None) -> str:

@@ -69,7 +69,7 @@ class Box:
         shift = 6.0 if self.node.shape == "store" else 0.0
         first = middle - (len(texts) - 1) * LINE / 2 + 4.5 + shift
         room = self.width - (32 if self.node.shape in ("queue", "files") else 16)
-        lines = "".join(text.at(x, first + index * LINE, room) for index, text in enumerate(texts))
+        lines = "".join(text.render_at(x, first + index * LINE, room) for index, text in enumerate(texts))
         return (
             f'<g class="topo-node {self.node.css}" '
             f'data-node="{escape_xml(self.node.key)}">{self._render_shape()}{lines}</g>'

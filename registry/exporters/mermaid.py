@@ -14,7 +14,7 @@ class Mermaid:
     def __init__(self) -> None:
         self.ids: dict[str, str] = {}
 
-    def id(self, key: str) -> str:
+    def get_id(self, key: str) -> str:
         """Return the id of the node `key`: P1, P2 and so on, with the first letter of its kind."""
         return self.ids.setdefault(key, f"{key[0].upper()}{len(self.ids) + 1}")
 
@@ -24,11 +24,11 @@ class Mermaid:
 
     def write_node(self, key: str, *lines: str, shape: tuple[str, str] = ("[", "]")) -> str:
         """Return a node with its lines of text."""
-        text = "<br/>".join(self.text(line) for line in lines)
-        return f'{self.id(key)}{shape[0]}"{text}"{shape[1]}'
+        text = "<br/>".join(self.escape_text(line) for line in lines)
+        return f'{self.get_id(key)}{shape[0]}"{text}"{shape[1]}'
 
     @staticmethod
-    def text(text: str) -> str:
+    def escape_text(text: str) -> str:
         """Escape text, so that it cannot end a label or start markup, a comment or a directive."""
         return _SPECIAL_CHARACTERS.sub(lambda match: f"#{ord(match[0])};", _BREAKS.sub(" ", text))
 
@@ -49,7 +49,7 @@ def write_flowchart(flow: Flow) -> Iterator[str]:
         names = ", ".join(service.key for service in systems if service.kind == "service")
         nodes = list(_write_side(flow, side, chart))
         if nodes:
-            yield f'    subgraph {side.capitalize()}Side["{chart.text(side.capitalize() + " — " + names)}"]'
+            yield f'    subgraph {side.capitalize()}Side["{chart.escape_text(side.capitalize() + " — " + names)}"]'
             yield from nodes
             yield "    end"
             yield ""
@@ -103,20 +103,22 @@ def _write_edges(flow: Flow, chart: Mermaid) -> Iterator[str]:
     for channel in flow.channels:
         lines += _write_channel(channel, chart, flow.alert)
     if flow.store:
-        lines += [f"    {chart.id('service ' + service.key)} --> {chart.id('store')}" for service in flow.store_users]
+        lines += [
+            f"    {chart.get_id('service ' + service.key)} --> {chart.get_id('store')}" for service in flow.store_users
+        ]
     yield from dict.fromkeys(lines)
 
 
 def _write_call(call: Call, chart: Mermaid) -> Iterator[str]:
-    label = f'|"{chart.text(call.name + " " + call.protocol)}"|'
+    label = f'|"{chart.escape_text(call.name + " " + call.protocol)}"|'
     chain = ["service " + call.caller.key, *_list_policy_nodes(call.name, call.contract, chart)]
-    ids = [chart.id(key) for key in chain]
+    ids = [chart.get_id(key) for key in chain]
     yield from (f"    {a} --> {b}" for a, b in itertools.pairwise(ids))
-    callee = chart.id("service " + call.callee.key)
+    callee = chart.get_id("service " + call.callee.key)
     if not call.through:
         yield f"    {ids[-1]} -->{label} {callee}"
         return
-    middle = chart.id(f"middle {call.through}")
+    middle = chart.get_id(f"middle {call.through}")
     first, second = (middle, ids[-1]) if call.contract.protocol == "amqp" else (ids[-1], middle)
     yield f"    {first} -->{label} {second}"
     yield f"    {callee} -->|Write| {middle}" if call.is_handed_over else f"    {middle} --> {callee}"
@@ -127,12 +129,12 @@ def _list_policy_nodes(name: str, contract: Contract, chart: Mermaid) -> list[st
 
 
 def _write_channel(channel: Channel, chart: Mermaid, alert: str | None) -> Iterator[str]:
-    queue = chart.id("channel " + channel.name)
+    queue = chart.get_id("channel " + channel.name)
     for link in sorted(channel.links, key=lambda link: not link.publishes):
-        service = chart.id("service " + link.service.key)
+        service = chart.get_id("service " + link.service.key)
         yield f"    {service} -->|Publish| {queue}" if link.publishes else f"    {queue} -->|Consume| {service}"
     if channel.dead_letter:
-        dead_letter_id = chart.id("dead " + channel.dead_letter)
+        dead_letter_id = chart.get_id("dead " + channel.dead_letter)
         yield f"    {queue} -->|Failed| {dead_letter_id}"
         if alert:
             yield f"    {dead_letter_id} -->|Alert| {chart.write_node('alert', alert)}"

@@ -11,7 +11,7 @@ from ..record.contracts import Authentication, Contract, Operation
 from .base import CannotExport, to_identifier
 from .markdown import Cover
 from .schemas import Schemas, parse_json
-from .yaml_json import as_yaml, non_empty
+from .yaml_json import as_yaml, drop_empty
 
 IGNORED_HEADERS = ("accept", "authorization", "content-type")
 """OpenAPI doesn't allow these as parameters."""
@@ -27,8 +27,8 @@ def write_openapi(record: DesignRecord, cover: Cover) -> str:
         access = _build_access(contract, schemes)
         paths.add(contract, {} if is_alone else {"tags": [to_identifier(contract.name)], **access})
     title = (is_alone and contracts[0].name) or cover.name
-    info = non_empty(title=title, version=cover.version, description=record.overview.purpose)
-    components = non_empty(components=non_empty(securitySchemes=schemes, schemas=paths.schemas.by_name))
+    info = drop_empty(title=title, version=cover.version, description=record.overview.purpose)
+    components = drop_empty(components=drop_empty(securitySchemes=schemes, schemas=paths.schemas.by_name))
     return as_yaml(
         {"openapi": "3.1.0", "info": info, **(access if is_alone else {}), "paths": paths.items, **components}
     )
@@ -36,9 +36,9 @@ def write_openapi(record: DesignRecord, cover: Cover) -> str:
 
 def _build_access(contract: Contract, schemes: dict[str, Any]) -> dict[str, Any]:
     """Return the servers and the security requirement, and add its scheme to `schemes`."""
-    access = non_empty(
+    access = drop_empty(
         servers=[
-            non_empty(url=base_url.url, description=base_url.environment)
+            drop_empty(url=base_url.url, description=base_url.environment)
             for base_url in contract.base_urls
             if base_url.url
         ]
@@ -104,7 +104,7 @@ class _Paths:
                 (parameter["in"], parameter["name"].lower() if parameter["in"] == "header" else parameter["name"]),
                 parameter,
             )
-        return non_empty(
+        return drop_empty(
             operationId=operation.name and name,
             summary=operation.summary,
             parameters=list(parameters.values()),
@@ -113,7 +113,7 @@ class _Paths:
         )
 
     def _build_content(self, schema: str | None, example: str | None, name: str) -> dict[str, Any]:
-        media = non_empty(schema=schema and self.schemas.reference(schema, name))
+        media = drop_empty(schema=schema and self.schemas.build_reference(schema, name))
         if example:
             media["example"] = parse_json(example, name)
         return {"content": {"application/json": media}} if media else {}
@@ -126,10 +126,10 @@ def _iter_parameters(contract: Contract, operation: Operation) -> Iterator[dict[
         yield {"name": name, "in": "path", "required": True, "schema": {}}
     for name, _, value in (pair.partition("=") for pair in query.split("&")):
         if name:
-            yield {"name": name, "in": "query", "schema": {}, **non_empty(example=None if "{" in value else value)}
+            yield {"name": name, "in": "query", "schema": {}, **drop_empty(example=None if "{" in value else value)}
     for header in operation.headers:
         if header.name and header.name.lower() not in IGNORED_HEADERS:
-            details = non_empty(description=header.value, required=header.required)
+            details = drop_empty(description=header.value, required=header.required)
             yield {"name": header.name, "in": "header", **details, "schema": {}}
     if contract.idempotency_header and operation.method in ("POST", "PATCH"):
         yield {"name": contract.idempotency_header, "in": "header", "schema": {}}

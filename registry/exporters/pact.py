@@ -35,7 +35,7 @@ class PactFile:
         """The title under which CI reports whether the provider fulfils it, as for a scenario."""
         return f"Pact of {self.consumer} with {self.provider}"
 
-    def text(self) -> str:
+    def to_text(self) -> str:
         metadata = {"pactSpecification": {"version": "4.0"}}
         parties = {"consumer": {"name": self.consumer}, "provider": {"name": self.provider}}
         return json.dumps(

@@ -138,7 +138,7 @@ def _render_lifeline(x: float, name: Text, height: float) -> Iterator[str]:
     )
     yield f'<line class="saga-life" {line} stroke="currentColor"/>'
     yield f'<g class="topo-node is-service"><rect class="topo-shape" {box} fill="none" stroke="currentColor"/>'
-    yield name.at(x, MARGIN + HEAD / 2 + 4.5, MAX_NAME_WIDTH) + "</g>"
+    yield name.render_at(x, MARGIN + HEAD / 2 + 4.5, MAX_NAME_WIDTH) + "</g>"
 
 
 def _number_messages(messages: list[Message]) -> Iterator[tuple[int, Message]]:
@@ -166,9 +166,9 @@ def _render_loop(message: Message, count: int, y: float, x: float, right: float)
     yield Edge(((x, top), (far, top), (far, bottom), (x, bottom)), f"is-{message.kind}").svg()
     room = max(right - far - 16, LOOP_ROOM - 8)
     label = Text(f"{count}. {message.text}", "topo-label", 12, bold=True)
-    yield label.at(far + 8, y - (14 if message.detail else 7), room, "start")
+    yield label.render_at(far + 8, y - (14 if message.detail else 7), room, "start")
     if message.detail:
-        yield Text(message.detail, "topo-label is-quiet", 11).at(far + 8, y, room, "start")
+        yield Text(message.detail, "topo-label is-quiet", 11).render_at(far + 8, y, room, "start")
 
 
 def _render_labels(message: Message, count: int, y: float, start: float, end: float) -> Iterator[str]:
@@ -177,12 +177,12 @@ def _render_labels(message: Message, count: int, y: float, start: float, end: fl
     x, anchor = (start + 10, "start") if rightward else (start - 10, "end")
     room = abs(end - start) - 20
     if message.kind in ("done", "failed"):
-        yield Text(message.text, f"topo-label is-quiet is-{message.kind}", 11).at(x, y - 5, room, anchor)
+        yield Text(message.text, f"topo-label is-quiet is-{message.kind}", 11).render_at(x, y - 5, room, anchor)
         return
     lift = 20 if message.detail else 6
-    yield Text(f"{count}. {message.text}", "topo-label", 12, bold=True).at(x, y - lift, room, anchor)
+    yield Text(f"{count}. {message.text}", "topo-label", 12, bold=True).render_at(x, y - lift, room, anchor)
     if message.detail:
-        yield Text(message.detail, "topo-label is-quiet", 11).at(x, y - 6, room, anchor)
+        yield Text(message.detail, "topo-label is-quiet", 11).render_at(x, y - 6, room, anchor)
 
 
 def _render_note(message: Message, y: float, ends: Point) -> Iterator[str]:
@@ -194,7 +194,7 @@ def _render_note(message: Message, y: float, ends: Point) -> Iterator[str]:
         f'height="{format_coord(NOTE)}" rx="6"'
     )
     yield f'<rect class="saga-note" {box} fill="none" stroke="currentColor"/>'
-    yield text.at(x + width / 2, y + 12 + NOTE / 2 + 4)
+    yield text.render_at(x + width / 2, y + 12 + NOTE / 2 + 4)
 
 
 def _describe_saga(saga: Saga) -> str:
@@ -210,7 +210,7 @@ def _write_mermaid(saga: Saga) -> Iterator[str]:
     yield "sequenceDiagram"
     yield "    autonumber"
     for number_, name in enumerate(_list_participants(saga)):
-        yield f"    participant {_format_participant_id(number_)} as {chart.text(name)}"
+        yield f"    participant {_format_participant_id(number_)} as {chart.escape_text(name)}"
     ids = {name: _format_participant_id(index) for index, name in enumerate(_list_participants(saga))}
     yield ""
     for message in _iter_messages(saga):
@@ -218,7 +218,7 @@ def _write_mermaid(saga: Saga) -> Iterator[str]:
             yield f"    Note over {ids[message.sender]}: Compensating transactions (reverse order)"
             continue
         arrow = "-->>" if message.kind in ("done", "failed") else "->>"
-        label = ": ".join(chart.text(text) for text in (message.text, message.detail) if text)
+        label = ": ".join(chart.escape_text(text) for text in (message.text, message.detail) if text)
         yield f"    {ids[message.sender]}{arrow}{ids[message.receiver]}: {label}"
 
 

@@ -30,7 +30,7 @@ class Schemas:
         self._location, self._is_draft_7 = location, is_draft_7
         self._names: dict[str, str] = {}
 
-    def reference(self, text: str, name: str) -> dict[str, str]:
+    def build_reference(self, text: str, name: str) -> dict[str, str]:
         if text not in self._names:
             self._names[text] = self.add(text, name)
         return {"$ref": f"{self._location}/{self._names[text]}"}

@@ -44,7 +44,7 @@ class Text:
         """The width in pixels."""
         return measure_width(self.text, self.size, bold=self.bold)
 
-    def at(self, x: float, y: float, max_width: float = float("inf"), anchor: str = "middle") -> str:
+    def render_at(self, x: float, y: float, max_width: float = float("inf"), anchor: str = "middle") -> str:
         """Return this line as SVG with its baseline at `y`. Text that is cut off has the full text as a tooltip."""
         label = truncate_to_width(self.text, max_width, self.size, bold=self.bold)
         title = f"<title>{escape_xml(self.text)}</title>" if label != self.text else ""

@@ -296,7 +296,7 @@ class _Drawing:
                 f'x="{format_coord(left)}" y="{format_coord(MARGIN)}" width="{format_coord(width)}" '
                 f'height="{format_coord(height)}" rx="12"'
             )
-            title = self._build_zone_title(zone).at(left + 14, MARGIN + 22, width - 28, "start")
+            title = self._build_zone_title(zone).render_at(left + 14, MARGIN + 22, width - 28, "start")
             frame = f'<rect class="topo-frame" {place} fill="none" stroke="currentColor"/>'
             yield f'<g class="topo-zone is-{zone}">{frame}{title}</g>'
 
@@ -335,9 +335,9 @@ class _Drawing:
         labels = self._build_labels(strand)
         above = labels[: len(strand.above)]
         self.label_svgs += [
-            label.at(x, y - 7 - (len(above) - 1 - i) * (LINE - 1), room) for i, label in enumerate(above)
+            label.render_at(x, y - 7 - (len(above) - 1 - i) * (LINE - 1), room) for i, label in enumerate(above)
         ]
-        self.label_svgs += [label.at(x, y + 15, room) for label in labels[len(above) :]]
+        self.label_svgs += [label.render_at(x, y + 15, room) for label in labels[len(above) :]]
 
     def _render_failed_edges(self) -> Iterator[str]:
         for name, channels in self.failing.items():
@@ -346,7 +346,7 @@ class _Drawing:
             x = dead_letter_box.center[0]
             yield Edge(((x, last.bottom), (x, dead_letter_box.y)), "is-failed").svg()
             label = Text("failed", "topo-label is-quiet", LABEL)
-            self.label_svgs.append(label.at(x + 8, (last.bottom + dead_letter_box.y) / 2 + 3, anchor="start"))
+            self.label_svgs.append(label.render_at(x + 8, (last.bottom + dead_letter_box.y) / 2 + 3, anchor="start"))
             for box in others:
                 side = box.x - ZONE_PAD / 2
                 corners = ((box.x, box.bottom - 10), (side, box.bottom - 10), (side, dead_letter_box.center[1]))
@@ -398,7 +398,7 @@ class _Drawing:
         if left_boxes:
             label = f"open for {waits.pop()} s" if len(waits) == 1 else "open too long"
             text = Text(label, "topo-label is-quiet", LABEL)
-            self.label_svgs.append(text.at(self.alert.x - 14, self.alert.center[1] - 6, anchor="end"))
+            self.label_svgs.append(text.render_at(self.alert.x - 14, self.alert.center[1] - 6, anchor="end"))
 
     def _render_neighbor_edges(self) -> Iterator[str]:
         for call in self.neighbors:
@@ -407,7 +407,7 @@ class _Drawing:
             x = max(start.right, end.right) + self._claim_track(start.right)
             yield Edge(((start.right, port), (x, port), (x, arrival), (end.right, arrival)), "is-call").svg()
             label = Text(" · ".join(filter(None, (call.name, call.protocol))), "topo-label", LABEL)
-            self.label_svgs.append(label.at(start.center[0], start.bottom + 17, start.width))
+            self.label_svgs.append(label.render_at(start.center[0], start.bottom + 17, start.width))
 
     def _render_store_edges(self) -> Iterator[str]:
         store = self.boxes.get("store")

@@ -10,7 +10,7 @@ from ..record import DesignRecord
 from ..record.characters import escape_hidden, is_plain
 from ..record.documents import dump
 
-__all__ = ["as_json", "as_yaml", "non_empty", "write_json", "write_yaml"]
+__all__ = ["as_json", "as_yaml", "drop_empty", "write_json", "write_yaml"]
 
 _LIKE_A_NUMBER = re.compile(r"[-+.]?\d")
 _ODD_BREAK = re.compile("[\r\x85\u2028\u2029\ufeff]")
@@ -34,7 +34,7 @@ def as_yaml(value: Any) -> str:
     return escape_hidden(yaml.dump(value, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=120))
 
 
-def non_empty(**fields: Any) -> dict[str, Any]:
+def drop_empty(**fields: Any) -> dict[str, Any]:
     """Return the fields that have a value."""
     return {name: value for name, value in fields.items() if value not in (None, "", [], {})}
 

@@ -89,7 +89,7 @@ class _AsyncApiReader:
 
     def read(self) -> ImportResult:
         channels = self.read_channels()
-        selected = self.wanted(channels)
+        selected = self.select_channels(channels)
         for channel in channels:
             if channel.path not in selected:
                 self.report.note_skipped(channel.path, "Not selected.")
@@ -101,11 +101,11 @@ class _AsyncApiReader:
             elif self.is_socket(channel):
                 self.add_socket_frames(channel)
             else:
-                self.topic(channel)
+                self.read_topic(channel)
         contracts = [*self.read_socket_contract(), *self.amqp]
         document = {
-            "overview": self.overview(),
-            "parties": list(self.parties()),
+            "overview": self.read_overview(),
+            "parties": list(self.iter_parties()),
             "contracts": contracts,
             "events": self.messages.finish([_get_host(server) for server in self.get_servers().values()]),
             "topics": list(self.topics.values()),
@@ -144,7 +144,7 @@ class _AsyncApiReader:
         name_keywords = extensible | {"parameters", "variables"}
         return Interface(parts, self.source.follow, recorded, self.schemas.recorded, name_keywords, extensible)
 
-    def wanted(self, channels: list[Channel]) -> set[Path]:
+    def select_channels(self, channels: list[Channel]) -> set[Path]:
         """Return the paths of the requested channels, selected by their addresses or, if none matches, by prefixes of
         them.
         """
@@ -159,7 +159,7 @@ class _AsyncApiReader:
 
     # Overview, parties, and everything outside the channels
 
-    def overview(self) -> dict[str, Any]:
+    def read_overview(self) -> dict[str, Any]:
         kind = "asynchronous" if self.topics else "bidirectional"
         self.report.note_taken(("asyncapi",), "overview.type", f"AsyncAPI describes messages: {kind}.")
         purpose = to_prose(self.info.get("description"))
@@ -169,7 +169,7 @@ class _AsyncApiReader:
             )
         return {"type": kind, "purpose": purpose}
 
-    def parties(self) -> Iterator[dict[str, Any]]:
+    def iter_parties(self) -> Iterator[dict[str, Any]]:
         sends = any(event.get("published_by") for event in self.messages.events.values())
         sends = sends or any(frame["sent_by"] == "provider" for frame in self.frames.values())
         contact = as_dict(self.info.get("contact"))
@@ -289,7 +289,7 @@ class _AsyncApiReader:
 
     # Topics and events
 
-    def topic(self, channel: Channel) -> None:
+    def read_topic(self, channel: Channel) -> None:
         bindings = as_dict(self.schemas.follow(channel.value.get("bindings"), (*channel.path, "bindings"))[0])
         facts = list(read_channel_facts(bindings, channel.value))
         name = next((fact.value for fact in facts if fact.field == "name" and fact.value), channel.address)
@@ -350,7 +350,7 @@ class _AsyncApiReader:
             else:
                 self.report.note_taken(use.path, target, f"Consumer group {group}")
         for raw, path in use.messages:
-            message, message_path = self.messages.message(raw, path)
+            message, message_path = self.messages.resolve_message(raw, path)
             if message is not None:
                 self.messages.add(message, message_path, use, topic)
 
@@ -370,7 +370,7 @@ class _AsyncApiReader:
             (*channel.path, "bindings", "amqp"), target, f"AMQP by {exchange or 'the default exchange'}"
         )
         contract = {"name": name, "protocol": "amqp", side: self.app, "definition": definition}
-        self.amqp.append({**contract, "authentication": self.authentication(self.get_channel_servers(channel))})
+        self.amqp.append({**contract, "authentication": self.read_authentication(self.get_channel_servers(channel))})
 
     def add_socket_frames(self, channel: Channel) -> None:
         target = f"contracts[{self.app}]"
@@ -379,7 +379,7 @@ class _AsyncApiReader:
         )
         for use in channel.uses:
             for raw, path in use.messages:
-                message, message_path = self.messages.message(raw, path)
+                message, message_path = self.messages.resolve_message(raw, path)
                 if message is not None:
                     self._add_frame(message, message_path, use)
 
@@ -387,15 +387,15 @@ class _AsyncApiReader:
         last = next((as_text(step) for step in reversed(path) if isinstance(step, str) and step != "message"), "")
         base_name = to_slug(message.get("name")) or to_slug(message.get("messageId")) or to_slug(last) or "frame"
         name = make_unique(base_name, set(self.frames))
-        payload, payload_path, readable = self.messages.payload(message, path)
-        schema = self.schemas.code(payload, payload_path) if payload is not None and readable else None
+        payload, payload_path, readable = self.messages.find_payload(message, path)
+        schema = self.schemas.dump_schema(payload, payload_path) if payload is not None and readable else None
         example = next((as_dict(entry).get("payload") for entry in as_list(message.get("examples"))), None)
         self.frames[name] = {
             "name": name,
             # A guess: the file describes the side that answers.
             "sent_by": "provider" if use.sends else "consumer",
             "body_schema": schema,
-            "example": None if example is None else self.schemas.text(example, (*path, "examples"), "example"),
+            "example": None if example is None else self.schemas.dump_value(example, (*path, "examples"), "example"),
         }
         self.report.note_taken(path, f"contracts[{self.app}].definition.frames[{name}]", f"Frame {name[:100]}")
 
@@ -411,7 +411,7 @@ class _AsyncApiReader:
             "name": self.app,
             "protocol": "websocket",
             "provider": self.app,
-            "authentication": self.authentication(used),
+            "authentication": self.read_authentication(used),
             "base_urls": list(self._read_base_urls(used)),
             "definition": {"frames": list(self.frames.values())},
         }
@@ -435,7 +435,7 @@ class _AsyncApiReader:
             self.report.note_guessed(("servers", name), target, f"{environment} is {to_line(base_url)}, {reason}.")
             yield {"environment": environment, "url": base_url}
 
-    def authentication(self, servers: dict[str, dict[str, Any]]) -> dict[str, Any]:
+    def read_authentication(self, servers: dict[str, dict[str, Any]]) -> dict[str, Any]:
         for name, server in servers.items():
             for index, raw in enumerate(as_list(server.get("security"))):
                 if self.is_v2:

@@ -29,7 +29,7 @@ def to_json_schema(schema: Any, find_external: Callable[[str], Any] = lambda nam
         return None
     converter = _AvroConverter(find_external)
     try:
-        converted = converter.type(schema, 0)
+        converted = converter.convert_type(schema, 0)
     except ValueError:
         return None
     used = {name: definition for name, definition in converter.definitions.items() if name in converter.referenced}
@@ -46,14 +46,14 @@ class _AvroConverter:
         self.referenced: set[str] = set()
         self.count = 0
 
-    def type(self, schema: Any, depth: int) -> dict[str, Any]:
+    def convert_type(self, schema: Any, depth: int) -> dict[str, Any]:
         self.count += 1
         if depth > MAX_DEPTH or self.count > MAX_TYPES:
             raise ValueError("too deep or too large")
         if isinstance(schema, str):
-            return self.reference(schema, depth)
+            return self.convert_reference(schema, depth)
         if isinstance(schema, list):
-            return _build_union([self.type(member, depth + 1) for member in schema])
+            return _build_union([self.convert_type(member, depth + 1) for member in schema])
         if not isinstance(schema, dict):
             raise ValueError("no type")
         logical = schema.get("logicalType")
@@ -61,7 +61,7 @@ class _AvroConverter:
             return dict(_LOGICAL[logical])
         return self.convert_complex(schema, depth)
 
-    def reference(self, name: str, depth: int) -> dict[str, Any]:
+    def convert_reference(self, name: str, depth: int) -> dict[str, Any]:
         if name in _PRIMITIVES:
             return dict(_PRIMITIVES[name])
         short = name.rpartition(".")[2]
@@ -69,7 +69,7 @@ class _AvroConverter:
         # Some registries accept short names from other namespaces. This is supported if only one type matches.
         key = self.keys.get(full) or (short if short in self.keys.values() and "." not in name else "")
         if not key and (declared := self.find_external(full)):
-            return self.type(declared, depth + 1)
+            return self.convert_type(declared, depth + 1)
         if not key:
             raise ValueError(f"{name} is not declared")
         self.referenced.add(key)
@@ -78,9 +78,9 @@ class _AvroConverter:
     def convert_complex(self, schema: dict[str, Any], depth: int) -> dict[str, Any]:
         match schema.get("type"):
             case "array":
-                return {"type": "array", "items": self.type(schema.get("items"), depth + 1)}
+                return {"type": "array", "items": self.convert_type(schema.get("items"), depth + 1)}
             case "map":
-                return {"type": "object", "additionalProperties": self.type(schema.get("values"), depth + 1)}
+                return {"type": "object", "additionalProperties": self.convert_type(schema.get("values"), depth + 1)}
             case "enum":
                 return self.keep(
                     schema, {"enum": [symbol for symbol in _require_list(schema, "symbols") if isinstance(symbol, str)]}
@@ -90,7 +90,7 @@ class _AvroConverter:
             case "record" | "error":
                 return self.record(schema, depth)
             case inner:
-                return self.type(inner, depth + 1)
+                return self.convert_type(inner, depth + 1)
 
     def record(self, schema: dict[str, Any], depth: int) -> dict[str, Any]:
         outer_namespace = self.namespace
@@ -100,7 +100,7 @@ class _AvroConverter:
         for field in _require_list(schema, "fields"):
             if not isinstance(field, dict) or not isinstance(field.get("name"), str):
                 raise ValueError("a field without a name")
-            converted = self.type(field.get("type"), depth + 1)
+            converted = self.convert_type(field.get("type"), depth + 1)
             properties[field["name"]] = _add_description(converted, field.get("doc"))
             if "default" not in field:
                 required.append(field["name"])

@@ -48,7 +48,7 @@ class DocumentBuilder:
         self.contract.setdefault("operations", []).append(self.operation)
         self.place = "operation"
 
-    def target(self) -> str:
+    def get_target(self) -> str:
         if self.place == "event":
             return f"events[{self.event.get('name')}]"
         return f"contracts[{self.contract.get('name')}]" if self.contract else self.place
@@ -57,10 +57,10 @@ class DocumentBuilder:
         """Return the path in the record that `contract.authentication` or `retry` currently stands for."""
         first, _, rest = target.partition(".")
         if first in get_args(CHOICES["policy"]):
-            return f"{self.target()}.policy.{target}"
+            return f"{self.get_target()}.policy.{target}"
         if first not in ("contract", "operation", "event"):
             return target
-        return f"{self.target()}.{rest}" if rest else self.target()
+        return f"{self.get_target()}.{rest}" if rest else self.get_target()
 
     def resolve_part(self, path: str) -> Values:
         """Return the part of the document that `contract.authentication` or `sla` currently stands for."""

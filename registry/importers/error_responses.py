@@ -67,7 +67,7 @@ class ErrorResponses:
             choices = [allowed.get("const"), *as_list(allowed.get("enum")), allowed.get("example")]
             yield from (text for choice in choices if (text := _to_error_code(choice)))
 
-    def rows(self) -> Iterator[dict[str, Any]]:
+    def iter_rows(self) -> Iterator[dict[str, Any]]:
         """Yield the rows of the error table, with the usual action for each status."""
         for status in sorted(self.paths):
             meanings = [(count, text) for (code_status, text), count in self.failures.items() if code_status == status]

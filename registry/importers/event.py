@@ -51,7 +51,7 @@ class _EventReader:
         if isinstance(first, dict) and "specversion" in first:
             events = list(self.read_envelopes(value if isinstance(value, list) else [value]))
         elif any(isinstance(entry, dict) and entry.get("type") == "record" for entry in as_list(value) or [value]):
-            events = list(self.records(value if isinstance(value, list) else [value]))
+            events = list(self.iter_record_events(value if isinstance(value, list) else [value]))
         elif isinstance(value, dict) and "fields" not in value and any(name in value for name in SCHEMA_NAMES):
             events = [self.read_json_schema(value)]
         else:
@@ -78,7 +78,7 @@ class _EventReader:
 
     # Formats
 
-    def records(self, values: list[Any]) -> Iterator[dict[str, Any]]:
+    def iter_record_events(self, values: list[Any]) -> Iterator[dict[str, Any]]:
         """Yield an event for each Avro record. Records with undeclared types are left out and reported."""
         if len(values) > MAX_LIST_LENGTH:
             self.report.note_left_out(
@@ -120,14 +120,14 @@ class _EventReader:
         )
         self.report.note_guessed((), "events", "Converted from Avro to JSON Schema.")
         domain = ".".join(namespace.split(".")[:2]) if namespace.count(".") else ""
-        return self.described(make_unique(to_line(name) or "event", names), schema, domain, namespace.split(".")[2:])
+        return self.build_event(make_unique(to_line(name) or "event", names), schema, domain, namespace.split(".")[2:])
 
     def read_json_schema(self, value: dict[str, Any]) -> dict[str, Any]:
         self.originals["Schema"] = value
         identifier = as_text(value.get("$id")) or as_text(value.get("id"))
         name_from_id = re.sub(r"(?:[.-]schema)?\.\w+$", "", identifier.rstrip("/#").rpartition("/")[2])
         self.report.note_guessed((), "events", f"Imported as the schema of an event's data. {BODY_ADVICE}")
-        return self.described(
+        return self.build_event(
             to_line(value.get("title")) or to_line(name_from_id) or self.get_file_name() or "event",
             value,
             guess_domain("", [identifier]),
@@ -157,16 +157,16 @@ class _EventReader:
                 "name": name,
                 **{field: to_line(value.get(field)) for field in ("type", "source", "subject")},
                 **self.get_sides(),
-                "example": self.schemas.text(value, path, "example"),
+                "example": self.schemas.dump_value(value, path, "example"),
             }
 
     # Common parts
 
-    def described(self, name: str, schema: dict[str, Any], domain: str, name_parts: list[str]) -> dict[str, Any]:
+    def build_event(self, name: str, schema: dict[str, Any], domain: str, name_parts: list[str]) -> dict[str, Any]:
         """Return an event for the schema of its data, with the type, source and example that CloudEvents require."""
         self.guess_system(name_parts)
         sides, pointer = self.get_sides(), f"events[{name}]"
-        event = {"name": name, **sides, "data_schema": self.schemas.code(schema, ())}
+        event = {"name": name, **sides, "data_schema": self.schemas.dump_schema(schema, ())}
         self.report.note_taken((), pointer, f"Schema {name[:100]}")
         publisher = as_text(sides.get("published_by"))
         if guessed_type := build_event_type(self.asked.domain or domain, publisher, name):
@@ -213,7 +213,7 @@ def _index_avro_types(folder: Folder) -> dict[str, tuple[str, Any]]:
 
 def _read_types(folder: Folder, path: str) -> dict[str, Any]:
     with in_file(path):
-        value = read_source(remove_hidden(folder.text(path)), is_one_of_many=True).value
+        value = read_source(remove_hidden(folder.read_text(path)), is_one_of_many=True).value
     return {get_full_name(schema): schema for schema in as_list(value) or [value]}
 
 

@@ -56,7 +56,7 @@ class Folder:
         paths = self._by_name.get(posixpath.basename(path).casefold(), [])
         return paths[0] if len(paths) == 1 else None
 
-    def text(self, path: str) -> str:
+    def read_text(self, path: str) -> str:
         with in_file(path):
             return decode_text(self.files[path])
 
@@ -89,10 +89,10 @@ class MainFile:
         self.guesses[reference] = namesake
         return namesake
 
-    def text(self, path: str) -> str:
+    def read_text(self, path: str) -> str:
         """Return the text of a file, which thereby becomes part of the description."""
         self.used.add(path)
-        return characters.remove_hidden(self.folder.text(path))
+        return characters.remove_hidden(self.folder.read_text(path))
 
 
 def get_stem(path: str) -> str:

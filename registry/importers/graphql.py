@@ -62,7 +62,7 @@ def _collect_files(text: str, options: ImportOptions) -> dict[str, str]:
     if main is None:
         return {"": text}
     others = [] if options.main else sorted(name for name in main.folder.files if name.lower().endswith(EXTENSIONS))
-    files = {main.path: text} | {path: main.text(path) for path in others if path != main.path}
+    files = {main.path: text} | {path: main.read_text(path) for path in others if path != main.path}
     pending = list(files)
     while pending:
         origin = pending.pop()
@@ -72,7 +72,7 @@ def _collect_files(text: str, options: ImportOptions) -> dict[str, str]:
             if (path := main.find(match[1], origin)) is None:
                 main.missing.append((origin, number, match[1]))
             elif path not in files:
-                files[path] = main.text(path)
+                files[path] = main.read_text(path)
                 pending.append(path)
     return files if len(files) > 1 else {"": text}
 

@@ -74,7 +74,7 @@ class _Linker:
         return f"#{to_json_pointer(root).replace('%', '%25')}{inside.rstrip('/')}"
 
     def parse_file(self, file: str, path: Path) -> Source:
-        text = self.main.text(file)
+        text = self.main.read_text(file)
         is_sample = any(step in CODE_SAMPLES for step in path) and path[-1] == "source"
         if is_sample or file.lower().endswith(PLAIN_TEXT):
             return Source(text)

@@ -48,7 +48,7 @@ def read_folder(folder: Folder, format: str | None = None, options: ImportOption
 def _classify_files(folder: Folder) -> Iterator[tuple[str, int]]:
     for path in sorted(name for name in folder.files if name.lower().endswith(EXTENSIONS)):
         try:
-            text = folder.text(path)
+            text = folder.read_text(path)
             name = detect_importer(text, path, IMPORTERS).name
         except InvalidRecord:
             continue
@@ -73,7 +73,7 @@ def _select_main_files(folder: Folder, kinds: dict[str, int]) -> list[str]:
         # A file in another encoding may be the description that the others belong to.
         for path, content in folder.files.items():
             if path.lower().endswith(EXTENSIONS) and path not in kinds and content.strip():
-                folder.text(path)
+                folder.read_text(path)
     if first is None:
         refuse(
             "contains no file in a supported format",
@@ -111,7 +111,7 @@ def read_main_file(main: MainFile, format: str | None, options: ImportOptions) -
     folder = main.folder
     imported = read(decode_text(folder.files[main.path]), main.path, format, replace(options, file=main))
     others = sorted(main.used - {main.path})
-    hidden = [replace(note, file=path) for path in others for note in report_hidden_characters(folder.text(path))]
+    hidden = [replace(note, file=path) for path in others for note in report_hidden_characters(folder.read_text(path))]
     guesses = [
         Note(None, "", "", f"{reference[:200]} was not found. {path} has the same name and is used.", "guessed")
         for reference, path in list(main.guesses.items())[:MAX_NOTES]
@@ -205,7 +205,7 @@ def _build_unused_note(folder: Folder, path: str, kinds: dict[str, int], options
     if options.main or not path.lower().endswith(EXTENSIONS) or kinds.get(path) == PROSE:
         return Note(1, "", "", "Not read: no imported file refers to this file.", "passed", path)
     try:
-        detect_importer(folder.text(path), path, IMPORTERS)
+        detect_importer(folder.read_text(path), path, IMPORTERS)
     except InvalidRecord as error:
         return Note(
             1, "", "", f"Not read: no imported file refers to this file ({error.problems[0].message}).", "left", path

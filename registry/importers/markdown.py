@@ -28,7 +28,7 @@ from .template import (
     ROWS,
     TABLES,
     Values,
-    choice_parser,
+    build_choice_parser,
     ignore_value,
     split_row,
 )
@@ -151,7 +151,7 @@ class _MarkdownReader(DocumentBuilder):
         if PLACEHOLDER.search(raw):
             self.note_left_out(block.line, f"{kind} still has a placeholder: {strip_markdown(raw)}")
         else:
-            self.note_taken(block.line, self.target(), block.title[:200])
+            self.note_taken(block.line, self.get_target(), block.title[:200])
         return True
 
     # Values
@@ -183,7 +183,7 @@ class _MarkdownReader(DocumentBuilder):
                 self.note_taken(line, self.resolve_pointer(rule[0]), f"It belongs to {block.label}.")
         elif not block.value:
             self.caption = label
-            self.note_taken(block.line, self.target(), f"{block.label}:")
+            self.note_taken(block.line, self.get_target(), f"{block.label}:")
         else:
             self.note_left_out(block.line, f"Unknown label: {block.label}: {strip_markdown(block.value)}")
 
@@ -213,7 +213,7 @@ class _MarkdownReader(DocumentBuilder):
         for header in self.operation.get("headers", []):
             if header.get("name") in names:
                 header["required"] = REQUIRED[label]
-        self.note_taken(block.line, self.target(), f"{block.label}: {', '.join(names)}")
+        self.note_taken(block.line, self.get_target(), f"{block.label}: {', '.join(names)}")
         return True
 
     # Tables
@@ -242,7 +242,7 @@ class _MarkdownReader(DocumentBuilder):
             )
 
     def _read_rows(self, block: Table, read_row: Callable[[int, tuple[str, ...]], None]) -> None:
-        self.note_taken(block.line, self.target(), f"Table: {' | '.join(block.head)[:200]}")
+        self.note_taken(block.line, self.get_target(), f"Table: {' | '.join(block.head)[:200]}")
         for line, cells in block.rows:
             read_row(line, cells)
             if block.is_split_at_spaces and any(" " in cell for cell in cells):
@@ -271,7 +271,7 @@ class _MarkdownReader(DocumentBuilder):
         )
         action = LIMIT_ACTIONS.get(row) if place == "limits" else None
         if action and (raw := extra_cells.get("action when exceeded", extra_cells.get("action"))) is not None:
-            self.fill(line, f"{label}: action", raw, "rate_limit", choice_parser(action, CHOICES["limit_action"]))
+            self.fill(line, f"{label}: action", raw, "rate_limit", build_choice_parser(action, CHOICES["limit_action"]))
 
     def _read_override_row(self, line: int, cells: tuple[str, ...]) -> None:
         row = " | ".join(map(strip_markdown, cells))
@@ -285,7 +285,7 @@ class _MarkdownReader(DocumentBuilder):
             return
         part, field, value = parsed
         self.policy.setdefault(part, {})[field] = value
-        self.note_taken(line, self.target(), f"{strip_markdown(cells[0])}: {strip_markdown(cells[1])}")
+        self.note_taken(line, self.get_target(), f"{strip_markdown(cells[0])}: {strip_markdown(cells[1])}")
 
     def _read_split_row(self, line: int, head: tuple[str, ...], cells: tuple[str, ...], place: str) -> None:
         for row_cells in split_row(place, head, cells):
@@ -324,7 +324,7 @@ class _MarkdownReader(DocumentBuilder):
         if block.language == "mermaid":
             self._read_mermaid(block)
         elif not block.text:
-            self.note_taken(block.line, self.target(), "An empty code block.")
+            self.note_taken(block.line, self.get_target(), "An empty code block.")
         elif block.info != "verbatim" and PLACEHOLDER.search(block.text):
             self.note_left_out(block.line, "This code block still holds placeholders.")
         elif not self._keep_code(block, caption):
@@ -339,7 +339,7 @@ class _MarkdownReader(DocumentBuilder):
             return self._read_header_lines(part, block)
         part[field] = block.text
         self.note_taken(
-            block.line, self.target(), f"{caption or block.language or field}: {len(block.text):,} characters"
+            block.line, self.get_target(), f"{caption or block.language or field}: {len(block.text):,} characters"
         )
         return True
 
@@ -366,7 +366,7 @@ class _MarkdownReader(DocumentBuilder):
             header, sign, value = line.partition(":")
             if sign and header.strip():
                 part.setdefault("headers", []).append({"name": header.strip(), "value": value.strip()})
-                self.note_taken(number, self.target(), line[:200])
+                self.note_taken(number, self.get_target(), line[:200])
             elif line.strip():
                 self.note_left_out(number, f"This is not a header: {line}")
         return True
@@ -394,7 +394,7 @@ class _MarkdownReader(DocumentBuilder):
             if frame[2] in ("consumer", "provider"):
                 self.frame["sent_by"] = frame[2]
             self.resolve_part("contract.definition").setdefault("frames", []).append(self.frame)
-            self.note_taken(block.line, self.target(), text)
+            self.note_taken(block.line, self.get_target(), text)
         elif self._begins_response(block.line, text):
             pass
         elif scenario := self._parse_scenario(block):
@@ -417,7 +417,7 @@ class _MarkdownReader(DocumentBuilder):
         self.response = {"status": int(match[1])} if match[1].isdigit() else ExplicitItem()
         self.operation.setdefault("responses", []).append(self.response)
         self.caption = ""
-        self.note_taken(line, self.target(), text)
+        self.note_taken(line, self.get_target(), text)
         return True
 
     def _parse_scenario(self, block: Text) -> Values | None:

@@ -43,12 +43,12 @@ class _Merger:
         for name, info in type(current).model_fields.items():
             title = info.title or labels.format_field(name)
             field_pointer, field_label = pointers.join(pointer, name), f"{label} › {title}" if label else title
-            merged[name] = self.value(
+            merged[name] = self.merge_value(
                 getattr(current, name), getattr(incoming, name), info.annotation, field_pointer, field_label
             )
         return current.model_copy(update=merged)
 
-    def value(self, current: Any, incoming: Any, annotation: Any, pointer: str, label: str) -> Any:
+    def merge_value(self, current: Any, incoming: Any, annotation: Any, pointer: str, label: str) -> Any:
         if incoming in (None, ()) or current == incoming:
             return current
         if isinstance(current, Part) and isinstance(incoming, Part):
@@ -56,11 +56,11 @@ class _Merger:
         if current in (None, ()):
             return incoming
         if isinstance(current, tuple) and get_part_type(annotation):
-            return self.items(current, incoming, pointer, label)
+            return self.merge_items(current, incoming, pointer, label)
         self.conflicts.append(Conflict(pointer, label, None, documents.dump(current), documents.dump(incoming)))
         return incoming if self.take.get(pointer) == "theirs" else current
 
-    def items(
+    def merge_items(
         self, current: tuple[Part, ...], incoming: tuple[Part, ...], pointer: str, label: str
     ) -> tuple[Part, ...]:
         """Merge items by their key. Those without a unique key are added, unless an equal one exists."""

@@ -49,7 +49,7 @@ class Messages:
         self.names: set[str] = set()
         self.payloads: dict[str, Any] = {}
 
-    def message(self, raw: Any, path: Path) -> tuple[dict[str, Any] | None, Path]:
+    def resolve_message(self, raw: Any, path: Path) -> tuple[dict[str, Any] | None, Path]:
         """Return a message, including the content of its traits."""
         message, message_path = self.schemas.follow(raw, path)
         if not isinstance(message, dict):
@@ -96,13 +96,13 @@ class Messages:
         )
         event: dict[str, Any] = {"name": name}
         self.report.note_taken(path, f"events[{name}]", f"Message {name[:100]}")
-        payload, payload_path, readable = self.payload(message, path)
+        payload, payload_path, readable = self.find_payload(message, path)
         headers = as_dict(self.schemas.follow(message.get("headers"), (*path, "headers"))[0])
         attributes = as_dict(as_dict(payload).get("properties"))
         if "specversion" in attributes and "type" in attributes:
             event |= self._read_envelope(attributes, (*payload_path, "properties"), message, path)
         elif payload is not None and readable:
-            event["data_schema"] = self.schemas.code(payload, payload_path)
+            event["data_schema"] = self.schemas.dump_schema(payload, payload_path)
         header_schemas = {
             re.sub("^ce[-_]", "", header): value for header, value in as_dict(headers.get("properties")).items()
         }
@@ -117,7 +117,7 @@ class Messages:
             self.payloads[name] = next((example for example in examples if example is not None), None)
         return event
 
-    def payload(self, message: dict[str, Any], path: Path) -> tuple[Any, Path, bool]:
+    def find_payload(self, message: dict[str, Any], path: Path) -> tuple[Any, Path, bool]:
         """Return the schema of the payload, its location, and whether it can be imported."""
         payload, payload_path = message.get("payload"), (*path, "payload")
         kind = as_text(message.get("schemaFormat")) + as_text(message.get("contentType"))
@@ -146,14 +146,14 @@ class Messages:
         """Read a message whose payload is a CloudEvents envelope."""
         event = self._read_attributes(attributes)
         if "data" in attributes:
-            event["data_schema"] = self.schemas.code(attributes["data"], (*attributes_path, "data"))
+            event["data_schema"] = self.schemas.dump_schema(attributes["data"], (*attributes_path, "data"))
         self.report.note_taken(
             attributes_path, "events", "A CloudEvents envelope: its attributes and data were separated."
         )
         for index, example in enumerate(as_list(message.get("examples"))[:1]):
             payload = as_dict(example).get("payload")
             if "specversion" in as_dict(payload):
-                event["example"] = self.schemas.text(payload, (*path, "examples", index), "example")
+                event["example"] = self.schemas.dump_value(payload, (*path, "examples", index), "example")
         return event
 
     def _read_attributes(self, attributes: dict[str, Any]) -> dict[str, Any]:
@@ -187,7 +187,7 @@ class Messages:
         kind = as_text(self.value.get("defaultContentType")) or "application/json"
         schema, payload = event.get("data_schema"), self.payloads.get(event["name"])
         if payload is not None:
-            text = self.schemas.text(build_envelope(event, payload, kind), (*path, "examples"), "example")
+            text = self.schemas.dump_value(build_envelope(event, payload, kind), (*path, "examples"), "example")
             mismatch = find_example_problem(schema, text, "data") if text else ""
             if text and not mismatch:
                 self.report.note_taken((*path, "examples"), target, "The file's example, in a CloudEvents envelope.")

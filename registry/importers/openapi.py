@@ -99,19 +99,19 @@ class _OpenApiReader:
         offered = self.webhooks if self.calls else self.paths
         selected = self.select(offered)
         first = _ContractReader(self, self.name, offered, selected, self.source.value)
-        contracts = [first.values("consumer" if self.calls else "provider")]
+        contracts = [first.read_contract("consumer" if self.calls else "provider")]
         callbacks = self.list_callbacks(selected)
         reverse_operations = [] if self.calls else [*self.select(self.webhooks), *callbacks]
         if reverse_operations:
             contracts.append(
-                _ContractReader(self, f"{self.name}-webhooks", reverse_operations, reverse_operations, {}).values(
-                    "consumer"
-                )
+                _ContractReader(
+                    self, f"{self.name}-webhooks", reverse_operations, reverse_operations, {}
+                ).read_contract("consumer")
             )
         self.leave_rest()
         document = {
-            "overview": self.overview(is_both_ways=len(contracts) > 1),
-            "parties": list(self.parties()),
+            "overview": self.read_overview(is_both_ways=len(contracts) > 1),
+            "parties": list(self.iter_parties()),
             "contracts": contracts,
             "monitoring": {"tracing": {"headers": self.tracing}},
         }
@@ -154,7 +154,7 @@ class _OpenApiReader:
             if field in value:
                 self.report.note_skipped((field,), f"{field} are not part of a design record.")
 
-    def overview(self, *, is_both_ways: bool) -> dict[str, Any]:
+    def read_overview(self, *, is_both_ways: bool) -> dict[str, Any]:
         kind = "bidirectional" if is_both_ways else "synchronous"
         reason = "Each side calls the other" if is_both_ways else "A REST API is called"
         self.report.note_taken(("openapi",), "overview.type", f"{reason}: {kind}.")
@@ -165,7 +165,7 @@ class _OpenApiReader:
             )
         return {"type": kind, "purpose": purpose}
 
-    def parties(self) -> Iterator[dict[str, Any]]:
+    def iter_parties(self) -> Iterator[dict[str, Any]]:
         contact = self.info.get("contact")
         contact = contact if isinstance(contact, dict) else {}
         contact_text = to_line(contact.get("email")) or to_line(contact.get("url")) or to_line(contact.get("name"))
@@ -191,21 +191,25 @@ class _ContractReader:
         self.name, self.all, self.wanted, self.root = name, offered, selected, root
         self.at = f"contracts[{name}]"
         self.idempotency: str | None = None
-        self.credential = self.authentication()
+        self.credential = self.read_authentication()
         self.failures = ErrorResponses(self.at, self.credential, self.schemas, self.report)
 
-    def values(self, role: Role) -> dict[str, Any]:
+    def read_contract(self, role: Role) -> dict[str, Any]:
         contract = {
             "name": self.name,
             "protocol": "rest",
             role: self.system,
             "authentication": self.credential,
             "base_urls": list(read_base_urls(self.root, self.wanted, self.at, self.report)),
-            "operations": list(self.operations()),
+            "operations": list(self.iter_operations()),
         }
-        return contract | {"errors": list(self.failures.rows()), **self.idempotent(), "policy": self.policy()}
+        return contract | {
+            "errors": list(self.failures.iter_rows()),
+            **self.read_idempotency(),
+            "policy": self.read_policy(),
+        }
 
-    def authentication(self) -> dict[str, Any]:
+    def read_authentication(self) -> dict[str, Any]:
         components = as_dict(self.source.value.get("components"))
         schemes = as_dict(components.get("securitySchemes"))
         required_schemes = self._find_required_schemes()
@@ -243,7 +247,7 @@ class _ContractReader:
         """Return the names of the security schemes with their scopes. The one for the whole API comes first."""
         scopes_by_scheme: dict[str, tuple[str, ...]] = {}
         securities = [self.root.get("security")]
-        securities += [operation.get("security") for operation in self.described().values()]
+        securities += [operation.get("security") for operation in self.index_operations().values()]
         for security in securities:
             for requirement in as_list(security):
                 for name, scopes in as_dict(requirement).items():
@@ -252,11 +256,11 @@ class _ContractReader:
                     )
         return scopes_by_scheme
 
-    def described(self) -> dict[Path, dict[str, Any]]:
+    def index_operations(self) -> dict[Path, dict[str, Any]]:
         """Return the operations by location. One that several paths refer to is included once."""
         return {operation.path: operation.value for operation in self.all}
 
-    def operations(self) -> Iterator[dict[str, Any]]:
+    def iter_operations(self) -> Iterator[dict[str, Any]]:
         used_names: set[str] = set()
         for operation in self.wanted[:MAX_LIST_LENGTH]:
             yield self._read_operation(swagger.upgrade_operation(operation, self.source), used_names)
@@ -320,7 +324,7 @@ class _ContractReader:
             self.tracing.append(name)
             self.report.note_taken(parameters_path, "monitoring.tracing.headers", f"{name} is forwarded.")
 
-    def idempotent(self) -> dict[str, Any]:
+    def read_idempotency(self) -> dict[str, Any]:
         if self.idempotency:
             return {"idempotent": True, "idempotency_header": self.idempotency}
         if self.wanted and all(operation.verb in READ_VERBS for operation in self.wanted):
@@ -328,12 +332,12 @@ class _ContractReader:
             return {"idempotent": True}
         return {}
 
-    def policy(self) -> dict[str, Any]:
+    def read_policy(self) -> dict[str, Any]:
         """Read retries, rate limits and timeouts from extensions of the API, its servers and its operations."""
         policy: dict[str, dict[str, Any]] = {}
         holders: list[tuple[Path, Any]] = [((), self.root), (("info",), self.root.get("info"))]
         holders += [(("servers", index), server) for index, server in enumerate(as_list(self.root.get("servers")))]
-        holders += self.described().items()
+        holders += self.index_operations().items()
         for path, holder in holders:
             for name, hints in find_policy_hints(as_dict(holder)):
                 hint_path: Path = (*path, name)
@@ -390,14 +394,14 @@ class _ContractReader:
 
     def _read_schema(self, media: dict[str, Any], path: Path) -> str | None:
         if "schema" in media:
-            return self.schemas.code(media["schema"], (*path, "schema"))
+            return self.schemas.dump_schema(media["schema"], (*path, "schema"))
         if "itemSchema" not in media:
             return None
         schema_path = (*path, "itemSchema")
         self.report.note_guessed(
             schema_path, f"{self.at}.operations", "The body is a stream: its schema is that of a list of items."
         )
-        return self.schemas.code({"type": "array", "items": media["itemSchema"]}, schema_path)
+        return self.schemas.dump_schema({"type": "array", "items": media["itemSchema"]}, schema_path)
 
     def _read_example(self, media: dict[str, Any], schema: str | None, path: Path) -> str | None:
         """Return the first stated example, if it is valid for the schema."""
@@ -406,7 +410,9 @@ class _ContractReader:
             value = as_dict(self.schemas.follow(raw, (*path, "examples", name))[0])
             examples += [(value["value"], (*path, "examples", name))] if "value" in value else []
         for value, example_path in examples[:1]:
-            text = self.schemas.text(self.source.follow_with_path(value, example_path)[0], example_path, "example")
+            text = self.schemas.dump_value(
+                self.source.follow_with_path(value, example_path)[0], example_path, "example"
+            )
             mismatch = find_example_problem(schema, text) if text else ""
             if not mismatch:
                 return text

@@ -85,7 +85,7 @@ class _OperationFinder:
         for name, raw in self.items.items():
             if self.has_paths and name.startswith("x-"):
                 continue
-            item, path = self.item(name, raw)
+            item, path = self.resolve_item(name, raw)
             if self.repeated_size > MAX_SHARED:
                 self.report.note_left_out(
                     (*self.section, name), "References repeat too much: the rest of the file is not read."
@@ -93,7 +93,7 @@ class _OperationFinder:
                 return
             yield from self.iter_operations(name, item, path)
 
-    def item(self, name: str, raw: Any) -> tuple[dict[str, Any], Path]:
+    def resolve_item(self, name: str, raw: Any) -> tuple[dict[str, Any], Path]:
         """Return a path item, including the content of its reference. Fields next to the reference take precedence."""
         item, path = as_dict(raw), (*self.section, name)
         if not isinstance(item.get("$ref"), str):
@@ -122,7 +122,7 @@ class _OperationFinder:
             elif isinstance(raw, dict):
                 value, operation_path = self.resolve_operation(verb, name, raw, verb_path)
                 servers = self.list_servers(value, operation_path) or self.list_servers(
-                    item, self.place(name, path, "servers")[:-1]
+                    item, self.locate_field(name, path, "servers")[:-1]
                 )
                 shared = tuple(as_list(self.schemas.follow(item.get("parameters"), path)[0]))
                 template, webhook_name = (name, "") if self.has_paths else ("", name)
@@ -132,8 +132,8 @@ class _OperationFinder:
         """Yield each method as written, with its operation and the operation's location."""
         for field, raw in item.items():
             if field in VERBS or field in OTHER_VERBS:
-                yield field, field.upper(), raw, self.place(name, path, field)
-        additional_path = self.place(name, path, "additionalOperations")
+                yield field, field.upper(), raw, self.locate_field(name, path, field)
+        additional_path = self.locate_field(name, path, "additionalOperations")
         for method, raw in as_dict(item.get("additionalOperations")).items():
             if method.lower() not in item:
                 yield method.lower(), method, raw, (*additional_path, method)
@@ -143,7 +143,7 @@ class _OperationFinder:
             ((*path, "servers", index), server) for index, server in enumerate(as_list(holder.get("servers"))[:20])
         )
 
-    def place(self, name: str, path: Path, field: str) -> Path:
+    def locate_field(self, name: str, path: Path, field: str) -> Path:
         """Return the location of an item's field: next to its reference, or in the reference's target."""
         path_item = as_dict(self.items.get(name))
         return (*self.section, name, field) if field in path_item else (*path, field)

@@ -40,7 +40,7 @@ def read(text: str, options: ImportOptions) -> ImportResult:
     if not isinstance(collection.get("item"), list):
         refuse("line 1, column 1: is not a Postman collection of version 2", "Export it as Collection v2.1.")
     converter = _PostmanConverter(source, collection)
-    source.value = converter.document(root)
+    source.value = converter.convert_collection(root)
     secret = next(_find_secrets(collection, root), None)
     if secret:
         note = "This looks like a credential, so the file is not kept with the contract. Use an environment variable."
@@ -59,7 +59,7 @@ class _PostmanConverter:
         self.schemes: dict[str, Any] = {}
         self.servers: Counter[str] = Counter()
 
-    def document(self, root: Path) -> dict[str, Any]:
+    def convert_collection(self, root: Path) -> dict[str, Any]:
         for request in self.iter_requests(self.collection, root, (), {}):
             self.add(request)
         servers = [{"url": url} for url, _ in self.servers.most_common(1)]
@@ -92,7 +92,7 @@ class _PostmanConverter:
         server, template, query = self.split(raw_url)
         method = as_text(request.get("method")).upper() or "GET"
         operations = self.paths.setdefault(template, {"additionalOperations": {}})["additionalOperations"]
-        responses = dict(self.responses(entry))
+        responses = dict(self.iter_responses(entry))
         if method in operations:
             operations[method]["responses"] = responses | operations[method]["responses"]
             self.report.note_left_out(
@@ -113,7 +113,7 @@ class _PostmanConverter:
             ],
             "security": self.convert_security(entry, request),
             "responses": responses,
-            **self.body(as_dict(request.get("body")), (*entry.path, "request", "body")),
+            **self.convert_body(as_dict(request.get("body")), (*entry.path, "request", "body")),
         }
 
     def split(self, url: str) -> tuple[str, str, str]:
@@ -150,7 +150,7 @@ class _PostmanConverter:
         self.source.moved.setdefault(("components", "securitySchemes", kind), entry.path)
         return [{kind: values.get("scope", "").split()}]
 
-    def body(self, body: dict[str, Any], path: Path) -> dict[str, Any]:
+    def convert_body(self, body: dict[str, Any], path: Path) -> dict[str, Any]:
         mode = as_text(body.get("mode")).strip().lower()
         if mode not in body and any(map(body.get, ("raw", *FORMS))):
             self.report.note_left_out(path, "The mode of this body doesn't match its content: add an example yourself.")
@@ -159,9 +159,9 @@ class _PostmanConverter:
         if mode in FORMS:
             schema = {"type": "object", "properties": {name: {"type": "string"} for name in _read_pairs(body[mode])}}
             return {"requestBody": {"content": {FORMS[mode]: {"schema": schema}}}}
-        return {"requestBody": self.example(as_text(body[mode]), path)}
+        return {"requestBody": self.convert_example(as_text(body[mode]), path)}
 
-    def responses(self, entry: _Request) -> Iterator[tuple[str, dict[str, Any]]]:
+    def iter_responses(self, entry: _Request) -> Iterator[tuple[str, dict[str, Any]]]:
         seen = set()
         for index, response in enumerate(map(as_dict, as_list(entry.item.get("response")))):
             path, status, body = (
@@ -177,9 +177,9 @@ class _PostmanConverter:
                 "description": response.get("name"),
                 "headers": {name: {} for name in _read_pairs(response.get("header"))},
             }
-            yield status, converted | (self.example(body, path) if body.strip() else {})
+            yield status, converted | (self.convert_example(body, path) if body.strip() else {})
 
-    def example(self, text: str, path: Path) -> dict[str, Any]:
+    def convert_example(self, text: str, path: Path) -> dict[str, Any]:
         try:
             return {"content": {"application/json": {"example": parse_untrusted(strip_comments(text))}}}
         except InvalidRecord:

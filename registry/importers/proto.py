@@ -98,7 +98,7 @@ class _ProtoReader:
 
     def _check_types(self, method: Method, service: Service) -> None:
         for name in (method.request, method.response):
-            if "." not in name and not any(file.parsed.message(name) for file in self.files):
+            if "." not in name and not any(file.parsed.find_message(name) for file in self.files):
                 self.report.note_left_out(
                     (method.line, service.name, method.name), f"{name[:100]} is not declared in this file."
                 )

@@ -55,7 +55,7 @@ def _follow(main: MainFile, files: dict[str, ProtoSource], trail: tuple[str, ...
             refuse(f"line {import_.at.line}: imports are nested more than {MAX_DEPTH} deep", "Join some files.", origin)
         files[origin].import_paths[import_.name] = path
         if path not in files:
-            files[path] = _parse(path, main.text(path))
+            files[path] = _parse(path, main.read_text(path))
             _follow(main, files, (*trail, path))
 
 

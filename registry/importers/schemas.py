@@ -33,9 +33,9 @@ class Schemas:
         self._nodes = 0
         self._texts_by_reference: dict[str, str | None] = {}
         self.recorded: dict[int, Any] = {}
-        """The schemas for which `code` returned a text, by their `id`."""
+        """The schemas for which `dump_schema` returned a text, by their `id`."""
 
-    def code(self, schema: Any, path: Path) -> str | None:
+    def dump_schema(self, schema: Any, path: Path) -> str | None:
         """Return a schema as text. If it is too long, report that and return None."""
         if self._nodes > MAX_TOTAL_NODES:
             self._report.note_left_out(path, "The schemas of this file are too large together: import a part of it.")
@@ -51,13 +51,13 @@ class Schemas:
         if isinstance(reference, str) and reference in self._texts_by_reference:
             return self._texts_by_reference[reference]
         inliner = _Inliner(self._source, self._report, path)
-        text = to_json_text(inliner.whole(schema))
+        text = to_json_text(inliner.inline_all(schema))
         self._nodes += inliner.nodes
         if isinstance(reference, str):
             self._texts_by_reference[reference] = text
         return text
 
-    def text(self, value: Any, path: Path, what: str) -> str | None:
+    def dump_value(self, value: Any, path: Path, what: str) -> str | None:
         """Return data as JSON text, within the limits of a record."""
         return self._accept_within_limit(to_json_text(value), path, what)
 
@@ -114,7 +114,7 @@ class _Inliner:
         self._used_names: set[str] = set()
         self._pending: list[str] = []
 
-    def whole(self, schema: Any) -> Any:
+    def inline_all(self, schema: Any) -> Any:
         converted = self._convert(schema, (), 0)
         definitions = {}
         while self._pending:

@@ -53,7 +53,7 @@ def single_parser(field: str, read: Callable[[str], Any] = parse_token) -> Value
     return FieldParser(field, parse)
 
 
-def choice_parser(field: str, kind: Any) -> ValueParser:
+def build_choice_parser(field: str, kind: Any) -> ValueParser:
     """Return a reader for a choice, which can stand alone or be marked among the options of the template."""
 
     def parse(raw: str) -> Values | None:
@@ -131,9 +131,9 @@ PAIRS: dict[str, dict[str, tuple[str, ValueParser]]] = {
     "overview": {
         "integration name": ("", ignore_value),
         "project": ("overview", single_parser("project")),
-        "type": ("overview", choice_parser("type", overview.IntegrationType)),
+        "type": ("overview", build_choice_parser("type", overview.IntegrationType)),
         "business purpose": ("overview", single_parser("purpose")),
-        "criticality": ("overview", choice_parser("criticality", overview.Criticality)),
+        "criticality": ("overview", build_choice_parser("criticality", overview.Criticality)),
         "impact if down": ("overview", single_parser("impact_if_down")),
         "acceptable downtime": ("sla", build_field_parser(ServiceLevels, "rto")),
         "max data loss": ("sla", build_field_parser(ServiceLevels, "rpo")),
@@ -145,7 +145,7 @@ PAIRS: dict[str, dict[str, tuple[str, ValueParser]]] = {
     },
     "topology": {format_label(field): ("topology", single_parser(field)) for field in topology.Topology.model_fields},
     "contract": {
-        "protocol": ("contract", choice_parser("protocol", contracts.Protocol)),
+        "protocol": ("contract", build_choice_parser("protocol", contracts.Protocol)),
         "direction": ("contract", parse_direction),
         "idempotency": ("contract", parse_idempotency),
         **{
@@ -195,13 +195,13 @@ PAIRS: dict[str, dict[str, tuple[str, ValueParser]]] = {
         "consumed by": ("event", list_parser("consumed_by", parse_name)),
     },
     "deduplication": {
-        "strategy": ("deduplication", choice_parser("strategy", DeduplicationStrategy)),
+        "strategy": ("deduplication", build_choice_parser("strategy", DeduplicationStrategy)),
         "store": ("deduplication", single_parser("store")),
         "deduplication window": ("deduplication", build_field_parser(Deduplication, "window")),
         "notes": ("deduplication", single_parser("notes")),
     },
     "consistency": {
-        "model": ("consistency", choice_parser("model", ConsistencyModel)),
+        "model": ("consistency", build_choice_parser("model", ConsistencyModel)),
         "acceptable lag": ("consistency", build_field_parser(Consistency, "max_lag_seconds")),
         "notes": ("consistency", single_parser("notes")),
     },
@@ -226,7 +226,7 @@ TABLES: dict[str, tuple[str, dict[str, ValueParser]]] = {
     "overview": (
         "parties",
         {
-            "party": choice_parser("role", CHOICES["role"]),
+            "party": build_choice_parser("role", CHOICES["role"]),
             "system": single_parser("system", parse_name),
             "team": single_parser("team", parse_name),
             "contact": single_parser("contact"),
@@ -236,7 +236,7 @@ TABLES: dict[str, tuple[str, dict[str, ValueParser]]] = {
         "overview.links",
         {
             "link": single_parser("title"),
-            "kind": choice_parser("kind", overview.LinkKind),
+            "kind": build_choice_parser("kind", overview.LinkKind),
             "address": single_parser("url", to_url),
         },
     ),
@@ -265,7 +265,7 @@ TABLES: dict[str, tuple[str, dict[str, ValueParser]]] = {
         {
             "http status": single_parser("status", parse_status),
             "error code": single_parser("code"),
-            "consumer action": choice_parser("action", contracts.ErrorAction),
+            "consumer action": build_choice_parser("action", contracts.ErrorAction),
             "notes": single_parser("notes"),
         },
     ),
@@ -273,7 +273,7 @@ TABLES: dict[str, tuple[str, dict[str, ValueParser]]] = {
         "topics",
         {
             "topic/queue": single_parser("name", parse_identifier),
-            "kind": choice_parser("kind", topics.TopicKind),
+            "kind": build_choice_parser("kind", topics.TopicKind),
             "broker": single_parser("broker", parse_identifier),
             "partitions": build_field_parser(topics.Topic, "partitions"),
             "replicas": build_field_parser(topics.Topic, "replication_factor"),
@@ -288,7 +288,7 @@ TABLES: dict[str, tuple[str, dict[str, ValueParser]]] = {
         "ordering",
         {
             "integration": single_parser("topic", parse_identifier),
-            "ordering": choice_parser("guarantee", ordering.Guarantee),
+            "ordering": build_choice_parser("guarantee", ordering.Guarantee),
             "scope": single_parser("scope"),
             "notes": single_parser("notes"),
         },
@@ -323,9 +323,9 @@ TABLES: dict[str, tuple[str, dict[str, ValueParser]]] = {
         "monitoring.metrics",
         {
             "metric": single_parser("name"),
-            "type": choice_parser("type", monitoring.MetricType),
+            "type": build_choice_parser("type", monitoring.MetricType),
             "alert condition": parse_alert_condition,
-            "severity": choice_parser("severity", monitoring.Severity),
+            "severity": build_choice_parser("severity", monitoring.Severity),
         },
     ),
     "routes": (
@@ -341,7 +341,7 @@ TABLES: dict[str, tuple[str, dict[str, ValueParser]]] = {
 
 ROWS: dict[str, dict[str, tuple[str, ValueParser]]] = {
     "authentication": {
-        "type": ("contract.authentication", choice_parser("type", contracts.AuthenticationType)),
+        "type": ("contract.authentication", build_choice_parser("type", contracts.AuthenticationType)),
         "header": ("contract.authentication", single_parser("header")),
         "scopes": ("contract.authentication", list_parser("scopes")),
         "key rotation": ("contract.authentication", parse_rotation),

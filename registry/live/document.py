@@ -43,7 +43,7 @@ def extract_served_part(record: DesignRecord, environment: str) -> DesignRecord:
         Contract(
             **{name: getattr(contract, name) for name in _SERVED},
             base_urls=tuple(url for url in contract.base_urls if url.environment == environment),
-            policy=contract.policy.inside(environment),
+            policy=contract.policy.for_environment(environment),
         )
         for contract in record.contracts
         if contract.name
@@ -60,7 +60,7 @@ def extract_served_part(record: DesignRecord, environment: str) -> DesignRecord:
 
 
 def _compile_contract(contract: Contract, environment: str) -> dict[str, Any]:
-    policy = contract.policy.inside(environment)
+    policy = contract.policy.for_environment(environment)
     endpoint = next((base_url.url for base_url in contract.base_urls if base_url.environment == environment), None)
     fields = {
         "protocol": contract.protocol,

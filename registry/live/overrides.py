@@ -70,7 +70,7 @@ def apply_patch(record: DesignRecord, environment: str, patch: Patch) -> Overrid
 def narrow_to_environment(record: DesignRecord, environment: str) -> DesignRecord:
     """Return the record with the policies of one environment."""
     contracts = (
-        contract.model_copy(update={"policy": contract.policy.inside(environment)}, deep=False)
+        contract.model_copy(update={"policy": contract.policy.for_environment(environment)}, deep=False)
         for contract in record.contracts
     )
     return record.model_copy(update={"contracts": tuple(contracts)})

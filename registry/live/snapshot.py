@@ -60,7 +60,7 @@ class Scope:
     waiting: dict[bytes, set[Callable[[], None]]] = field(default_factory=dict)
     """Callbacks that wait for the next release, by path."""
 
-    def answer(self, path: bytes) -> PreparedResponse | None:
+    def find_response(self, path: bytes) -> PreparedResponse | None:
         response = self.responses.get(path)
         if response is None and path == b"/api/v1/settings":
             bodies = ((name, number, body) for name, (number, body) in self.releases.items())
@@ -128,7 +128,7 @@ class Snapshot:
         for release, response in change.put:
             self._set_parties(release.environment, release.integration, release.parties)
             for system in release.parties:
-                scope = self.scope(system, release.environment)
+                scope = self.get_scope(system, release.environment)
                 scope.put(release, response)
                 notifications.append((scope, response))
         self.numbers = dict(change.numbers)
@@ -136,7 +136,7 @@ class Snapshot:
         self.verified_at = max(self.verified_at, change.verified_at)
         return notifications
 
-    def scope(self, system: str, environment: str) -> Scope:
+    def get_scope(self, system: str, environment: str) -> Scope:
         key = (system, environment)
         if key not in self.scopes:
             self.scopes[key] = Scope(system, environment)
@@ -150,7 +150,7 @@ class Snapshot:
     def _set_parties(self, environment: str, integration: str, parties: frozenset[str]) -> None:
         key = (environment, integration)
         for system in self.parties.pop(key, frozenset()) - parties:
-            self.scope(system, environment).drop(integration)
+            self.get_scope(system, environment).drop(integration)
         if parties:
             self.parties[key] = parties
 
@@ -161,7 +161,7 @@ class Snapshot:
             scope.grants = []
         for row in rows:
             digest = bytes.fromhex(row.digest)
-            scope_of_row = self.scope(row.system, row.environment) if row.system else None
+            scope_of_row = self.get_scope(row.system, row.environment) if row.system else None
             grant = before.pop(digest, None)
             if grant is not None and grant.scope is not scope_of_row:
                 ended_grants.append(grant)

@@ -38,7 +38,7 @@ class Page(Generic[Item]):
 def paginate(queryset: models.QuerySet[Row], *, order: str, cursor: str = "", size: int = 50) -> Page[Row]:
     """Return a page of `queryset`, ordered by `order` ("name", "-updated_at", "-id") and then by id."""
     position = _Position.from_cursor(queryset.model, order, cursor)
-    return position.page(position.rows(queryset)[: size + 1], size)
+    return position.build_page(position.select_rows(queryset)[: size + 1], size)
 
 
 def paginate_search(
@@ -61,7 +61,7 @@ def paginate_search(
     of them nearby. The caller must therefore limit the duration of the query.
     """
     position = _Position.from_cursor(queryset.model, order, cursor)
-    remaining_rows = position.rows(queryset)
+    remaining_rows = position.select_rows(queryset)
     last_scanned = remaining_rows.values_list(position.field, flat=True)[
         MAX_SCANNED_ROWS : MAX_SCANNED_ROWS + 1
     ].first()
@@ -74,7 +74,7 @@ def paginate_search(
     rows = list(scanned_rows.filter(Exact(row_matches, Value(True)))[: size + 1])
     if last_scanned is not None and len(rows) <= size:
         rows = list(remaining_rows.filter(index_condition).order_by(*position.unordered)[: size + 1])
-    return position.page(rows, size)
+    return position.build_page(rows, size)
 
 
 def paginate_values(
@@ -97,7 +97,7 @@ def paginate_values(
 
 
 def count_capped(rows: models.QuerySet[Any], *, up_to: int) -> Func:
-    """Count `rows` for a row of the outer query, up to `up_to` + 1. `rows` must have one column."""
+    """Count `select_rows` for a row of the outer query, up to `up_to` + 1. `select_rows` must have one column."""
     return Func(ArraySubquery(rows[: up_to + 1]), function="cardinality", output_field=models.IntegerField())
 
 
@@ -117,7 +117,7 @@ class _Position:
         backward, anchor = _decode_cursor(cursor, model, field, order) if cursor else (False, None)
         return cls(order, field, backward, reverse != backward, anchor)
 
-    def rows(self, queryset: models.QuerySet[Row]) -> models.QuerySet[Row]:
+    def select_rows(self, queryset: models.QuerySet[Row]) -> models.QuerySet[Row]:
         """Select the rows from this position on, in order."""
         sign = "-" if self.descending else ""
         ordered_rows = queryset.order_by(*dict.fromkeys((f"{sign}{self.field}", f"{sign}id")))
@@ -133,7 +133,7 @@ class _Position:
         unindexed_field = ExpressionWrapper(F(self.field) + timedelta(0), output_field=models.DateTimeField())
         return OrderBy(unindexed_field, descending=self.descending), OrderBy(F("id"), descending=self.descending)
 
-    def page(self, rows: Iterable[Row], size: int) -> Page[Row]:
+    def build_page(self, rows: Iterable[Row], size: int) -> Page[Row]:
         def make_cursor(row: Row, *, backward: bool) -> str:
             return _encode_cursor(self.order, getattr(row, self.field), row.pk, backward=backward)
 

@@ -29,7 +29,7 @@ def render_grafana(subjects: Iterable[Subject]) -> Iterator[str]:
         "editable": True,
         "refresh": "1m",
         "time": {"from": "now-6h", "to": "now"},
-        "links": [{"title": "Design record", "type": "link", "url": single.page()}] if single else [],
+        "links": [{"title": "Design record", "type": "link", "url": single.get_page_url()}] if single else [],
         "templating": {"list": [_build_source_variable(), _build_environment_variable()]},
     }
     yield json.dumps(dashboard, indent=2).removesuffix("\n}") + ',\n  "panels": ['

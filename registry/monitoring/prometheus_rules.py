@@ -62,7 +62,7 @@ def build_annotations(
     return {
         "summary": f"{escape(subject.name)}: {escape(alert.meaning)} ({environment})",
         "description": meaning,
-        "record": subject.page(f"?revision={subject.version}#{section}"),
-        "release": subject.page(f"live/?environment={environment}"),
-        "dead_letters": subject.page("dead-letters/"),
+        "record": subject.get_page_url(f"?revision={subject.version}#{section}"),
+        "release": subject.get_page_url(f"live/?environment={environment}"),
+        "dead_letters": subject.get_page_url("dead-letters/"),
     }

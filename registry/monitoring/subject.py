@@ -47,7 +47,7 @@ class Subject:
         """Return the selector of the registry's metrics with further matchers."""
         return "{" + ", ".join([f'integration="{self.slug}"', *matchers]) + "}"
 
-    def page(self, path: str = "") -> str:
+    def get_page_url(self, path: str = "") -> str:
         return f"{self.url}/integrations/{self.slug}/{path}"
 
 

@@ -98,7 +98,7 @@ def build_synthetic_request(
     base = next(
         (base_url.url for base_url in contract.base_urls if base_url.environment == environment and base_url.url), ""
     )
-    limit_ms = min(contract.policy.inside(environment).timeouts.read_ms or DEFAULT_LIMIT_MS, MAX_LIMIT_MS)
+    limit_ms = min(contract.policy.for_environment(environment).timeouts.read_ms or DEFAULT_LIMIT_MS, MAX_LIMIT_MS)
     request = SyntheticRequest("GET", base, *_get_credential_header(contract), limit_ms)
     match contract.protocol:
         case "amqp":
@@ -131,12 +131,12 @@ def get_trigger(record: DesignRecord, environment: str) -> str:
 def compute_next_run(trigger: str, after: datetime, share: float) -> datetime:
     """Return the next time of a trigger. `share`, from 0 to 1, spreads checks over the time between two runs."""
     schedule = schedules.read(trigger)
-    upcoming = schedule.after(after, 2)
+    upcoming = schedule.list_times_after(after, 2)
     if len(upcoming) < 2:  # an interval that has ended
         return compute_next_run(DEFAULT_TRIGGER, after, share)
     first, second = upcoming
     shift = timedelta() if schedule.is_by_clock else min(second - first, timedelta(minutes=5)) * share
-    return max(schedule.after(after - shift, 1)[0] + shift, after + MIN_GAP)
+    return max(schedule.list_times_after(after - shift, 1)[0] + shift, after + MIN_GAP)
 
 
 def _build_rest_request(request: SyntheticRequest, contract: Contract, path: str) -> SyntheticRequest:

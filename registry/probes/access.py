@@ -37,7 +37,7 @@ class Access:
         file = self.folder / "ca.pem"
         return file if file.is_file() else None
 
-    def address(self, url: str) -> tuple[str, int]:
+    def resolve_address(self, url: str) -> tuple[str, int]:
         """Return the IP address and the port to connect to. Raises Refused or Failed."""
         parts = urlsplit(url)
         port = parts.port or PORTS[parts.scheme]

@@ -14,7 +14,7 @@ def probe(request: SyntheticRequest, access: Access) -> None:
     parts = urlsplit(request.url)
     tls: dict[str, Any] = {"server_hostname": parts.hostname, "ca_certs": access.authorities}
     connection = amqp.Connection(
-        host=format_authority(*access.address(request.url)),
+        host=format_authority(*access.resolve_address(request.url)),
         authentication=amqp.sasl.EXTERNAL() if access.certificate else amqp.sasl.PLAIN(*access.login()),
         virtual_host=unquote(parts.path[1:]) or "/",
         ssl=parts.scheme == "amqps" and tls | {"certfile": access.certificate},

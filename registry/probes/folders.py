@@ -24,6 +24,6 @@ def require_recent(request: SyntheticRequest, listing: Iterable[tuple[str, datet
             return
         if fnmatchcase(name, pattern):
             times.append(changed_at)
-    due = schedules.read(request.schedule).after(max(times), 2) if times else []
+    due = schedules.read(request.schedule).list_times_after(max(times), 2) if times else []
     if len(due) == 2 and due[1] < datetime.now(UTC):
         raise RequestError(f"The newest file is from {max(times):%Y-%m-%d %H:%M} UTC. Expected: {request.schedule}.")

@@ -20,7 +20,7 @@ def probe(request: SyntheticRequest, access: Access) -> None:
     is_secure = parts.scheme == "ftps"
     with closing(ftplib.FTP_TLS(context=access.create_tls_context(), timeout=request.limit_s)) as client:  # noqa: S321
         # Data connections go to this address too, whichever one the server names.
-        client.connect(*access.address(request.url))
+        client.connect(*access.resolve_address(request.url))
         client.host = parts.hostname or ""
         user, password = access.login() if access.secret else ("", "")
         client.login(user, password, secure=is_secure)

@@ -35,7 +35,7 @@ def probe(request: SyntheticRequest, access: Access) -> None:
 def _open_channel(url: str, access: Access) -> Any:
     """Connect to the checked address. The certificate must be that of the host name."""
     parts = urlsplit(url)
-    address, port = access.address(url)
+    address, port = access.resolve_address(url)
     target = f"{'ipv6' if ':' in address else 'ipv4'}:{format_authority(address, port)}"
     name = format_authority(parts.hostname or "", port)
     options = [("grpc.default_authority", name), ("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1)]

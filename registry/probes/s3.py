@@ -20,7 +20,7 @@ def probe(request: SyntheticRequest, access: Access) -> None:
     config = Config(connect_timeout=request.limit_s, read_timeout=request.limit_s, retries={"total_max_attempts": 1})
     prefix = f"{unquote(parts.path).strip('/')}/".lstrip("/")
     with closing(boto3.Session(key, secret).client("s3", config=config)) as client:
-        access.address(client.meta.endpoint_url)
+        access.resolve_address(client.meta.endpoint_url)
         pages = client.get_paginator("list_objects_v2").paginate(Bucket=parts.hostname, Prefix=prefix, Delimiter="/")
         objects = (entry for page in pages for entry in page.get("Contents", ()))
         folders.require_recent(

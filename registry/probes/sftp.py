@@ -30,7 +30,7 @@ async def _list_files(url: str, access: Access) -> list[tuple[str, datetime]]:
     user, secret = access.login()
     is_key = secret.startswith("-----BEGIN")
     connecting = asyncssh.connect(
-        *access.address(url),
+        *access.resolve_address(url),
         host_key_alias=parts.hostname,
         known_hosts=asyncssh.import_known_hosts(known_hosts.read_text("utf-8") if known_hosts.exists() else ""),
         username=user,

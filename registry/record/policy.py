@@ -153,7 +153,7 @@ class Policy(Part):
     environments: tuple[EnvironmentPolicy, ...] = list_field()
     """Settings that differ between environments."""
 
-    def inside(self, environment: str) -> "Policy":
+    def for_environment(self, environment: str) -> "Policy":
         """Return the policy for `environment`, with its own values instead of the general ones."""
         overrides = next((policy for policy in self.environments if policy.environment == environment), None)
         if overrides is None:

@@ -54,7 +54,7 @@ class Client:
             refuse("was not found (404)", "Check the address. A private repository needs a token.", name)
         return content
 
-    def json(self, url: str, name: str) -> Any:
+    def fetch_json(self, url: str, name: str) -> Any:
         with in_file(name):
             return parse_untrusted(self.get(url, name, "application/json"))
 

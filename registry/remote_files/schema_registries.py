@@ -58,7 +58,7 @@ def _fetch_folder(key: Key, fetch: Callable[[Key], _Schema]) -> Folder:
 
 def _fetch_confluent(client: Client, base: str, key: Key) -> _Schema:
     _, subject, version = (quote(part, safe="") for part in key)
-    response = as_dict(client.json(f"{base}/subjects/{subject}/versions/{version}", key[1]))
+    response = as_dict(client.fetch_json(f"{base}/subjects/{subject}/versions/{version}", key[1]))
     if not isinstance(response.get("schema"), str):
         refuse("the response contains no schema", "Check that this is the address of a subject.", key[1])
     kind = as_text(response.get("schemaType")) or "AVRO"
@@ -72,14 +72,14 @@ def _fetch_apicurio(client: Client, base: str, key: Key) -> _Schema:
         metadata = f"/versions/{'branch=latest' if version == 'latest' else version}"
     else:
         metadata = "/meta" if version == "latest" else f"/versions/{version}/meta"
-    response = as_dict(client.json(artifact + metadata, key[1]))
+    response = as_dict(client.fetch_json(artifact + metadata, key[1]))
     if not (number := as_text(response.get("version"))):
         refuse("the response names no version", "Check that this is the address of an artifact.", key[1])
     version_url = f"{artifact}/versions/{quote(number, safe='')}"
     return _Schema(
         as_text(response.get("artifactType") or response.get("type")),
         client.get(f"{version_url}/content" if is_v3 else version_url, key[1]),
-        _parse_references(client.json(f"{version_url}/references", key[1]), "artifactId"),
+        _parse_references(client.fetch_json(f"{version_url}/references", key[1]), "artifactId"),
     )
 
 

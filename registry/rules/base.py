@@ -141,7 +141,7 @@ def _iter_environment_places(place: Place[Policy]) -> Iterator[Place[Part]]:
             continue
         seen.add(overrides.environment)
         root = f"{place.pointer}.environments{step}"
-        for pointer, part in pointers.walk(policy.inside(overrides.environment)):
+        for pointer, part in pointers.walk(policy.for_environment(overrides.environment)):
             part_pointer, common = (
                 pointers.join(prefix, pointer) if pointer else prefix for prefix in (root, place.pointer)
             )

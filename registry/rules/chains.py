@@ -60,26 +60,26 @@ class Network:
         self.outgoing: dict[str, list[Call]] = defaultdict(list)
         self.incoming: dict[str, list[Call]] = defaultdict(list)
         for call in calls:
-            self.numbers[call] = call.inside(environment)
+            self.numbers[call] = call.get_numbers(environment)
             self.outgoing[call.consumer].append(call)
             self.incoming[call.provider].append(call)
         self._neighbors: dict[tuple[str, bool], list[tuple[str, Call, int]]] = {}
         self._limits: dict[str, Limit] = {}
         self._products: dict[tuple[str, int, bool], int] = {}
 
-    def attempts(self, call: Call) -> int:
+    def count_attempts(self, call: Call) -> int:
         """Return the maximum number of attempts of a call, or 1 if none is stated."""
         return self.numbers[call].attempts or 1
 
     # --- how many calls one becomes -----------------------------------------------------------------------------------
 
-    def worst(self, through: Call, *, above: int) -> WorstChain | None:
+    def find_worst_chain(self, through: Call, *, above: int) -> WorstChain | None:
         """The chain through a call in which one becomes the most calls, without idle ends; None up to `above`.
 
         Best first: of all partial chains the most promising is drawn out next, going by what walks can reach, which
         is never less than what chains can. So the first whole chain is the worst.
         """
-        best_product = self.attempts(through)
+        best_product = self.count_attempts(through)
         best: Chain = (through,)
         bound = best_product * self._compute_bound(through.consumer, through.provider, MAX_CHAIN_LENGTH - 1)
         heap: list[_Partial] = [(-bound, -_FORWARD, -1, (through.consumer, through.provider), best_product, best)]
@@ -141,7 +141,7 @@ class Network:
         if key not in self._neighbors:
             by_system: dict[str, tuple[Call, int]] = {}
             for call in (self.outgoing if ahead else self.incoming).get(system, ()):
-                name, factor = call.provider if ahead else call.consumer, self.attempts(call)
+                name, factor = call.provider if ahead else call.consumer, self.count_attempts(call)
                 if name not in by_system or factor > by_system[name][1]:
                     by_system[name] = (call, factor)
             self._neighbors[key] = [(name, *edge) for name, edge in by_system.items()]
@@ -149,11 +149,11 @@ class Network:
 
     def _trim_chain(self, through: Call, calls: Chain, product: int, *, is_exact: bool = True) -> WorstChain:
         """The chain without calls at its ends that are made once."""
-        while calls[0] is not through and self.attempts(calls[0]) == 1:
+        while calls[0] is not through and self.count_attempts(calls[0]) == 1:
             calls = calls[1:]
-        while calls[-1] is not through and self.attempts(calls[-1]) == 1:
+        while calls[-1] is not through and self.count_attempts(calls[-1]) == 1:
             calls = calls[:-1]
-        return WorstChain(calls, tuple(self.attempts(call) for call in calls), product, is_exact)
+        return WorstChain(calls, tuple(self.count_attempts(call) for call in calls), product, is_exact)
 
     # --- what lies below and above ------------------------------------------------------------------------------------
 

@@ -46,9 +46,9 @@ def check_chain_retries(landscape: Landscape, facts: Facts) -> Iterator[Remark]:
             continue
         candidates = []
         for network in landscape.networks:
-            if network.attempts(call) <= 1:
+            if network.count_attempts(call) <= 1:
                 continue
-            worst = network.worst(call, above=MAX_CALLS)
+            worst = network.find_worst_chain(call, above=MAX_CALLS)
             if worst and len(worst.calls) > 1:
                 candidates.append((network.environment, worst))
         if candidates:
@@ -63,7 +63,7 @@ def _build_retries_remark(call: Call, environment: str, worst: WorstChain, *, is
     qualifier = "at least " if is_lower_bound or not worst.is_exact else ""
     last = worst.calls[-1].provider
     return Remark(
-        call.field("attempts", environment),
+        call.locate_field("attempts", environment),
         f"{factors} = {qualifier}{worst.product:,} calls reach {last} at worst{_format_env(environment)}: "
         f"{format_route(worst.calls)}.",
         f"Retry in only one place of a chain. Without retries here, {worst.product // attempts:,} calls reach {last}.",
@@ -93,7 +93,7 @@ def check_chain_budget(landscape: Landscape, facts: Facts) -> Iterator[Remark]:
             )
             slow_call = chain[-1]
             yield Remark(
-                call.field("total_ms", environment),
+                call.locate_field("total_ms", environment),
                 f"The call ends after {timeout_ms:,} ms{_format_env(environment)}, but {slow_call.consumer} "
                 f"may take {duration_ms:,} ms for "
                 f"its call of {slow_call.provider}: {format_route(chain)}.",
@@ -138,7 +138,7 @@ def check_chain_impatient(landscape: Landscape, facts: Facts) -> Iterator[Remark
                 else ""
             )
             yield Remark(
-                call.field("total_ms", environment),
+                call.locate_field("total_ms", environment),
                 f"This call may take {duration_ms:,} ms{_format_env(environment)}, but {route[0].consumer} "
                 f"waits {timeout_ms:,} ms for "
                 f"{route[0].provider}{suffix}: {format_route(route)}.",
@@ -287,7 +287,7 @@ def _build_limit_remark(call: Call, limit: Limit, is_complete: bool) -> Remark:
         fix = "State whether the provider's limit is shared by all consumers. If so, agree on shares."
     qualifier = "" if is_complete else "at least "
     return Remark(
-        call.field("requests_per_minute", limit.environment),
+        call.locate_field("requests_per_minute", limit.environment),
         f"{len(limit.sharing):,} contracts may send {call.provider} {qualifier}{limit.total:,} calls a minute"
         f"{_format_env(limit.environment)} together, {limit.sharing[call]:,} of them here. "
         f"The limit is {limit.accepted:,}.",

@@ -1,7 +1,7 @@
 """What records tell each other: the calls, topics and events of one, as rules across integrations compare them."""
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from typing import Any
 
 from ..definitions.schemas import hash_schema
@@ -67,7 +67,7 @@ class Call:
     provider: str
     protocol: str = "rest"
     numbers: Numbers = Numbers()
-    environments: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
+    environments: Mapping[str, Mapping[str, Any]] = locate_field(default_factory=dict)
     """The numbers that differ, by environment."""
 
     @property
@@ -77,12 +77,12 @@ class Call:
             self.protocol in CALL_PROTOCOLS and bool(self.consumer and self.provider) and self.consumer != self.provider
         )
 
-    def inside(self, environment: str) -> Numbers:
+    def get_numbers(self, environment: str) -> Numbers:
         """The numbers in one environment."""
         overrides = self.environments.get(environment)
         return replace(self.numbers, **overrides) if overrides else self.numbers
 
-    def field(self, name: str, environment: str = EVERYWHERE) -> str:
+    def locate_field(self, name: str, environment: str = EVERYWHERE) -> str:
         """The pointer of the field that states a number in an environment."""
         if not self.path.endswith("]"):
             return self.path
@@ -159,7 +159,7 @@ def compute_overrides(policy: Policy) -> dict[str, dict[str, Any]]:
     """The numbers that differ, by environment; those without any are left out."""
     common = compute_numbers(policy)
     names = dict.fromkeys(overrides.environment for overrides in policy.environments if overrides.environment)
-    by_environment = {name: _diff_numbers(common, compute_numbers(policy.inside(name))) for name in names}
+    by_environment = {name: _diff_numbers(common, compute_numbers(policy.for_environment(name))) for name in names}
     return {name: differing for name, differing in by_environment.items() if differing}
 
 

@@ -109,14 +109,17 @@ def _format_previous_count(count: int) -> str:
 
 
 def _find_worst_chain(network: Network, call: Call | None) -> WorstChain | None:
-    return None if call is None else network.worst(call, above=1)
+    return None if call is None else network.find_worst_chain(call, above=1)
 
 
 def _assess_timeouts(network: Network, old: Call | None, new: Call | None, environment: str) -> Iterator[Impact]:
     """Who waits above for less than this call may take now, or no longer does."""
     if new is None:
         return
-    new_ms, old_ms = new.inside(environment).ends_ms, old.inside(environment).ends_ms if old is not None else None
+    new_ms, old_ms = (
+        new.get_numbers(environment).ends_ms,
+        old.get_numbers(environment).ends_ms if old is not None else None,
+    )
     if new_ms is None or new_ms == old_ms:
         return
     longest = max(new_ms, old_ms or 0)

@@ -23,7 +23,7 @@ class Validator:
     def add_error(self, path: str, message: str, fix: str) -> None:
         self.problems.append(Problem(path, message, fix))
 
-    def line(self, path: str, value: str, *, max_length: int = MAX_LINE_LENGTH, required: bool = True) -> str:
+    def clean_line(self, path: str, value: str, *, max_length: int = MAX_LINE_LENGTH, required: bool = True) -> str:
         """Validate a single line of text, and strip surrounding whitespace."""
         text = self.clean_text(path, value, max_length=max_length, required=required)
         if "\n" in text or "\t" in text:
@@ -43,7 +43,7 @@ class Validator:
             self.add_error(path, "contains a character that cannot be displayed", "Remove that character.")
         return text
 
-    def slug(self, path: str, value: str, *, reserved: frozenset[str] = frozenset()) -> str:
+    def clean_slug(self, path: str, value: str, *, reserved: frozenset[str] = frozenset()) -> str:
         """Validate a name that is used in URLs."""
         text = value.strip()
         if not is_slug(text):
@@ -54,7 +54,7 @@ class Validator:
             self.add_error(path, "is reserved", "Choose another name.")
         return text
 
-    def done(self) -> None:
+    def raise_if_invalid(self) -> None:
         """Raise Invalid if there were any problems."""
         if self.problems:
             raise Invalid(self.problems)
@@ -63,8 +63,8 @@ class Validator:
 def clean_remark(path: str, value: str) -> str:
     """Validate the optional one-line note on an operation. Raises Invalid."""
     validator = Validator()
-    text = validator.line(path, value, max_length=MAX_REMARK_LENGTH, required=False)
-    validator.done()
+    text = validator.clean_line(path, value, max_length=MAX_REMARK_LENGTH, required=False)
+    validator.raise_if_invalid()
     return text
 
 

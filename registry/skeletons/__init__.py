@@ -27,13 +27,13 @@ class Template:
     summary: str
     record: Mapping[str, Any]
 
-    def document(self, slug: str) -> dict[str, Any]:
+    def build_document(self, slug: str) -> dict[str, Any]:
         """Return the record for an integration with this slug, including the default settings."""
         return apply_defaults(_insert_slug(self.record, slug), slug)
 
 
 def apply_defaults(document: dict[str, Any], slug: str, questions: Iterable[str] = ()) -> dict[str, Any]:
-    """Add default settings to `document` where it states nothing, except at the pointers in `questions`."""
+    """Add default settings to `build_document` where it states nothing, except at the pointers in `questions`."""
     defaults = _insert_slug(_load_defaults(), slug)
     kind = document.get("overview", {}).get("type", "")
     filled: dict[str, Any] = _fill(document, defaults["records"].get(kind, {}))
@@ -55,7 +55,7 @@ def apply_defaults(document: dict[str, Any], slug: str, questions: Iterable[str]
 
 
 def _remove_defaults(document: dict[str, Any], record: DesignRecord, original: DesignRecord, pointer: str) -> None:
-    """Set a value of `document`, which is the data of `record`, back to the stated one."""
+    """Set a value of `build_document`, which is the data of `record`, back to the stated one."""
     try:
         *steps, last = pointers.to_location(record, pointer)
         parent = functools.reduce(operator.getitem, steps, cast("Any", document))

@@ -41,7 +41,7 @@ def read_yaml(text: str, max_depth: int, bounds: Bounds, lines: Lines | None = N
             describe_unprintable(match[0]), "Remove it.", text, text.index(match[0], 1 if text[:1] == "\ufeff" else 0)
         )
     try:
-        return _DataBuilder(max_depth, bounds, lines or Lines()).whole(text)
+        return _DataBuilder(max_depth, bounds, lines or Lines()).build(text)
     except yaml.MarkedYAMLError as error:
         _refuse_syntax(error, text)
     except InvalidRecord:
@@ -93,7 +93,7 @@ class _DataBuilder:
         self.values = 0
         self.characters = 0
 
-    def whole(self, text: str) -> Any:
+    def build(self, text: str) -> Any:
         loader = LOADER(text)
         handlers = {
             yaml.SequenceStartEvent: self.start,
@@ -101,7 +101,7 @@ class _DataBuilder:
             yaml.SequenceEndEvent: self.end_collection,
             yaml.MappingEndEvent: self.end_collection,
             yaml.AliasEvent: self.expand_alias,
-            yaml.DocumentStartEvent: self.document,
+            yaml.DocumentStartEvent: self.refuse_second_document,
         }
         next_event, scalar_type, end_type = loader.get_event, yaml.ScalarEvent, yaml.StreamEndEvent
         try:
@@ -114,7 +114,7 @@ class _DataBuilder:
             loader.dispose()
         return self.roots[0] if self.roots else None
 
-    def document(self, event: Any) -> None:
+    def refuse_second_document(self, event: Any) -> None:
         if self.roots:
             _refuse(event, "a second document starts here", "Keep one document in a file.")
 

@@ -19,7 +19,7 @@ CALLS_PER_SECOND = 2
 REPORT_EVERY_S = 5
 
 
-def say(text: str) -> None:
+def print_line(text: str) -> None:
     print(json.dumps({"said": text}), flush=True)
 
 
@@ -63,15 +63,17 @@ class Consumer:
             changes = [
                 f"{name} {self.seen.get(name)} → {flat_settings.get(name)}" for name in names if name != "release"
             ]
-            say(f"uses release {current.settings.release} now: {'; '.join(changes) or 'nothing that matters here'}")
+            print_line(
+                f"uses release {current.settings.release} now: {'; '.join(changes) or 'nothing that matters here'}"
+            )
         self.seen = flat_settings
         state, _ = self.integration.outlet(self.contract).line.breaker(contract)
         if state != self.breaker:
-            say(f"circuit breaker: {self.breaker} → {state}")
+            print_line(f"circuit breaker: {self.breaker} → {state}")
             self.breaker = state
         if self.integration.refused != self.last_refusal:
             self.last_refusal = self.integration.refused
-            say(
+            print_line(
                 f"refuses the newest release: {self.last_refusal}"
                 if self.last_refusal
                 else "accepts the newest release again"
@@ -80,7 +82,7 @@ class Consumer:
     def report_outcomes(self) -> None:
         """Print one line about the last few seconds."""
         summary = ", ".join(f"{count} × {outcome}" for outcome, count in sorted(self.outcomes.items()))
-        say(f"{sum(self.outcomes.values())} calls: {summary}" if summary else "no calls")
+        print_line(f"{sum(self.outcomes.values())} calls: {summary}" if summary else "no calls")
         self.outcomes.clear()
 
 
@@ -103,7 +105,7 @@ def main() -> int:
         with Registry(url, os.environ["REGISTRY_TOKEN"], instance=name, cache_dir=Path(cache_dir)) as registry:
             integration = registry.integration(integration_name, wait_s=5)
             if not has_settings(integration):
-                say(f"the registry serves no settings of {integration_name} to this token; see above")
+                print_line(f"the registry serves no settings of {integration_name} to this token; see above")
                 return 1
             run(Consumer(integration, contract, rest[0] if rest else None))
     except KeyboardInterrupt:
@@ -115,7 +117,7 @@ def has_settings(integration: Integration) -> bool:
     current = integration.held
     if current is None:
         return False
-    say(f"uses release {current.settings.release} of {current.settings.environment}, from the {current.source}")
+    print_line(f"uses release {current.settings.release} of {current.settings.environment}, from the {current.source}")
     return True
 
 

@@ -21,7 +21,7 @@ from integration_registry import Integration, Registry
 from integration_registry.events import process_once, schema
 
 from registry.demo import letters
-from server.demo_clients.consumer import interrupt, say
+from server.demo_clients.consumer import interrupt, print_line
 from server.demo_clients.page import Behavior, Handler, Server, get_port_argument
 
 MODES = {
@@ -68,7 +68,7 @@ class Loyalty:
                 self.handle(position, entry)
             if time.monotonic() - reported_at >= REPORT_EVERY_S:
                 reported_at = time.monotonic()
-                say(self.behavior.summarize() or "nothing to do")
+                print_line(self.behavior.summarize() or "nothing to do")
 
     def entries(self) -> Iterator[tuple[bytes, Entry]]:
         """Yield the entries left from the last run, then new ones, and an empty entry after each second without any."""
@@ -102,7 +102,7 @@ class Loyalty:
             self.integration.resolved(entry.get(b"x-registry-attempt"))
         except UnreadableEvent as error:
             self.behavior.count("dead")
-            say(f"puts aside {entry.get(b'message-id', b'?').decode(errors='replace')[:8]}: {error.message}")
+            print_line(f"puts aside {entry.get(b'message-id', b'?').decode(errors='replace')[:8]}: {error.message}")
             dead_letter: Any = {**entry, **letters.build_failure_headers(self.config, error.error, error.message)}
             with self.streams.pipeline(transaction=True) as pipeline:
                 pipeline.xadd(self.config["place"], dead_letter)
@@ -164,7 +164,7 @@ def main() -> int:
             integration = registry.integration(INTEGRATION, wait_s=5)
             service = Loyalty(streams, Path(folder), Page.behaviour, integration)
             threading.Thread(target=deliver_orders, args=(redis.Redis.from_url(url),), daemon=True).start()
-            say("ready")
+            print_line("ready")
             service.run()
     except KeyboardInterrupt:
         return 0

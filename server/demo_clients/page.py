@@ -63,7 +63,7 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         if self.path == "/":
-            self.answer(200, self.page().encode(), "text/html; charset=utf-8")
+            self.answer(200, self.render_page().encode(), "text/html; charset=utf-8")
         elif self.path == "/style.css":
             self.answer(200, STYLE.encode(), "text/css")
         else:
@@ -80,7 +80,7 @@ class Handler(BaseHTTPRequestHandler):
         else:
             self.answer(400, f"as= must be one of: {', '.join(modes)}\n".encode(), "text/plain")
 
-    def page(self) -> str:
+    def render_page(self) -> str:
         mode, modes = self.behaviour.mode, self.behaviour.modes
         buttons = "".join(
             f'<button name="as" value="{name}" '

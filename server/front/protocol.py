@@ -249,7 +249,7 @@ class SettingsProtocol(HttpToolsProtocol):
         counter = state.snapshot.numbers.get(grant.scope.environment, 0)
         if request.path == access.STREAM_PATH:
             return not request.is_head and self._follow_from(request, grant, grant.scope, counter)
-        prepared = grant.scope.answer(request.path)
+        prepared = grant.scope.find_response(request.path)
         if prepared is None:
             return self._refuse(request, "not-found", access.NOT_SERVED)
         return self._serve(request, grant.scope, prepared, wait, counter, is_last=is_last)

@@ -75,7 +75,7 @@ def test_json_is_laid_out_and_coloured() -> None:
 
 
 def render_change(change: Change) -> str:
-    return Marker().cells(change).combined
+    return Marker().render_cells(change).combined
 
 
 @pytest.mark.parametrize(

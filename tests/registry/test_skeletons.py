@@ -35,7 +35,7 @@ def test_there_is_a_template_for_each_kind_of_integration() -> None:
 @pytest.mark.parametrize("name", NAMES)
 @pytest.mark.parametrize("criticality", ["critical", "high", "medium", "low"])
 def test_templates_only_have_findings_for_open_fields(name: str, criticality: str) -> None:
-    document = get_template(name).document("orders-to-stock")
+    document = get_template(name).build_document("orders-to-stock")
     document["overview"]["criticality"] = criticality
     findings = [finding for finding in check(documents.parse(document)) if finding.severity != Severity.HINT]
     assert {finding.code for finding in findings} - FOLLOW_UP_CODES <= MISSING_FIELD_CODES
@@ -43,7 +43,7 @@ def test_templates_only_have_findings_for_open_fields(name: str, criticality: st
 
 @pytest.mark.parametrize("name", NAMES)
 def test_templates_leave_the_expected_fields_open(name: str) -> None:
-    document = get_template(name).document("orders-to-stock")
+    document = get_template(name).build_document("orders-to-stock")
     errors = {finding.path for finding in check(documents.parse(document)) if finding.severity == Severity.ERROR}
     contracts = {
         f"contracts[{contract['name']}].{field}"
@@ -59,7 +59,7 @@ def test_templates_leave_the_expected_fields_open(name: str) -> None:
 
 
 def test_names_in_a_template_follow_the_integration() -> None:
-    document = get_template("bidirectional").document("orders.to-stock")
+    document = get_template("bidirectional").build_document("orders.to-stock")
     assert document["contracts"][0]["name"] == "orders.to-stock-api"
     assert [topic["name"] for topic in document["topics"]] == ["orders.to-stock.events", "orders.to-stock.events.dlq"]
     assert document["monitoring"]["metrics"][0]["name"] == "integration_orders_to_stock_requests_total"

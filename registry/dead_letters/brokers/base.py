@@ -215,7 +215,7 @@ class Broker(Protocol):
 
     modes: frozenset[Mode]
 
-    def depth(self, *, reads: bool = False) -> Depth:
+    def measure_depth(self, *, reads: bool = False) -> Depth:
         """Count the messages. They are only read for this if `reads` is set, which needs the owner's consent."""
 
     def measure_lag(self, group: str) -> int | None:
@@ -223,7 +223,7 @@ class Broker(Protocol):
 
         A queue has no groups: its messages wait for whoever consumes it.
         """
-        return self.depth().messages
+        return self.measure_depth().messages
 
     def peek(self, cursor: str, limit: int) -> PeekResult:
         """Return up to `limit` messages after `cursor` ("" for the beginning), or MAX_BYTES, without side effects.

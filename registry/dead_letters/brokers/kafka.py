@@ -121,7 +121,7 @@ class Kafka(LogBroker, Broker):
         self.producers: dict[tuple[str, str], Producer] = {}
         self._list_partitions()
 
-    def depth(self, *, reads: bool = False) -> Depth:
+    def measure_depth(self, *, reads: bool = False) -> Depth:
         bounds = self._fetch_bounds()
         first_offsets = {partition: low for partition, (low, high) in bounds.items() if low < high}
         return Depth(

@@ -123,7 +123,7 @@ class JetStream(LogBroker, Broker):
             raise
         self.stream = self.client.jetstream(timeout=TIMEOUT_S)
 
-    def depth(self, *, reads: bool = False) -> Depth:
+    def measure_depth(self, *, reads: bool = False) -> Depth:
         state = self._wait(self._fetch_state())
         return Depth(state.messages, state.first_at if state.messages else None)
 

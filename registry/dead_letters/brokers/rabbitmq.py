@@ -101,7 +101,7 @@ class RabbitMQ(Broker):
         except (AMQPError, OSError) as error:
             raise Unreachable(f"RabbitMQ is not responding: {_describe_error(error)}") from None
 
-    def depth(self, *, reads: bool = False) -> Depth:
+    def measure_depth(self, *, reads: bool = False) -> Depth:
         with self._open_channel() as channel:
             message_count = channel.queue_declare(self.place.name, passive=True).message_count
         if not self.is_stream:
@@ -111,7 +111,7 @@ class RabbitMQ(Broker):
 
     def measure_lag(self, group: str) -> int | None:
         # Consumers of a stream store their positions themselves.
-        return None if self.is_stream else self.depth().messages
+        return None if self.is_stream else self.measure_depth().messages
 
     def _measure_stream(self) -> Depth:
         """Count the messages between the first and last offset of a stream."""

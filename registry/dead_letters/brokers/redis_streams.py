@@ -77,7 +77,7 @@ class RedisStreams(LogBroker, Broker):
         self.redis.set_response_callback("XRANGE", lambda entries, **_: entries)
         self._call(self.redis.ping)
 
-    def depth(self, *, reads: bool = False) -> Depth:
+    def measure_depth(self, *, reads: bool = False) -> Depth:
         info = self._fetch_info()
         # XINFO returns two whole entries. Only the id of the first is needed, which contains its time.
         oldest = info["first-entry"]

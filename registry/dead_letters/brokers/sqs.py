@@ -97,7 +97,7 @@ class SQS(Broker):
         self.name = place.name
         self.queue: str = self._call("get_queue_url", QueueName=place.name)["QueueUrl"]
 
-    def depth(self, *, reads: bool = False) -> Depth:
+    def measure_depth(self, *, reads: bool = False) -> Depth:
         attribute = "ApproximateNumberOfMessages"
         response = self._call("get_queue_attributes", QueueUrl=self.queue, AttributeNames=[attribute])
         return Depth(int(response["Attributes"][attribute]))

@@ -102,7 +102,7 @@ def edit(
     """
     permissions.require_letter_editor(by)
     validator = Validator()
-    reason = validator.line("reason", reason, max_length=MAX_REMARK_LENGTH)
+    reason = validator.clean_line("reason", reason, max_length=MAX_REMARK_LENGTH)
     locks.lock_integration(letter.source.integration_id)
     locked_letter = DeadLetter.objects.select_for_update(no_key=True).get(pk=letter.pk)
     locked_letter.source = letter.source
@@ -123,7 +123,7 @@ def edit(
         headers=validation.clean_headers(validator, before.headers, headers, mask),
     )
     validation.check_encoding(validator, before.body, after)
-    validator.done()
+    validator.raise_if_invalid()
     wire_id = f"reg:{uuid.uuid4()}" if is_new_event else base_payload.wire_id
     current_payload = _load_base(locked_letter, newest.pk) if newest else base_payload
     if (after, wire_id) == (current_payload.opened, current_payload.wire_id):

@@ -123,7 +123,8 @@ def _find_hidden_changes(before: bytes, after: bytes, mask: Mask) -> tuple[str, 
     except InvalidRecord:
         return ()
     old_values, new_values = (
-        {masking.format_path(steps): _dump_at(value, steps) for steps in mask.found(value)} for value in (old, new)
+        {masking.format_path(steps): _dump_at(value, steps) for steps in mask.iter_hidden_paths(value)}
+        for value in (old, new)
     )
     return tuple(
         path for path, value in old_values.items() if path in new_values and new_values[path] != value and path != BODY

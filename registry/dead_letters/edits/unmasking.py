@@ -32,7 +32,7 @@ class Unmasker:
         return new
 
     def _restore_hidden(self, old: Any, steps: Steps) -> Any:
-        if old is not _NOTHING and next(self.mask.found(old, steps), None) == steps:
+        if old is not _NOTHING and next(self.mask.iter_hidden_paths(old, steps), None) == steps:
             return old
         return HIDDEN if old == HIDDEN else self._mark_lost(steps)
 

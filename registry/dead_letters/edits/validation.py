@@ -184,7 +184,7 @@ def _clean_header(
     validator: Validator, name: str, value: str, unmatched: Sequence[tuple[str, Value]]
 ) -> tuple[str, Value]:
     """Return a header that is new, or that replaces one of the headers in `unmatched`."""
-    name = validator.line("headers", name, max_length=300)
+    name = validator.clean_line("headers", name, max_length=300)
     old_value = next((old for old_name, old in unmatched if old_name == name), "")
     if is_locked(name):
         validator.add_error(f"headers.{name}", "is locked", "Leave it unchanged.")

@@ -28,11 +28,11 @@ COUNTS = ("x-delivery-count", "x-acquired-count")
 
 
 def _parse_rabbitmq(fields: HeaderFields) -> Failure:
-    entries = list_tables(fields.value("x-death"))
+    entries = list_tables(fields.get_value("x-death"))
     last = _find_last_failure(entries)
-    reason = clean_text(last.get("reason")) or fields.text("x-last-death-reason", "x-first-death-reason")
-    origin = clean_text(last.get("queue")) or fields.text("x-last-death-queue", "x-first-death-queue")
-    exchange = fields.value("x-last-death-exchange", "x-first-death-exchange")
+    reason = clean_text(last.get("reason")) or fields.get_text("x-last-death-reason", "x-first-death-reason")
+    origin = clean_text(last.get("queue")) or fields.get_text("x-last-death-queue", "x-first-death-queue")
+    exchange = fields.get_value("x-last-death-exchange", "x-first-death-exchange")
     return Failure(
         reason=reason,
         origin=origin,
@@ -45,8 +45,8 @@ def _parse_rabbitmq(fields: HeaderFields) -> Failure:
             ("First failure here", parse_time(last.get("time")) if (parse_count(last.get("count")) or 0) > 1 else None),
             ("First failure", _describe_other_failure(fields, "x-first-death-", (reason, origin))),
             ("Last failure", _describe_other_failure(fields, "x-last-death-", (reason, origin))),
-            ("Deliveries counted", _describe_deliveries(parse_count(fields.value("x-delivery-count")))),
-            ("Times acquired", parse_count(fields.value("x-acquired-count"))),
+            ("Deliveries counted", _describe_deliveries(parse_count(fields.get_value("x-delivery-count")))),
+            ("Times acquired", parse_count(fields.get_value("x-acquired-count"))),
         ),
     )
 
@@ -81,8 +81,8 @@ def _describe_deliveries(delivery_count: int | None) -> str:
 
 def _describe_other_failure(fields: HeaderFields, prefix: str, described_failure: tuple[str, str]) -> str:
     """Describe the failure in these headers, or return "" if it is the one already described."""
-    reason, queue = fields.text(f"{prefix}reason"), fields.text(f"{prefix}queue")
-    exchange = _describe_exchange(fields.value(f"{prefix}exchange"))
+    reason, queue = fields.get_text(f"{prefix}reason"), fields.get_text(f"{prefix}queue")
+    exchange = _describe_exchange(fields.get_value(f"{prefix}exchange"))
     if (reason, queue) == described_failure:
         return ""
     return join_parts(reason, f"in {queue}" if queue else "", f"exchange {exchange}" if exchange else "")
@@ -113,7 +113,7 @@ def _find_last_failure(entries: Sequence[dict[str, Value]]) -> dict[str, Value]:
 
 
 def _parse_amqp_1_0(fields: HeaderFields) -> Failure:
-    entries = list_tables(fields.value("x-opt-deaths"))
+    entries = list_tables(fields.get_value("x-opt-deaths"))
     last = _find_last_failure(entries)
     return Failure(
         reason=clean_text(last.get("reason")),
@@ -126,12 +126,12 @@ def _parse_amqp_1_0(fields: HeaderFields) -> Failure:
 
 
 def _parse_spring(fields: HeaderFields) -> Failure:
-    stack = fields.text("x-exception-stacktrace", max_length=MAX_STACK_LENGTH)
+    stack = fields.get_text("x-exception-stacktrace", max_length=MAX_STACK_LENGTH)
     name, message = parse_cause(stack)
-    exchange, key = fields.text("x-original-exchange"), fields.text("x-original-routingkey")
+    exchange, key = fields.get_text("x-original-exchange"), fields.get_text("x-original-routingkey")
     return Failure(
         error_class=name,
-        message=fields.text("x-exception-message") or message,
+        message=fields.get_text("x-exception-message") or message,
         origin=":".join(part for part in (exchange, key) if part),
         stack=stack,
     )

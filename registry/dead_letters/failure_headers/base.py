@@ -77,19 +77,19 @@ class HeaderFields:
         """Return a copy in which the first value of a repeated name counts: some libraries put new headers first."""
         return HeaderFields(self._headers[::-1])
 
-    def value(self, *names: str) -> Value:
+    def get_value(self, *names: str) -> Value:
         """Return the value of the first of these headers that is present, or None."""
         return next((self._values[name.lower()] for name in names if name.lower() in self._values), None)
 
-    def text(self, *names: str, max_length: int = MAX_TEXT_LENGTH) -> str:
-        return clean_text(self.value(*names), max_length=max_length)
+    def get_text(self, *names: str, max_length: int = MAX_TEXT_LENGTH) -> str:
+        return clean_text(self.get_value(*names), max_length=max_length)
 
     def get_packed(self, name: str, sizes: Mapping[str, Sequence[int]]) -> int | None:
         """Return a number that is encoded in the number of bytes given for its name, or in digits."""
-        return unpack_integer(self.value(name), sizes[name.lower()])
+        return unpack_integer(self.get_value(name), sizes[name.lower()])
 
-    def moment(self, *names: str) -> datetime | None:
-        return parse_time(self.value(*names))
+    def get_time(self, *names: str) -> datetime | None:
+        return parse_time(self.get_value(*names))
 
     def get_namespace(self, namespace: str, label: str = "") -> dict[str, Detail]:
         """Return the first MAX_DETAILS headers whose names start with the namespace, by the rest of their name."""
@@ -100,7 +100,7 @@ class HeaderFields:
             name: clean_text(self._original_names[name][len(namespace) :], max_length=MAX_NAME_LENGTH)
             for name in matching_names[:MAX_DETAILS]
         }
-        return build_details(*((f"{label} {labels[name]}".strip(), self.text(name)) for name in labels))
+        return build_details(*((f"{label} {labels[name]}".strip(), self.get_text(name)) for name in labels))
 
 
 @dataclass(frozen=True, slots=True)

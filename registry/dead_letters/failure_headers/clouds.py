@@ -13,53 +13,53 @@ MAX_DATA = 8_000
 
 def _parse_azure(fields: HeaderFields) -> Failure:
     return Failure(
-        reason=fields.text("DeadLetterReason"),
-        message=fields.text("DeadLetterErrorDescription"),
-        origin=fields.text("DeadLetterSource"),
+        reason=fields.get_text("DeadLetterReason"),
+        message=fields.get_text("DeadLetterErrorDescription"),
+        origin=fields.get_text("DeadLetterSource"),
     )
 
 
 def _parse_sqs(fields: HeaderFields) -> Failure:
     """SQS doesn't record a reason. If it didn't move the message itself, only the registry has received it."""
-    source = fields.text("DeadLetterQueueSourceArn", "sqs:DeadLetterQueueSourceArn")
-    receive_count = parse_count(fields.value("ApproximateReceiveCount", "sqs:ApproximateReceiveCount"))
+    source = fields.get_text("DeadLetterQueueSourceArn", "sqs:DeadLetterQueueSourceArn")
+    receive_count = parse_count(fields.get_value("ApproximateReceiveCount", "sqs:ApproximateReceiveCount"))
     return Failure(
         origin=source.rpartition(":")[2],
         attempts=receive_count - 1 if receive_count and source else None,
         # By SQS's own clock. SQS doesn't record when it moved a message.
-        sent_at=fields.moment("sqs:SentTimestamp", "SentTimestamp"),
+        sent_at=fields.get_time("sqs:SentTimestamp", "SentTimestamp"),
         details=build_details(
             (
                 "First received",
-                fields.moment("sqs:ApproximateFirstReceiveTimestamp", "ApproximateFirstReceiveTimestamp"),
+                fields.get_time("sqs:ApproximateFirstReceiveTimestamp", "ApproximateFirstReceiveTimestamp"),
             ),
             ("Received, with our looks", receive_count),
-            ("Sender", fields.text("sqs:SenderId", "SenderId")),
-            ("Message group", fields.text("sqs:MessageGroupId", "MessageGroupId")),
-            ("Deduplication id", fields.text("sqs:MessageDeduplicationId", "MessageDeduplicationId")),
-            ("Sequence number", fields.text("sqs:SequenceNumber", "SequenceNumber")),
+            ("Sender", fields.get_text("sqs:SenderId", "SenderId")),
+            ("Message group", fields.get_text("sqs:MessageGroupId", "MessageGroupId")),
+            ("Deduplication id", fields.get_text("sqs:MessageDeduplicationId", "MessageDeduplicationId")),
+            ("Sequence number", fields.get_text("sqs:SequenceNumber", "SequenceNumber")),
         ),
     )
 
 
 def _parse_pubsub(fields: HeaderFields) -> Failure:
-    project, subscription = fields.text(f"{PUBSUB}SubscriptionProject"), fields.text(f"{PUBSUB}Subscription")
+    project, subscription = fields.get_text(f"{PUBSUB}SubscriptionProject"), fields.get_text(f"{PUBSUB}Subscription")
     return Failure(
-        message=fields.text(f"{PUBSUB}DeliveryErrorMessage"),
+        message=fields.get_text(f"{PUBSUB}DeliveryErrorMessage"),
         origin="/".join(part for part in (project, subscription) if part),
-        attempts=parse_count(fields.value(f"{PUBSUB}DeliveryCount")),
+        attempts=parse_count(fields.get_value(f"{PUBSUB}DeliveryCount")),
         consumer=subscription,
-        sent_at=fields.moment(f"{PUBSUB}TopicPublishTime"),
+        sent_at=fields.get_time(f"{PUBSUB}TopicPublishTime"),
     )
 
 
 def _parse_knative(fields: HeaderFields) -> Failure:
     names = ("knativeerrordata", "ce_knativeerrordata", "ce-knativeerrordata")
-    code = fields.text("knativeerrorcode", "ce_knativeerrorcode", "ce-knativeerrorcode")
+    code = fields.get_text("knativeerrorcode", "ce_knativeerrorcode", "ce-knativeerrorcode")
     return Failure(
         reason=f"HTTP {code}" if code else "",
-        message=_decode_base64(fields.text(*names, max_length=MAX_DATA)),
-        consumer=fields.text("knativeerrordest", "ce_knativeerrordest", "ce-knativeerrordest"),
+        message=_decode_base64(fields.get_text(*names, max_length=MAX_DATA)),
+        consumer=fields.get_text("knativeerrordest", "ce_knativeerrordest", "ce-knativeerrordest"),
     )
 
 

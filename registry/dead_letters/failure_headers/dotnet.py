@@ -23,31 +23,33 @@ _WIRE_FORMAT = re.compile(r"(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d):(\d{6}) Z", re.AS
 
 
 def _parse_nservicebus(fields: HeaderFields) -> Failure:
-    retries = parse_count(fields.value(f"{BUS}Retries"))
+    retries = parse_count(fields.get_value(f"{BUS}Retries"))
     return Failure(
-        error_class=unwrap_error_class(fields.text(f"{INFO}ExceptionType"), fields.text(f"{INFO}InnerExceptionType")),
-        message=fields.text(f"{INFO}Message"),
-        origin=fields.text(f"{BUS}FailedQ"),
-        died_at=_parse_wire_time(fields.text(f"{BUS}TimeOfFailure")),
+        error_class=unwrap_error_class(
+            fields.get_text(f"{INFO}ExceptionType"), fields.get_text(f"{INFO}InnerExceptionType")
+        ),
+        message=fields.get_text(f"{INFO}Message"),
+        origin=fields.get_text(f"{BUS}FailedQ"),
+        died_at=_parse_wire_time(fields.get_text(f"{BUS}TimeOfFailure")),
         # Delayed retries follow a first attempt. The number of immediate retries before each of them isn't recorded.
         attempts=parse_count(retries + 1) if retries is not None else None,
-        stack=fields.text(f"{INFO}StackTrace", max_length=MAX_STACK_LENGTH),
-        consumer=fields.text(f"{BUS}ProcessingEndpoint"),
-        sent_at=_parse_wire_time(fields.text(f"{BUS}TimeSent")),
+        stack=fields.get_text(f"{INFO}StackTrace", max_length=MAX_STACK_LENGTH),
+        consumer=fields.get_text(f"{BUS}ProcessingEndpoint"),
+        sent_at=_parse_wire_time(fields.get_text(f"{BUS}TimeSent")),
         # The header lists several types, the most derived first, each with its assembly.
-        event_type=fields.text(f"{BUS}EnclosedMessageTypes").partition(";")[0],
+        event_type=fields.get_text(f"{BUS}EnclosedMessageTypes").partition(";")[0],
         details=build_details(
-            ("Thrown in", fields.text(f"{INFO}Source")),
-            ("Help", fields.text(f"{INFO}HelpLink")),
-            ("Machine", fields.text(f"{BUS}ProcessingMachine")),
-            ("Sent by", fields.text(f"{BUS}OriginatingEndpoint")),
-            ("Sent from machine", fields.text(f"{BUS}OriginatingMachine")),
-            ("Message id", fields.text(f"{BUS}MessageId")),
-            ("Correlation id", fields.text(f"{BUS}CorrelationId")),
-            ("Conversation id", fields.text(f"{BUS}ConversationId")),
-            ("Caused by message", fields.text(f"{BUS}RelatedTo")),
-            ("Intent", fields.text(f"{BUS}MessageIntent")),
-            ("Content type", fields.text(f"{BUS}ContentType")),
+            ("Thrown in", fields.get_text(f"{INFO}Source")),
+            ("Help", fields.get_text(f"{INFO}HelpLink")),
+            ("Machine", fields.get_text(f"{BUS}ProcessingMachine")),
+            ("Sent by", fields.get_text(f"{BUS}OriginatingEndpoint")),
+            ("Sent from machine", fields.get_text(f"{BUS}OriginatingMachine")),
+            ("Message id", fields.get_text(f"{BUS}MessageId")),
+            ("Correlation id", fields.get_text(f"{BUS}CorrelationId")),
+            ("Conversation id", fields.get_text(f"{BUS}ConversationId")),
+            ("Caused by message", fields.get_text(f"{BUS}RelatedTo")),
+            ("Intent", fields.get_text(f"{BUS}MessageIntent")),
+            ("Content type", fields.get_text(f"{BUS}ContentType")),
         )
         | fields.get_namespace(f"{INFO}Data.", "Data")
         | fields.get_namespace("ServiceControl.", "ServiceControl"),
@@ -55,39 +57,39 @@ def _parse_nservicebus(fields: HeaderFields) -> Failure:
 
 
 def _parse_masstransit(fields: HeaderFields) -> Failure:
-    retries = parse_count(fields.value("MT-Fault-RetryCount"))
-    redeliveries = parse_count(fields.value("MT-Fault-RedeliveryCount", "MT-Redelivery-Count"))
+    retries = parse_count(fields.get_value("MT-Fault-RetryCount"))
+    redeliveries = parse_count(fields.get_value("MT-Fault-RedeliveryCount", "MT-Redelivery-Count"))
     has_counts = retries is not None or redeliveries is not None
     return Failure(
-        reason=fields.text("MT-Reason"),
-        error_class=fields.text("MT-Fault-ExceptionType"),
-        message=fields.text("MT-Fault-Message"),
-        origin=fields.text("MT-Fault-InputAddress"),
-        died_at=fields.moment("MT-Fault-Timestamp"),
+        reason=fields.get_text("MT-Reason"),
+        error_class=fields.get_text("MT-Fault-ExceptionType"),
+        message=fields.get_text("MT-Fault-Message"),
+        origin=fields.get_text("MT-Fault-InputAddress"),
+        died_at=fields.get_time("MT-Fault-Timestamp"),
         # Each delivery has one attempt and its retries. Only the last delivery's retries are recorded.
         attempts=parse_count(((retries or 0) + 1) * ((redeliveries or 0) + 1)) if has_counts else None,
-        stack=fields.text("MT-Fault-StackTrace", max_length=MAX_STACK_LENGTH),
-        consumer=fields.text("MT-Fault-ConsumerType"),
-        event_type=fields.text("MT-Fault-MessageType", "MT-MessageType").partition(";")[0],
+        stack=fields.get_text("MT-Fault-StackTrace", max_length=MAX_STACK_LENGTH),
+        consumer=fields.get_text("MT-Fault-ConsumerType"),
+        event_type=fields.get_text("MT-Fault-MessageType", "MT-MessageType").partition(";")[0],
         details=build_details(
-            ("Original message id", fields.text("MT-OriginalMessageId")),
-            ("Faults are sent to", fields.text("MT-Fault-Address")),
+            ("Original message id", fields.get_text("MT-OriginalMessageId")),
+            ("Faults are sent to", fields.get_text("MT-Fault-Address")),
         )
         | fields.get_namespace("MT-Host-", "Host"),
     )
 
 
 def _parse_rebus(fields: HeaderFields) -> Failure:
-    stack = fields.text("rbs2-error-details", max_length=MAX_STACK_LENGTH)
+    stack = fields.get_text("rbs2-error-details", max_length=MAX_STACK_LENGTH)
     name, message = _find_thrown_error(stack)
     return Failure(
         error_class=name,
         message=message,
-        origin=fields.text("rbs2-source-queue"),
-        attempts=parse_count(fields.value("rbs2-delivery-count")),
+        origin=fields.get_text("rbs2-source-queue"),
+        attempts=parse_count(fields.get_value("rbs2-delivery-count")),
         stack=stack,
-        sent_at=fields.moment("rbs2-senttime"),
-        event_type=fields.text("rbs2-msg-type"),
+        sent_at=fields.get_time("rbs2-senttime"),
+        event_type=fields.get_text("rbs2-msg-type"),
     )
 
 

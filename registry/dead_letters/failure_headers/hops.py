@@ -122,14 +122,14 @@ def _read_origin_headers(values: dict[str, list[Value]], origin_headers: tuple[O
 
 
 def _read_rabbitmq(fields: HeaderFields) -> list[Hop]:
-    entries = list_tables(fields.value("x-death", "x-opt-deaths"))
+    entries = list_tables(fields.get_value("x-death", "x-opt-deaths"))
     if not entries:
         entries = [_read_summary(fields, prefix) for prefix in ("x-last-death-", "x-first-death-")]
     return [_read_failure_entry(entry) for entry in entries if clean_text(entry.get("queue"))]
 
 
 def _read_summary(fields: HeaderFields, prefix: str) -> dict[str, Value]:
-    return {name: fields.value(prefix + name) for name in ("queue", "exchange", "reason")}
+    return {name: fields.get_value(prefix + name) for name in ("queue", "exchange", "reason")}
 
 
 def _read_failure_entry(entry: dict[str, Value]) -> Hop:
@@ -143,7 +143,7 @@ def _read_failure_entry(entry: dict[str, Value]) -> Hop:
 
 
 def _read_spring_amqp(fields: HeaderFields) -> list[Hop]:
-    exchange, key = fields.value("x-original-exchange"), fields.value("x-original-routingkey")
+    exchange, key = fields.get_value("x-original-exchange"), fields.get_value("x-original-routingkey")
     if exchange is None and key is None:
         return []
     keys = () if key is None else (to_text(key),)
@@ -153,7 +153,7 @@ def _read_spring_amqp(fields: HeaderFields) -> list[Hop]:
 
 
 def _read_advisory(fields: HeaderFields) -> list[Hop]:
-    stream, subject = fields.text("nats:stream"), fields.text("nats:subject")
+    stream, subject = fields.get_text("nats:stream"), fields.get_text("nats:subject")
     if not stream or not subject or subject.startswith("$JS."):
         return []
     return [Hop(name=subject, stream=stream)]

@@ -39,17 +39,18 @@ PACKED: dict[str, Sequence[int]] = {
 
 def _parse_connect(fields: HeaderFields) -> Failure:
     return Failure(
-        reason=fields.text(f"{CONNECT}stage"),
-        error_class=fields.text(f"{CONNECT}exception.class.name"),
-        message=fields.text(f"{CONNECT}exception.message"),
-        origin=fields.text(f"{CONNECT}topic"),
-        stack=fields.text(f"{CONNECT}exception.stacktrace", max_length=MAX_STACK_LENGTH),
-        consumer=fields.text(f"{CONNECT}connector.name"),
+        reason=fields.get_text(f"{CONNECT}stage"),
+        error_class=fields.get_text(f"{CONNECT}exception.class.name"),
+        message=fields.get_text(f"{CONNECT}exception.message"),
+        origin=fields.get_text(f"{CONNECT}topic"),
+        stack=fields.get_text(f"{CONNECT}exception.stacktrace", max_length=MAX_STACK_LENGTH),
+        consumer=fields.get_text(f"{CONNECT}connector.name"),
         details=build_details(
-            ("Connector's task", fields.text(f"{CONNECT}task.id")), ("Failed in", fields.text(f"{CONNECT}class.name"))
+            ("Connector's task", fields.get_text(f"{CONNECT}task.id")),
+            ("Failed in", fields.get_text(f"{CONNECT}class.name")),
         ),
         origin_position=format_position(
-            parse_integer(fields.value(f"{CONNECT}partition")), parse_integer(fields.value(f"{CONNECT}offset"))
+            parse_integer(fields.get_value(f"{CONNECT}partition")), parse_integer(fields.get_value(f"{CONNECT}offset"))
         ),
     )
 
@@ -59,26 +60,26 @@ def _parse_share_group(fields: HeaderFields) -> Failure:
     others = [name for name in fields.names if not name.startswith((SHARED, "kafka:", "x-registry-"))]
     return Failure(
         details=build_details(("Not copied", "" if others else "the headers of the record")),
-        reason=fields.text(f"{SHARED}message"),
-        origin=fields.text(f"{SHARED}topic"),
-        attempts=parse_count(fields.value(f"{SHARED}delivery.count")),
-        consumer=fields.text(f"{SHARED}group"),
+        reason=fields.get_text(f"{SHARED}message"),
+        origin=fields.get_text(f"{SHARED}topic"),
+        attempts=parse_count(fields.get_value(f"{SHARED}delivery.count")),
+        consumer=fields.get_text(f"{SHARED}group"),
         origin_position=format_position(
-            parse_integer(fields.value(f"{SHARED}partition")), parse_integer(fields.value(f"{SHARED}offset"))
+            parse_integer(fields.get_value(f"{SHARED}partition")), parse_integer(fields.get_value(f"{SHARED}offset"))
         ),
     )
 
 
 def _parse_streams(fields: HeaderFields) -> Failure:
     # The header contains the class, with or without a message after it.
-    name, message = parse_first_line(fields.text(f"{STREAMS}exception"))
+    name, message = parse_first_line(fields.get_text(f"{STREAMS}exception"))
     return Failure(
         error_class=name or message,
-        message=fields.text(f"{STREAMS}message") or (message if name else ""),
-        origin=fields.text(f"{STREAMS}topic"),
-        stack=fields.text(f"{STREAMS}stacktrace", max_length=MAX_STACK_LENGTH),
+        message=fields.get_text(f"{STREAMS}message") or (message if name else ""),
+        origin=fields.get_text(f"{STREAMS}topic"),
+        stack=fields.get_text(f"{STREAMS}stacktrace", max_length=MAX_STACK_LENGTH),
         origin_position=format_position(
-            parse_integer(fields.value(f"{STREAMS}partition")), parse_integer(fields.value(f"{STREAMS}offset"))
+            parse_integer(fields.get_value(f"{STREAMS}partition")), parse_integer(fields.get_value(f"{STREAMS}offset"))
         ),
     )
 
@@ -97,12 +98,12 @@ def _parse_spring(fields: HeaderFields, original: str, error_prefix: str, key_er
         (error_prefix, key_error_prefix) if _has_error(fields, error_prefix) else (key_error_prefix, "")
     )
     return Failure(
-        error_class=unwrap_error_class(fields.text(f"{prefix}fqcn"), fields.text(f"{prefix}cause-fqcn")),
-        message=fields.text(f"{prefix}message"),
-        origin=fields.text(f"{original}topic"),
+        error_class=unwrap_error_class(fields.get_text(f"{prefix}fqcn"), fields.get_text(f"{prefix}cause-fqcn")),
+        message=fields.get_text(f"{prefix}message"),
+        origin=fields.get_text(f"{original}topic"),
         attempts=_count_attempts(fields),
-        stack=fields.text(f"{prefix}stacktrace", max_length=MAX_STACK_LENGTH),
-        consumer=fields.text(f"{original}consumer-group"),
+        stack=fields.get_text(f"{prefix}stacktrace", max_length=MAX_STACK_LENGTH),
+        consumer=fields.get_text(f"{original}consumer-group"),
         origin_position=_read_position(fields, original),
         sent_at=_read_time(fields, "retry_topic-original-timestamp") or _read_time(fields, f"{original}timestamp"),
         details=build_details(
@@ -114,11 +115,11 @@ def _parse_spring(fields: HeaderFields, original: str, error_prefix: str, key_er
 
 
 def _has_error(fields: HeaderFields, prefix: str) -> bool:
-    return any(fields.text(f"{prefix}{suffix}") for suffix in ("fqcn", "message", "stacktrace"))
+    return any(fields.get_text(f"{prefix}{suffix}") for suffix in ("fqcn", "message", "stacktrace"))
 
 
 def _describe_error(fields: HeaderFields, prefix: str) -> str:
-    parts = (fields.text(f"{prefix}fqcn"), fields.text(f"{prefix}message")) if prefix else ()
+    parts = (fields.get_text(f"{prefix}fqcn"), fields.get_text(f"{prefix}message")) if prefix else ()
     return ": ".join(part for part in parts if part)
 
 
@@ -128,15 +129,15 @@ def _read_time(fields: HeaderFields, name: str) -> datetime | None:
 
 def _describe_clock(fields: HeaderFields, name: str) -> str:
     """Describe which clock set the timestamp."""
-    return CLOCKS.get(clock_type := fields.text(name, max_length=MAX_NAME_LENGTH), clock_type)
+    return CLOCKS.get(clock_type := fields.get_text(name, max_length=MAX_NAME_LENGTH), clock_type)
 
 
 def _parse_cloud_stream(fields: HeaderFields) -> Failure:
-    stack = fields.text("x-exception-stacktrace", max_length=MAX_STACK_LENGTH)
+    stack = fields.get_text("x-exception-stacktrace", max_length=MAX_STACK_LENGTH)
     return Failure(
-        error_class=fields.text("x-exception-fqcn") or parse_first_line(stack)[0],
-        message=fields.text("x-exception-message"),
-        origin=fields.text("x-original-topic"),
+        error_class=fields.get_text("x-exception-fqcn") or parse_first_line(stack)[0],
+        message=fields.get_text("x-exception-message"),
+        origin=fields.get_text("x-original-topic"),
         stack=stack,
         origin_position=_read_position(fields, BINDER),
         sent_at=_read_time(fields, f"{BINDER}timestamp"),
@@ -148,37 +149,38 @@ def _parse_smallrye(all_fields: HeaderFields) -> Failure:
     fields = all_fields.prefer_first()
     return Failure(
         error_class=unwrap_error_class(
-            fields.text("dead-letter-exception-class-name"), fields.text("dead-letter-cause-class-name")
+            fields.get_text("dead-letter-exception-class-name"), fields.get_text("dead-letter-cause-class-name")
         ),
-        message=fields.text("dead-letter-reason", "dead-letter-cause"),
+        message=fields.get_text("dead-letter-reason", "dead-letter-cause"),
         details=build_details(("Cause", _describe_cause(fields))),
-        origin=fields.text("dead-letter-topic"),
+        origin=fields.get_text("dead-letter-topic"),
         origin_position=format_position(
-            parse_integer(fields.value("dead-letter-partition")), parse_integer(fields.value("dead-letter-offset"))
+            parse_integer(fields.get_value("dead-letter-partition")),
+            parse_integer(fields.get_value("dead-letter-offset")),
         ),
     )
 
 
 def _parse_smallrye_delayed(all_fields: HeaderFields) -> Failure:
     fields = all_fields.prefer_first()
-    retries = parse_count(fields.value(f"{DELAYED}count"))
+    retries = parse_count(fields.get_value(f"{DELAYED}count"))
     return Failure(
         error_class=unwrap_error_class(
-            fields.text(f"{DELAYED}exception-class-name"), fields.text(f"{DELAYED}cause-class-name")
+            fields.get_text(f"{DELAYED}exception-class-name"), fields.get_text(f"{DELAYED}cause-class-name")
         ),
-        message=fields.text(f"{DELAYED}reason", f"{DELAYED}cause"),
+        message=fields.get_text(f"{DELAYED}reason", f"{DELAYED}cause"),
         details=build_details(("Cause", _describe_cause(fields, DELAYED))),
-        origin=fields.text(f"{DELAYED}topic"),
+        origin=fields.get_text(f"{DELAYED}topic"),
         attempts=None if retries is None else parse_count(retries + 1),
-        sent_at=fields.moment(f"{DELAYED}original-timestamp"),
+        sent_at=fields.get_time(f"{DELAYED}original-timestamp"),
         origin_position=format_position(
-            parse_integer(fields.value(f"{DELAYED}partition")), parse_integer(fields.value(f"{DELAYED}offset"))
+            parse_integer(fields.get_value(f"{DELAYED}partition")), parse_integer(fields.get_value(f"{DELAYED}offset"))
         ),
     )
 
 
 def _describe_cause(fields: HeaderFields, prefix: str = "dead-letter-") -> str:
-    parts = (fields.text(f"{prefix}cause-class-name"), fields.text(f"{prefix}cause"))
+    parts = (fields.get_text(f"{prefix}cause-class-name"), fields.get_text(f"{prefix}cause"))
     return ": ".join(part for part in parts if part)
 
 

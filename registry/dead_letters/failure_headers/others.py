@@ -8,44 +8,44 @@ ORIGIN_IDS = ("origin_message_id", "origin_message_idy_time")
 
 def _parse_watermill(fields: HeaderFields) -> Failure:
     return Failure(
-        message=fields.text("reason_poisoned"),
-        origin=fields.text("topic_poisoned"),
-        consumer=fields.text("handler_poisoned", "subscriber_poisoned"),
-        details=build_details(("Subscriber", fields.text("subscriber_poisoned"))),
+        message=fields.get_text("reason_poisoned"),
+        origin=fields.get_text("topic_poisoned"),
+        consumer=fields.get_text("handler_poisoned", "subscriber_poisoned"),
+        details=build_details(("Subscriber", fields.get_text("subscriber_poisoned"))),
     )
 
 
 def _parse_eventferry(fields: HeaderFields) -> Failure:
     return Failure(
-        error_class=fields.text("dlq-error-class"),
-        message=fields.text("dlq-reason"),
-        origin=fields.text("dlq-original-topic"),
-        died_at=fields.moment("dlq-failed-at"),
-        attempts=parse_count(fields.value("dlq-attempts")),
+        error_class=fields.get_text("dlq-error-class"),
+        message=fields.get_text("dlq-reason"),
+        origin=fields.get_text("dlq-original-topic"),
+        died_at=fields.get_time("dlq-failed-at"),
+        attempts=parse_count(fields.get_value("dlq-attempts")),
     )
 
 
 def _parse_pulsar(fields: HeaderFields) -> Failure:
-    delay_ms = parse_integer(fields.value("DELAY_TIME"))
+    delay_ms = parse_integer(fields.get_value("DELAY_TIME"))
     return Failure(
-        origin=fields.text("REAL_TOPIC"),
-        attempts=parse_count(fields.value("RECONSUMETIMES")),
-        origin_position=fields.text(*ORIGIN_IDS, max_length=200),
+        origin=fields.get_text("REAL_TOPIC"),
+        attempts=parse_count(fields.get_value("RECONSUMETIMES")),
+        origin_position=fields.get_text(*ORIGIN_IDS, max_length=200),
         details=build_details(
-            ("Retry topic", fields.text("RETRY_TOPIC")),
+            ("Retry topic", fields.get_text("RETRY_TOPIC")),
             ("Waited before the next try", f"{delay_ms} ms" if delay_ms is not None else ""),
         ),
     )
 
 
 def _parse_jetstream(fields: HeaderFields) -> Failure:
-    sequence = fields.text("nats:sequence")
+    sequence = fields.get_text("nats:sequence")
     return Failure(
-        reason=fields.text("nats:reason"),
-        origin=fields.text("nats:stream"),
-        died_at=fields.moment("nats:died-at"),
-        attempts=parse_count(fields.value("nats:deliveries")),
-        consumer=fields.text("nats:consumer"),
+        reason=fields.get_text("nats:reason"),
+        origin=fields.get_text("nats:stream"),
+        died_at=fields.get_time("nats:died-at"),
+        attempts=parse_count(fields.get_value("nats:deliveries")),
+        consumer=fields.get_text("nats:consumer"),
         origin_position=f"sequence {sequence}" if sequence else "",
     )
 

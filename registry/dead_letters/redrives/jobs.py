@@ -74,13 +74,15 @@ def create_draft(
     permissions.require_redriver(by)
     selector = selector if isinstance(selector, Selector) else Selector.read(selector, by=by)
     validator = Validator()
-    reason = validator.line("reason", reason, max_length=MAX_REMARK_LENGTH)
-    key = validator.line("idempotency_key", idempotency_key, max_length=MAX_KEY_LENGTH)
-    override_reason = validator.line("override_reason", override_reason, max_length=MAX_REMARK_LENGTH, required=False)
+    reason = validator.clean_line("reason", reason, max_length=MAX_REMARK_LENGTH)
+    key = validator.clean_line("idempotency_key", idempotency_key, max_length=MAX_KEY_LENGTH)
+    override_reason = validator.clean_line(
+        "override_reason", override_reason, max_length=MAX_REMARK_LENGTH, required=False
+    )
     if isinstance(stop_percent, bool) or not 1 <= stop_percent <= 100:
         validator.add_error("stop_percent", "is not a percentage", "Write 1 to 100 per cent.")
     _check_rate(validator, source, rate_per_minute)
-    validator.done()
+    validator.raise_if_invalid()
     source.integration = locks.lock_integration(source.integration_id)
     if existing_job := RedriveJob.objects.filter(idempotency_key=key).first():
         return _require_same_request(existing_job, source, selector)
@@ -90,8 +92,8 @@ def create_draft(
     return RedriveJob.objects.create(
         source=source,
         idempotency_key=key,
-        selector=selector.kept(),
-        plan=plan.kept(),
+        selector=selector.to_json(),
+        plan=plan.to_json(),
         reason=reason,
         override_reason=override_reason,
         rate_per_minute=plan.rate_per_minute,
@@ -279,7 +281,7 @@ def wake_worker() -> None:
 
 
 def _require_same_request(job: RedriveJob, source: DeadLetterSource, selector: Selector) -> RedriveJob:
-    if job.source_id != source.pk or _strip_relative_times(job.selector) != _strip_relative_times(selector.kept()):
+    if job.source_id != source.pk or _strip_relative_times(job.selector) != _strip_relative_times(selector.to_json()):
         raise Conflict("This idempotency key was used for another redrive.", "Use a new key for other messages.")
     return job
 
@@ -321,8 +323,8 @@ def _require_state(job: RedriveJob, *states: str) -> None:
 
 def _validate_reason(reason: str) -> str:
     validator = Validator()
-    reason = validator.line("why", reason, max_length=MAX_REMARK_LENGTH)
-    validator.done()
+    reason = validator.clean_line("why", reason, max_length=MAX_REMARK_LENGTH)
+    validator.raise_if_invalid()
     return reason
 
 

@@ -171,7 +171,7 @@ class Plan:
     def from_unlisted_origins(self) -> int:
         return self.from_elsewhere - sum(origin.letters for origin in self.other_origins)
 
-    def kept(self) -> dict[str, Any]:
+    def to_json(self) -> dict[str, Any]:
         """Return the plan as JSON, as it is stored with the redrive."""
         plan_json: dict[str, Any] = _to_json(asdict(self))
         return plan_json

@@ -96,14 +96,14 @@ class Selector:
             until=min(filter(None, (until, older)), default=None),
             facts=_validate_facts(validator, raw.get("facts") or {}),
             **{
-                name: validator.line(name, str(raw.get(name) or ""), max_length=max_length, required=False)
+                name: validator.clean_line(name, str(raw.get(name) or ""), max_length=max_length, required=False)
                 for name, max_length in _TEXT_FILTER_LENGTHS.items()
             },
         )
-        validator.done()
+        validator.raise_if_invalid()
         return replace(selector, assignee=by.username) if by and selector.assignee == ME else selector
 
-    def kept(self) -> dict[str, Any]:
+    def to_json(self) -> dict[str, Any]:
         """Return the selector as JSON, without empty filters."""
         filters = {name: value for name, value in asdict(self).items() if value}
         return {
@@ -121,7 +121,7 @@ class Selector:
                 else "The source's owner chooses the searchable fields and headers."
             )
             validator.add_error(f"facts.{name}", "is not searchable", fix)
-        validator.done()
+        validator.raise_if_invalid()
         return self
 
     def select(self, source: DeadLetterSource) -> DeadLetterQuerySet:
@@ -129,7 +129,9 @@ class Selector:
         self._refuse_short()
         return self._select_base(source).filter(self._build_equality_filter(), self._build_index_filter(source))
 
-    def page(self, source: DeadLetterSource, *, state: str = "", cursor: str = "", size: int = 50) -> Page[DeadLetter]:
+    def load_page(
+        self, source: DeadLetterSource, *, state: str = "", cursor: str = "", size: int = 50
+    ) -> Page[DeadLetter]:
         """Return a page of messages in this state ("" for all), the latest failures first. Raises Invalid.
 
         The cost doesn't grow with the number of messages: sorted filters use an index, others are searched as described
@@ -262,7 +264,7 @@ def _validate_facts(validator: Validator, raw: Any) -> dict[str, str]:
     if len(raw) > MAX_FACTS:
         validator.add_error("facts", f"are more than {MAX_FACTS}", "Use fewer.")
     return {
-        str(name): validator.line(f"facts.{name}", str(value), max_length=300)
+        str(name): validator.clean_line(f"facts.{name}", str(value), max_length=300)
         for name, value in list(raw.items())[:MAX_FACTS]
     }
 

@@ -19,7 +19,7 @@ _LONG = frozenset({"int64", "uint64", "sint64", "fixed64", "sfixed64"})
 
 def check(file: ProtoFile) -> list[SyntaxProblem]:
     """Return all problems of a parsed file in order."""
-    return sorted(dict.fromkeys(_FileChecker(file).all()))
+    return sorted(dict.fromkeys(_FileChecker(file).check_file()))
 
 
 class _FileChecker:
@@ -33,14 +33,14 @@ class _FileChecker:
             "CLOSED" if file.syntax == "proto2" else "OPEN"
         )
 
-    def all(self) -> Iterator[SyntaxProblem]:
+    def check_file(self) -> Iterator[SyntaxProblem]:
         yield from self.symbols.problems
         yield from _check_duplicates(((import_.name, import_.at) for import_ in self.file.imports), "is imported twice")
         yield from self.check_options(self.file.options, "file", self.symbols.qualify("_"))
         if _get_feature(self.file.options, "field_presence") == "LEGACY_REQUIRED":
             yield SyntaxProblem(START, "a file cannot make every field required", "Set it on fields.")
         for message in self.file.walk():
-            yield from self.message(message)
+            yield from self.check_message(message)
         for enum in self.file.iter_enums():
             yield from self.check_enum(enum)
         yield from self.check_extensions()
@@ -48,14 +48,14 @@ class _FileChecker:
             full_name = self.symbols.qualify(service.name)
             yield from self.check_options(service.options, "service", full_name)
             for method in service.methods:
-                yield from self.method(method, f"{full_name}.{method.name}")
+                yield from self.check_method(method, f"{full_name}.{method.name}")
 
     def check_options(self, declared: Options, target: wellknown.Target, scope: str) -> Iterator[SyntaxProblem]:
         return options.find_problems(declared, target, scope, self.symbols, is_edition=self.is_edition)
 
     # Services
 
-    def method(self, method: Method, scope: str) -> Iterator[SyntaxProblem]:
+    def check_method(self, method: Method, scope: str) -> Iterator[SyntaxProblem]:
         yield from self.check_options(method.options, "method", scope)
         for name, position in ((method.request, method.request_at), (method.response, method.response_at)):
             symbol = self.symbols.find(name, scope)
@@ -78,7 +78,7 @@ class _FileChecker:
 
     # Messages
 
-    def message(self, message: Message) -> Iterator[SyntaxProblem]:
+    def check_message(self, message: Message) -> Iterator[SyntaxProblem]:
         full_name = self.symbols.qualify(message.name)
         yield from self.check_options(message.options, "message", full_name)
         yield from self.check_options(message.range_options, "range", full_name)
@@ -89,10 +89,10 @@ class _FileChecker:
                 yield SyntaxProblem(
                     oneof.at, f"the oneof {quote_short(oneof.name)} has no field", "Add one, or remove it."
                 )
-        yield from self.ranges(message)
+        yield from self.check_ranges(message)
         yield from self.check_numbers(message)
         for field in message.fields:
-            yield from self.field(field, full_name)
+            yield from self.check_field(field, full_name)
         yield from _check_map_entries(message)
         yield from self.check_json_names(message)
         if self.file.syntax == "proto3" and message.extensible:
@@ -104,7 +104,7 @@ class _FileChecker:
         ):
             yield SyntaxProblem(message.at, "a message set is proto2's, and has extensions only", "Remove the option.")
 
-    def ranges(self, message: Message) -> Iterator[SyntaxProblem]:
+    def check_ranges(self, message: Message) -> Iterator[SyntaxProblem]:
         for range_ in (*message.reserved.ranges, *message.extensible):
             if range_.start < 1:
                 yield SyntaxProblem(range_.at, f"{range_.start} is not a field's number", "Begin at 1 or above.")
@@ -151,7 +151,7 @@ class _FileChecker:
             for field in message.fields:
                 name = field.json_name if use_custom else to_camel_case(field.name)
                 first = by_json_name.setdefault(name, field)
-                is_new = not use_custom or field.option("json_name") or first.option("json_name")
+                is_new = not use_custom or field.find_option("json_name") or first.find_option("json_name")
                 if first is not field and first.name != field.name and is_new:
                     message_ = (
                         f"{quote_short(field.name)} and {quote_short(first.name)} are both {quote_short(name)} in JSON"
@@ -160,20 +160,20 @@ class _FileChecker:
 
     # Fields
 
-    def field(self, field: Field, scope: str) -> Iterator[SyntaxProblem]:
+    def check_field(self, field: Field, scope: str) -> Iterator[SyntaxProblem]:
         full_name = f"{scope}.{field.name}" if scope else field.name
         yield from _check_number(field)
-        yield from self.label(field, full_name)
+        yield from self.check_label(field, full_name)
         yield from self.check_options(field.options, "field", full_name)
         if field.label == "map":
             yield from self.check_map(field, full_name)
         symbol = None if field.type in SCALARS else self.symbols.find(field.type, full_name, types_only=True)
         if field.type not in SCALARS:
-            yield from self.type(field, full_name, symbol)
+            yield from self.check_type(field, full_name, symbol)
         yield from self.check_restricted_options(field, symbol)
-        yield from self.default(field, symbol)
+        yield from self.check_default(field, symbol)
 
-    def type(self, field: Field, full_name: str, symbol: Symbol | None) -> Iterator[SyntaxProblem]:
+    def check_type(self, field: Field, full_name: str, symbol: Symbol | None) -> Iterator[SyntaxProblem]:
         if symbol is None:
             yield from self.report_unknown(field.type, full_name, field.at)
         elif not symbol.is_type:
@@ -189,7 +189,7 @@ class _FileChecker:
                     field.at, f"{quote_short(field.type)} is a closed enum, which proto3 cannot use", "Use another."
                 )
 
-    def label(self, field: Field, full_name: str) -> Iterator[SyntaxProblem]:
+    def check_label(self, field: Field, full_name: str) -> Iterator[SyntaxProblem]:
         if field.label == "required" and self.file.syntax != "proto2":
             yield SyntaxProblem(
                 field.at, f"{quote_short(field.name)} is required, which {self.file.syntax} does not have", "Remove it."
@@ -242,10 +242,10 @@ class _FileChecker:
             "ctype": False,
         }
         for name, is_forbidden in forbidden.items():
-            option = field.option(name)
+            option = field.find_option(name)
             if option is not None and is_forbidden and option.value not in ("false", "JS_NORMAL"):
                 yield SyntaxProblem(option.at, f"{name} does not fit {quote_short(field.name)}", "Remove it.")
-        json_name = field.option("json_name")
+        json_name = field.find_option("json_name")
         if json_name is not None and field.extends:
             yield SyntaxProblem(json_name.at, "an extension has no json_name", "Remove it.")
         if json_name is not None and json_name.kind != "string":
@@ -277,16 +277,16 @@ class _FileChecker:
                 yield SyntaxProblem(option.at, f"{option.shown} does not fit {quote_short(field.name)}", "Remove it.")
         if (presence or _get_feature(self.file.options, "field_presence")) != "IMPLICIT" or is_many or field.oneof:
             return
-        if field.option("default"):
+        if field.find_option("default"):
             yield SyntaxProblem(field.at, "implicit presence allows no default", "Remove it.")
-        if symbol is not None and isinstance(symbol.node, Enum) and self.enum_type(symbol.node) == "CLOSED":
+        if symbol is not None and isinstance(symbol.node, Enum) and self.get_enum_type(symbol.node) == "CLOSED":
             yield SyntaxProblem(field.at, "implicit presence needs an open enum", "Make the enum open.")
 
-    def enum_type(self, enum: Enum) -> str:
+    def get_enum_type(self, enum: Enum) -> str:
         return _get_feature(enum.options, "enum_type") or self.default_enum_type
 
-    def default(self, field: Field, symbol: Symbol | None) -> Iterator[SyntaxProblem]:
-        option = field.option("default")
+    def check_default(self, field: Field, symbol: Symbol | None) -> Iterator[SyntaxProblem]:
+        option = field.find_option("default")
         if option is None:
             return
         if self.file.syntax == "proto3":
@@ -310,7 +310,7 @@ class _FileChecker:
         scopes += [(self.symbols.qualify(message.name), message.extends) for message in self.file.walk()]
         for scope, fields in scopes:
             for field in fields:
-                yield from self.field(field, scope)
+                yield from self.check_field(field, scope)
                 yield from self.check_extension(field, f"{scope}.{field.name}" if scope else field.name, used_numbers)
 
     def check_extension(
@@ -355,7 +355,7 @@ class _FileChecker:
                 enum.at, f"the enum {quote_short(enum.name)} has no value", "Add one, the first with 0."
             )
             return
-        is_open = self.enum_type(enum) == "OPEN"
+        is_open = self.get_enum_type(enum) == "OPEN"
         if is_open and enum.values[0].number != 0:
             yield SyntaxProblem(
                 enum.values[0].at, f"the first value of {quote_short(enum.name)} is not 0", "Begin with 0."

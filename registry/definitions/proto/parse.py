@@ -31,11 +31,11 @@ EDITIONS = ("2023", "2024")
 
 
 def parse(text: str) -> ProtoFile:
-    """Parse `text`. Raises ParseError with the position of the first syntax error."""
+    """Parse `read_string`. Raises ParseError with the position of the first syntax error."""
     if len(text) > MAX_LENGTH:
         message = f"is {len(text):,} characters long; the limit is {MAX_LENGTH:,}"
         refuse(START, message, "Keep the service and its messages only.")
-    return _Parser(scan(text.removeprefix("\ufeff"))).file()
+    return _Parser(scan(text.removeprefix("\ufeff"))).parse_file()
 
 
 class _TokenCursor:
@@ -79,17 +79,17 @@ class _TokenCursor:
             )
         return self.take()
 
-    def name(self, description: str) -> Token:
+    def read_name(self, description: str) -> Token:
         return self.expect_kind("name", description)
 
     def read_dotted_name(self, description: str) -> str:
         """Read a name with dots, which may have spaces between its parts."""
-        parts = [self.name(description).text]
+        parts = [self.read_name(description).text]
         while self.accept("."):
-            parts.append(self.name("a name").text)
+            parts.append(self.read_name("a name").text)
         return ".".join(parts)
 
-    def text(self, description: str) -> str:
+    def read_string(self, description: str) -> str:
         """Read a quoted string. Adjacent strings are joined."""
         parts = [self.expect_kind("string", description).text[1:-1]]
         while self.token.kind == "string":
@@ -103,7 +103,7 @@ class _TokenCursor:
             refuse(token.at, f"{quote_short(token.text)} is too large", f"Write a number up to {maximum:,}.")
         return number
 
-    def doc(self, start: Token) -> str:
+    def get_comment(self, start: Token) -> str:
         """Return the comment of the last statement, which is before it or after it on the same line."""
         return start.comment or self.tokens[self.next - 1].trailing
 
@@ -123,7 +123,7 @@ class _Body:
     range_options: list[Option] = field(default_factory=list)
     options: list[Option] = field(default_factory=list)
 
-    def message(self, name: str, start: Token) -> Message:
+    def to_message(self, name: str, start: Token) -> Message:
         return Message(
             name,
             tuple(self.fields),
@@ -150,9 +150,9 @@ class _Parser(_TokenCursor):
 
     # The file
 
-    def file(self) -> ProtoFile:
+    def parse_file(self) -> ProtoFile:
         if self.is_at("syntax", "edition"):
-            self.version()
+            self.parse_version()
         while self.token.kind != "end":
             self.parse_declaration()
         return ProtoFile(
@@ -167,11 +167,11 @@ class _Parser(_TokenCursor):
             self.package_position,
         )
 
-    def version(self) -> None:
+    def parse_version(self) -> None:
         keyword = self.take()
         self.expect("=")
         position = self.token.at
-        self.syntax = self.text("a version in quotes")
+        self.syntax = self.read_string("a version in quotes")
         versions = ("proto2", "proto3") if keyword.text == "syntax" else EDITIONS
         if self.syntax not in versions:
             refuse(
@@ -190,10 +190,10 @@ class _Parser(_TokenCursor):
             "package": self.parse_package,
             "import": self.parse_import,
             "option": lambda start: self.parse_option_statement(self.top.options),
-            "message": lambda start: self.message("", start, 1, self.top),
+            "message": lambda start: self.parse_message("", start, 1, self.top),
             "enum": lambda start: self.parse_enum("", start, self.top),
             "extend": lambda start: self.extend("", 1, self.top),
-            "service": self.service,
+            "service": self.parse_service,
         }
         if token.text not in parsers or token.kind not in ("name", "sign"):
             fix = "Begin with package, import, option, message, enum or service."
@@ -216,13 +216,13 @@ class _Parser(_TokenCursor):
     def parse_import(self, start: Token) -> None:
         self.accept("public", "weak", *(["option"] if self.syntax == "2024" else []))
         position = self.token.at
-        self.imports.append(Import(self.text("a file name in quotes"), position))
+        self.imports.append(Import(self.read_string("a file name in quotes"), position))
         self.expect(";")
 
     # Services
 
-    def service(self, start: Token) -> None:
-        name = self.name("a service's name").text
+    def parse_service(self, start: Token) -> None:
+        name = self.read_name("a service's name").text
         self.expect("{")
         methods: list[Method] = []
         options: list[Option] = []
@@ -231,16 +231,16 @@ class _Parser(_TokenCursor):
                 self.take()
                 self.parse_option_statement(options)
             elif self.is_at("rpc"):
-                methods.append(self.method(self.take()))
+                methods.append(self.parse_method(self.take()))
             elif not self.accept(";"):
                 refuse(self.token.at, f"{format_token(self.token)} does not start an rpc", "Write rpc, option or }.")
         self.services.append(Service(name, tuple(methods), start.comment, tuple(options), start.at))
 
-    def method(self, start: Token) -> Method:
-        name = self.name("an rpc's name").text
-        request_position, request, request_streams = self.body()
+    def parse_method(self, start: Token) -> Method:
+        name = self.read_name("an rpc's name").text
+        request_position, request, request_streams = self.parse_method_type()
         self.expect("returns")
-        response_position, response, response_streams = self.body()
+        response_position, response, response_streams = self.parse_method_type()
         options: list[Option] = []
         if self.accept("{"):
             while not self.accept("}"):
@@ -251,12 +251,12 @@ class _Parser(_TokenCursor):
         else:
             self.expect(";")
         streams = (request_streams, response_streams)
-        doc = self.doc(start)
+        doc = self.get_comment(start)
         return Method(
             name, request, response, *streams, doc, tuple(options), start.at, request_position, response_position
         )
 
-    def body(self) -> tuple[Position, str, bool]:
+    def parse_method_type(self) -> tuple[Position, str, bool]:
         """Read the type of a request or response, such as `(stream Item)`."""
         self.expect("(")
         streams = self.accept("stream")
@@ -274,8 +274,8 @@ class _Parser(_TokenCursor):
 
     # Messages
 
-    def message(self, outer: str, start: Token, depth: int, into: _Body) -> None:
-        name = outer + self.name("a message's name").text
+    def parse_message(self, outer: str, start: Token, depth: int, into: _Body) -> None:
+        name = outer + self.read_name("a message's name").text
         into.messages.append(self.parse_message_body(name, start, depth))
 
     def parse_message_body(self, name: str, start: Token, depth: int) -> Message:
@@ -285,7 +285,7 @@ class _Parser(_TokenCursor):
         self.expect("{")
         while not self.accept("}"):
             self.parse_member(name, depth, body)
-        return body.message(name, start)
+        return body.to_message(name, start)
 
     def parse_member(self, outer: str, depth: int, body: _Body) -> None:
         """Read one statement within a message."""
@@ -295,7 +295,7 @@ class _Parser(_TokenCursor):
         keyword = self.token.text if self.token.kind in ("name", "sign") else ""
         parsers: dict[str, Callable[[], None]] = {
             ";": lambda: None,
-            "message": lambda: self.message(f"{outer}.", start, depth + 1, body),
+            "message": lambda: self.parse_message(f"{outer}.", start, depth + 1, body),
             "enum": lambda: self.parse_enum(f"{outer}.", start, body),
             "extend": lambda: self.extend(outer, depth, body),
             "oneof": lambda: self.parse_oneof(outer, depth, body),
@@ -307,18 +307,18 @@ class _Parser(_TokenCursor):
             self.take()
             parsers[keyword]()
         else:
-            self.field(outer, depth, body)
+            self.parse_field(outer, depth, body)
 
     def parse_oneof(self, outer: str, depth: int, body: _Body) -> None:
         start = self.token
-        name = self.name("a oneof's name").text
+        name = self.read_name("a oneof's name").text
         options: list[Option] = []
         self.expect("{")
         while not self.accept("}"):
             if self.accept("option"):
                 self.parse_option_statement(options)
             else:
-                self.field(outer, depth, body, oneof=name)
+                self.parse_field(outer, depth, body, oneof=name)
         body.oneofs.append(Oneof(name, tuple(options), start.at))
 
     def extend(self, outer: str, depth: int, body: _Body) -> None:
@@ -326,14 +326,14 @@ class _Parser(_TokenCursor):
         holder = _Body(messages=body.messages)
         self.expect("{")
         while True:
-            self.field(outer, depth, holder, extends=extends)
+            self.parse_field(outer, depth, holder, extends=extends)
             if self.accept("}"):
                 break
         body.extends += holder.fields
 
-    def field(self, outer: str, depth: int, body: _Body, *, oneof: str = "", extends: str = "") -> None:
+    def parse_field(self, outer: str, depth: int, body: _Body, *, oneof: str = "", extends: str = "") -> None:
         start = self.token
-        label = self.label(oneof)
+        label = self.parse_label(oneof)
         if self.is_at("map") and self.tokens[self.next + 1].text == "<":
             key, type_ = self.parse_map(start, bool(oneof or extends or label))
             label = "map"
@@ -347,19 +347,19 @@ class _Parser(_TokenCursor):
                     f"{format_token(start)} has no label",
                     "Write optional, required or repeated before the type.",
                 )
-            key, type_ = "", self.type()
-        name = self.name("a field's name")
+            key, type_ = "", self.parse_type()
+        name = self.read_name("a field's name")
         self.expect("=")
         number_position = self.token.at
         number = self.read_integer("a field's number")
         options = self.parse_option_list()
         self.expect(";")
         body.fields.append(
-            Field(name.text, type_, number, label, key, oneof, extends, False, self.doc(start), options, start.at,
+            Field(name.text, type_, number, label, key, oneof, extends, False, self.get_comment(start), options, start.at,
                   name.at, number_position)
         )  # fmt: skip
 
-    def label(self, oneof: str) -> str:
+    def parse_label(self, oneof: str) -> str:
         if not self.is_at("optional", "repeated", "required"):
             return ""
         token = self.take()
@@ -367,7 +367,7 @@ class _Parser(_TokenCursor):
             refuse(token.at, f"{format_token(token)} cannot stand in a oneof", "Remove it.")
         return token.text
 
-    def type(self) -> str:
+    def parse_type(self) -> str:
         if self.token.text in SCALARS and self.token.kind == "name":
             return self.take().text
         dot = "." if self.accept(".") else ""
@@ -380,9 +380,9 @@ class _Parser(_TokenCursor):
             )
         self.take()
         self.expect("<")
-        key = self.type()
+        key = self.parse_type()
         self.expect(",")
-        value = self.type()
+        value = self.parse_type()
         self.expect(">")
         return key, value
 
@@ -391,7 +391,7 @@ class _Parser(_TokenCursor):
             refuse(start.at, "a group is not allowed here", "Declare a message and a field of it.")
         if not label and not oneof:
             refuse(start.at, "the group has no label", "Write optional, required or repeated before it.")
-        name = self.name("a group's name")
+        name = self.read_name("a group's name")
         if not name.text[0].isupper():
             refuse(
                 name.at, f"{quote_short(name.text)} begins with a small letter", "Begin a group's name with a capital."
@@ -408,28 +408,28 @@ class _Parser(_TokenCursor):
     # Ranges
 
     def parse_extensions(self, body: _Body) -> None:
-        body.extensible += self.ranges(MAX_FIELD_NUMBER)
+        body.extensible += self.parse_ranges(MAX_FIELD_NUMBER)
         body.range_options += self.parse_option_list()
         self.expect(";")
 
     def parse_reserved(self, ranges: list[Range], names: list[tuple[str, Position]], *, is_enum: bool) -> None:
         name_kind = "name" if self.syntax in EDITIONS else "string"
         if self.token.kind not in ("string", "name"):
-            ranges += self.ranges(MAX_INTEGER if is_enum else MAX_FIELD_NUMBER, signed=is_enum)
+            ranges += self.parse_ranges(MAX_INTEGER if is_enum else MAX_FIELD_NUMBER, signed=is_enum)
         elif self.token.kind != name_kind:
             fix = "Put the name in quotes." if name_kind == "string" else "Write the name without quotes."
             refuse(self.token.at, f"{format_token(self.token)} is not how a name is reserved", fix)
         else:
             while True:
                 position = self.token.at
-                names.append((self.text("a name") if name_kind == "string" else self.take().text, position))
+                names.append((self.read_string("a name") if name_kind == "string" else self.take().text, position))
                 if not self.accept(","):
                     break
                 if self.token.kind != name_kind:
                     refuse(self.token.at, f"expected a name, found {format_token(self.token)}", DEFAULT_FIX)
         self.expect(";")
 
-    def ranges(self, maximum: int, *, signed: bool = False) -> list[Range]:
+    def parse_ranges(self, maximum: int, *, signed: bool = False) -> list[Range]:
         ranges = []
         while True:
             position = self.token.at
@@ -451,7 +451,7 @@ class _Parser(_TokenCursor):
     # Enums
 
     def parse_enum(self, outer: str, start: Token, into: _Body) -> None:
-        name = outer + self.name("an enum's name").text
+        name = outer + self.read_name("an enum's name").text
         values: list[Value] = []
         options: list[Option] = []
         ranges: list[Range] = []
@@ -463,35 +463,35 @@ class _Parser(_TokenCursor):
             elif self.accept("reserved"):
                 self.parse_reserved(ranges, names, is_enum=True)
             elif not self.accept(";"):
-                values.append(self.value())
+                values.append(self.parse_value())
         reserved = Reservations(tuple(ranges), tuple(names))
         into.enums.append(Enum(name, tuple(values), reserved, start.comment, tuple(options), start.at))
 
-    def value(self) -> Value:
-        start = self.name("a value's name")
+    def parse_value(self) -> Value:
+        start = self.read_name("a value's name")
         self.expect("=")
         number = self.parse_bound(signed=True)
         options = self.parse_option_list()
         self.expect(";")
-        return Value(start.text, number, self.doc(start), options, start.at)
+        return Value(start.text, number, self.get_comment(start), options, start.at)
 
     # Options
 
     def parse_option_statement(self, into: list[Option]) -> None:
-        into.append(self.option())
+        into.append(self.parse_option())
         self.expect(";")
 
     def parse_option_list(self) -> tuple[Option, ...]:
         """Read `[name = value, …]`, which is optional."""
         if not self.accept("["):
             return ()
-        options = [self.option()]
+        options = [self.parse_option()]
         while self.accept(","):
-            options.append(self.option())
+            options.append(self.parse_option())
         self.expect("]")
         return tuple(options)
 
-    def option(self) -> Option:
+    def parse_option(self) -> Option:
         position = self.token.at
         steps = [self.parse_option_step()]
         while self.accept("."):
@@ -503,7 +503,7 @@ class _Parser(_TokenCursor):
 
     def parse_option_step(self) -> str:
         if not self.accept("("):
-            return self.name("an option's name").text
+            return self.read_name("an option's name").text
         dot = "." if self.accept(".") else ""
         name = self.read_dotted_name("an option's name")
         self.expect(")")
@@ -519,7 +519,7 @@ class _Parser(_TokenCursor):
                 "Write a name, a number or a text in quotes.",
             )
         if token.kind == "string":
-            return Option(name, "string", self.text("a text"), position)
+            return Option(name, "string", self.read_string("a text"), position)
         if minus and token.kind == "name" and token.text not in ("inf", "nan"):
             refuse(token.at, f"{format_token(token)} has no negative", "Remove the minus.")
         if token.kind == "integer" and parse_integer(token.text) >= (2**63 + 1 if minus else 2**64):

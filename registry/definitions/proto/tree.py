@@ -92,20 +92,20 @@ class Field:
             return f"map<{self.key}, {self.type}>"
         return f"{self.label} {self.type}" if self.label == "repeated" else self.type
 
-    def option(self, name: str) -> Option | None:
+    def find_option(self, name: str) -> Option | None:
         """Return the option with this plain name."""
         return next((option for option in self.options if option.name == (name,)), None)
 
     @property
     def is_deprecated(self) -> bool:
         """Whether the field is marked as deprecated."""
-        option = self.option("deprecated")
+        option = self.find_option("deprecated")
         return option is not None and option.value == "true"
 
     @property
     def json_name(self) -> str:
         """The name of the field in JSON."""
-        option = self.option("json_name")
+        option = self.find_option("json_name")
         return option.value if option is not None else to_camel_case(self.name)
 
 
@@ -261,7 +261,7 @@ class ProtoFile:
         for message in self.walk():
             yield from message.enums
 
-    def message(self, name: str) -> Message | None:
+    def find_message(self, name: str) -> Message | None:
         """Return the message with this name, which may include the package."""
         local_name = name.removeprefix(".").removeprefix(f"{self.package}." if self.package else "")
         return next((message for message in self.walk() if message.name == local_name), None)

@@ -137,7 +137,7 @@ class Graph:
     teams: Mapping[str, str] = field(default_factory=dict)
     """The names of teams by slug."""
 
-    def only(self, keys: set[str]) -> "Graph":
+    def restrict_to(self, keys: set[str]) -> "Graph":
         """Return the part of the map with these places."""
         places = {key: place for key, place in self.places.items() if key in keys}
         links = tuple(link for link in self.links if link.start in places and link.end in places)

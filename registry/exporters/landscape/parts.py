@@ -24,7 +24,7 @@ def select_nearest(graph: Graph, key: str, limit: int) -> Graph:
         if other in systems
     )
     topics = {place.key for place in graph.places.values() if place.kind == "topic" and used[place.key] > 1}
-    return graph.only(systems | topics)
+    return graph.restrict_to(systems | topics)
 
 
 def focus_on_team(graph: Graph, team: str) -> Graph:

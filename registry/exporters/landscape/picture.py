@@ -167,7 +167,7 @@ def _render_frames(graph: Graph, layout: Layout) -> Iterator[str]:
             f'height="{format_coord(bottom - top)}"'
         )
         frame = f'<rect class="topo-frame" {place} rx="10" fill="none" stroke="currentColor"/>'
-        yield f'<g class="topo-zone">{frame}{title.at(left + 12, top + 19, right - left - 24, "start")}</g>'
+        yield f'<g class="topo-zone">{frame}{title.render_at(left + 12, top + 19, right - left - 24, "start")}</g>'
 
 
 def _render_box(place: Place, middle: Point, address: str, role: str) -> str:
@@ -200,7 +200,7 @@ def _render_line(link: Link, curve: list[Point], label: Point | None, address: s
     svg += f'<path class="topo-line" d="M{first}C{" ".join(rest)}" fill="none" stroke="currentColor"/>'
     svg += _render_arrow(points[-1], tip)
     if label:
-        svg += text.at(label[0], label[1] + 3.5, max(MAX_LABEL_WIDTH, text.width))
+        svg += text.render_at(label[0], label[1] + 3.5, max(MAX_LABEL_WIDTH, text.width))
     css = f"map-line topo-edge is-{link.kind} is-{link.state}{'' if is_highlighted else ' is-dim'}"
     return _wrap_in_link(svg, address, css, f'data-from="{escape_xml(link.start)}" data-to="{escape_xml(link.end)}"')
 
@@ -230,17 +230,17 @@ def write_landscape_mermaid(graph: Graph) -> str:
         if team and nodes:
             inside = [f"        {node}" for node in nodes]
             lines += [
-                f'    subgraph {chart.id("Team " + team)}["{chart.text(graph.teams.get(team, team))}"]',
+                f'    subgraph {chart.get_id("Team " + team)}["{chart.escape_text(graph.teams.get(team, team))}"]',
                 *inside,
                 "    end",
             ]
         else:
             lines += [f"    {node}" for node in nodes]
     for link in graph.links:
-        text = chart.text(_build_label(link).text)
+        text = chart.escape_text(_build_label(link).text)
         label = f'|"{text}"|' if text else ""
         arrow = "-->" if link.kind == "call" else "-.->"
-        lines.append(f"    {chart.id('place ' + link.start)} {arrow}{label} {chart.id('place ' + link.end)}")
+        lines.append(f"    {chart.get_id('place ' + link.start)} {arrow}{label} {chart.get_id('place ' + link.end)}")
     return "\n".join(lines) + "\n"
 
 

@@ -67,7 +67,7 @@ def read(folder: Folder, paths: list[str], landscape: Landscape) -> None:
 
 
 def _read_entities(folder: Folder, path: str, landscape: Landscape) -> Iterator[_Entity]:
-    for offset, source in _split_documents(characters.remove_hidden(folder.text(path)), path):
+    for offset, source in _split_documents(characters.remove_hidden(folder.read_text(path)), path):
         prefix = ("items",) if "items" in as_dict(source.value) else ()
         entries = as_list(source.value["items"] if prefix else source.value)
         for index, value in enumerate(map(as_dict, entries or [source.value])):
@@ -120,11 +120,11 @@ class _CatalogReader:
         for group in self.list_by_kind("group"):
             profile = as_dict(group.spec.get("profile"))
             name = to_title(profile.get("displayName")) or group.name
-            self.landscape.team(
+            self.landscape.add_team(
                 name, group.place, _format_identifier(group.key), contact=to_title(profile.get("email"))
             )
         for system in self.list_by_kind(*SYSTEMS):
-            self.system(system)
+            self.add_system(system)
         self.add_apis()
         for system in self.list_by_kind(*SYSTEMS):
             self.add_dependencies(system)
@@ -138,16 +138,16 @@ class _CatalogReader:
             ):
                 self.landscape.note(entity.place, "Tags, labels, annotations, links and members are not imported.")
 
-    def system(self, entity: _Entity) -> None:
+    def add_system(self, entity: _Entity) -> None:
         owner, team = next(entity.iter_references("owner", "group"), None), ""
         if owner and owner[0] == "group":
-            team = self.landscape.team(_format_identifier(owner), entity.place)
+            team = self.landscape.add_team(_format_identifier(owner), entity.place)
         elif owner:
             self.landscape.note(entity.place, "The owner is not a group, so the system has no team.")
         is_namesake = entity.key[0] == "resource" and ("component", *entity.key[1:]) in self.entities
         identifier = _format_identifier(entity.key) + ("-resource" if is_namesake else "")
         description = to_prose(entity.metadata.get("description")) or ""
-        self.slugs[entity.key] = self.landscape.system(
+        self.slugs[entity.key] = self.landscape.add_system(
             entity.name, entity.place, identifier, description=description, team=team
         )
 
@@ -164,7 +164,9 @@ class _CatalogReader:
                 if not others:
                     self.landscape.note(consumer.place, f"No other component provides {api[2]}, so it is not imported.")
                 for provider in dict.fromkeys(others):
-                    self.contract(consumer, provider, self.entities.get(api) or _Entity(api, {}, {}, consumer.place))
+                    self.add_contract(
+                        consumer, provider, self.entities.get(api) or _Entity(api, {}, {}, consumer.place)
+                    )
         for api_entity in self.list_by_kind("api"):
             if api_entity.key not in consumed:
                 self.landscape.note(
@@ -181,12 +183,12 @@ class _CatalogReader:
                     self.add_integration(self.entities[consumer], self.slugs[provider])
 
     def add_integration(self, consumer: _Entity, provider: str) -> NewIntegration:
-        integration = self.landscape.integration([self.slugs[consumer.key]], [provider], consumer.place)
+        integration = self.landscape.get_or_add_integration([self.slugs[consumer.key]], [provider], consumer.place)
         project = next((key[2] for key in consumer.iter_references("system", "system")), "")
         integration.document.setdefault("overview", {"project": project})
         return integration
 
-    def contract(self, consumer: _Entity, provider: str, api: _Entity) -> None:
+    def add_contract(self, consumer: _Entity, provider: str, api: _Entity) -> None:
         integration, sides = (
             self.add_integration(consumer, provider),
             Sides(provider, self.slugs[consumer.key], "provider"),
@@ -199,15 +201,15 @@ class _CatalogReader:
         self.landscape.fill(integration.document["overview"], overview, integration.name, api.place)
         contract = {"name": name, "protocol": protocol, "consumer": sides.consumer, "provider": provider}
         document = {} if protocol == "events" else {"contracts": [contract]}
-        if description := self.description(api, sides, name):
+        if description := self.read_description(api, sides, name):
             integration.descriptions.append(description)
             document = description.document
         for section in SECTIONS:
             integration.document.setdefault(section, []).extend(document.get(section, []))
 
-    def description(self, api: _Entity, sides: Sides, name: str) -> Description | None:
+    def read_description(self, api: _Entity, sides: Sides, name: str) -> Description | None:
         try:
-            main = self.definition(api)
+            main = self.read_definition(api)
             imported = read_main_file(main, None, ImportOptions(sides=sides, main=main.path))
             if not imported.descriptions:
                 refuse("is not an API description", "")
@@ -224,7 +226,7 @@ class _CatalogReader:
             )
         return adapt_description(description, guess_sides(imported) or sides, sides, name)
 
-    def definition(self, api: _Entity) -> MainFile:
+    def read_definition(self, api: _Entity) -> MainFile:
         definition = api.spec.get("definition")
         if self.size_left < 0:
             refuse(f"the definitions of one import may have {MAX_DEFINITIONS_SIZE:,} bytes", "")

@@ -94,13 +94,13 @@ class Landscape:
     def note(self, place: Place, text: str) -> None:
         self.notes.setdefault(text, []).append(place)
 
-    def team(self, name: str, place: Place, identifier: str = "", **values: str) -> str:
+    def add_team(self, name: str, place: Place, identifier: str = "", **values: str) -> str:
         return self._add(self.teams, self.team_names.add(name, place, identifier), name, place, values) if name else ""
 
-    def system(self, name: str, place: Place, identifier: str = "", **values: str) -> str:
+    def add_system(self, name: str, place: Place, identifier: str = "", **values: str) -> str:
         return self._add(self.systems, self.system_names.add(name, place, identifier), name, place, values)
 
-    def integration(
+    def get_or_add_integration(
         self, consumers: list[str], providers: list[str], place: Place, name: str = "", identifier: str = ""
     ) -> NewIntegration:
         """Return the integration with this name, or else the one between these systems."""

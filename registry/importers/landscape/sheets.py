@@ -148,8 +148,8 @@ def _add_system(row: Row, place: Place, landscape: Landscape) -> None:
         return
     if row["contact"] and not row["team"]:
         landscape.note(place, "A contact without a team is not imported.")
-    team = landscape.team(row["team"], place, contact=to_title(row["contact"]))
-    slug = landscape.system(
+    team = landscape.add_team(row["team"], place, contact=to_title(row["contact"]))
+    slug = landscape.add_system(
         name, place, _get_identifier(row) or row["system"], description=row["description"], team=team
     )
     if row["id"]:
@@ -171,7 +171,7 @@ def _add_integration(row: Row, place: Place, landscape: Landscape) -> None:
     if set(consumers) & set(providers):
         landscape.note(place, "This row has the same system on both sides, and is not imported.")
         return
-    integration = landscape.integration(
+    integration = landscape.get_or_add_integration(
         consumers, providers, place, to_title(row["integration"] or row["name"]), _get_identifier(row)
     )
     overview = {
@@ -226,7 +226,7 @@ def _add_systems(cell: str, team: str, place: Place, landscape: Landscape) -> li
         )
     if len(names) > 1:
         landscape.note(place, f"“{to_line(cell, 60)}” is read as {len(names)} systems.")
-    return [landscape.system(name, place, team=landscape.team(team, place)) for name in names]
+    return [landscape.add_system(name, place, team=landscape.add_team(team, place)) for name in names]
 
 
 def _add_contracts(integration: NewIntegration, protocol: str, consumers: list[str], providers: list[str]) -> None:

@@ -31,7 +31,7 @@ def iter_entries(source: Source, channels: list[tuple[str, dict[str, Any], list[
         yield _build_entry("Channel", address, channel, tables)
     for name, message in messages.values():
         parts = [part for part in ("headers", "payload") if message.get(part)]
-        tables = {part.capitalize(): schemas.rows(_extract_schema(message[part], source), part) for part in parts}
+        tables = {part.capitalize(): schemas.list_rows(_extract_schema(message[part], source), part) for part in parts}
         yield _build_entry("Message", name, message, tables)
     yield from schemas.iter_named_schemas()
 

@@ -59,7 +59,9 @@ def _build_operation_entry(operation: Operation, schemas: SchemaTables) -> Entry
 def _build_parameter_row(parameter: dict[str, Any], schemas: SchemaTables) -> Row:
     details = {name: parameter[name] for name in ("description", "deprecated", "$ref") if name in parameter}
     name = _format_parameter(parameter)
-    return schemas.row(name, as_dict(parameter.get("schema")) | details, is_required=parameter.get("required") is True)
+    return schemas.build_row(
+        name, as_dict(parameter.get("schema")) | details, is_required=parameter.get("required") is True
+    )
 
 
 def _build_body_rows(raw: Any, schemas: SchemaTables) -> list[Row]:
@@ -69,7 +71,7 @@ def _build_body_rows(raw: Any, schemas: SchemaTables) -> list[Row]:
     body = as_dict(schemas.source.follow_with_path(raw, ())[0])
     content = as_dict(body.get("content"))
     kinds = sorted(content, key=lambda kind: "json" not in kind)
-    first, *fields = schemas.rows(
+    first, *fields = schemas.list_rows(
         as_dict(content[kinds[0]]).get("schema") if kinds else {}, ", ".join(kinds) or "no body"
     )
     headers = [

@@ -66,7 +66,7 @@ def build_interface(files: list[ProtoFile]) -> Interface:
 def _describe_field(field: Field) -> dict[str, str]:
     facts = {"type": field.labeled_type, "label": field.label, "oneof": field.oneof, "JSON name": field.json_name}
     if field.label != "required":
-        default = field.option("default")
+        default = field.find_option("default")
         facts["default"] = default.value if default else ""
     return facts
 

@@ -28,13 +28,13 @@ class SchemaTables:
         self._uses: dict[str, int] = {}
         self._pending: deque[tuple[str, Any]] = deque()
 
-    def rows(self, schema: Any, name: str) -> list[Row]:
+    def list_rows(self, schema: Any, name: str) -> list[Row]:
         """Return a row for the schema, followed by those of its fields."""
-        fields = list(itertools.islice(self._fields(as_dict(schema), "", 0), MAX_ROWS + 1))
+        fields = list(itertools.islice(self._iter_field_rows(as_dict(schema), "", 0), MAX_ROWS + 1))
         fields[MAX_ROWS:] = [Row("…", text="Further fields are in the file.")] if fields[MAX_ROWS:] else []
-        return [self.row(name, schema), *fields]
+        return [self.build_row(name, schema), *fields]
 
-    def row(self, name: str, schema: Any, *, is_required: bool = False) -> Row:
+    def build_row(self, name: str, schema: Any, *, is_required: bool = False) -> Row:
         value = as_dict(schema)
         kind, link = self._describe_type(value)
         facts = [as_text(value.get("description"))]
@@ -60,7 +60,9 @@ class SchemaTables:
         while self._pending:
             name, schema = self._pending.popleft()
             summary = to_line(as_dict(schema).get("title")) or ""
-            yield Entry("Schema", name, summary if summary != name else "", tables={"Fields": self.rows(schema, name)})
+            yield Entry(
+                "Schema", name, summary if summary != name else "", tables={"Fields": self.list_rows(schema, name)}
+            )
 
     def _register_name(self, schema: Any, path: Path) -> str:
         if path not in self._names:
@@ -81,21 +83,21 @@ class SchemaTables:
         kind = as_text(schema.get("type")) or " or ".join(map(as_text, as_list(schema.get("type"))))
         return f"{kind} ({as_text(schema['format'])})" if "format" in schema else kind, ""
 
-    def _fields(self, schema: dict[str, Any], prefix: str, depth: int) -> Iterator[Row]:
+    def _iter_field_rows(self, schema: dict[str, Any], prefix: str, depth: int) -> Iterator[Row]:
         if depth > MAX_DEPTH:
             return
         required = set(map(as_text, as_list(schema.get("required"))))
         properties = as_dict(self.source.follow_with_path(schema.get("properties"), ())[0])
         others = {"*": extra} if (extra := as_dict(schema.get("additionalProperties"))) else {}
         for name, subschema in itertools.chain(properties.items(), others.items()):
-            yield self.row(f"{prefix}{name}", subschema, is_required=name in required)
-            yield from self._fields(as_dict(subschema), f"{prefix}{name[:100]}.", depth + 1)
+            yield self.build_row(f"{prefix}{name}", subschema, is_required=name in required)
+            yield from self._iter_field_rows(as_dict(subschema), f"{prefix}{name[:100]}.", depth + 1)
         if isinstance(schema.get("items"), dict):
-            yield from self._fields(schema["items"], f"{prefix.removesuffix('.')}[].", depth + 1)
+            yield from self._iter_field_rows(schema["items"], f"{prefix.removesuffix('.')}[].", depth + 1)
         for keyword, label in CHOICES.items():
             for subschema in as_list(schema.get(keyword)):
-                yield self.row(f"{prefix}({label})", subschema)
-                yield from self._fields(as_dict(subschema), prefix, depth + 1)
+                yield self.build_row(f"{prefix}({label})", subschema)
+                yield from self._iter_field_rows(as_dict(subschema), prefix, depth + 1)
 
 
 def build_overview_entry(source: Source) -> Entry:
@@ -128,6 +130,6 @@ def iter_event_entries(events: list[dict[str, Any]]) -> Iterator[Entry]:
     """Yield the events of a record's document, and the schemas that they define."""
     for event in events:
         schemas = SchemaTables(Source(json.loads(event.get("data_schema") or "{}")))
-        rows = schemas.rows(schemas.source.value, "data") if schemas.source.value else []
+        rows = schemas.list_rows(schemas.source.value, "data") if schemas.source.value else []
         yield Entry("Event", event.get("name", ""), tables={"Data": rows})
         yield from schemas.iter_named_schemas()

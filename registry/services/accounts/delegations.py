@@ -25,7 +25,7 @@ def delegate(
     permissions.require_changer(by)
     now = now or timezone.now()
     validator = Validator()
-    reason = validator.line("reason", reason)
+    reason = validator.clean_line("reason", reason)
     if to.pk == by.pk:
         validator.add_error("delegate", "is yourself", "Choose someone else.")
     elif not permissions.select_deputies(by).filter(pk=to.pk).exists():
@@ -37,7 +37,7 @@ def delegate(
         validator.add_error(
             "ends_at", "is more than three months away", "Choose an earlier day. You can extend it later."
         )
-    validator.done()
+    validator.raise_if_invalid()
     locks.lock_people([by.pk])
     overlapping = Delegation.objects.filter(
         holder=by, revoked_at__isnull=True, starts_at__lt=ends_at, ends_at__gt=starts_at

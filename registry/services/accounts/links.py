@@ -20,12 +20,12 @@ class Link:
     lifetime: timedelta
     fix: str
 
-    def url(self, person: Person) -> str:
+    def build_url(self, person: Person) -> str:
         token = signing.dumps([person.pk, _hash_account_state(person)], salt=self.path)
         # In the query, because the request log contains paths.
         return f"{settings.PUBLIC_URL.rstrip('/')}{self.path}?token={token}"
 
-    def owner(self, token: str, *, lock: bool = False) -> Person:
+    def find_owner(self, token: str, *, lock: bool = False) -> Person:
         """Return the user that the link was sent to. Raises NotAllowed if it doesn't work any more."""
         error = NotAllowed("This link has expired or was already used.", self.fix)
         try:

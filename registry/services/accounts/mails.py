@@ -11,7 +11,7 @@ def send_invitation(person: Person, *, by: Person) -> None:
         "Set up your account",
         f"{by.name} invites you to the integration registry. Your username is {person.username}.",
         f"Set up your account within {links.INVITATION.lifetime.days} days:",
-        links.INVITATION.url(person),
+        links.INVITATION.build_url(person),
     )
 
 
@@ -20,7 +20,7 @@ def send_reset_link(person: Person) -> None:
         person,
         "Reset your password",
         f"Choose a new password for {person.username} within one hour:",
-        links.RESET.url(person),
+        links.RESET.build_url(person),
         "If you didn't request this, ignore this e-mail.",
     )
 

@@ -41,8 +41,8 @@ def start_registration(site: str, *, by: Person) -> Challenge:
 def add(site: str, state: dict[str, Any], answer: str, *, name: str, by: Person) -> list[str]:
     """Store the passkey from the browser's answer. Return any new recovery codes."""
     validator = Validator()
-    name = validator.line("name", name, max_length=100)
-    validator.done()
+    name = validator.clean_line("name", name, max_length=100)
+    validator.raise_if_invalid()
     try:
         proof = _build_server(site).register_complete(state, json.loads(answer))
     except FIDO_ERRORS:

@@ -89,7 +89,7 @@ def request_reset(email: str) -> None:
 @transaction.atomic
 def reset(token: str, new_password: str) -> Person:
     """Set the password with the link from an e-mail. Second factors stay in place."""
-    person = links.RESET.owner(token, lock=True)
+    person = links.RESET.find_owner(token, lock=True)
     _replace(person, new_password)
     _get_name_limit(person.username).reset()
     Limit(f"sign-in:{person.username}:{_get_client_network()}", MAX_SIGN_INS).reset()
@@ -100,7 +100,7 @@ def reset(token: str, new_password: str) -> Person:
 
 @transaction.atomic
 def accept_invitation(token: str, new_password: str) -> Person:
-    person = links.INVITATION.owner(token, lock=True)
+    person = links.INVITATION.find_owner(token, lock=True)
     _replace(person, new_password)
     events.record("person.invitation_accepted", by=person, subject=f"person/{person}")
     return person

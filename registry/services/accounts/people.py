@@ -65,7 +65,7 @@ def create_administrator(*, username: str, name: str, email: str) -> str:
     person.save()
     after = grant(person, Access(roles=frozenset({ADMINISTRATORS}))).to_event_data() | {"is_superuser": True}
     events.record("person.invited", by=None, subject=f"person/{person}", data={"email": email, "after": after})
-    return links.INVITATION.url(person)
+    return links.INVITATION.build_url(person)
 
 
 @transaction.atomic
@@ -107,8 +107,8 @@ def invite_again(person: Person, *, by: Person) -> None:
 
 def create(*, username: str, name: str, email: str) -> Person:
     validator = Validator()
-    first, _, last = validator.line("name", name, max_length=150, required=False).partition(" ")
-    validator.done()
+    first, _, last = validator.clean_line("name", name, max_length=150, required=False).partition(" ")
+    validator.raise_if_invalid()
     person = Person(username=Person.normalize_username(username), first_name=first, last_name=last, email=email)
     person.set_unusable_password()
     try:

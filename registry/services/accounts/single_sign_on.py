@@ -46,24 +46,24 @@ class Identity:
                 "Your identity provider left out your groups, because you are in too many.",
                 "Ask its administrator to send only the groups that are assigned to the registry.",
             )
-        claimed_groups = (EVERYONE, *self.texts(settings.OIDC_GROUPS_CLAIM))
+        claimed_groups = (EVERYONE, *self.get_texts(settings.OIDC_GROUPS_CLAIM))
         return [group for group in claimed_groups if group in settings.OIDC_GROUPS]
 
     @property
     def has_too_many_groups(self) -> bool:
         """Whether the provider only says that there are groups, or where to fetch them, as Entra ID does above 200."""
         claim = settings.OIDC_GROUPS_CLAIM
-        if self.texts(claim):
+        if self.get_texts(claim):
             return False
         external_claims = self.claims.get("_claim_names")
         if isinstance(external_claims, dict) and external_claims.keys() & {claim, "groups"}:
             return True
         return self.claims.get("hasgroups") in (True, "true")
 
-    def text(self, claim: str) -> str:
-        return next(iter(self.texts(claim)), "")
+    def get_text(self, claim: str) -> str:
+        return next(iter(self.get_texts(claim)), "")
 
-    def texts(self, claim: str) -> list[str]:
+    def get_texts(self, claim: str) -> list[str]:
         value = self.claims.get(claim)
         return [element for element in (value if isinstance(value, list) else [value]) if isinstance(element, str)]
 
@@ -107,7 +107,7 @@ def connect(identity: Identity, *, by: Person) -> Person:
 
 @transaction.atomic
 def accept_invitation(token: str, identity: Identity) -> Person:
-    return connect(identity, by=links.INVITATION.owner(token, lock=True))
+    return connect(identity, by=links.INVITATION.find_owner(token, lock=True))
 
 
 def confirm(by: Person, identity: Identity) -> dict[str, Any]:
@@ -128,20 +128,20 @@ def confirm(by: Person, identity: Identity) -> dict[str, Any]:
         **_describe_identity(identity),
         "authenticated_at": datetime.fromtimestamp(seconds, UTC).isoformat(),
     }
-    return {**proof, "amr": identity.texts("amr"), "acr": identity.text("acr")}
+    return {**proof, "amr": identity.get_texts("amr"), "acr": identity.get_text("acr")}
 
 
 def _create(identity: Identity) -> Person:
     _require_group(identity)
-    username = identity.text("preferred_username") or identity.text("email")
+    username = identity.get_text("preferred_username") or identity.get_text("email")
     if Person.objects.filter(username__iexact=username.replace("\x00", "")).exists():
         raise NotAllowed(
             f"An account named {username} already exists.",
             "Open your invitation, or sign in with your password and turn on single sign-on under Security.",
         )
-    email = "" if identity.claims.get("email_verified") is False else identity.text("email")
+    email = "" if identity.claims.get("email_verified") is False else identity.get_text("email")
     try:
-        person = people.create(username=username, name=identity.text("name"), email=email)
+        person = people.create(username=username, name=identity.get_text("name"), email=email)
     except Invalid as error:
         raise NotAllowed(
             f"Your identity provider sent no valid {error.problems[0].path}.",

@@ -104,10 +104,10 @@ def _issue(
 ) -> tuple[Token, str]:
     now = timezone.now()
     validator = Validator()
-    token.name = validator.line("name", name, max_length=100)
+    token.name = validator.clean_line("name", name, max_length=100)
     if expires_at is not None and expires_at <= now:
         validator.add_error("expires_at", "has passed", "Choose a future date and time, or none.")
-    validator.done()
+    validator.raise_if_invalid()
     token.prefix = "".join(secrets.choice(_PREFIX_LETTERS) for _ in range(8))
     plaintext = f"reg_{token.prefix}_{secrets.token_urlsafe(32)}"
     token.digest, token.created_by, token.created_at, token.expires_at = hash_token(plaintext), by, now, expires_at

@@ -30,8 +30,8 @@ def read(integration: Integration, folder: Folder, selection: Selection) -> list
     assert current is not None
     if selection.contract:
         validator = Validator()
-        validator.slug("contract", selection.contract)
-        validator.done()
+        validator.clean_slug("contract", selection.contract)
+        validator.raise_if_invalid()
     stored_by_name = {description.name: description for description in Description.objects.for_revision(current)}
     first_options = _build_options(stored_by_name.get(selection.contract), selection)
     imported = _read(folder, first_options)

@@ -27,7 +27,7 @@ def build_download(version: Version, exporter: Exporter, contract: str = "") -> 
     media_type = exporter.media_type
     if isinstance(content, str):
         content, media_type = content.encode(), f"{media_type}; charset=utf-8"
-    headers = {"Content-Type": media_type, "Content-Disposition": f'attachment; filename="{file.name(cover)}"'}
+    headers = {"Content-Type": media_type, "Content-Disposition": f'attachment; filename="{file.build_name(cover)}"'}
     return Download(content, headers) if content else None
 
 

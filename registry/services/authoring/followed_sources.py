@@ -151,9 +151,9 @@ def _finish(source: FollowedSource, outcome: str, detail: str) -> None:
 
 def _validate_source(url: str, credential: str, schedule: str, selection: Selection) -> tuple[str, str]:
     validator = Validator()
-    url = validator.line("url", url.partition("#")[0], max_length=2_000)
+    url = validator.clean_line("url", url.partition("#")[0], max_length=2_000)
     url = quote(url, safe="%/:?&=@[]+,;$!*'()", errors="replace")
-    credential = validator.line("credential", credential, max_length=4_000, required=False)
+    credential = validator.clean_line("credential", credential, max_length=4_000, required=False)
     if url_problem := outgoing_http.check_url(url, settings.SOURCE_NETWORKS) or (
         "is too long" if len(url) > 2_000 else ""
     ):
@@ -168,9 +168,9 @@ def _validate_source(url: str, credential: str, schedule: str, selection: Select
         validator.add_error("credential", "is not a token", "Enter only the token, or user:password.")
     if schedule not in FollowedSource.Schedule.values:
         validator.add_error("schedule", "is not one of the choices", "Choose hourly, daily or manual.")
-    validator.line("main_file", selection.main_file, max_length=300, required=False)
-    validator.line("only", ",".join(selection.only), max_length=2_000, required=False)
-    validator.done()
+    validator.clean_line("main_file", selection.main_file, max_length=300, required=False)
+    validator.clean_line("only", ",".join(selection.only), max_length=2_000, required=False)
+    validator.raise_if_invalid()
     return url, credential
 
 

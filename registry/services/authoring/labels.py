@@ -109,14 +109,14 @@ def find_refusal_reason(integration: Integration) -> str:
 def parse_tags(words: Iterable[str]) -> set[str]:
     """Normalize tags: lower-case letters, digits, dots and hyphens."""
     validator = Validator()
-    slugs = {validator.slug("tags", word.lower()) for word in words if word.strip()}
+    slugs = {validator.clean_slug("tags", word.lower()) for word in words if word.strip()}
     if not slugs and not validator.problems:
         validator.add_error("tags", "are missing", "Write one or more words, such as pci or migration-2027.")
     if any(len(slug) > MAX_TAG_LENGTH for slug in slugs):
         validator.add_error("tags", f"have at most {MAX_TAG_LENGTH} letters each", "Shorten it.")
     if len(slugs) > MAX_TAGS:
         validator.add_error("tags", f"are more than {MAX_TAGS}", "Use fewer tags.")
-    validator.done()
+    validator.raise_if_invalid()
     return slugs
 
 

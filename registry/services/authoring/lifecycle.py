@@ -137,7 +137,7 @@ def _lock_with_request(integration: Integration) -> Integration:
 def _validate_reason(text: str, *, required: bool) -> str:
     validator = Validator()
     reason = validator.clean_text("reason", text, max_length=2_000, required=required)
-    validator.done()
+    validator.raise_if_invalid()
     return reason
 
 

@@ -81,8 +81,8 @@ def _lock_own_view(view: SavedView, *, by: Person) -> SavedView:
 
 def _validate_name(text: str) -> str:
     validator = Validator()
-    name = validator.line("name", text, max_length=MAX_NAME_LENGTH)
-    validator.done()
+    name = validator.clean_line("name", text, max_length=MAX_NAME_LENGTH)
+    validator.raise_if_invalid()
     return name
 
 

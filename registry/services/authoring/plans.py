@@ -79,11 +79,11 @@ def build_plan(request: PlanRequest, *, by: Person) -> list[Step]:
 
 def _read(step: Step, text: str, *, is_unique: bool) -> RecordFile:
     file, validator = read_record(text), Validator()
-    if validator.slug("file name", step.slug, reserved=integrations.RESERVED) != step.slug or not is_unique:
+    if validator.clean_slug("file name", step.slug, reserved=integrations.RESERVED) != step.slug or not is_unique:
         validator.add_error(
             "file name", "has spaces, or is used by another file too", "Name one file after each integration."
         )
-    validator.line("name", file.name, required=False)
+    validator.clean_line("name", file.name, required=False)
     if validator.problems:
         raise InvalidRecord(validator.problems)
     return file

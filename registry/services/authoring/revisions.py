@@ -66,7 +66,7 @@ def restore(
     validator = Validator()
     for section in set(sections) - set(SECTIONS):
         validator.add_error("sections", f"{section[:40]!r} is not a section", f"Choose from {', '.join(SECTIONS)}.")
-    validator.done()
+    validator.raise_if_invalid()
     locked_integration = locks.lock_integration(integration.pk)
     _refuse_retired(locked_integration)
     event_data = {

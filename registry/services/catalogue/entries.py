@@ -34,12 +34,12 @@ def save_team(
     permissions.require_catalog_editor(by)
     validator = Validator()
     fields = {
-        "name": validator.line("name", name),
-        "contact": validator.line("contact", contact, max_length=300, required=False),
+        "name": validator.clean_line("name", name),
+        "contact": validator.clean_line("contact", contact, max_length=300, required=False),
         "is_platform": is_platform,
     }
-    slug = validator.slug("slug", slug)
-    validator.done()
+    slug = validator.clean_slug("slug", slug)
+    validator.raise_if_invalid()
     team, before, after = _save(Team, slug, fields)
     if leads is not None or members is not None:
         before["people"], after["people"] = _replace_people(team, leads, members)
@@ -55,12 +55,12 @@ def save_system(*, slug: str, name: str, description: str = "", team: Team | Non
         _require_new_system(slug, by=by)
     validator = Validator()
     fields = {
-        "name": validator.line("name", name),
+        "name": validator.clean_line("name", name),
         "description": validator.clean_text("description", description, required=False),
         "team_id": team and team.pk,
     }
-    slug = validator.slug("slug", slug)
-    validator.done()
+    slug = validator.clean_slug("slug", slug)
+    validator.raise_if_invalid()
     system, before, after = _save(System, slug, fields)
     if not before:
         IndexedParty.objects.filter(system_slug=slug).update(system=system)
@@ -88,21 +88,21 @@ def save_environment(
     permissions.require_catalog_editor(by)
     validator = Validator()
     fields = {
-        "name": validator.line("name", name),
+        "name": validator.clean_line("name", name),
         "position": position,
         "is_production": is_production,
-        "purpose": validator.line("purpose", purpose, max_length=300, required=False),
+        "purpose": validator.clean_line("purpose", purpose, max_length=300, required=False),
         "promoted_from_id": promoted_from and promoted_from.pk,
         "release_policy": str(
             Environment.ReleasePolicy.PROMOTE if promoted_from else Environment.ReleasePolicy.AT_ONCE
         ),
     }
-    slug = validator.slug("slug", slug)
+    slug = validator.clean_slug("slug", slug)
     if promoted_from is not None and slug in _lock_promotion_chain(promoted_from):
         validator.add_error("promoted_from", "is promoted from this one", "Choose an earlier environment.")
     if not 0 <= position <= 1_000:
         validator.add_error("position", "is not a valid position", "Write a number from 0 to 1,000.")
-    validator.done()
+    validator.raise_if_invalid()
     environment, before, after = _save(Environment, slug, fields)
     ReleaseCounter.objects.get_or_create(environment=environment)
     search_entries.save_catalog_row(search_entries.build_environment_row(environment))

@@ -113,14 +113,14 @@ class Traffic:
     contract: str
     minutes: tuple[dict[str, int], ...]
 
-    def total(self, key: str) -> int:
+    def sum_counter(self, key: str) -> int:
         """Return the sum of one counter."""
         return sum(minute[key] for minute in self.minutes)
 
     @property
     def sums(self) -> list[tuple[int, str]]:
         """The sums of all counters, each with its name."""
-        return [(self.total(key), key.capitalize()) for key in COUNTERS]
+        return [(self.sum_counter(key), key.capitalize()) for key in COUNTERS]
 
 
 def to_served(release: Release | None) -> ServedRelease | None:

@@ -103,8 +103,8 @@ def report(
     """
     now = now or timezone.now()
     validator = Validator()
-    instance = validator.line("instance", instance)
-    sdk = validator.line("sdk", sdk)
+    instance = validator.clean_line("instance", instance)
+    sdk = validator.clean_line("sdk", sdk)
     refusals = {
         slug: _validate_refusal(validator, slug, integration_report)
         for slug, integration_report in integrations.items()
@@ -114,7 +114,7 @@ def report(
     for slug in integrations:
         if slug not in integration_ids:
             _refuse_foreign(validator, slug)
-    validator.done()
+    validator.raise_if_invalid()
     locked_instance, started_before = _lock_instance(
         system, environment, instance, sdk, started_at, now, follows_rollouts=follows_rollouts
     )
@@ -158,7 +158,7 @@ def _validate_refusal(validator: Validator, slug: str, reported: IntegrationRepo
     if reported.refused is None:
         return ""
     reason = " ".join(reported.refused.reason.split())[:500]
-    return validator.line(f"integrations.{slug}.refused.reason", reason, max_length=500)
+    return validator.clean_line(f"integrations.{slug}.refused.reason", reason, max_length=500)
 
 
 def _require_bounds(validator: Validator, integrations: Mapping[str, IntegrationReport]) -> None:
@@ -175,7 +175,7 @@ def _require_bounds(validator: Validator, integrations: Mapping[str, Integration
                 "Report only contracts of this integration.",
             )
         for name in names:
-            validator.line(f"integrations.{slug}.contracts", name, max_length=100)
+            validator.clean_line(f"integrations.{slug}.contracts", name, max_length=100)
 
 
 def _refuse_foreign(validator: Validator, slug: str) -> None:
@@ -244,7 +244,7 @@ def _require_room(system: System, environment: Environment) -> None:
         validator = Validator()
         fix = "Use one instance name for as long as a process runs."
         validator.add_error("instance", f"exceeds the limit of {MAX_INSTANCES:,} instances", fix)
-        validator.done()
+        validator.raise_if_invalid()
 
 
 def _complete_report(reported: IntegrationReport, previous: InstanceReport | None) -> IntegrationReport:

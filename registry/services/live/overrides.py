@@ -42,10 +42,10 @@ def begin(
     """
     permissions.require_overrider(by)
     validator = Validator()
-    reason = validator.line("reason", reason, max_length=MAX_REMARK_LENGTH)
+    reason = validator.clean_line("reason", reason, max_length=MAX_REMARK_LENGTH)
     if isinstance(minutes, bool) or not 1 <= minutes <= MAX_MINUTES:
         validator.add_error("minutes", "is not a valid duration", f"Write 1 to {MAX_MINUTES} minutes.")
-    validator.done()
+    validator.raise_if_invalid()
     locked_integration = locks.lock_integration(integration.pk)
     releases.require_not_retired(locked_integration)
     before = _get_release_to_override(locked_integration, environment, seen)

@@ -69,8 +69,8 @@ def roll_back(release: Release, *, by: Person, reason: str, seen_release: int | 
     """Release the version of an older release again, under a new number."""
     permissions.require_releaser(by)
     validator = Validator()
-    reason = validator.line("reason", reason, max_length=MAX_REMARK_LENGTH)
-    validator.done()
+    reason = validator.clean_line("reason", reason, max_length=MAX_REMARK_LENGTH)
+    validator.raise_if_invalid()
     integration, revision = locks.lock_revision(release.revision_id)
     require_not_retired(integration)
     before = require_seen_in_force(integration, release.environment, seen_release)

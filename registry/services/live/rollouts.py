@@ -153,8 +153,8 @@ def _validate_plan(plan: Plan, reason: str) -> str:
     for name, (low, high) in RANGES.items():
         if not low <= getattr(plan, name) <= high:
             validator.add_error(name, "is out of range", f"Enter a whole number from {low} to {high:,}.")
-    reason = validator.line("reason", reason, max_length=MAX_REMARK_LENGTH, required=False)
-    validator.done()
+    reason = validator.clean_line("reason", reason, max_length=MAX_REMARK_LENGTH, required=False)
+    validator.raise_if_invalid()
     return reason
 
 

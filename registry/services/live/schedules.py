@@ -25,10 +25,10 @@ def schedule(
     permissions.require_releaser(by)
     now = timezone.now()
     validator = Validator()
-    reason = validator.line("reason", reason, max_length=MAX_REMARK_LENGTH, required=False)
+    reason = validator.clean_line("reason", reason, max_length=MAX_REMARK_LENGTH, required=False)
     if not now < due_at <= now + MAX_LEAD_TIME:
         validator.add_error("due_at", "is not in the next three months", "Choose a future date and time, in UTC.")
-    validator.done()
+    validator.raise_if_invalid()
     integration, locked_revision = locks.lock_revision(revision.pk)
     _require_schedulable(integration, locked_revision, environment, due_at)
     if other := _select_waiting(integration).filter(environment=environment).first():

@@ -55,7 +55,7 @@ def report(integration: Integration, version: Version, results: Sequence[Reporte
             person=by if isinstance(by, Person) else None,
             reported_at=now,
         )
-    validator.done()
+    validator.raise_if_invalid()
     # Rows are always written in the same order, to avoid deadlocks between two reports.
     ScenarioResult.objects.bulk_create(
         [rows[title] for title in sorted(rows)],
@@ -95,11 +95,11 @@ def prune(*, at: datetime | None = None) -> int:
 
 
 def _validate_detail(validator: Validator, path: str, text: str) -> str:
-    return validator.line(path, " ".join(text.split()), max_length=MAX_DETAIL_LENGTH, required=False)
+    return validator.clean_line(path, " ".join(text.split()), max_length=MAX_DETAIL_LENGTH, required=False)
 
 
 def _validate_link(validator: Validator, path: str, text: str) -> str:
-    link = validator.line(path, text, max_length=2_000, required=False)
+    link = validator.clean_line(path, text, max_length=2_000, required=False)
     if link and not _LINK.fullmatch(link):
         validator.add_error(
             path, "is not an https URL", "Use the URL of the CI run, such as https://ci.example.com/run/7."

@@ -28,7 +28,7 @@ class Performance:
     p99_ms: int | None
     """Percentiles of the last one to two hours."""
 
-    def budget_left(self, allowed: Decimal | None) -> int | None:
+    def compute_budget_left(self, allowed: Decimal | None) -> int | None:
         """Return the percentage of the error budget that is left. It is negative if too many calls failed.
 
         `allowed` is the share of calls that may fail. None if it isn't stated or there were no calls.

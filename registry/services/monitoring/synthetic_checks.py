@@ -86,7 +86,7 @@ def start(
         validator.add_error(
             "secret", "is not the name of a file", "Use letters, digits, dots, hyphens and underscores."
         )
-    validator.done()
+    validator.raise_if_invalid()
     try:
         build_synthetic_request(
             locked_integration.in_force.record,
@@ -97,7 +97,7 @@ def start(
         )
     except CannotCheck as error:
         validator.add_error("path", str(error)[:1].lower() + str(error)[1:].rstrip("."), "Then start the check again.")
-        validator.done()
+        validator.raise_if_invalid()
     now = timezone.now()
     defaults = {"path": path, "secret": secret, "started_by": by, "started_at": now, "due_at": now}
     check, _ = SyntheticCheck.objects.update_or_create(

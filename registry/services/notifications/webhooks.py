@@ -38,8 +38,8 @@ def save(
     permissions.require_webhook_editor(by)
     validator = Validator()
     fields = {
-        "name": validator.line("name", name),
-        "url": validator.line("url", url, max_length=2_000),
+        "name": validator.clean_line("name", name),
+        "url": validator.clean_line("url", url, max_length=2_000),
         "kinds": [kind for kind in KINDS if kind in set(kinds)],
         "is_active": is_active,
         "team": team.slug if team else "",
@@ -57,7 +57,7 @@ def save(
         validator.add_error("url", url_problem, "Enter an https URL that is reachable from the internet.")
     if not fields["kinds"]:
         validator.add_error("kinds", "is empty", "Choose at least one event.")
-    validator.done()
+    validator.raise_if_invalid()
     secret = "" if webhook else _generate_secret()
     if seals_url := row.is_chat and not keeps_url:
         row.sealed_url, fields["url"] = _encrypt(url), urljoin(url, f"/{HIDDEN}")

@@ -85,7 +85,7 @@ def save_rule(
     permissions.require_approval_rule_editor(by)
     validator = Validator()
     fields = {
-        "name": validator.line("name", name),
+        "name": validator.clean_line("name", name),
         "weight": weight,
         "criticalities": _validate_choices(validator, "criticalities", criticalities, get_args(Criticality)),
         "types": _validate_choices(validator, "types", types, get_args(IntegrationType)),
@@ -106,7 +106,7 @@ def save_rule(
         validator.add_error("name", "is the name of another rule", "Choose another name.")
     if is_active and others.filter(weight=weight, is_active=True).exists():
         validator.add_error("weight", "is the weight of another rule", "Choose another weight.")
-    validator.done()
+    validator.raise_if_invalid()
     row = ApprovalRule.objects.select_for_update().get(pk=rule.pk) if rule else ApprovalRule()
     before = {} if row.pk is None else {field: getattr(row, field) for field in fields}
     for field, value in fields.items():

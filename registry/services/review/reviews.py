@@ -69,7 +69,7 @@ def request_changes(review: Review, *, by: Person, comment: str) -> Review:
     """Return the version to its author as a draft. Signatures given so far become void."""
     validator = Validator()
     comment = validator.clean_text("comment", comment)
-    validator.done()
+    validator.raise_if_invalid()
     integration, revision, locked_review = locks.lock_review(review.pk)
     _require_open(locked_review)
     permissions.require_change_requester(by, locked_review)
@@ -84,7 +84,7 @@ def withdraw(review: Review, *, by: Person, reason: str) -> Review:
     """Withdraw the version from review to continue editing. Signatures given so far become void."""
     validator = Validator()
     reason = validator.clean_text("reason", reason)
-    validator.done()
+    validator.raise_if_invalid()
     integration, revision, locked_review = locks.lock_review(review.pk)
     _require_open(locked_review)
     permissions.require_withdrawer(by, locked_review)

@@ -50,7 +50,7 @@ def submit(
     _refuse_errors(visible_findings)
     _refuse_oversized(locked_draft.record)
     reasons = _validate_justifications(visible_findings, justifications or {}, validator)
-    validator.done()
+    validator.raise_if_invalid()
     now = timezone.now()
     locked_draft.state, locked_draft.change_note, locked_draft.updated_at = Revision.State.IN_REVIEW, note, now
     locked_draft.save(update_fields=("state", "change_note", "updated_at"))

@@ -158,7 +158,7 @@ def require_sendable(revision: Revision, *, path: str, text: str, proposal: Any,
 def _validate_comment(revision: Revision, path: str, text: str, proposal: Any) -> str:
     validator = Validator()
     text = validator.clean_text("text", text, max_length=5_000, required=proposal is MISSING)
-    validator.done()
+    validator.raise_if_invalid()
     if proposal is not MISSING:
         _require_valid_proposal(revision, path, proposal)
     return text

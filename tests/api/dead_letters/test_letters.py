@@ -222,7 +222,7 @@ def test_redrive_accepts_every_letter_list_filter(
 def test_age_filter_is_fixed_to_a_time_when_drafting(served: DeadLetterSource, oncall: Person) -> None:
     selector = Selector.read({"age": "under-1h"}, by=oncall)
     assert selector.since is not None
-    assert Selector.read(selector.kept()) == selector
+    assert Selector.read(selector.to_json()) == selector
 
 
 def test_redrive_list_query_count_is_constant(

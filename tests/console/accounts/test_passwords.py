@@ -60,10 +60,10 @@ def test_a_reset_link_works_once_and_keeps_the_second_factor(client, ann):
 
 
 def test_old_and_altered_links_do_not_work(client, ann):
-    token = links.RESET.url(ann).partition("=")[2]
-    assert links.RESET.owner(token) == ann
+    token = links.RESET.build_url(ann).partition("=")[2]
+    assert links.RESET.find_owner(token) == ann
     with pytest.raises(NotAllowed):
-        replace(links.RESET, lifetime=timedelta(seconds=-1)).owner(token)
+        replace(links.RESET, lifetime=timedelta(seconds=-1)).find_owner(token)
     for altered in ("", "\x00:ü", token[1:]):
         assert client.get("/sign-in/reset/", {"token": altered}).status_code == 410
 

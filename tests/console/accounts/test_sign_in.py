@@ -160,6 +160,6 @@ def test_queries_of_the_sign_in_pages(client, ann, django_assert_num_queries):
     add_app(browse(ann), "ann")
     sign_in(client, "ann")
     pages = {"/sign-in/": 1, "/sign-in/code/": 3, "/sign-in/passkey/": 4, "/sign-in/forgot/": 1}
-    for page, queries in (pages | {links.RESET.url(ann): 2, links.INVITATION.url(ann): 2}).items():
+    for page, queries in (pages | {links.RESET.build_url(ann): 2, links.INVITATION.build_url(ann): 2}).items():
         with django_assert_num_queries(queries):
             assert client.get(page).status_code == 200

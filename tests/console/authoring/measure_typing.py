@@ -84,7 +84,7 @@ def test_record_is_retyped_in_the_editor(db, slug, template):
     ann, complete = Person.objects.get(username="ann"), skeletons.find_template("complete")
     assert complete
     full_document = merge_answers(
-        complete.document("again"), yaml.safe_load(Path(__file__).with_name("answers.yaml").read_text())
+        complete.build_document("again"), yaml.safe_load(Path(__file__).with_name("answers.yaml").read_text())
     )
     integrations.create(name="Whole", slug="whole", document=full_document, by=ann)
     model = Integration.objects.get(slug=slug)

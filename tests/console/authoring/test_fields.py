@@ -305,7 +305,11 @@ def test_concurrent_changes_are_merged_into_typed_text() -> None:
     text.append({**text[1], "name": ""})
     merged = parse_topics({"name": "a", "broker": "one", "key": "k"}, {"name": "b"})
     brought = fields.merge_into_text("topics", text, local, merged)
-    assert (brought.names, brought.lists, brought.now("topics.0.key")) == (("topics.0.key",), (), "topics.0.key")
+    assert (brought.names, brought.lists, brought.get_new_name("topics.0.key")) == (
+        ("topics.0.key",),
+        (),
+        "topics.0.key",
+    )
     assert [(row["name"], row["broker"], row["key"]) for row in brought.text] == [  # type: ignore[index, call-overload]
         ("a", " one  ", "k"),
         ("b", "", ""),
@@ -319,7 +323,7 @@ def test_focus_follows_its_row_through_concurrent_row_changes() -> None:
     brought = fields.merge_into_text("topics", fields.section_to_text("topics", local), local, merged)
     assert brought.lists == ("topics",)
     assert brought.names == ("topics.0.name", "topics.0.key")
-    assert [brought.now(f"topics.{row}.key") for row in range(3)] == ["topics.2.key", "", "topics.1.key"]
+    assert [brought.get_new_name(f"topics.{row}.key") for row in range(3)] == ["topics.2.key", "", "topics.1.key"]
 
 
 @given(records(), records(), st.sampled_from(SECTIONS))

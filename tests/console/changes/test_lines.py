@@ -14,7 +14,7 @@ def build_schema(**properties: str) -> str:
 
 def render_cells(before: str | None, after: str | None, *, language: str = "json", apart: bool = False) -> str:
     change = Change("events[e].data_schema", "Schema", "changed", before, after, widget="code", language=language)
-    return Marker(side_by_side=apart).cells(change).combined
+    return Marker(side_by_side=apart).render_cells(change).combined
 
 
 def test_json_keys_are_ordered_alike_on_both_sides() -> None:

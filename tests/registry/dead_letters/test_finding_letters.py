@@ -33,14 +33,14 @@ def search(source: DeadLetterSource, **asked: Any) -> list[DeadLetter]:
     """Return the messages of all pages, with one per page. Reading the pages backwards must give the same result."""
     state, selector = asked.pop("state", ""), Selector(**asked)
     forward: list[DeadLetter] = []
-    page = selector.page(source, state=state, size=1)
+    page = selector.load_page(source, state=state, size=1)
     while page.next:
         forward += page.rows
-        page = selector.page(source, state=state, cursor=page.next, size=1)
+        page = selector.load_page(source, state=state, cursor=page.next, size=1)
     forward += page.rows
     backward = list(page.rows)
     while page.previous:
-        page = selector.page(source, state=state, cursor=page.previous, size=1)
+        page = selector.load_page(source, state=state, cursor=page.previous, size=1)
         backward = page.rows + backward
     assert backward == forward
     assert set(selector.select(source).filter(**({"state": state} if state else {}))) == set(forward)
@@ -94,7 +94,7 @@ def test_letters_can_be_filtered_by_every_property(
 
 
 def test_two_character_search_is_refused(source: DeadLetterSource) -> None:
-    for query in (Selector.page, Selector.select):
+    for query in (Selector.load_page, Selector.select):
         with pytest.raises(Invalid) as raised:
             query(Selector(q="ab"), source)
         assert [problem.path for problem in raised.value.problems] == ["q"]
@@ -112,7 +112,7 @@ def test_masked_fields_are_not_searchable(source: DeadLetterSource) -> None:
 
 def test_fact_filters_survive_a_round_trip_and_are_validated() -> None:
     selector = Selector(facts={"tenant": "nl"}, assignee=NOBODY)
-    assert Selector.read(selector.kept()) == selector
+    assert Selector.read(selector.to_json()) == selector
     for facts in (["tenant"], {"tenant": ""}, {"tenant": "a\nb"}, {str(n): "x" for n in range(11)}):
         with pytest.raises(Invalid) as raised:
             Selector.read({"facts": facts})
@@ -152,7 +152,7 @@ def test_common_and_rare_searches_use_indexes(source: DeadLetterSource, monkeypa
 def explain_page(source: DeadLetterSource, filters: dict[str, Any]) -> list[str]:
     """Return the query plan of each statement for a page."""
     with CaptureQueriesContext(connection) as captured:
-        Selector(**filters).page(source)
+        Selector(**filters).load_page(source)
     plans = []
     with connection.cursor() as cursor:
         for statement in (query["sql"] for query in captured if "died_at" in query["sql"]):
@@ -175,9 +175,9 @@ def test_slow_search_times_out_with_advice(
     monkeypatch.setattr("registry.dead_letters.redrives.selector.MAX_MS", 50)
     another.execute("LOCK TABLE registry_deadletter")
     with pytest.raises(Invalid) as raised:
-        Selector(q="word").page(source)
+        Selector(q="word").load_page(source)
     another.rollback()
     assert [(problem.path, problem.message) for problem in raised.value.problems] == [
         ("q", "matches too many old messages")
     ]
-    assert Selector(q="TimeoutError").page(source).rows
+    assert Selector(q="TimeoutError").load_page(source).rows

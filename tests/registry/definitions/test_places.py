@@ -129,13 +129,13 @@ def test_invalid_file_pattern_is_reported(pattern: str, wrong: str) -> None:
 def test_schedule_is_explained_with_its_next_times(text: str, words: str, next_times: list[str]) -> None:
     schedule = schedules.read(text)
     assert (schedule.is_understood, schedule.problems, schedule.words) == (True, (), words)
-    assert [f"{run_at:%dT%H:%M}" for run_at in schedule.after(NOW)] == next_times
-    assert all(run_at.tzinfo is UTC for run_at in schedule.after(NOW))
+    assert [f"{run_at:%dT%H:%M}" for run_at in schedule.list_times_after(NOW)] == next_times
+    assert all(run_at.tzinfo is UTC for run_at in schedule.list_times_after(NOW))
 
 
 def test_times_of_combined_schedules_are_sorted() -> None:
     schedule = schedules.read("daily at 02:30 Europe/Amsterdam; also 12:00 on the last two days of a month")
-    later = schedule.after(datetime(2026, 11, 28, 12, tzinfo=UTC), 5)
+    later = schedule.list_times_after(datetime(2026, 11, 28, 12, tzinfo=UTC), 5)
     assert [f"{run_at:%m-%dT%H:%M}" for run_at in later] == [
         "11-29T01:30",
         "11-29T11:00",
@@ -147,8 +147,8 @@ def test_times_of_combined_schedules_are_sorted() -> None:
 
 def test_schedule_runs_once_on_daylight_saving_changes() -> None:
     schedule = schedules.read("daily at 02:30 Europe/Amsterdam")
-    autumn = schedule.after(datetime(2026, 10, 24, 12, tzinfo=UTC), 2)
-    spring = schedule.after(datetime(2026, 3, 28, 12, tzinfo=UTC), 2)
+    autumn = schedule.list_times_after(datetime(2026, 10, 24, 12, tzinfo=UTC), 2)
+    spring = schedule.list_times_after(datetime(2026, 3, 28, 12, tzinfo=UTC), 2)
     assert [f"{run_at:%m-%dT%H:%M}" for run_at in (*autumn, *spring)] == [
         "10-25T00:30",
         "10-26T01:30",
@@ -233,7 +233,7 @@ WORDS = [
 @given(st.lists(st.sampled_from(WORDS), max_size=9).map(" ".join) | st.text(max_size=60))
 def test_arbitrary_input_raises_no_error(text: str) -> None:
     schedule = schedules.read(text)
-    assert len(schedule.after(NOW)) <= 3
+    assert len(schedule.list_times_after(NOW)) <= 3
     files.list_examples(text, NOW)
     files.has_matching_extension(
         Definition(file_pattern=text.replace("\n", " ")[:300].strip() or None) if text.isprintable() else Definition()

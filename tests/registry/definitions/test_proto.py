@@ -144,7 +144,7 @@ def test_odd_names_maps_oneofs_and_nesting_are_parsed() -> None:
     file = proto.parse(read_sample("stock.proto"))
     assert (file.syntax, file.package) == ("proto3", "stock.v1")
     assert [enum.name for enum in file.iter_enums()] == ["State", "Item.Shelf.Side"]
-    item = file.message(".stock.v1.Item")
+    item = file.find_message(".stock.v1.Item")
     assert item is not None
     assert item.fields == (
         Field("id", "string", 1),

@@ -63,7 +63,7 @@ def test_hostile_names_are_parsed_unchanged() -> None:
     names = ["end", "%%{init: {}}%%", "style a:b #x;", "1. x", "a\nb", *collect_examples(NAMES)]
     charts, sequences = {}, {}
     for place, name in enumerate(names):
-        words = Mermaid.text(name)
+        words = Mermaid.escape_text(name)
         charts[str(place)] = f'flowchart LR\n    S["{words}"]\n    A["{words}"] -->|"{words}"| B["b"]\n    end'
         charts[str(place)] = charts[str(place)].replace("    S[", "    subgraph S[", 1)
         sequences[str(place)] = f"sequenceDiagram\n    participant O as {words}\n    O->>O: {words}"

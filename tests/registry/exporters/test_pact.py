@@ -96,7 +96,7 @@ def write_pacts(folder: Path) -> dict[tuple[str, str], Path]:
     files = {}
     for pact_file in build_pacts(RECORD):
         files[pact_file.consumer, pact_file.provider] = folder / f"{pact_file.consumer}-{pact_file.provider}.json"
-        files[pact_file.consumer, pact_file.provider].write_text(pact_file.text(), encoding="utf-8")
+        files[pact_file.consumer, pact_file.provider].write_text(pact_file.to_text(), encoding="utf-8")
     return files
 
 

@@ -58,7 +58,7 @@ def test_feed_reads_everything_first_then_only_new_releases(
         releases.publish(production.revision, production.environment, by=zoe)
     assert list_releases(followed.poll()) == [("production", 2), ("production", 3)]
     newest = Release.objects.get(environment__slug="production", number=3)
-    scope = followed.snapshot.scope("order-service", "production")
+    scope = followed.snapshot.get_scope("order-service", "production")
     ready = scope.responses[b"/api/v1/settings/orders-to-payments"]
     assert ready.whole.endswith(b"\r\n\r\n" + bytes(newest.body))
     assert followed.snapshot.numbers == {"local": 1, "staging": 1, "production": 3}
@@ -136,7 +136,7 @@ def test_renamed_integration_is_found_by_a_full_read(followed: ManualFeed, appro
     Integration.objects.filter(pk=approved.pk).update(slug="renamed")
     followed.feed.reload_due_at = 0.0
     followed.poll()
-    assert list(followed.snapshot.scope("order-service", "production").responses) == [b"/api/v1/settings/renamed"]
+    assert list(followed.snapshot.get_scope("order-service", "production").responses) == [b"/api/v1/settings/renamed"]
 
 
 def test_feed_state_is_saved_and_restored(followed: ManualFeed, approved: Integration, issue: TokenFactory) -> None:
@@ -150,8 +150,8 @@ def test_feed_state_is_saved_and_restored(followed: ManualFeed, approved: Integr
     again = Snapshot()
     again.apply(change)
     assert again.grants.keys() == followed.snapshot.grants.keys()
-    assert again.scope("order-service", "production").responses == (
-        followed.snapshot.scope("order-service", "production").responses
+    assert again.get_scope("order-service", "production").responses == (
+        followed.snapshot.get_scope("order-service", "production").responses
     )
 
 

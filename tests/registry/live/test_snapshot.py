@@ -41,7 +41,7 @@ def snapshot() -> Snapshot:
 
 
 def list_readable(snapshot: Snapshot, system: str) -> dict[bytes, int]:
-    scope = snapshot.scope(system, "production")
+    scope = snapshot.get_scope(system, "production")
     return {path: answer.number for path, answer in scope.responses.items() if path != ALL}
 
 
@@ -69,12 +69,12 @@ def test_removed_integration_is_not_served(snapshot: Snapshot) -> None:
 
 def test_combined_document_is_rebuilt_after_a_change(snapshot: Snapshot) -> None:
     snapshot.apply(build_change(build_release("orders", 1, "shop"), build_release("stock", 2, "shop")))
-    scope = snapshot.scope("shop", "production")
-    before = scope.answer(ALL)
-    assert before is scope.answer(ALL)
+    scope = snapshot.get_scope("shop", "production")
+    before = scope.find_response(ALL)
+    assert before is scope.find_response(ALL)
     assert before is not None and before.number == 2
     snapshot.apply(build_change(build_release("orders", 3, "shop")))
-    after = scope.answer(ALL)
+    after = scope.find_response(ALL)
     assert after is not None and after.number == 3
     assert list(json.loads(after.whole.partition(b"\r\n\r\n")[2])["integrations"]) == ["orders", "stock"]
 
@@ -85,8 +85,8 @@ def test_resuming_sends_only_the_newest_release_per_integration(snapshot: Snapsh
             build_release("orders", 1, "shop"), build_release("stock", 2, "shop"), build_release("orders", 3, "shop")
         )
     )
-    scope = snapshot.scope("shop", "production")
-    scope.answer(ALL)
+    scope = snapshot.get_scope("shop", "production")
+    scope.find_response(ALL)
     assert [answer.number for answer in scope.list_newer_than(0)] == [2, 3]
     assert [answer.number for answer in scope.list_newer_than(2)] == [3]
     assert scope.list_newer_than(3) == []
@@ -97,7 +97,7 @@ def test_grant_survives_changes_to_other_tokens(snapshot: Snapshot) -> None:
     grant = snapshot.grants[digest]
     snapshot.apply(build_change(tokens=(build_token("shop", "shop"), build_token("new", "shop", pk=9))))
     assert snapshot.grants[digest] is grant
-    assert len(snapshot.scope("shop", "production").grants) == 2
+    assert len(snapshot.get_scope("shop", "production").grants) == 2
     assert hashlib.sha256(b"bank").digest() not in snapshot.grants
 
 

@@ -43,10 +43,10 @@ def test_environment_overrides_only_its_own_values() -> None:
         timeouts=Timeouts(total_ms=5_000),
         environments=(EnvironmentPolicy(environment="staging", retry=Retry(max_retries=0)),),
     )
-    assert policy.inside("staging") == Policy(
+    assert policy.for_environment("staging") == Policy(
         retry=Retry(max_retries=0, base_delay_ms=200), timeouts=Timeouts(total_ms=5_000)
     )
-    assert policy.inside("production") == Policy(
+    assert policy.for_environment("production") == Policy(
         retry=Retry(max_retries=3, base_delay_ms=200), timeouts=Timeouts(total_ms=5_000)
     )
 
@@ -55,7 +55,7 @@ def test_environment_can_add_values_missing_from_the_common_policy() -> None:
     policy = Policy(
         environments=(EnvironmentPolicy(environment="local", circuit_breaker=CircuitBreaker(failure_percent=90)),)
     )
-    assert policy.inside("local").circuit_breaker.failure_percent == 90
+    assert policy.for_environment("local").circuit_breaker.failure_percent == 90
 
 
 @pytest.mark.parametrize(

@@ -45,7 +45,7 @@ def iter_chains(all_calls: list[Call]) -> Iterator[Chain]:
 def multiply_attempts(network: Network, chain: Chain) -> int:
     total = 1
     for call in chain:
-        total *= network.attempts(call)
+        total *= network.count_attempts(call)
     return total
 
 
@@ -73,7 +73,7 @@ def test_worst_chain_matches_an_exhaustive_search(all_calls: list[Call], above: 
     for call in all_calls:
         through = [chain for chain in every if call in chain]
         most = max(multiply_attempts(network, chain) for chain in through)
-        worst = network.worst(call, above=above)
+        worst = network.find_worst_chain(call, above=above)
         if most <= above:
             assert worst is None
             continue
@@ -82,7 +82,7 @@ def test_worst_chain_matches_an_exhaustive_search(all_calls: list[Call], above: 
         assert worst.product == most == multiply_attempts(network, worst.calls)
         assert worst.calls in through
         ends = {worst.calls[0], worst.calls[-1]} - {call}
-        assert all(network.attempts(end) > 1 for end in ends)
+        assert all(network.count_attempts(end) > 1 for end in ends)
 
 
 @given(calls())
@@ -136,7 +136,9 @@ def test_each_environment_has_its_own_numbers() -> None:
     second = Call(
         Owner("two"), "contracts[y]", "b", "c", numbers=Numbers(attempts=3), environments={"staging": {"attempts": 5}}
     )
-    products = [Network([first, second], name).worst(first, above=1) for name in ("", "staging", "production")]
+    products = [
+        Network([first, second], name).find_worst_chain(first, above=1) for name in ("", "staging", "production")
+    ]
     assert [worst and (worst.factors, worst.product) for worst in products] == [((2, 3), 6), ((2, 5), 10), ((2, 3), 6)]
 
 
@@ -150,7 +152,7 @@ def test_large_cycle_is_searched_within_limits(size: int) -> None:
         for step in (1, 2, 5, 11, 23)
     ]
     network = Network(all_calls)
-    worst = network.worst(all_calls[0], above=10)
+    worst = network.find_worst_chain(all_calls[0], above=10)
     assert worst is not None
     assert (worst.product, worst.is_exact) == (3**MAX_CHAIN_LENGTH, True)
 
@@ -174,7 +176,7 @@ def test_aborted_search_is_marked_inexact() -> None:
         for copy in range(MAX_STEPS // 3)
     ]
     start = Call(Owner("start"), "contracts[s]", "start", "gate", numbers=Numbers(attempts=2))
-    worst = Network([start, *gate, *all_calls]).worst(start, above=10)
+    worst = Network([start, *gate, *all_calls]).find_worst_chain(start, above=10)
     assert worst is not None
     assert worst.product == 2**5
     assert not worst.is_exact

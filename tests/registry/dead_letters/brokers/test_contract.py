@@ -138,9 +138,9 @@ def test_every_broker_is_tried() -> None:
 @everywhere
 def test_depth_counts_the_messages(world: World, place: Place, opened: list[Broker]) -> None:
     broker = open_broker(world, place, opened)
-    assert broker.depth(reads=True).messages == 0
+    assert broker.measure_depth(reads=True).messages == 0
     world.put(place, *build_messages(7))
-    assert broker.depth(reads=True).messages == 7
+    assert broker.measure_depth(reads=True).messages == 7
 
 
 @everywhere
@@ -148,14 +148,14 @@ def test_repeated_counts_leave_the_broker_unchanged(world: World, place: Place, 
     world.put(place, *build_messages(world.many))
     before = world.state(place)
     broker = open_broker(world, place, opened)
-    counts = {broker.depth().messages for _ in range(100)}
+    counts = {broker.measure_depth().messages for _ in range(100)}
     if place.kind == "stream":
         # RabbitMQ updates its message counts every five seconds.
         assert all(count is None or count <= world.many for count in counts)
-        wait_until(lambda: broker.depth().messages == world.many)
+        wait_until(lambda: broker.measure_depth().messages == world.many)
     else:
         assert counts == {world.many}
-    assert {broker.depth(reads=True).messages for _ in range(3)} == {world.many}
+    assert {broker.measure_depth(reads=True).messages for _ in range(3)} == {world.many}
     assert world.state(place) == before
     if not world.is_log:
         assert world.read_deliveries(place) == {(False, 0)}
@@ -164,16 +164,16 @@ def test_repeated_counts_leave_the_broker_unchanged(world: World, place: Place, 
 @pytest.mark.parametrize("world", ["redis-streams", "nats", "kafka"], indirect=True)
 def test_log_reports_the_time_of_its_oldest_message(world: World, place: Place, opened: list[Broker]) -> None:
     broker = open_broker(world, place, opened)
-    assert broker.depth(reads=True).oldest_at is None
+    assert broker.measure_depth(reads=True).oldest_at is None
     since = datetime.now(UTC)
     world.put(place, *build_messages(1))
     until = datetime.now(UTC)
     world.put(place, *[(b"later", (), f"key {n}".encode(), "") for n in range(20)])
-    oldest_at = broker.depth(reads=True).oldest_at
+    oldest_at = broker.measure_depth(reads=True).oldest_at
     assert oldest_at is not None
     # Some brokers truncate times to milliseconds.
     assert since - timedelta(milliseconds=1) <= oldest_at <= until
-    assert broker.depth().oldest_at == (None if world.broker == "kafka" else oldest_at)
+    assert broker.measure_depth().oldest_at == (None if world.broker == "kafka" else oldest_at)
 
 
 @everywhere
@@ -348,7 +348,7 @@ def test_taken_messages_are_exclusive_and_removed_once_settled(
                 assert len(ours) + len(rest.messages) == 15
                 assert not set(list_bodies(ours)) & set(list_bodies(list(rest.messages)))
         batch.acknowledge()
-    wait_until(lambda: broker.depth().messages == 3)
+    wait_until(lambda: broker.measure_depth().messages == 3)
     with other.take(20) as remaining:
         assert len(remaining.messages) == 3
 
@@ -359,7 +359,7 @@ def test_unsettled_messages_return_to_the_queue(world: World, place: Place, open
     broker = open_broker(world, place, opened)
     with broker.take(4) as batch:
         assert len(batch.messages) == 4
-    wait_until(lambda: broker.depth().messages == 4)
+    wait_until(lambda: broker.measure_depth().messages == 4)
     with broker.take(4) as again:
         assert sorted(list_bodies(list(again.messages))) == [b"body 0", b"body 1", b"body 2", b"body 3"]
 
@@ -369,7 +369,7 @@ def test_queue_reports_the_delivery_count(world: World, place: Place, opened: li
     world.put(place, *build_messages(2))
     broker = open_broker(world, place, opened)
     for times in range(3):
-        wait_until(lambda: broker.depth().messages == 2)
+        wait_until(lambda: broker.measure_depth().messages == 2)
         with broker.take(2) as batch:
             assert [message.delivered for message in batch.messages] == [times, times]
 
@@ -379,7 +379,7 @@ def test_identity_survives_redelivery_but_differs_per_failure(world: World, plac
     world.put(place, (b"once", (("n", "1"),), None, "id-1"), (b"once", (("n", "2"),), None, "id-1"))
     broker, seen = open_broker(world, place, opened), []
     for _ in range(2):
-        wait_until(lambda: broker.depth().messages == 2)
+        wait_until(lambda: broker.measure_depth().messages == 2)
         with broker.take(2) as batch:
             seen.append({message.identify(Mode.CONSUME) for message in batch.messages})
     assert seen[0] == seen[1]
@@ -432,7 +432,7 @@ def test_unsendable_message_has_a_reason_and_blocks_no_other(world: World, place
         outcome = broker.send(unsendable)
         assert (outcome.sent, len(outcome.why) > 20) == (SendStatus.UNFIT, True), (unsendable.headers, outcome)
         assert broker.send(OutgoingMessage(b"fit")).sent == SendStatus.CONFIRMED
-    wait_until(lambda: broker.depth(reads=True).messages == len(world.cannot_carry))
+    wait_until(lambda: broker.measure_depth(reads=True).messages == len(world.cannot_carry))
 
 
 @everywhere
@@ -452,13 +452,13 @@ def test_nats_duplicate_is_confirmed_only_for_the_same_letter(world: World, plac
         for attempt, root in (("1", ours), ("2", ours), ("3", ("x-registry-root", "2")))
     )
     assert [broker.send(message).sent for message in (first, again)] == [SendStatus.CONFIRMED] * 2
-    assert broker.depth().messages == 1
+    assert broker.measure_depth().messages == 1
     outcome = broker.send(other)
-    assert (outcome.sent, broker.depth().messages) == (SendStatus.REFUSED, 1)
+    assert (outcome.sent, broker.measure_depth().messages) == (SendStatus.REFUSED, 1)
     assert "discarded it as a duplicate" in outcome.why
     # Wait for the end of the deduplication window of the test streams.
     time.sleep(2.2)
-    assert (broker.send(other).sent, broker.depth().messages) == (SendStatus.CONFIRMED, 2)
+    assert (broker.send(other).sent, broker.measure_depth().messages) == (SendStatus.CONFIRMED, 2)
 
 
 @pytest.mark.parametrize("world", ["sqs"], indirect=True)
@@ -470,7 +470,7 @@ def test_fifo_queue_deduplicates_only_resends_of_the_same_letter(world: SqsWorld
             broker.send(OutgoingMessage(b"{}", (), b"order-1", "id-1", deduplication_id=letter)).sent
             == SendStatus.CONFIRMED
         )
-    assert broker.depth().messages == 2
+    assert broker.measure_depth().messages == 2
 
 
 @pytest.mark.parametrize("world", ["sqs"], indirect=True)
@@ -510,7 +510,7 @@ def test_out_of_range_kafka_timestamp_blocks_no_other_message(
     broker = open_broker(world, place, opened)
     years = [message.placed_at and message.placed_at.year for message in broker.peek("", 9).messages]
     assert years == [None, None, None, 9999, 2026]
-    assert broker.depth(reads=True).messages == len(timestamps)
+    assert broker.measure_depth(reads=True).messages == len(timestamps)
 
 
 @pytest.mark.parametrize("world", ["kafka"], indirect=True)
@@ -695,7 +695,7 @@ def test_sending_to_a_missing_destination_is_refused(world: World, opened: list[
 @everywhere
 def test_missing_queue_error_names_the_queue(world: World, opened: list[Broker]) -> None:
     with pytest.raises(NoSuchPlace, match=world.missing):
-        open_broker(world, world.build_missing_place(), opened).depth()
+        open_broker(world, world.build_missing_place(), opened).measure_depth()
 
 
 @everywhere

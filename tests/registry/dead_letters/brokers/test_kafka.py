@@ -65,7 +65,7 @@ def test_reading_a_topic_needs_no_consumer_group_permission(itself: tuple[str, s
 
 
 def has_one_message(broker: Broker) -> bool:
-    return broker.depth().messages == 1
+    return broker.measure_depth().messages == 1
 
 
 def test_share_group_letters_report_failure_details_and_omissions(itself: tuple[str, str]) -> None:

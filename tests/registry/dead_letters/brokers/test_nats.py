@@ -108,7 +108,7 @@ def test_duplicate_detection_handles_headers_with_umlauts(place: Place, opened: 
     )
     assert [opened.send(message).sent for message in (first, again)] == [SendStatus.CONFIRMED] * 2
     assert opened.send(other).sent == SendStatus.REFUSED
-    assert opened.depth().messages == 1
+    assert opened.measure_depth().messages == 1
 
 
 def test_umlaut_in_a_header_does_not_block_collection(
@@ -182,11 +182,11 @@ def test_stream_is_found_by_its_jetstream_domain(tmp_path: Path) -> None:
         place = NatsWorld(url).place()
         for domain, messages in (("hub", 0), ("", 0)):
             broker = connect("nats", replace(place, url=f"{url}?domain={domain}" if domain else url))
-            assert broker.depth().messages == messages
+            assert broker.measure_depth().messages == messages
             broker.close()
         other = connect("nats", replace(place, url=f"{url}?domain=leaf"))
         with pytest.raises(NoSuchPlace):
-            other.depth()
+            other.measure_depth()
         other.close()
 
 
@@ -202,7 +202,7 @@ def test_dotted_name_must_be_the_only_subject_of_a_stream(world: NatsWorld) -> N
             closing(connect("nats", Place(world.url, subject))) as other,
             pytest.raises(NoSuchPlace, match=expected_name),
         ):
-            other.depth()
+            other.measure_depth()
 
 
 def test_a_missing_permission_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -214,4 +214,4 @@ def test_a_missing_permission_is_named(tmp_path: Path, monkeypatch: pytest.Monke
     ):
         monkeypatch.setattr(nats, "TIMEOUT_S", 1)
         with pytest.raises(Unreachable, match=r"(?i)stream\.info\.dead"):
-            broker.depth()
+            broker.measure_depth()

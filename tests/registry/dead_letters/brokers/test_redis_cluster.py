@@ -43,10 +43,10 @@ def test_stream_on_another_node_reports_that_node(nodes: list[redis.Redis]) -> N
     # The slot of this name is on the first node.
     nodes[0].xadd("orders.dead", {"body": "1"})
     broker = connect("redis-streams", Place(f"redis://{owner_address}/0", "orders.dead"))
-    assert broker.depth().messages == 1
+    assert broker.measure_depth().messages == 1
     broker.close()
     other = connect("redis-streams", Place(f"redis://{other_address}/0", "orders.dead"))
-    for operation in (other.depth, lambda: other.peek("", 1)):
+    for operation in (other.measure_depth, lambda: other.peek("", 1)):
         with pytest.raises(WrongNodeError, match=owner_address) as raised:
             operation()
         assert isinstance(raised.value, BrokerError)

@@ -117,7 +117,7 @@ def test_connection_uses_the_checked_address_and_verifies_the_name(
             pytest.raises(BrokerError, match="no stream of orders"),
             connections.open(broker, "orders") as client,
         ):
-            client.depth()
+            client.measure_depth()
         assert lookups == [NAME]
 
 
@@ -193,7 +193,7 @@ def test_redis_client_does_not_follow_a_move_to_another_host(
         production, url=f"redis://127.0.0.1:{server.port}/0", credentials="env:BROKER_VALKEY"
     )
     with pytest.raises(NoSuchPlace), connections.open(broker, "orders") as client:
-        client.depth()
+        client.measure_depth()
     is_followed = server.is_followed()
     server.close()
     assert PASSWORD.encode() in server.received

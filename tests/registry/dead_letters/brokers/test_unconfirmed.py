@@ -48,7 +48,7 @@ def test_unconfirmed_send_has_an_unknown_outcome(world: World, cuts: bool) -> No
         assert broker.send(OutgoingMessage(MARK)).sent == SendStatus.UNKNOWN
         broker.close()
     behind = connect(world.broker, place)
-    assert behind.depth().messages == 1
+    assert behind.measure_depth().messages == 1
     behind.close()
 
 

@@ -29,7 +29,7 @@ def edit(before: bytes, old: str, new: str, *masked: str) -> bytes:
     displayed, validator = masking.mask_payload(PlainPayload(before), masked).body, Validator()
     assert old in displayed
     after = validation.clean_body(validator, before, displayed.replace(old, new), Mask(masked), False)
-    validator.done()
+    validator.raise_if_invalid()
     return after
 
 
@@ -85,4 +85,4 @@ def test_utf8_is_not_written_under_another_label(label: tuple[str, str]) -> None
     validator = Validator()
     validation.check_encoding(validator, b"cafe", PlainPayload("café".encode(), (label,)))
     with pytest.raises(Invalid, match="but edits are UTF-8"):
-        validator.done()
+        validator.raise_if_invalid()

@@ -23,14 +23,14 @@ VALUES = (
 def validate_body(before: bytes, typed: str, *masked: str) -> bytes:
     validator = Validator()
     after = validation.clean_body(validator, before, validation.normalize_text(typed), Mask(masked), False)
-    validator.done()
+    validator.raise_if_invalid()
     return after
 
 
 def validate_headers(before: Any, typed: Any, *masked: str) -> Any:
     validator = Validator()
     after = validation.clean_headers(validator, tuple(before), typed, Mask(masked))
-    validator.done()
+    validator.raise_if_invalid()
     return list(after)
 
 

@@ -45,7 +45,7 @@ def test_plan_reports_counts_warnings_and_rate(source: DeadLetterSource, oncall:
     assert plan.rate_because == "50 % of the 600 requests per minute payments-api allows."
     assert plan.expected_seconds == 60 + 1
     assert (plan.needs_second, plan.grade) == (False, "once within window")
-    assert plan.kept()["oldest_at"] == (now - timedelta(days=20)).isoformat()
+    assert plan.to_json()["oldest_at"] == (now - timedelta(days=20)).isoformat()
     assert first.state == "open"
 
 
@@ -154,7 +154,7 @@ def test_plan_reports_an_open_breaker(source: DeadLetterSource, oncall: Person) 
     create_breaker_report(source, "forced_open")
     plan = make_plan(source, Selector(), by=oncall)
     assert plan.waits_for_breaker == "The breaker of payments-api is open in 1 of 1 instance."
-    assert plan.kept()["breakers"]["payments-api"][0]["state"] == "forced_open"
+    assert plan.to_json()["breakers"]["payments-api"][0]["state"] == "forced_open"
 
 
 def test_nothing_is_planned_where_no_design_is_served(source: DeadLetterSource, oncall: Person) -> None:
@@ -203,7 +203,7 @@ def test_error_text_is_matched_to_design_clauses(source: DeadLetterSource, oncal
 def test_selector_round_trips_and_filters_letters(source: DeadLetterSource) -> None:
     now = timezone.now()
     selector = Selector(letters=(1, 2), group=3, q="holiday", since=now)
-    assert Selector.read(selector.kept()) == selector
+    assert Selector.read(selector.to_json()) == selector
     target = factories.create_letter(source, message="Bank holiday", event_type="order.placed", key=b"k")
     factories.create_letter(source)
     choices: list[dict[str, Any]] = [

@@ -95,7 +95,7 @@ def test_unsendable_letter_is_reopened_and_blocks_no_other(
 
 def count_in_topic(source: DeadLetterSource, topic: Place) -> int:
     with connections.open(source.broker, topic.name, topic.kind) as broker:
-        return broker.depth().messages or 0
+        return broker.measure_depth().messages or 0
 
 
 def test_unroutable_message_is_refused_despite_publisher_confirm(

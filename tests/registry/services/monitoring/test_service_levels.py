@@ -46,9 +46,9 @@ def test_error_budget_covers_a_month_and_latency_the_last_hour(approved: Integra
     record_traffic(approved, catalog, now, calls=11_000, failures=910, slow=1_100)
     levels = service_levels.load_by_environment(approved)[catalog.environments["production"].pk]
     assert (levels.attempted, levels.failed) == (10_000, 10)
-    assert levels.budget_left(Decimal("0.005")) == 80
-    assert levels.budget_left(Decimal("0.0005")) == -100
-    assert levels.budget_left(None) is None
+    assert levels.compute_budget_left(Decimal("0.005")) == 80
+    assert levels.compute_budget_left(Decimal("0.0005")) == -100
+    assert levels.compute_budget_left(None) is None
     # 1,900 of the last 2,000 calls took 50 to 100 ms, the others 500 to 1,000 ms.
     assert (levels.p50_ms, levels.p99_ms) == (76, 900)
 
