@@ -9,7 +9,7 @@ from django.db import connection
 
 from registry.dead_letters import payloads
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
-from registry.services.audit import events
+from registry.services.audit import integrity
 from tests import database, landscape, letters, states
 
 ALWAYS_NEW = re.compile(
@@ -55,7 +55,7 @@ def test_a_restored_state_equals_a_newly_built_one(db: None, farthest: str, exte
     database.empty()
     restored = states.restore(farthest, document, extensions)
     assert dump_tables() == expected
-    assert events.verify().is_whole
+    assert integrity.verify().is_whole
     assert describe(restored) == describe(built)
     assert [payloads.decrypt(dead_letter).body for dead_letter in DeadLetter.objects.all()] == [b'{"order": 1}'] * bool(
         extensions

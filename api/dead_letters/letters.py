@@ -20,7 +20,7 @@ from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
 from api.permissions import IsService
 from registry import permissions
-from registry.dead_letters import actions
+from registry.dead_letters import contents
 from registry.dead_letters.redrives import jobs, returns
 from registry.dead_letters.redrives.jobs import Progress
 from registry.dead_letters.redrives.selector import AGES, Selector, parse_facts
@@ -133,7 +133,7 @@ class LetterDetail(Endpoint):
         letter = readable.select_related("source", "assignee").filter(pk=key).first()
         if letter is None:
             raise Http404
-        content = actions.get_masked_content(letter, by=get_person(request))
+        content = contents.get_masked_content(letter, by=get_person(request))
         payload = shapes.LetterPayload(
             form=content.form,
             body=content.body,

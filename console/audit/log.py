@@ -8,7 +8,7 @@ from console.current_user import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.models import Integration, Person, paginate
-from registry.services.audit import event_names, events
+from registry.services.audit import event_names, integrity
 
 MAX_NAMES = 200
 
@@ -31,7 +31,7 @@ def audit_log(request: PageRequest) -> HttpResponse:
         "is_unfolded": is_unfolded,
         "page": page,
         "chain": chains[0] if len(chains) == 1 else "",
-        "verdict": events.verify(chain=chains[0]) if len(chains) == 1 else None,
+        "verdict": integrity.verify(chain=chains[0]) if len(chains) == 1 else None,
         "is_filtered": any(filters.values()),
     }
     return render(request, "console/audit/log.html", context)

@@ -11,7 +11,7 @@ from console.current_user import get_user
 from console.dead_letters.letters import MAX_COUNT, select_sources
 from console.requests import PageRequest
 from registry import permissions
-from registry.dead_letters import actions, trends
+from registry.dead_letters import contents, trends
 from registry.dead_letters.advice import advise
 from registry.dead_letters.redrives.route import load_route
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, count_capped
@@ -41,7 +41,7 @@ def cause(request: PageRequest, source: int, group: int) -> HttpResponse:
         "trend": charts.draw_trend(trend, with_axes=True),
         "recent": trend.recent,
         "newest": newest,
-        "content": actions.get_masked_content(newest, by=by) if newest and may_read else None,
+        "content": contents.get_masked_content(newest, by=by) if newest and may_read else None,
         "may_read": may_read,
         "clause": clause,
         "advice": advise(

@@ -22,7 +22,7 @@ from console.error_pages import get_status, list_problems
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry import permissions
-from registry.dead_letters import actions, edits, sources
+from registry.dead_letters import actions, contents, edits, sources
 from registry.dead_letters.edits import EditedMeanwhile, EditStart
 from registry.dead_letters.hidden_values import HiddenValues
 from registry.dead_letters.masking import MAX_SHOWN_LENGTH, MaskedHeader
@@ -83,9 +83,9 @@ def letter(request: PageRequest, letter: int) -> HttpResponse:
         try:
             match posted.get("act"):
                 case "reveal":
-                    revealed = actions.reveal(dead_letter, posted.get("path", ""), reason=reason, by=by)
+                    revealed = contents.reveal(dead_letter, posted.get("path", ""), reason=reason, by=by)
                 case "download":
-                    return _build_download(dead_letter, actions.download(dead_letter, reason=reason, by=by))
+                    return _build_download(dead_letter, contents.download(dead_letter, reason=reason, by=by))
                 case _:
                     return _apply_action(request, dead_letter, by)
         except DomainError as error:
@@ -161,7 +161,7 @@ def raw(request: PageRequest, letter: int) -> HttpResponse:
         pk=letter,
         source__in=permissions.select_readable_sources(by),
     )
-    return _build_download(dead_letter, actions.download_unmasked(dead_letter, by=by))
+    return _build_download(dead_letter, contents.download_unmasked(dead_letter, by=by))
 
 
 def _build_download(dead_letter: DeadLetter, body: bytes) -> HttpResponse:
@@ -203,7 +203,7 @@ def _locate_error(context: dict[str, Any]) -> str:
 
 def _build_context(dead_letter: DeadLetter, by: Person) -> dict[str, Any]:
     """Return the template context of a message's page."""
-    content = actions.get_masked_content(dead_letter, by=by)
+    content = contents.get_masked_content(dead_letter, by=by)
     design = dead_letter.source.integration.in_force
     attempts = dead_letter.redrive_attempts.select_related("item__job__requested_by").defer("item__job__plan")
     return {

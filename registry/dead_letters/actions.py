@@ -9,9 +9,8 @@ from django.db.models import Exists, OuterRef
 from django.utils import timezone
 
 from registry import permissions
-from registry.dead_letters import ledger, masking, payloads
-from registry.dead_letters.masking import MaskedPayload
-from registry.errors import Conflict, NotAllowed
+from registry.dead_letters import ledger, payloads
+from registry.errors import Conflict
 from registry.models import (
     DeadLetter,
     DeadLetterSource,
@@ -24,14 +23,12 @@ from registry.models import (
 )
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.validation import MAX_REMARK_LENGTH, Validator, normalize_like_browser, truncate
+from registry.services.validation import MAX_REMARK_LENGTH, Validator
 
 SECOND_PERSON_THRESHOLD = 100
 """The number of messages above which a redrive, or the discards of one day, need a second user."""
 A_DAY = timedelta(days=1)
 MAX_NOTE_LENGTH = 5_000
-MAX_PATH_LENGTH = 500
-"""The maximum length of the path to a hidden value in the audit log. A longer path is cut, and its hash is added."""
 MAX_LOGGED_LETTERS = 100
 """The maximum number of messages an audit event lists. The event always states the total."""
 State = DeadLetter.State
@@ -190,78 +187,11 @@ def add_note(letter: DeadLetter, *, text: str, by: Person) -> LetterNote:
     letter_note = LetterNote.objects.create(letter=letter, by=by, at=timezone.now(), text=text)
     # A note may quote hidden values, and the audit log is never deleted: log only the note's hash.
     event_data = {"letter": letter.pk, "note": letter_note.pk, "sha256": payloads.hash_body(text.encode())}
-    _record_letter_event(letter, "letter.noted", event_data, by=by)
+    record_letter_event(letter, "letter.noted", event_data, by=by)
     return letter_note
 
 
-def get_masked_content(letter: DeadLetter, *, by: Person) -> MaskedPayload:
-    """Return the content of the message, without the values its source hides."""
-    permissions.require_message_reader(by, letter.source_id)
-    try:
-        return masking.mask_payload(payloads.decrypt(letter), letter.source.masked)
-    except Conflict as error:
-        return MaskedPayload(error.message, "gone")
-
-
-@transaction.atomic
-def reveal(letter: DeadLetter, path: str, *, reason: str, by: Person) -> str:
-    """Return one hidden value in clear text. The user and the reason are logged first, without the value."""
-    reason = _validate_reveal(reason, by)
-    payload = payloads.decrypt(letter)
-    hidden_paths = masking.mask_payload(payload, letter.source.masked).hidden
-    # Browsers normalize line breaks, so the submitted path may differ from the header's name.
-    matches = (
-        [path]
-        if path in hidden_paths
-        else [
-            hidden_path
-            for hidden_path in hidden_paths
-            if normalize_like_browser(hidden_path) == normalize_like_browser(path)
-        ]
-    )
-    value = masking.get_value_at(payload, matches[0]) if len(matches) == 1 else None
-    if value is None:
-        raise Conflict("Nothing is hidden there.", "Choose one of the hidden values.")
-    event_data = {"letter": letter.pk, "path": truncate(matches[0], MAX_PATH_LENGTH), "reason": reason}
-    if len(matches[0]) > MAX_PATH_LENGTH:
-        event_data["path_sha256"] = payloads.hash_body(matches[0].encode(errors="replace"))
-    _record_letter_event(letter, "letter.revealed", event_data, by=by)
-    return value
-
-
-@transaction.atomic
-def download(letter: DeadLetter, *, reason: str, by: Person) -> bytes:
-    """Return the original body, including hidden values. The user and the reason are logged first."""
-    return _download(letter, _validate_reveal(reason, by), by=by)
-
-
-def _download(letter: DeadLetter, reason: str, *, by: Person) -> bytes:
-    body = payloads.decrypt(letter).body
-    event_data = {"letter": letter.pk, "reason": reason, "sha256": payloads.hash_body(body), "size": len(body)}
-    _record_letter_event(letter, "letter.downloaded", event_data, by=by)
-    return body
-
-
-@transaction.atomic
-def download_unmasked(letter: DeadLetter, *, by: Person) -> bytes:
-    """Return the original body, if the source hides nothing. The user is logged first."""
-    permissions.require_message_reader(by, letter.source_id)
-    if not letter.source.masked:
-        return _download(letter, "", by=by)
-    if permissions.may_reveal(by):
-        raise Conflict("Values of these messages are hidden.", "Download it from its page, with a reason.")
-    raise NotAllowed("Values of these messages are hidden.", "Ask the person on call.")
-
-
-def _validate_reveal(reason: str, by: Person) -> str:
-    permissions.require_revealer(by)
-    validator = Validator()
-    reason = validator.clean_line("reason", reason, max_length=MAX_REMARK_LENGTH)
-    validator.raise_if_invalid()
-    return reason
-
-
-def _record_letter_event(letter: DeadLetter, kind: str, event_data: dict[str, Any], *, by: Person) -> None:
+def record_letter_event(letter: DeadLetter, kind: str, event_data: dict[str, Any], *, by: Person) -> None:
     event_subject = f"{format_subject(letter.source)}/letter/{letter.pk}"
     events.record(kind, by=by, integration=letter.source.integration, subject=event_subject, data=event_data)
 

@@ -3,7 +3,7 @@
 import pytest
 
 from registry import permissions
-from registry.dead_letters import actions
+from registry.dead_letters import contents
 from registry.errors import NotAllowed
 from registry.models import Event, Membership, RedriveJob
 from registry.services.accounts import access
@@ -45,7 +45,7 @@ def test_only_team_members_and_on_call_read_messages(letter, mia, paul, oncall, 
         paul,
         oncall,
     ]
-    for read in (actions.get_masked_content, actions.download_unmasked):
+    for read in (contents.get_masked_content, contents.download_unmasked):
         with pytest.raises(NotAllowed):
             read(letter, by=mallory)
 

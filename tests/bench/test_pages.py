@@ -10,7 +10,7 @@ from bench.pages import bare, load, measure, records, report, tables, visits
 from registry.models import Event, Integration, Release, SearchEntry
 from registry.permissions import GROUPS
 from registry.record import documents
-from registry.services.audit import events
+from registry.services.audit import integrity
 from tests import landscape
 
 
@@ -40,7 +40,7 @@ def test_generated_rows_match_rows_written_by_services(few: None) -> None:
     assert SearchEntry.objects.filter(integration=full_integration).count() > 20
     assert Release.objects.filter(integration=full_integration).count() == 2
     assert Event.objects.filter(chain=full_integration.slug).count() == 2
-    assert events.verify(chain=full_integration.slug).is_whole
+    assert integrity.verify(chain=full_integration.slug).is_whole
 
 
 def test_indexes_are_restored_after_loading(as_owner: None) -> None:

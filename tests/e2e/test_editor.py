@@ -13,7 +13,7 @@ from pytest_django.live_server_helper import LiveServer
 from registry.models import Event, Integration, Revision
 from registry.permissions import GROUPS
 from registry.record import SECTIONS
-from registry.services.audit import events
+from registry.services.audit import integrity
 from registry.services.authoring import integrations
 from tests import landscape
 from tests.e2e.conftest import WatchedContext, give_session
@@ -263,7 +263,7 @@ def test_random_concurrent_typing_loses_no_accepted_value(visit: Callable[..., P
     assert typed - given_up - set(record.items()) == set()
     assert all(find_field(page, name).input_value() == record[name] for page in pages.values() for name in names)
     assert Event.objects.filter(kind="revision.saved").count() >= 4
-    assert events.verify().is_whole
+    assert integrity.verify().is_whole
 
 
 def type_over(page: Page, name: str, text: str) -> str:

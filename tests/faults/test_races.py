@@ -33,7 +33,7 @@ from registry.models import (
     SignOff,
     Team,
 )
-from registry.services.audit import events
+from registry.services.audit import integrity
 from registry.services.authoring import revisions
 from registry.services.catalogue import entries as catalogs
 from registry.services.review import reviews, submitting, threads
@@ -349,7 +349,7 @@ def list_violations(rounds: list[Review]) -> list[str]:
     for revision in Revision.objects.filter(integration__in=integration_ids, state="approved"):
         if revision.reviews.filter(state="approved").count() != 1:
             problems.append(f"{revision} was not approved by exactly one review")
-    return problems + [f"{fault.chain}: {fault.message}" for fault in events.verify().faults]
+    return problems + [f"{fault.chain}: {fault.message}" for fault in integrity.verify().faults]
 
 
 def _find_approval_problems(review: Review) -> Iterator[str]:
@@ -424,7 +424,7 @@ def test_concurrent_saves_are_merged_or_raise_a_conflict(
             assert overview[name] == text or [conflict.merged.conflicts[0].mine for conflict in conflicts] == [text]
     saves = Event.objects.filter(kind="revision.saved").count()
     assert saves == (ROUNDS if together else 2 * ROUNDS)
-    assert events.verify().is_whole
+    assert integrity.verify().is_whole
 
 
 def make_save(draft: Revision, base: saving.Base, name: str, text: str, by: Person) -> Action:

@@ -36,7 +36,7 @@ from registry.record import documents
 from registry.record.findings import Severity
 from registry.rules import CROSS_RULES, Catalog, Facts, Landscape, Owner, check, check_across, collect_facts
 from registry.services.accounts import tokens
-from registry.services.audit import events
+from registry.services.audit import integrity
 from registry.services.live import board
 
 STORIES = files.load_stories()
@@ -194,7 +194,7 @@ def test_loading_creates_the_demo_and_is_idempotent(db: None, settings: LazySett
     }
     waiting = Review.objects.get(integration__slug="shop-to-catalogue")
     assert sorted(waiting.sign_offs.values_list("role", flat=True)) == ["author", "consumer_lead", "provider_lead"]
-    assert events.verify().faults == []
+    assert integrity.verify().faults == []
     assert tokens.find(lines[-2].split()[-1]) is not None
     full_strength = f"pbkdf2_sha256${PBKDF2PasswordHasher.iterations}$"
     assert {person.password.startswith(full_strength) for person in Person.objects.all()} == {True}

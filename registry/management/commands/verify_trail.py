@@ -7,7 +7,7 @@ from django.core.management.base import BaseCommand, CommandError, CommandParser
 
 from registry.management.refusals import explain_errors
 from registry.quantities.plurals import format_count
-from registry.services.audit import events
+from registry.services.audit import integrity
 from registry.services.operations import audit_archives
 
 
@@ -19,7 +19,7 @@ class Command(BaseCommand):
         parser.add_argument("--archives", nargs="+", type=Path, metavar="FOLDER", help="all folders of archive_events")
 
     def handle(self, *args: Any, **options: Any) -> None:
-        verification = events.verify(chain=options["chain"])
+        verification = integrity.verify(chain=options["chain"])
         for problem in verification.faults:
             self.stderr.write(f"{problem.chain} {problem.sequence}: {problem.message}")
         summary = f"{format_count(verification.events, 'event')} in {format_count(verification.chains, 'chain')}"

@@ -14,7 +14,7 @@ from registry import signing, streaming
 from registry.errors import Conflict
 from registry.evidence.check import EVENT_FIELDS
 from registry.models import ChainCheckpoint, Event
-from registry.services.audit import events
+from registry.services.audit import events, integrity
 from registry.services.operations import folders
 
 KIND, FILE = "audit archive", "events.jsonl.gz"
@@ -32,7 +32,7 @@ def archive(folder: Path, *, before: datetime) -> int:
     )
     if not last_sequences:
         return 0
-    if not events.verify().is_whole:
+    if not integrity.verify().is_whole:
         raise Conflict("The audit log was changed, so nothing is archived.", "Run verify_trail to see where.")
     chains = [Event.objects.filter(chain=chain, sequence__lte=sequence) for chain, sequence in last_sequences.items()]
     ends = _load_archived_ends()

@@ -13,7 +13,7 @@ from registry import signing, streaming
 from registry.evidence import SCRIPT
 from registry.exporters import EVIDENCE
 from registry.models import ChainCheckpoint, Event, Release, Review
-from registry.services.audit import events
+from registry.services.audit import events, integrity
 from registry.services.authoring import exports
 
 README = """\
@@ -91,7 +91,7 @@ def _iter_files(review: Review) -> Iterator[tuple[str, bytes]]:
     yield "releases.json", _dump_json(release_entries)
     yield "trail.jsonl", b"".join(events.serialize(event) for event in _iter_events(review))
     for checkpoint in ChainCheckpoint.objects.filter(chain=review.integration.slug).newest():
-        if events.is_signed(checkpoint):
+        if integrity.is_signed(checkpoint):
             yield (
                 "archived.json",
                 _dump_json(

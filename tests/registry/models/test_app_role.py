@@ -6,7 +6,7 @@ from django.db import DatabaseError, connection, transaction
 
 from registry.dead_letters import restore_detection
 from registry.models import Event, Integration, Person
-from registry.services.audit import events
+from registry.services.audit import integrity
 from registry.services.authoring import integrations
 from tests import landscape
 
@@ -44,14 +44,14 @@ TAMPERING = [
 def test_app_role_cannot_change_history(approved: Integration, statement: str) -> None:
     with connection.cursor() as cursor, pytest.raises(DatabaseError), transaction.atomic():
         cursor.execute(statement)
-    assert events.verify().is_whole
+    assert integrity.verify().is_whole
 
 
 def test_registry_works_with_the_app_role(approved: Integration, ann: Person) -> None:
     before = Event.objects.count()
     created = integrations.create(name="Another", slug="another", document=landscape.build_document(), by=ann)
     assert Integration.objects.get(slug="another") == created
-    assert (Event.objects.count(), events.verify().faults) == (before + 1, [])
+    assert (Event.objects.count(), integrity.verify().faults) == (before + 1, [])
     assert [restore_detection.pause_if_restored(), restore_detection.pause_if_restored()] == [False, False]
 
 

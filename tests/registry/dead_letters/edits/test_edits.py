@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from registry.dead_letters import actions, edits, ledger, payloads
+from registry.dead_letters import actions, contents, edits, ledger, payloads
 from registry.dead_letters.masking import HIDDEN
 from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, PayloadEdit, Person
@@ -118,15 +118,15 @@ def test_edit_that_breaks_json_is_refused(letter: DeadLetter, oncall: Person) ->
 
 
 def test_reveal_requires_permission_and_a_reason(letter: DeadLetter, oncall: Person, mia: Person) -> None:
-    displayed = actions.get_masked_content(letter, by=mia)
+    displayed = contents.get_masked_content(letter, by=mia)
     assert (displayed.hidden, "example.com" in displayed.body) == (("body/data/email",), False)
     with pytest.raises(NotAllowed):
-        actions.reveal(letter, "body/data/email", reason="Curious", by=mia)
+        contents.reveal(letter, "body/data/email", reason="Curious", by=mia)
     with pytest.raises(Invalid, match="reason: is missing"):
-        actions.reveal(letter, "body/data/email", reason="", by=oncall)
+        contents.reveal(letter, "body/data/email", reason="", by=oncall)
     with pytest.raises(Conflict, match="Nothing is hidden there"):
-        actions.reveal(letter, "body", reason="All of it", by=oncall)
-    assert actions.reveal(letter, "body/data/email", reason="The customer asks", by=oncall) == "ann@example.com"
+        contents.reveal(letter, "body", reason="All of it", by=oncall)
+    assert contents.reveal(letter, "body/data/email", reason="The customer asks", by=oncall) == "ann@example.com"
     [event] = Event.objects.filter(kind="letter.revealed")
     assert event.details == {"letter": letter.pk, "path": "body/data/email", "reason": "The customer asks"}
     assert event.actor == oncall
@@ -134,4 +134,4 @@ def test_reveal_requires_permission_and_a_reason(letter: DeadLetter, oncall: Per
 
 def test_discarded_letter_shows_its_payload_as_removed(letter: DeadLetter, oncall: Person) -> None:
     actions.discard(letter.source, [letter.pk], reason="A test", by=oncall)
-    assert actions.get_masked_content(letter, by=oncall).form == "gone"
+    assert contents.get_masked_content(letter, by=oncall).form == "gone"

@@ -9,7 +9,7 @@ from django.core.management import CommandError, call_command
 
 from registry import origin
 from registry.models import ChainHead, Event, Integration, Person
-from registry.services.audit import events
+from registry.services.audit import events, integrity
 from registry.services.authoring import integrations
 
 SECOND = "chain = 'orders-to-payments' AND sequence = 2"
@@ -23,7 +23,7 @@ def logged_integration(integration: Integration, ann: Person) -> Integration:
 
 
 def list_faults(chain: str = "orders-to-payments") -> list[tuple[int, str]]:
-    return [(fault.sequence, fault.message) for fault in events.verify(chain=chain).faults]
+    return [(fault.sequence, fault.message) for fault in integrity.verify(chain=chain).faults]
 
 
 def test_event_records_actor_subject_time_and_origin(integration: Integration, ann: Person) -> None:
@@ -56,7 +56,7 @@ def test_field_boundaries_affect_the_hash() -> None:
 
 
 def test_intact_audit_log_has_no_faults(logged_integration: Integration) -> None:
-    verdict = events.verify()
+    verdict = integrity.verify()
     assert (verdict.faults, verdict.chains, verdict.events) == ([], 2, Event.objects.count())
 
 
@@ -150,11 +150,11 @@ def test_details_are_read_back(logged_integration: Integration) -> None:
 def test_chain_started_during_verification_is_no_fault(
     logged_integration: Integration, ann: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    verdict = events.VerificationResult
+    verdict = integrity.VerificationResult
 
-    def start_chain_then_build_verdict(chains: int) -> events.VerificationResult:
+    def start_chain_then_build_verdict(chains: int) -> integrity.VerificationResult:
         integrations.create(name="Begun meanwhile", slug="begun-meanwhile", by=ann)
         return verdict(chains=chains)
 
-    monkeypatch.setattr(events, "VerificationResult", start_chain_then_build_verdict)
-    assert events.verify().faults == []
+    monkeypatch.setattr(integrity, "VerificationResult", start_chain_then_build_verdict)
+    assert integrity.verify().faults == []

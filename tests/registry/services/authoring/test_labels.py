@@ -6,7 +6,7 @@ from django.test.utils import CaptureQueriesContext
 
 from registry.errors import Invalid, NotAllowed
 from registry.models import Event, Integration, Person, Tag
-from registry.services.audit import events
+from registry.services.audit import integrity
 from registry.services.authoring import integrations, labels, lifecycle
 
 
@@ -45,7 +45,7 @@ def test_each_integration_gets_one_event_in_its_own_chain(three: list[Integratio
     ]
     assert chain[3].details["before"] == {"tags": ["pci", "peak"]}
     assert not Event.objects.filter(chain="feed-2", kind__startswith="integration.tag").exists()
-    assert events.verify().is_whole
+    assert integrity.verify().is_whole
 
 
 def test_unchanged_tags_are_counted_without_an_event(three: list[Integration], ann: Person) -> None:

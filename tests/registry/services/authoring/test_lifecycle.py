@@ -35,7 +35,7 @@ from registry.models import (
     Thread,
 )
 from registry.services.accounts import delegations
-from registry.services.audit import events
+from registry.services.audit import integrity
 from registry.services.authoring import integrations, revisions
 from registry.services.review import reviews, submitting, threads
 from tests import landscape
@@ -122,7 +122,7 @@ class LifeCycle(RuleBasedStateMachine):
     def teardown(self) -> None:
         if hasattr(self, "savepoint"):
             connection.check_constraints()
-            assert events.verify(chain="life").is_whole
+            assert integrity.verify(chain="life").is_whole
             transaction.set_rollback(True)
             self.savepoint.__exit__(None, None, None)
 

@@ -10,7 +10,7 @@ from django.db import IntegrityError, transaction
 
 from registry.evidence.check import BundleCheck
 from registry.models import ChainCheckpoint, Event, Review
-from registry.services.audit import events
+from registry.services.audit import events, integrity
 from registry.services.operations import audit_archives
 from registry.services.review import evidence
 
@@ -27,13 +27,13 @@ def test_chains_continue_through_two_archives(approved, as_owner, tmp_path):
             bundle.extractall(tmp_path / name)
         check = BundleCheck(next((tmp_path / name).iterdir()))
         assert check.run(), check.failures
-        assert events.verify().is_whole
+        assert integrity.verify().is_whole
         if name == "partly":
             call_command("archive_events", second, "--older-than=0")
     assert Event.objects.get().kind == "audit.archived"
     events.record("integration.changed", by=None, integration=approved, subject="later")
     call_command("verify_trail", "--archives", second, first)
-    assert audit_archives.verify([first, second]) == events.verify().archived == total + 1
+    assert audit_archives.verify([first, second]) == integrity.verify().archived == total + 1
 
     for incomplete in ([first], [second], [first, first, second], [tmp_path]):
         with pytest.raises(CommandError):
@@ -48,7 +48,7 @@ def test_deleted_events_do_not_pass_as_archived(approved, as_owner, tmp_path):
     oldest = Event.objects.get(chain=approved.slug, sequence=1)
     ChainCheckpoint.objects.create(chain=oldest.chain, sequence=1, hash=oldest.hash)
     oldest.delete()
-    assert [(fault.chain, fault.sequence) for fault in events.verify().faults] == [(approved.slug, 1)]
+    assert [(fault.chain, fault.sequence) for fault in integrity.verify().faults] == [(approved.slug, 1)]
     with pytest.raises(CommandError, match="verify_trail"):
         call_command("archive_events", tmp_path / "new", "--older-than=0")
 
