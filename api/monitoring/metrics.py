@@ -35,7 +35,7 @@ def metrics(request: HttpRequest) -> HttpResponse:
         text += generate_latest(CONTENTS)
     except DatabaseError:
         # Request metrics are especially useful while the database is unavailable, so return them anyway.
-        text += b"# what is in the registry cannot be told now: the database does not answer\n"
+        text += b"# Metrics about the contents of the registry are missing, because the database does not answer\n"
     return HttpResponse(text, content_type=CONTENT_TYPE_LATEST, headers={"Cache-Control": "no-store"})
 
 

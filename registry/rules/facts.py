@@ -1,7 +1,7 @@
 """What records tell each other: the calls, topics and events of one, as rules across integrations compare them."""
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ..definitions.schemas import hash_schema
@@ -67,7 +67,7 @@ class Call:
     provider: str
     protocol: str = "rest"
     numbers: Numbers = Numbers()
-    environments: Mapping[str, Mapping[str, Any]] = locate_field(default_factory=dict)
+    environments: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     """The numbers that differ, by environment."""
 
     @property

@@ -355,8 +355,8 @@ class _Parser(_TokenCursor):
         options = self.parse_option_list()
         self.expect(";")
         body.fields.append(
-            Field(name.text, type_, number, label, key, oneof, extends, False, self.get_comment(start), options, start.at,
-                  name.at, number_position)
+            Field(name.text, type_, number, label, key, oneof, extends, False, self.get_comment(start), options,
+                  start.at, name.at, number_position)
         )  # fmt: skip
 
     def parse_label(self, oneof: str) -> str:
