@@ -219,7 +219,6 @@ OPERATION = ("contracts", 0, "operations", 0)
         (("contracts", 0, "definition", "proto"), PROTO.replace("}", "rpc Put (Id) returns (Id); }", 1),
          "api: S.Put can now be called", False),
         (("contracts", 0, "definition", "proto"), PROTO.replace("{ string", "{ /* A name. */ string"), "", False),
-        (("contracts", 0, "definition", "proto"), "message {", "", True),
         (("contracts", 0, "definition", "graphql"), "type Query { a: String }",
          "api: field Query.a changed type from Int to String", True),
         (("contracts", 0, "definition", "graphql"), "type Query { a: Int b: Int }", "api: the query b is new", False),
@@ -230,25 +229,40 @@ OPERATION = ("contracts", 0, "operations", 0)
         ((*OPERATION, "responses", 0, "body_schema"), REQUIRED, "api: a 200 body: id is now required", False),
         ((*OPERATION, "responses", 0, "body_schema"), "{}", "api: a 200 body: id is gone", True),
         (("events", 0, "data_schema"), REQUIRED, "e.HAPPENED: data: id is now required", True),
-        (("events", 0, "data_schema"), SCHEMA.replace("{}", "{"), "", False),
     ],
 )  # fmt: skip
 def test_definition_change_is_judged_by_its_content(
     path: tuple[str | int, ...], to: str, expected: str, breaking: bool
 ) -> None:
+    last = ["Breaking: consumers of the approved version may fail."] if breaking else []
+    assert describe_definition_change(path, to) == [*([expected] if expected else []), *last]
+
+
+@pytest.mark.parametrize(
+    ("path", "to", "subject"),
+    [
+        (("contracts", 0, "definition", "proto"), "message {", "api"),
+        (("events", 0, "data_schema"), SCHEMA[:-1], "e.HAPPENED: data"),
+    ],
+)
+def test_invalid_definition_is_not_compared(path: tuple[str | int, ...], to: str, subject: str) -> None:
+    assert describe_definition_change(path, to) == [
+        f"{subject}: not compared: one of the two versions is not valid",
+        "Not compared: some changes may break consumers of the approved version.",
+    ]
+
+
+def describe_definition_change(path: tuple[str | int, ...], to: str) -> list[str]:
     new: Any = copy.deepcopy(DEFINED)
     place = new
     for step in path[:-1]:
         place = place[step]
     place[path[-1]] = to
-    records = (documents.parse(DEFINED), documents.parse(new))
-    sentences = diff.describe_consequences(*records)
-    last = ["Breaking: consumers of the approved version may fail."] if breaking else []
-    assert sentences == [*([expected] if expected else []), *last]
+    return diff.describe_consequences(documents.parse(DEFINED), documents.parse(new))
 
 
 @pytest.mark.large_input
-def test_oversized_definitions_are_not_compared_and_count_as_breaking() -> None:
+def test_oversized_definitions_are_reported_as_not_compared() -> None:
     messages = "".join(f"message A{n} {{ string a = 1; }}" for n in range(6_000))
     records = []
     for word in ("x", "y"):
@@ -258,4 +272,4 @@ def test_oversized_definitions_are_not_compared_and_count_as_breaking() -> None:
     sentences = diff.describe_consequences(*records)
     assert sentences[-1].startswith("Breaking: ")
     assert "api-0: the message x is gone" in sentences
-    assert not any(sentence.startswith("api-7: ") for sentence in sentences)
+    assert "api-7: not compared: the changed sources of this version are too long together" in sentences
