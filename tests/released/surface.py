@@ -16,7 +16,7 @@ from typing import Any
 from tests.released import sdk_surface
 
 PROJECT = Path(__file__).parents[2]
-ENVIRONMENT = re.compile(r"""\b(?:env|env_[a-z]+|environ\.get|getenv)\(\s*["']([A-Z][A-Z0-9_]+)["']""")
+ENVIRONMENT = re.compile(r"""\b(?:env|env_[a-z]+|_load_key|environ\.get|getenv)\(\s*["']([A-Z][A-Z0-9_]+)["']""")
 METRIC = re.compile(r"""["'](registry_[a-z0-9_]+)["']""")
 DOCUMENTED_METRIC = re.compile(r"`(registry_[a-z0-9_]*[a-z])[`{]")
 TEST_PREFIX = "REGISTRY_TEST_"

@@ -77,7 +77,9 @@ def test_production_settings_pass_the_deployment_check(run):
 
 
 def test_the_deployment_check_names_settings_that_cannot_work(run):
-    process = run("check", "--deploy", more="PROMETHEUS_URL=prometheus:9090\nOIDC_CLIENT_SECRET_FILE=/dev/null")
+    process = run(
+        "check", "--deploy", extra_settings="PROMETHEUS_URL=prometheus:9090\nOIDC_CLIENT_SECRET_FILE=/dev/null"
+    )
     assert "Monitoring pages can't read Prometheus." in process.stderr
     assert "The file with the secret for single sign-on is empty." in process.stderr
 
@@ -92,7 +94,7 @@ def test_the_bill_of_materials_names_versions_and_licences(run):
     ("line", "cause"), [("SIGNING_KEY=abc", "SIGNING_KEY"), ("WORKER_PROCESSES=0", "WORKER_"), ("no value", "Line 15")]
 )
 def test_a_wrong_setting_is_named_in_one_line(run, line, cause):
-    process = run("check", more=line)
+    process = run("check", extra_settings=line)
     [message] = process.stderr.splitlines()
     assert process.returncode == 1 and cause in message
 

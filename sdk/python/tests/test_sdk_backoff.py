@@ -59,7 +59,7 @@ def test_retry_after_of_the_registry_is_honored(registry: Registry, connect: Con
 
 def test_huge_retry_after_is_capped() -> None:
     cadence = Cadence(Random(1))
-    cadence.failed(0.0, 9_999_999)
+    cadence.record_failure(0.0, 9_999_999)
     assert 3_600 <= cadence.due_at <= 3_960
 
 

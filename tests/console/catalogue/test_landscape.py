@@ -184,7 +184,7 @@ def test_layout_timeout_still_shows_the_list(
 ) -> None:
     from registry.exporters.landscape import graphviz
 
-    monkeypatch.setattr(graphviz.arrange, "__kwdefaults__", {"seconds": 0.001})
+    monkeypatch.setattr(graphviz.arrange, "__kwdefaults__", {"timeout": 0.001})
     page_text = text(by_ann.get(PAGE))
     assert "took too long to draw" in page_text
     assert "The map as a list: 3 lines" in page_text

@@ -103,8 +103,7 @@ def test_parser_reads_the_same_content_as_protoc(tmp_path: Path) -> None:
         assert [
             (message.name, [(field.name, field.number) for field in message.fields]) for message in ours.messages
         ] == [
-            (message.name, [(field.name, field.number) for field in message.field])
-            for message in theirs.parse_message_type
+            (message.name, [(field.name, field.number) for field in message.field]) for message in theirs.message_type
         ]
         assert [(enum.name, [(value.name, value.number) for value in enum.values]) for enum in ours.enums] == [
             (enum.name, [(value.name, value.number) for value in enum.value]) for enum in theirs.enum_type

@@ -113,10 +113,10 @@ def test_websocket_check_verifies_handshake_and_frames(check: Check, authority: 
     def admit(connection: Any, request: Any) -> Any:
         paths.append(request.path)
         if request.path == "/moved":
-            response = connection.get_response(302, "")
+            response = connection.respond(302, "")
             response.headers["Location"] = "/elsewhere"
             return response
-        return None if request.headers.get("Authorization") == "Bearer abc" else connection.get_response(401, "")
+        return None if request.headers.get("Authorization") == "Bearer abc" else connection.respond(401, "")
 
     async def greet(connection: Any) -> None:
         if connection.request.path == "/greeting":

@@ -28,7 +28,7 @@ class Backoff:
             return 0.0
         return min(LONGEST_BACKOFF_S, FIRST_CEILING_S * GROWTH ** min(self._failures - 1, 10))
 
-    def failed(self, retry_after_s: float | None = None) -> float:
+    def record_failure(self, retry_after_s: float | None = None) -> float:
         """Return the seconds to wait, which are never fewer than the registry asks for."""
         self._failures += 1
         wait_s = max(self._random.uniform(0, self.ceiling_s), self._shortest_s)
@@ -75,8 +75,8 @@ class Cadence:
         if not self._needs_request and not self._backoff.ceiling_s:
             self.due_at = max(self.due_at, until)
 
-    def failed(self, now: float, retry_after_s: float | None = None) -> None:
-        due_at = now + self._backoff.failed(retry_after_s)
+    def record_failure(self, now: float, retry_after_s: float | None = None) -> None:
+        due_at = now + self._backoff.record_failure(retry_after_s)
         if retry_after_s:
             self._not_before = due_at
         self._wait_until(due_at)
@@ -141,7 +141,7 @@ class Reconnection:
         if was_healthy:
             self._backoff.record_success()
         self._requested_delay_s = min(reconnect_after_s, LONGEST_RETRY_AFTER_S)
-        wait_s = max(self._backoff.failed(retry_after_s), self._requested_delay_s)
+        wait_s = max(self._backoff.record_failure(retry_after_s), self._requested_delay_s)
         if not self.is_connected:
             self.spread_s = max(self.spread_s, self._backoff.ceiling_s)
         self.is_connected = False

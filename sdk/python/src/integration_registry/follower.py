@@ -158,20 +158,20 @@ class Follower:
         except Refused as refusal:
             self._set_refusal(refusal)
             self._record_problem(f"refused: {refusal.reason}", logging.WARNING)
-            self._run_locked(lambda: self._cadence.failed(clock()))
+            self._run_locked(lambda: self._cadence.record_failure(clock()))
         except Unauthorized as error:
             self._record_problem(f"{error}; asked again every 5 minutes", logging.WARNING, is_refused=True)
             self._run_locked(lambda: self._cadence.record_unauthorized(clock()))
             self.ready.set()
         except NotFound as error:
             self._record_problem(str(error), logging.WARNING)
-            self._run_locked(lambda: self._cadence.failed(clock()))
+            self._run_locked(lambda: self._cadence.record_failure(clock()))
         except Away as error:
             retry_after_s = error.retry_after_s
             self._record_problem(str(error), logging.INFO if self.held else logging.WARNING, is_away=True)
-            self._run_locked(lambda: self._cadence.failed(clock(), retry_after_s))
+            self._run_locked(lambda: self._cadence.record_failure(clock(), retry_after_s))
         except BaseException:
-            self._run_locked(lambda: self._cadence.failed(clock()))
+            self._run_locked(lambda: self._cadence.record_failure(clock()))
             raise
         else:
             self._clear_problem()

@@ -73,7 +73,7 @@ class Pull:
             try:
                 return request()
             except Away as error:
-                wait_s = backoff.failed(error.retry_after_s)
+                wait_s = backoff.record_failure(error.retry_after_s)
                 if time.monotonic() + wait_s > self._ends_at:
                     raise
                 time.sleep(wait_s)

@@ -338,7 +338,7 @@ class Registry(forks.ForkAware):
             except Exception:
                 log.exception("the report could not be made")
             self._report_due.set()  # repeat what the registry did not receive
-            self._stop.wait(backoff.failed(retry_after_s))
+            self._stop.wait(backoff.record_failure(retry_after_s))
         self._send_last_report()
 
     def _send_report(self) -> float:
