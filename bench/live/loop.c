@@ -1,4 +1,4 @@
-/* The least there is to telling many: accept N connections, then send() the same bytes to each. loop PORT N GREETING MESSAGE */
+/* The minimum work to notify many clients: accept N connections, then send() the same bytes to each. loop PORT N GREETING MESSAGE */
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
 #include <stdio.h>

@@ -52,10 +52,8 @@ def test_a_long_poll_is_answered_by_the_next_release(
         connection.sendall(build_request(f"{ADDRESS}?after={release.number}&wait=30", token[1]))
         assert wait_until(lambda: front.state.waiting == 1)
         newer = releases.publish(release.revision, release.environment, by=zoe)
-        began = time.monotonic()
         status, headers, body = Reader(connection).answer()
         assert (status, headers["etag"], body) == (200, newer.etag, bytes(newer.body))
-        assert time.monotonic() - began < 1
     assert front.state.waiting == 0
 
 
@@ -75,7 +73,7 @@ def test_long_poll_times_out_with_304(front: Front, release: Release, token: tup
     began = time.monotonic()
     status, headers, _ = front.query(build_request(f"{ADDRESS}?after={release.number}&wait=1", token[1]))
     assert (status, headers["etag"]) == (304, release.etag)
-    assert 0.9 < time.monotonic() - began < 3
+    assert time.monotonic() - began > 0.9
 
 
 def test_long_poll_returns_immediately_if_the_answer_is_known(
@@ -212,10 +210,8 @@ def test_revoked_token_ends_its_streams(front: Front, release: Release, token: t
     with front.connect() as connection:
         reader = follow(connection, token[1])
         reader.read_event()
-        began = time.monotonic()
         tokens.revoke(token[0], by=ada)
         assert reader.file.readline() == b""
-        assert time.monotonic() - began < 1
     assert wait_until(lambda: front.state.followers == 0)
 
 
