@@ -204,17 +204,17 @@ def obeyed(registry_url: str, change: Change, tmp_path: Path, request: pytest.Fi
 
 
 @pytest.fixture
-def holds(change: Change, obeyed: Obeyed) -> Callable[[float], float]:
-    """`holds(change(...))` checks that the SDK uses the latest release within a second of the last signature."""
+def assert_applied(change: Change, obeyed: Obeyed) -> Callable[[float], float]:
+    """`assert_applied(change(...))` checks that the SDK uses the release within a second of the last signature."""
 
-    def assert_applied(signed_at: float) -> float:
+    def check(signed_at: float) -> float:
         number = change.newest().number
         wait_until(lambda: obeyed.settings.release == number, 5)
         took = time.monotonic() - signed_at
         assert took < APPLIED_WITHIN_S, f"obeyed after {took:.2f} s"
         return took
 
-    return assert_applied
+    return check
 
 
 def wait_until(condition: Callable[[], object], seconds: float = 5.0) -> None:

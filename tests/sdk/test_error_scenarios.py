@@ -30,7 +30,7 @@ from tests import landscape
 from tests.database import owner_url
 from tests.sdk.conftest import ENVIRONMENT, SLUG, Change, wait_until
 
-Holds = Callable[[float], float]
+AppliedCheck = Callable[[float], float]
 
 
 def get_breaker_state(integration: Integration) -> str:
@@ -40,7 +40,7 @@ def get_breaker_state(integration: Integration) -> str:
 
 
 def test_provider_returns_500_and_the_breaker_opens_after_the_threshold(
-    obeyed: Integration, provider: Provider, change: Change, holds: Holds
+    obeyed: Integration, provider: Provider, change: Change, assert_applied: AppliedCheck
 ) -> None:
     provider.default_reply = Reply(500)
     with obeyed.http("payments-api") as client:
@@ -55,7 +55,7 @@ def test_provider_returns_500_and_the_breaker_opens_after_the_threshold(
             client.post("payments")
         wait_until(lambda: get_reported_breaker(obeyed) == "open")
 
-        holds(change(circuit_breaker={"open_seconds": 1, "minimum_calls": 2}))
+        assert_applied(change(circuit_breaker={"open_seconds": 1, "minimum_calls": 2}))
         wait_until(lambda: get_breaker_state(obeyed) == "half_open", 1.5)
         provider.default_reply = Reply(201)
         assert client.post("payments").status_code == 201
@@ -67,9 +67,11 @@ def test_provider_returns_500_and_the_breaker_opens_after_the_threshold(
 
 
 def test_provider_times_out_and_the_retry_policy_kicks_in(
-    obeyed: Integration, provider: Provider, change: Change, holds: Holds
+    obeyed: Integration, provider: Provider, change: Change, assert_applied: AppliedCheck
 ) -> None:
-    holds(change(retry={"attempt_timeout_ms": 400}, timeouts={"read_ms": 300, "connect_ms": 200, "total_ms": 3_000}))
+    assert_applied(
+        change(retry={"attempt_timeout_ms": 400}, timeouts={"read_ms": 300, "connect_ms": 200, "total_ms": 3_000})
+    )
     provider.will(Reply(after_s=1), Reply(after_s=1), 201)
     with obeyed.http("payments-api") as client:
         assert client.post("payments").status_code == 201
@@ -77,7 +79,7 @@ def test_provider_times_out_and_the_retry_policy_kicks_in(
         assert 0.3 <= gaps[0] < 0.5 and 0.3 <= gaps[1] < 0.5, "the first byte is waited for, then the delay"
         assert len({request.headers["idempotency-key"] for request in provider.seen}) == 1
 
-        holds(change(retry={"max_retries": 0}))
+        assert_applied(change(retry={"max_retries": 0}))
         provider.forget()
         provider.default_reply = Reply(after_s=1)
         with pytest.raises(httpx.ReadTimeout):
@@ -85,7 +87,9 @@ def test_provider_times_out_and_the_retry_policy_kicks_in(
         assert len(provider.seen) == 1
 
 
-def test_expired_auth_token_is_refreshed(obeyed: Integration, provider: Provider, change: Change, holds: Holds) -> None:
+def test_expired_auth_token_is_refreshed(
+    obeyed: Integration, provider: Provider, change: Change, assert_applied: AppliedCheck
+) -> None:
     issued = iter(["first", "second", "third"])
     provider.tokens = {"first"}
     with obeyed.http("payments-api", credentials=BearerToken(lambda: next(issued))) as client:
@@ -94,14 +98,14 @@ def test_expired_auth_token_is_refreshed(obeyed: Integration, provider: Provider
         assert client.post("payments").status_code == 200
         assert [request.headers["authorization"] for request in provider.seen[1:]] == ["Bearer first", "Bearer second"]
 
-        holds(change(errors=[{"status": "401", "code": "UNAUTHORIZED", "action": "alert_and_stop"}]))
+        assert_applied(change(errors=[{"status": "401", "code": "UNAUTHORIZED", "action": "alert_and_stop"}]))
         provider.tokens = {"third"}
         assert client.post("payments").status_code == 401
         assert len(provider.seen) == 4, "now nobody asks for another"
 
 
 def test_client_backs_off_after_429_and_follows_the_rate_limit(
-    obeyed: Integration, provider: Provider, change: Change, holds: Holds
+    obeyed: Integration, provider: Provider, change: Change, assert_applied: AppliedCheck
 ) -> None:
     provider.will(Reply(429, {"Retry-After": "1"}), 201)
     with obeyed.http("payments-api") as client:
@@ -109,7 +113,7 @@ def test_client_backs_off_after_429_and_follows_the_rate_limit(
         assert 1.0 <= provider.seen[1].at - provider.seen[0].at < 1.6
         assert get_breaker_state(obeyed) == "closed"
 
-        holds(change(rate_limit={"burst_per_second": 1, "burst_action": "wait"}))
+        assert_applied(change(rate_limit={"burst_per_second": 1, "burst_action": "wait"}))
         provider.forget()
         assert [client.post("payments").status_code for _ in range(2)] == [200, 200]
         assert 0.95 <= provider.seen[1].at - provider.seen[0].at < 1.6, "now we keep to a pace of our own"
@@ -186,11 +190,11 @@ def test_a_duplicate_event_is_consumed_and_processed_once(broker: Any) -> None:
 
 
 def test_approved_deduplication_window_is_applied(
-    obeyed: Integration, change: Change, holds: Holds, broker: Any
+    obeyed: Integration, change: Change, assert_applied: AppliedCheck, broker: Any
 ) -> None:
-    holds(change(**build_topic_sections("P7D")))
+    assert_applied(change(**build_topic_sections("P7D")))
     assert obeyed.topic("orders.events").deduplication_window == timedelta(days=7)
-    holds(change(**build_topic_sections("P1D")))
+    assert_applied(change(**build_topic_sections("P1D")))
     window = obeyed.topic("orders.events").deduplication_window
     assert window == timedelta(days=1)
     with psycopg.connect(owner_url()) as database:
@@ -205,7 +209,7 @@ def test_approved_deduplication_window_is_applied(
 
 
 def test_override_forces_the_breaker_open_until_it_ends(
-    obeyed: Integration, provider: Provider, change: Change, holds: Holds
+    obeyed: Integration, provider: Provider, change: Change, assert_applied: AppliedCheck
 ) -> None:
     on_call = landscape.create_person("otto", "Otto Oncall", group="on-call")
     environment = Environment.objects.get(slug=ENVIRONMENT)
@@ -213,14 +217,14 @@ def test_override_forces_the_breaker_open_until_it_ends(
     override = overrides.begin(
         change.integration, environment, patch=patch, reason="The provider asks us to stop", minutes=5, by=on_call
     )
-    holds(time.monotonic())
+    assert_applied(time.monotonic())
     assert obeyed.settings.override and obeyed.settings.override.reason == "The provider asks us to stop"
     with obeyed.http("payments-api") as client:
         with pytest.raises(CircuitOpen, match="held open by an override"):
             client.post("payments")
         wait_until(lambda: get_reported_breaker(obeyed) == "forced_open")
         overrides.end(override, by=on_call)
-        holds(time.monotonic())
+        assert_applied(time.monotonic())
         assert client.post("payments").status_code == 200
 
 
