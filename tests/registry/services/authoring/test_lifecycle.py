@@ -43,7 +43,7 @@ from tests import landscape
 ARCHITECTS = ("ann", "ben")
 HOLDERS = {"consumer_lead": "cora", "provider_lead": "paul", "platform": "ivy", "approver": "zoe"}
 EVERYBODY = (*ARCHITECTS, *HOLDERS.values(), "mia", "mallory")
-"""mia is a member of cora's team, and mallory of no team. ben is also an approver."""
+"""mia is a member of cora's team, and mallory of no team. ben is also an approver, and ivy leads the platform team."""
 MODELS = ("strong", "eventual", "causal")
 
 
@@ -95,12 +95,13 @@ def may_stand_in(deputy: str, role: str, holder: str) -> bool:
     """Return whether the deputy's own rights are sufficient to sign for the holder."""
     if role == "approver":
         return deputy in ("zoe", "ben")
-    leads = ("cora", "paul")
+    leads = ("cora", "paul", "ivy")
     return role.endswith("_lead") and (deputy in leads or (deputy, holder) == ("mia", "cora"))
 
 
 def list_roles(person: str) -> list[str]:
-    return [role for role, holder in HOLDERS.items() if holder == person] + ["approver"] * (person == "ben")
+    extra_roles = {"ben": ["approver"], "ivy": ["platform_lead"]}
+    return [role for role, holder in HOLDERS.items() if holder == person] + extra_roles.get(person, [])
 
 
 class LifeCycle(RuleBasedStateMachine):
