@@ -197,7 +197,9 @@ def test_expired_session_is_reported_and_input_is_kept(visit: Callable[..., Page
 def test_two_editors_see_each_other_and_their_changes(visit: Callable[..., Page]) -> None:
     ann, ben = visit("ann", "parties"), visit("ben", "parties")
     expect(ben.locator("#presence")).to_have_text(re.compile("Ann Archer is here too"), use_inner_text=True)
-    expect(ann.locator("#presence")).to_have_text(re.compile("Ben Osei is here too"), timeout=12_000)
+    expect(ann.locator("#presence")).to_have_text(
+        re.compile("Ben Osei is here too"), use_inner_text=True, timeout=12_000
+    )
     ben.get_by_role("button", name="Add a party").click()
     find_field(ben, "parties.2.system").fill("broker")
     find_field(ben, "parties.2.system").blur()
