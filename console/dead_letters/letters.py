@@ -225,7 +225,7 @@ def _apply_action(
         # Discarding cannot be undone, so another page first shows its effect and the number of messages.
         return redirect(
             reverse(
-                "letters-all", args=[letter_source.pk], query={"act": action, "letters": key_list, "reason": reason}
+                "letters-all", args=[letter_source.pk], query={"act": action, "letters": key_list, "why": reason}
             )
         )
     if action not in ACTIONS:
