@@ -24,7 +24,7 @@ def test_verification_page_lists_signers_and_statements(
 ) -> None:
     digest = Review.objects.get().content_hash
     with django_assert_num_queries(7):
-        page = by_mallory.get(f"/verify/{digest}/").content.decode()
+        page = markup(by_mallory.get(f"/verify/{digest}/"))
     for expected in (
         "Unchanged since it was signed.",
         "Zoe Zimmer",
