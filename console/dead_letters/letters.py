@@ -224,9 +224,7 @@ def _apply_action(
     if action == "discard":
         # Discarding cannot be undone, so another page first shows its effect and the number of messages.
         return redirect(
-            reverse(
-                "letters-all", args=[letter_source.pk], query={"act": action, "letters": key_list, "why": reason}
-            )
+            reverse("letters-all", args=[letter_source.pk], query={"act": action, "letters": key_list, "why": reason})
         )
     if action not in ACTIONS:
         return render(request, "400.html", status=HTTPStatus.BAD_REQUEST)
