@@ -75,7 +75,7 @@ def read(text: str, options: ImportOptions) -> ImportResult:
 class _AsyncApiReader:
     def __init__(self, source: Source, options: ImportOptions, *, is_v2: bool) -> None:
         self.value: dict[str, Any] = source.value
-        self.asked = options
+        self.options = options
         self.is_v2 = is_v2
         self.report = source.create_report()
         self.source = source
@@ -148,7 +148,7 @@ class _AsyncApiReader:
         """Return the paths of the requested channels, selected by their addresses or, if none matches, by prefixes of
         them.
         """
-        only = self.asked.only
+        only = self.options.only
         exact = {channel.address for channel in channels if channel.address in only}
         prefixes = tuple(selector for selector in only if selector not in exact)
         return {
@@ -175,7 +175,7 @@ class _AsyncApiReader:
         contact = as_dict(self.info.get("contact"))
         contact_text = to_line(contact.get("email")) or to_line(contact.get("url")) or to_line(contact.get("name"))
         guess: Role = "provider" if sends else "consumer"
-        role = self.asked.sides.described or guess
+        role = self.options.sides.described or guess
         reason = (
             "This system sends, so it is the provider." if sends else "This system only reads, so it is the consumer."
         )

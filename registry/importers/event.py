@@ -38,7 +38,7 @@ def read(text: str, options: ImportOptions) -> ImportResult:
 class _EventReader:
     def __init__(self, source: Source, options: ImportOptions) -> None:
         self.source = source
-        self.asked = options
+        self.options = options
         self.report = ImportReport(lambda path: source.get_line(path) or 1, file_at=source.get_file)
         self.schemas = Schemas(source, self.report)
         self.own = options.sides.own
@@ -58,7 +58,7 @@ class _EventReader:
             raise _build_error(
                 "is not an Avro record, JSON Schema or CloudEvent", "Choose a file that holds one of these."
             )
-        role: Role = self.asked.sides.described or "provider"
+        role: Role = self.options.sides.described or "provider"
         self.report.note_guessed((), "overview.type", "An event is sent without waiting for an answer: asynchronous.")
         document = {
             "overview": {"type": "asynchronous"},
@@ -103,7 +103,7 @@ class _EventReader:
 
     def find_external_type(self, name: str) -> Any:
         """Return the Avro type with this full name from another file, or None."""
-        main = self.asked.file
+        main = self.options.file
         if main is None:
             return None
         path, value = _index_avro_types(main.folder).get(name, ("", None))
@@ -135,7 +135,7 @@ class _EventReader:
         )
 
     def get_file_name(self) -> str | None:
-        return to_line(get_stem(self.asked.file.path).removesuffix(".schema")) if self.asked.file else None
+        return to_line(get_stem(self.options.file.path).removesuffix(".schema")) if self.options.file else None
 
     def read_envelopes(self, values: list[Any]) -> Iterator[dict[str, Any]]:
         """Yield one event for each type of CloudEvent."""
@@ -169,7 +169,7 @@ class _EventReader:
         event = {"name": name, **sides, "data_schema": self.schemas.dump_schema(schema, ())}
         self.report.note_taken((), pointer, f"Schema {name[:100]}")
         publisher = as_text(sides.get("published_by"))
-        if guessed_type := build_event_type(self.asked.domain or domain, publisher, name):
+        if guessed_type := build_event_type(self.options.domain or domain, publisher, name):
             event["type"] = guessed_type
             self.report.note_guessed(
                 (), f"{pointer}.type", f"CloudEvents type {guessed_type[:200]}: derived from the domain and names."
@@ -196,8 +196,8 @@ class _EventReader:
             self.report.note_guessed((), f"parties[{system}]", f"{system} publishes, by its name in the file.")
 
     def get_sides(self) -> dict[str, Any]:
-        if self.asked.sides.described == "consumer":
-            return {"published_by": self.asked.sides.other, "consumed_by": [self.own] if self.own else []}
+        if self.options.sides.described == "consumer":
+            return {"published_by": self.options.sides.other, "consumed_by": [self.own] if self.own else []}
         return {"published_by": self.own}
 
 

@@ -42,7 +42,7 @@ class Messages:
     ) -> None:
         self.value = value
         self.app = app
-        self.asked = options
+        self.options = options
         self.schemas = schemas
         self.report = report
         self.events: dict[Path, dict[str, Any]] = {}
@@ -163,10 +163,10 @@ class Messages:
         """Return the events, with the type, source and example that CloudEvents require."""
         mail = as_dict(as_dict(self.value.get("info")).get("contact")).get("email")
         identifier = as_text(self.value.get("id")).removeprefix("urn:")
-        domain = self.asked.domain or guess_domain(mail, [identifier, *hosts])
+        domain = self.options.domain or guess_domain(mail, [identifier, *hosts])
         for count, (path, event) in enumerate(self.events.items()):
             is_publisher = "published_by" in event
-            publisher, pointer = self.app if is_publisher else self.asked.sides.other, f"events[{event['name']}]"
+            publisher, pointer = self.app if is_publisher else self.options.sides.other, f"events[{event['name']}]"
             if not event.get("type") and (guessed_type := build_event_type(domain, publisher, event["name"])):
                 event["type"] = guessed_type
                 self.report.note_guessed(

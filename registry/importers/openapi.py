@@ -82,7 +82,7 @@ def _check(source: Source) -> None:
 class _OpenApiReader:
     def __init__(self, source: Source, options: ImportOptions, report: ImportReport) -> None:
         self.source = source
-        self.asked = options
+        self.options = options
         self.report = report
         self.schemas = Schemas(source, report)
         self.paths = list_operations(source, "paths", self.schemas, report)
@@ -125,7 +125,7 @@ class _OpenApiReader:
         )
 
     def select(self, offered: list[Operation]) -> list[Operation]:
-        requested = select_operations(offered, self.asked.only)
+        requested = select_operations(offered, self.options.only)
         selected_ids = set(map(id, requested))
         others = [operation for operation in offered if id(operation) not in selected_ids]
         for operation in others[:MAX_REPORTED]:
@@ -144,7 +144,7 @@ class _OpenApiReader:
 
     def leave_rest(self) -> None:
         value = self.source.value
-        for selector in self.asked.only:
+        for selector in self.options.only:
             if not select_operations([*self.paths, *self.webhooks], (selector,)):
                 self.report.note_left_out(("paths",), f"No operation has the tag or path {selector[:200]}.")
         for field in ("termsOfService", "license", "version"):

@@ -28,11 +28,11 @@ class Locks:
     def __init__(self) -> None:
         self.transaction: object = None
         self.seen_words: set[str] = set()
-        self.wanted: list[str] = []
+        self.tables_to_lock: list[str] = []
 
     def __call__(self, execute: Callable[..., Any], statement: Any, *rest: Any) -> Any:
         if connection.atomic_blocks and connection.atomic_blocks[0] is not self.transaction:
-            tables, self.wanted = self.wanted, []
+            tables, self.tables_to_lock = self.tables_to_lock, []
             self.transaction, self.seen_words = connection.atomic_blocks[0], set(tables)
             _lock_together(tables)
         self.seen_words.update(re.findall(r"\w+", str(statement)))
@@ -42,7 +42,7 @@ class Locks:
         # Django leaves a migration's transaction open if one of its deferred statements fails.
         while connection.atomic_blocks:
             connection.atomic_blocks[-1].__exit__(type(error), error, None)
-        self.wanted = sorted(self.seen_words.intersection(connection.introspection.table_names()))
+        self.tables_to_lock = sorted(self.seen_words.intersection(connection.introspection.table_names()))
 
 
 def _lock_together(tables: list[str]) -> None:
