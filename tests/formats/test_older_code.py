@@ -4,7 +4,11 @@ import pytest
 from django.db import connection
 from django.db.migrations.loader import MigrationLoader
 
-LAST_MIGRATIONS = {"0.1.0": "0036_what_was_read_through", "0.2.0": "0062_page_indexes"}
+LAST_MIGRATIONS = {
+    "0.1.0": "0036_what_was_read_through",
+    "0.2.0": "0062_page_indexes",
+    "0.3.0": "0081_documents_and_custom_fields",
+}
 COLUMNS = """
     SELECT table_name, column_name, is_nullable = 'YES', column_default IS NOT NULL OR is_generated <> 'NEVER'
     FROM information_schema.columns WHERE table_schema = 'public'

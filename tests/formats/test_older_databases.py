@@ -3,7 +3,8 @@
 `N.sql.xz` is the output of `pg_dump --no-owner --no-privileges` for a small registry, written by the first version with
 format N. It contains an approved design record with a void, a carried-over and a delegated signature, a thread, an
 override, and a dead letter. Format 2 also has an API description, an approval rule, a report of an instance, and an
-open review with two of four signatures.
+open review with two of four signatures. Format 3 has two approved versions, a note, an attachment, a custom field, a
+rolled-back environment, an override, a dead letter, and an open review with three of five signatures.
 """
 
 import lzma
@@ -24,7 +25,8 @@ from tests.support import template_database
 
 SIGNED_BY = "8a88e3dd7409f195fd52db2d3cba5d72ca6709bf1d94121bf3748801b40f6f5c"
 """The public key that signed these databases. It is used for nothing else."""
-FORMAT_2_SECRET_KEY = "format-2"
+SECRET_KEY = "format-2"
+"""The key that encrypted the dead letters of formats 2 and 3."""
 FORMATS = sorted(Path(__file__).parent.glob("*.sql.xz"))
 PROVE_AND_OPEN = """
 from django.core.management import call_command
@@ -88,7 +90,7 @@ def manage(database_url, *arguments):
         "DATABASE_URL": database_url,
         "REDIS_URL": settings.REDIS_URL,
         "MODE": "test",
-        "SECRET_KEY": FORMAT_2_SECRET_KEY,
+        "SECRET_KEY": SECRET_KEY,
         "RETIRED_PUBLIC_KEYS": SIGNED_BY,
     }
     process = subprocess.run(
@@ -108,8 +110,9 @@ def manage(database_url, *arguments):
     [
         (FORMATS[0], "26 events in 2 chains", "strict: False, token days: 0, 7 signatures, 4 releases"),
         (FORMATS[1], "31 events in 2 chains", "strict: True, token days: 0, 9 signatures, 4 releases"),
+        (FORMATS[2], "33 events in 2 chains", "strict: True, token days: 30, 13 signatures, 8 releases"),
     ],
-    ids=["format 1", "format 2"],
+    ids=["format 1", "format 2", "format 3"],
     indirect=["restored"],
     scope="module",
 )
@@ -121,10 +124,16 @@ def test_older_database_migrates_with_valid_signatures_and_events(restored, even
     assert "all pages open" in output
 
 
-@pytest.mark.parametrize("restored", FORMATS[1:], ids=["format 2"], indirect=True)
-def test_older_database_can_finish_its_review_and_read_its_letter(restored):
+@pytest.mark.parametrize(
+    ("restored", "version"),
+    [(FORMATS[1], "2.0"), (FORMATS[2], "1.2")],
+    ids=["format 2", "format 3"],
+    indirect=["restored"],
+    scope="module",
+)
+def test_older_database_can_finish_its_review_and_read_its_letter(restored, version):
     output = manage(restored, "shell", "--no-imports", "-c", FINISH_REVIEW)
-    assert "in force: 2.0" in output
+    assert f"in force: {version}" in output
     assert '{"order": 1, "price": 19.90}' in output
 
 
@@ -136,7 +145,7 @@ def dump_schema(database_url):
     return sorted(line.rstrip(",") for line in lines if not line.startswith(("--", "\\")))
 
 
-@pytest.mark.parametrize("restored", FORMATS[:1], ids=["format 1"], indirect=True)
+@pytest.mark.parametrize("restored", FORMATS, ids=["format 1", "format 2", "format 3"], indirect=True)
 def test_migrated_older_database_has_the_current_schema(restored):
     params = psycopg.conninfo.conninfo_to_dict(os.environ["DATABASE_URL"])
     new = template_database.database_url(params | {"dbname": template_database.template_name()})
@@ -144,4 +153,4 @@ def test_migrated_older_database_has_the_current_schema(restored):
 
 
 def test_every_storage_format_has_a_dump():
-    assert [path.name for path in FORMATS] == ["1.sql.xz", "2.sql.xz"]
+    assert [path.name for path in FORMATS] == ["1.sql.xz", "2.sql.xz", "3.sql.xz"]

@@ -9,8 +9,15 @@ from pathlib import Path
 from typing import Any
 
 SDK = Path(__file__).parents[2] / "sdk"
-PYTHON_MODULES = {"metrics": ("Collector",), "mock": ("MockProvider",)}
-"""The documented classes that the package doesn't export itself, by module."""
+PYTHON_MODULES = {
+    "metrics": ("Collector",),
+    "mock": ("MockProvider",),
+    "for_requests": ("LiveSession", "CircuitOpen", "LimitReached"),
+    "for_aiohttp": ("open_session", "CircuitOpen", "LimitReached"),
+    "for_grpc": ("intercept", "async_interceptors", "Rejected"),
+    "mcp_server": ("Tools",),
+}
+"""The documented names that the package doesn't export itself, by module."""
 
 _COMMENT = r"/\*.*?\*/|//[^\n]*"
 _JAVA_NOISE = re.compile(rf'""".*?"""|"(?:\\.|[^"\\])*"|\'(?:\\.|[^\'\\])\'|{_COMMENT}', re.DOTALL)

@@ -1,5 +1,6 @@
-"""The public interface that other programs rely on, as a list of names: `python -m tests.released.surface` prints it as
-JSON.
+"""The public interface that other programs rely on, as a list of names.
+
+For a release, `python -m tests.released.surface` adds today's names to `names.json`. It never removes one.
 """
 
 import importlib
@@ -16,6 +17,7 @@ from typing import Any
 from tests.released import sdk_surface
 
 PROJECT = Path(__file__).parents[2]
+RELEASED_NAMES = Path(__file__).with_name("names.json")
 ENVIRONMENT = re.compile(r"""\b(?:env|env_[a-z]+|_load_key|environ\.get|getenv)\(\s*["']([A-Z][A-Z0-9_]+)["']""")
 METRIC = re.compile(r"""["'](registry_[a-z0-9_]+)["']""")
 DOCUMENTED_METRIC = re.compile(r"`(registry_[a-z0-9_]*[a-z])[`{]")
@@ -159,10 +161,17 @@ def collect_value_names() -> dict[str, Iterable[str]]:
     }
 
 
+def record_release() -> None:
+    released: Surface = json.loads(RELEASED_NAMES.read_text())
+    for kind, names in collect_surface().items():
+        released[kind] = sorted({*released.get(kind, ()), *names})
+    RELEASED_NAMES.write_text(json.dumps(released, indent=1, ensure_ascii=False) + "\n")
+
+
 if __name__ == "__main__":
     os.environ.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
     sys.path.append(str(PROJECT / "sdk" / "python" / "src"))
     import django
 
     django.setup()
-    json.dump(collect_surface(), sys.stdout, indent=1, ensure_ascii=False)
+    record_release()
