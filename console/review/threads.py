@@ -19,7 +19,7 @@ from console.review.review import render_with_error
 from registry.errors import DomainError
 from registry.models import Comment, Thread
 from registry.quantities.plurals import format_count
-from registry.services.review import pending, threads, viewed
+from registry.services.review import pending, proposals, threads, viewed
 
 
 @require_POST
@@ -89,7 +89,7 @@ def thread(request: PageRequest, slug: str, key: int) -> HttpResponse:
     by = get_user(request)
     try:
         if "resolve" in request.POST:
-            threads.resolve(target, by=by)
+            threads.resolve(target, by=by, text=request.POST.get("text", ""))
         elif "later" in request.POST:
             pending.add(target.revision, thread=target, text=request.POST.get("text", ""), by=by)
         else:
@@ -104,12 +104,12 @@ def proposal(request: PageRequest, slug: str, key: int) -> HttpResponse:
     """Accept or decline a proposed value."""
     queryset = Comment.objects.select_related("thread", "by")
     comment = get_object_or_404(queryset, pk=key, thread__revision__integration__slug=slug)
-    decide: Callable[..., object] = threads.decline if "decline" in request.POST else threads.accept
+    decide: Callable[..., object] = proposals.decline if "decline" in request.POST else proposals.accept
     try:
         new_round = decide(comment, by=get_user(request))
     except DomainError as error:
         return render_with_error(request, slug, _describe_error(error), thread=comment.thread_id)
-    if decide is threads.decline:
+    if decide is proposals.decline:
         messages.info(request, f"Declined. {comment.by.name} is notified.")
     elif new_round is None:
         messages.info(request, "Accepted. The version is a draft again: check it, then submit it.")

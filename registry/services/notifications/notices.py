@@ -1,5 +1,6 @@
 """Notices to users about reviews and integrations, in the console and optionally by e-mail."""
 
+import json
 from collections.abc import Iterable
 from datetime import date
 
@@ -17,6 +18,7 @@ from registry.models import (
     IndexedParty,
     Integration,
     Notice,
+    PendingComment,
     Person,
     Release,
     Review,
@@ -308,6 +310,17 @@ def notify_comments(revision: Revision, comments: list[Comment], *, by: Person) 
         f"{by.name} sent {count_text}:\n\n{comment_text}",
         f"{_build_review_url(revision.integration)}#thread-{threads[0]}",
     )
+
+
+def notify_comments_unsent(revision: Revision, comments: list[PendingComment], *, writer: Person) -> None:
+    """Give a user the comments that they hadn't sent when someone else approved the version."""
+    version_name = f"{revision.integration.name} {revision.version}"
+    paragraphs = [f"{version_name} was approved before you sent these comments. Nobody else has read them."]
+    for comment in comments:
+        proposal = f" (proposed: {json.dumps(comment.proposal, ensure_ascii=False)})" if comment.proposes else ""
+        paragraphs.append(f"{comment.path or 'The whole record'}: {comment.text}{proposal}")
+    title = f"Not sent: your comments on {version_name}"
+    _notify([writer], "thread.moved", title, "\n\n".join(paragraphs), _build_review_url(revision.integration))
 
 
 def mark_read(person: Person, keys: Iterable[int] | None = None) -> int:

@@ -1,5 +1,6 @@
-"""Pending comments, which a reviewer collects and sends together."""
+"""Pending comments, which a user collects and sends together, at the latest when their turn in a review ends."""
 
+from collections import defaultdict
 from typing import Any
 
 from django.db import transaction
@@ -7,7 +8,6 @@ from django.utils import timezone
 
 from registry.errors import Conflict, Invalid
 from registry.models import Comment, PendingComment, Person, Revision, Thread
-from registry.record.findings import Problem
 from registry.services import locks
 from registry.services.notifications import notices
 from registry.services.review import threads
@@ -49,10 +49,26 @@ def send(revision: Revision, *, by: Person) -> int:
     """Send all pending comments of a user, with one notice per recipient. If one comment is refused, none is sent."""
     locks.lock_revision(revision.pk)
     pending_comments = list(PendingComment.objects.filter(person=by, revision=revision).select_related("thread"))
+    if not pending_comments:
+        return 0
     comments = [_send_comment(revision, pending, by) for pending in pending_comments]
     PendingComment.objects.filter(pk__in=[pending.pk for pending in pending_comments]).delete()
     notices.notify_comments(revision, comments, by=by)
     return len(comments)
+
+
+def hand_back(revision: Revision) -> None:
+    """Move the comments that an approval has overtaken into notices to their writers. Nobody else may read them, and an
+    approved version takes no more comments.
+    """
+    pending_comments = PendingComment.objects.filter(revision=revision)
+    comments_by_writer: defaultdict[Person, list[PendingComment]] = defaultdict(list)
+    for pending in pending_comments.select_related("person"):
+        comments_by_writer[pending.person].append(pending)
+    for writer, unsent_comments in comments_by_writer.items():
+        notices.notify_comments_unsent(revision, unsent_comments, writer=writer)
+    if comments_by_writer:
+        pending_comments.delete()
 
 
 def remove(key: int, *, by: Person) -> None:
@@ -70,5 +86,9 @@ def _send_comment(revision: Revision, pending: PendingComment, by: Person) -> Co
         )
     except Invalid as error:
         problem = error.problems[0]
-        raise Invalid([Problem(pending.path, problem.message, "Delete this comment, then send the others.")]) from None
+        place = pending.path or "the whole record"
+        raise Conflict(
+            f"Your comment on {place} can't be sent: its {problem.path} {problem.message}.",
+            "Delete it on the review page, then try again.",
+        ) from None
     return thread.comments.get()

@@ -25,6 +25,7 @@ from registry.models import (
     to_version,
 )
 from registry.permissions import RoleOffer
+from registry.quantities.plurals import format_count
 from registry.record import SECTIONS, DesignRecord
 from registry.record.findings import Problem
 from registry.services import locks
@@ -35,7 +36,7 @@ from registry.services.authoring import descriptions, indexing, review_dates, re
 from registry.services.authoring.revisions import format_subject
 from registry.services.live import releases, schedules
 from registry.services.notifications import notices
-from registry.services.review import requirements, submitting
+from registry.services.review import pending, requirements, submitting
 from registry.services.validation import Validator
 
 MAX_PATHS_SEEN = 500
@@ -44,6 +45,10 @@ RESTARTED_FIELDS = (
     *("change_note", "findings", "justifications", "changed_fields", "is_breaking", "is_fully_compared", "dispute"),
 )
 """What the new round of a restarted review takes from the old one."""
+
+
+class UnresolvedThreads(Conflict):
+    """The last signature has to wait for open threads."""
 
 
 def sign(
@@ -56,7 +61,7 @@ def sign(
     if role not in Role.values:
         raise Invalid([Problem("role", "is not a role of a review", f"Choose from {', '.join(Role.values)}.")])
     proof = single_sign_on.confirm(by, identity) if identity else _confirm(by, password, review=review, role=role)
-    return _sign(review.pk, Role(role), by=by, proof=proof, seen_hash=seen_hash)
+    return _sign_and_send(review, Role(role), by=by, proof=proof, seen_hash=seen_hash, carry_over=False)
 
 
 def carry_over(
@@ -66,7 +71,7 @@ def carry_over(
     if role not in Role.values:
         raise Invalid([Problem("role", "is not a role of a review", f"Choose from {', '.join(Role.values)}.")])
     proof = single_sign_on.confirm(by, identity) if identity else _confirm(by, password, review=review, role=role)
-    return _sign(review.pk, Role(role), by=by, proof=proof, seen_hash=seen_hash, carry_over=True)
+    return _sign_and_send(review, Role(role), by=by, proof=proof, seen_hash=seen_hash, carry_over=True)
 
 
 @transaction.atomic
@@ -78,6 +83,7 @@ def request_changes(review: Review, *, by: Person, comment: str) -> Review:
     integration, revision, locked_review = locks.lock_review(review.pk)
     _require_open(locked_review)
     permissions.require_change_requester(by, locked_review)
+    pending.send(revision, by=by)
     _end(locked_review, Review.State.CHANGES_REQUESTED, comment, by=by)
     _reopen(integration, revision, locked_review, "review.changes_requested", by=by)
     notices.notify_changes_requested(locked_review)
@@ -93,6 +99,7 @@ def withdraw(review: Review, *, by: Person, reason: str) -> Review:
     integration, revision, locked_review = locks.lock_review(review.pk)
     _require_open(locked_review)
     permissions.require_withdrawer(by, locked_review)
+    pending.send(revision, by=by)
     _end(locked_review, Review.State.WITHDRAWN, reason, by=by)
     _reopen(integration, revision, locked_review, "review.withdrawn", by=by)
     notices.notify_review_withdrawn(locked_review)
@@ -139,6 +146,7 @@ def restart(review: Review, *, by: Person, reason: str) -> Review:
     validator.raise_if_invalid()
     integration, revision, old_round = locks.lock_review(review.pk)
     _require_open(old_round)
+    pending.send(revision, by=by)
     requirement = requirements.decide_requirement(integration.in_force, revision, old_round.submitted_by)
     _end(old_round, Review.State.WITHDRAWN, f"Restarted under the current rules: {reason}", by=by)
     event_data = _return_to_draft(integration, revision, old_round, by=by)
@@ -159,10 +167,23 @@ def restart(review: Review, *, by: Person, reason: str) -> Review:
     return new_round
 
 
-@transaction.atomic
-def _sign(
-    key: int, role: Role, *, by: Person, proof: dict[str, Any], seen_hash: str, carry_over: bool = False
+def _sign_and_send(
+    review: Review, role: Role, *, by: Person, proof: dict[str, Any], seen_hash: str, carry_over: bool
 ) -> SignOff:
+    """Sign, and send the signer's pending comments. They also go out if open threads hold the signature back, because
+    they have to be resolved too.
+    """
+    try:
+        return _sign(review.pk, role, by=by, proof=proof, seen_hash=seen_hash, carry_over=carry_over)
+    except UnresolvedThreads as error:
+        sent_count = pending.send(review.revision, by=by)
+        if not sent_count:
+            raise
+        raise Conflict(f"{format_count(sent_count, 'comment')} sent. {error.message}", error.fix) from None
+
+
+@transaction.atomic
+def _sign(key: int, role: Role, *, by: Person, proof: dict[str, Any], seen_hash: str, carry_over: bool) -> SignOff:
     integration, revision, review = locks.lock_review(key)
     _require_open(review)
     if seen_hash != review.content_hash:
@@ -173,6 +194,7 @@ def _sign(
         raise Conflict(
             "Sections your signature covers have changed, so it can't be carried over.", "Read it and sign again."
         )
+    pending.send(revision, by=by)
     now = timezone.now()
     sign_offs = [
         _build_sign_off(integration, review, part, by=by, proof=proof, at=now, carry_over=carry_over)
@@ -205,6 +227,7 @@ def _sign(
         "revision.approved", by=by, integration=integration, subject=format_subject(revision), data=event_data
     )
     notices.notify_approved(review)
+    pending.hand_back(revision)
     return sign_off
 
 
@@ -219,7 +242,7 @@ def _require_threads_resolved(review: Review) -> None:
     count = count_blocking_threads(review)
     if count:
         threads = "1 thread is" if count == 1 else f"{count} threads are"
-        raise Conflict(
+        raise UnresolvedThreads(
             f"{threads} still unresolved, and yours is the last signature.",
             "Resolve them on the review page, then sign.",
         )

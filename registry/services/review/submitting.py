@@ -22,7 +22,7 @@ from registry.services.audit import events
 from registry.services.authoring import consumers, verdicts
 from registry.services.authoring.revisions import check_record_unredacted, format_subject, require_fresh, require_open
 from registry.services.notifications import notices
-from registry.services.review import requirements
+from registry.services.review import pending, requirements
 from registry.services.validation import Validator
 
 REVIEW_TIME = timedelta(days=7)
@@ -84,6 +84,7 @@ def submit(
         submitted_at=now,
         due_at=now + REVIEW_TIME,
     )
+    pending.send(locked_draft, by=by)
     data = {"round": review.round, "content_hash": review.content_hash, "change_note": note, "justifications": reasons}
     data |= {"dispute": review.dispute} if review.dispute else {}
     events.record("revision.submitted", by=by, integration=integration, subject=format_subject(locked_draft), data=data)

@@ -13,9 +13,8 @@ from registry.record import documents, pointers
 from registry.record.findings import InvalidRecord, Problem
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.authoring.revisions import format_subject, parse, replace
+from registry.services.authoring.revisions import format_subject, parse
 from registry.services.notifications import notices
-from registry.services.review import reviews
 from registry.services.validation import Validator
 
 MISSING = object()
@@ -40,7 +39,7 @@ def open_thread(
         revision=locked_revision, review=review, path=path, opened_by=by, opened_at=now, updated_at=now
     )
     comment = _add_comment(thread, text, proposal, by=by, at=now)
-    _record_event("thread.opened", integration, thread, comment, by=by)
+    record_event("thread.opened", integration, thread, comment, by=by)
     if notify:
         notices.notify_comment(thread, comment)
     return thread
@@ -49,85 +48,40 @@ def open_thread(
 @transaction.atomic
 def reply(thread: Thread, *, text: str, proposal: Any = MISSING, by: Person, notify: bool = True) -> Comment:
     """Add a comment. A resolved thread is reopened."""
-    integration, locked_thread = _lock_thread(thread)
+    integration, locked_thread = lock_thread(thread)
     _require_commentable(locked_thread.revision, by)
     now = timezone.now()
     comment = _add_comment(locked_thread, text, proposal, by=by, at=now)
     locked_thread.resolved_at = locked_thread.resolved_by = None
     locked_thread.updated_at = now
     locked_thread.save(update_fields=("resolved_at", "resolved_by", "updated_at"))
-    _record_event("thread.answered", integration, locked_thread, comment, by=by)
+    record_event("thread.answered", integration, locked_thread, comment, by=by)
     if notify:
         notices.notify_comment(locked_thread, comment)
     return comment
 
 
 @transaction.atomic
-def resolve(thread: Thread, *, by: Person) -> Thread:
-    """Mark a thread as resolved."""
-    integration, locked_thread = _lock_thread(thread)
+def resolve(thread: Thread, *, by: Person, text: str = "") -> Thread:
+    """Mark a thread as resolved. `text` is a last reply."""
+    integration, locked_thread = lock_thread(thread)
     if locked_thread.is_resolved:
         raise Conflict("This thread is already resolved.", "No action is needed.")
     permissions.require_thread_resolver(by, locked_thread)
-    _mark_resolved(locked_thread, by=by, at=timezone.now())
-    _record_event("thread.resolved", integration, locked_thread, None, by=by)
+    if text.strip():
+        reply(locked_thread, text=text, by=by)
+    mark_resolved(locked_thread, by=by, at=timezone.now())
+    record_event("thread.resolved", integration, locked_thread, None, by=by)
     return locked_thread
 
 
-@transaction.atomic
-def decline(comment: Comment, *, by: Person) -> Comment:
-    """Decline a suggested value. The thread stays open until it is resolved."""
-    integration, thread, proposal = _lock_proposal(comment, by)
-    _decide(proposal, Comment.Outcome.DECLINED, by=by)
-    _record_event("proposal.declined", integration, thread, proposal, by=by)
-    return proposal
-
-
-@transaction.atomic
-def accept(comment: Comment, *, by: Person) -> Review | None:
-    """Apply a suggested value to the record. Under review this starts a new round; returns None if the version became a
-    draft.
-
-    That happens if the new text has errors, or warnings without a justification.
-    """
-    integration, thread, proposal = _lock_proposal(comment, by)
-    revision = thread.revision
-    try:
-        record = documents.replace_value(revision.record, thread.path, proposal.proposal)
-    except KeyError:
-        raise Conflict("The record no longer has this field.", "Decline the proposal, or edit the draft.") from None
-    except InvalidRecord as error:
-        raise Invalid(error.problems) from None
-    _decide(proposal, Comment.Outcome.TAKEN, by=by)
-    _mark_resolved(thread, by=by, at=timezone.now())
-    _record_event("proposal.taken", integration, thread, proposal, by=by)
-    reason = f"Accepted the value {proposal.by.name} proposed for {thread.path}"
-    open_round = Review.objects.open().filter(revision=revision).first()
-    if open_round is None:
-        replace(integration, revision, record, by=by)
-        return None
-    return reviews.revise(open_round, record, by=by, reason=reason)
-
-
-def _lock_thread(thread: Thread) -> tuple[Integration, Thread]:
+def lock_thread(thread: Thread) -> tuple[Integration, Thread]:
     integration, revision = locks.lock_revision(thread.revision_id)
     locked_thread = (
         Thread.objects.select_for_update(no_key=True, of=("self",)).select_related("opened_by").get(pk=thread.pk)
     )
     locked_thread.revision = revision
     return integration, locked_thread
-
-
-def _lock_proposal(comment: Comment, by: Person) -> tuple[Integration, Thread, Comment]:
-    integration, thread = _lock_thread(comment.thread)
-    proposal = Comment.objects.select_for_update(no_key=True, of=("self",)).select_related("by").get(pk=comment.pk)
-    permissions.require_proposal_answerer(by, integration)
-    if not proposal.proposes or proposal.outcome:
-        raise Conflict("There is no open proposal here.", "Read the thread again.")
-    if thread.revision.state not in (Revision.State.DRAFT, Revision.State.IN_REVIEW):
-        raise Conflict(f"Version {thread.revision.version} is approved and can't be changed.", "Start a new draft.")
-    proposal.thread = thread
-    return integration, thread, proposal
 
 
 def _require_commentable(revision: Revision, by: Person) -> None:
@@ -186,17 +140,12 @@ def _require_valid_proposal(revision: Revision, path: str, proposal: Any) -> Non
         raise Invalid([Problem("proposal", "is the current value", "Propose another value.")])
 
 
-def _mark_resolved(thread: Thread, *, by: Person, at: datetime) -> None:
+def mark_resolved(thread: Thread, *, by: Person, at: datetime) -> None:
     thread.resolved_at, thread.resolved_by, thread.updated_at = at, by, at
     thread.save(update_fields=("resolved_at", "resolved_by", "updated_at"))
 
 
-def _decide(comment: Comment, outcome: Comment.Outcome, *, by: Person) -> None:
-    comment.outcome, comment.decided_by, comment.decided_at = outcome, by, timezone.now()
-    comment.save(update_fields=("outcome", "decided_by", "decided_at"))
-
-
-def _record_event(kind: str, integration: Integration, thread: Thread, comment: Comment | None, *, by: Person) -> None:
+def record_event(kind: str, integration: Integration, thread: Thread, comment: Comment | None, *, by: Person) -> None:
     data: dict[str, Any] = {"thread": thread.pk, "path": thread.path}
     if comment is not None:
         data |= {"comment": comment.pk, "text": comment.text[:500]}

@@ -3,11 +3,14 @@
 import re
 from typing import Any
 
+import pytest
+from django.contrib.auth.models import Group
 from django.test import Client
 
-from registry.models import Comment, Notice, PendingComment, Person, Review, Revision, Thread
+from registry.errors import Conflict, NotAllowed
+from registry.models import Comment, Notice, PendingComment, Person, Review, Revision, Role, Thread
 from registry.services.authoring import integrations, revisions
-from registry.services.review import reviews, submitting, threads
+from registry.services.review import proposals, reviews, submitting, threads
 from tests import landscape
 from tests.console.browsing import markup, read_fragment_form, text
 
@@ -123,3 +126,76 @@ def test_signing_links_to_the_next_review_to_sign(
     signed = sign_on_page("other")
     assert signed.context["next_to_sign"] is None
     assert signed.context["has_signed"]
+
+
+def list_sent_texts() -> list[str]:
+    return list(Comment.objects.order_by("pk").values_list("text", flat=True))
+
+
+def sign(review: Review, role: str, by: Person) -> None:
+    reviews.sign(review, role=role, by=by, seen_hash=review.content_hash, password=by.username)
+
+
+def test_requesting_changes_sends_only_the_own_comments(
+    review: Review, cora: Person, paul: Person, ann: Person
+) -> None:
+    post_pending_comment(sign_in(cora))
+    post_pending_comment(sign_in(paul), text="Still thinking.")
+    sign_in(cora).post(REVIEW_URL, {"review": review.pk, "act": "request-changes", "words": "See my comments"})
+    assert list_sent_texts() == ["Why so few?"]
+    assert "Why so few?" in Notice.objects.get(person=ann, kind="thread.moved").text
+    assert PendingComment.objects.get().person == paul
+
+
+def test_signing_sends_comments_unless_it_is_refused(review: Review, cora: Person) -> None:
+    post_pending_comment(sign_in(cora))
+    with pytest.raises(NotAllowed):
+        sign(review, Role.APPROVER, cora)
+    assert list_sent_texts() == []
+    sign(review, Role.CONSUMER_LEAD, cora)
+    assert list_sent_texts() == ["Why so few?"]
+
+
+def test_the_last_signer_sends_comments_and_waits_until_they_are_resolved(
+    review: Review, cora: Person, paul: Person, ivy: Person, zoe: Person, ann: Person
+) -> None:
+    sign(review, Role.AUTHOR, ann)
+    for role, signer in ((Role.CONSUMER_LEAD, cora), (Role.PROVIDER_LEAD, paul), (Role.PLATFORM, ivy)):
+        sign(review, role, signer)
+    post_pending_comment(sign_in(zoe))
+    post_pending_comment(sign_in(paul), text="An afterthought.", value="1")
+    with pytest.raises(Conflict, match=r"1 comment sent\. 1 thread is still unresolved"):
+        sign(review, Role.APPROVER, zoe)
+    sign_in(zoe).post(f"{THREADS}{Thread.objects.get().pk}/", {"text": "Fine after all.", "resolve": "1"})
+    sign(review, Role.APPROVER, zoe)
+    assert list_sent_texts() == ["Why so few?", "Fine after all."]
+    notice = Notice.objects.get(text__contains="An afterthought. (proposed: 1)")
+    assert (notice.person, notice.title) == (paul, "Not sent: your comments on Orders to payments 1.0")
+    assert not PendingComment.objects.exists()
+
+
+def test_withdrawing_and_submitting_send_comments(review: Review, ann: Person) -> None:
+    post_pending_comment(sign_in(ann), text="Too early.")
+    reviews.withdraw(review, by=ann, reason="Shorter")
+    assert list_sent_texts() == ["Too early."]
+    post_pending_comment(sign_in(ann), text="Ready now.")
+    draft = Revision.objects.get(pk=review.revision_id)
+    submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Again", justifications=review.justifications)
+    assert list_sent_texts() == ["Too early.", "Ready now."]
+
+
+def test_restarting_sends_comments(review: Review, ada: Person) -> None:
+    ada.groups.add(Group.objects.get(name="approvers"))
+    post_pending_comment(sign_in(ada))
+    reviews.restart(review, by=ada, reason="New rules")
+    assert list_sent_texts() == ["Why so few?"]
+
+
+def test_accepting_a_value_sends_the_reply_and_leaves_its_thread_resolved(
+    review: Review, cora: Person, ann: Person
+) -> None:
+    thread = threads.open_thread(review.revision, path="overview.purpose", text="Better?", proposal="Pay.", by=cora)
+    sign_in(ann).post(f"{THREADS}{thread.pk}/", {"text": "Yes.", "later": "1"})
+    proposals.accept(thread.comments.get(), by=ann)
+    assert list_sent_texts() == ["Better?", "Yes."]
+    assert Thread.objects.get().is_resolved

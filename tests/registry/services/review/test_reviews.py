@@ -23,7 +23,7 @@ from registry.models import (
 )
 from registry.services.accounts import attempts, passwords
 from registry.services.authoring import lifecycle, revisions
-from registry.services.review import reviews, submitting, threads
+from registry.services.review import proposals, reviews, submitting, threads
 from tests import landscape
 
 Sign = Callable[..., None]
@@ -131,7 +131,7 @@ def test_superusers_and_administrators_have_no_other_review_rights(
             lambda by=person: reviews.request_changes(review, by=by, comment="No"),
             lambda by=person: reviews.withdraw(review, by=by, reason="No"),
             lambda by=person: threads.resolve(thread, by=by),
-            lambda by=person: threads.accept(thread.comments.get(), by=by),
+            lambda by=person: proposals.accept(thread.comments.get(), by=by),
         ):
             with pytest.raises(DomainError):
                 action()
@@ -205,7 +205,7 @@ def test_contributor_to_any_earlier_round_cannot_approve(
 def test_accepting_a_proposal_counts_as_a_contribution(review: Review, cora: Person, zoe: Person) -> None:
     zoe.groups.add(landscape.get_group("lead-architects"))
     thread = threads.open_thread(review.revision, path="sla.rto", text="", proposal="PT2H", by=cora)
-    threads.accept(thread.comments.get(), by=zoe)
+    proposals.accept(thread.comments.get(), by=zoe)
     after = Review.objects.open().get(revision=review.revision)
     with pytest.raises(NotAllowed, match="You submitted this review"):
         reviews.sign(after, role="approver", by=zoe, password="zoe", seen_hash=after.content_hash)

@@ -8,7 +8,7 @@ from django.core.cache import cache
 
 from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import Comment, Event, Integration, OutboxMessage, Person, Review, Revision, SignOff, Thread
-from registry.services.review import reviews, threads
+from registry.services.review import proposals, reviews, threads
 
 RETRIES = "contracts[payments-api].policy.retry.max_retries"
 
@@ -62,7 +62,7 @@ def test_accepting_a_proposal_starts_the_next_round(
 ) -> None:
     sign(review, "consumer_lead")
     thread = open_thread(review, cora, text="", proposal=1)
-    following = threads.accept(thread.comments.get(), by=ann)
+    following = proposals.accept(thread.comments.get(), by=ann)
     assert following is not None
     assert (following.round, following.version, following.submitted_by) == (2, "0.2", ann)
     assert following.record.contracts[0].policy.retry.max_retries == 1
@@ -74,12 +74,12 @@ def test_accepting_a_proposal_starts_the_next_round(
     thread.refresh_from_db()
     assert thread.is_resolved
     with pytest.raises(Conflict):
-        threads.accept(thread.comments.get(), by=ann)
+        proposals.accept(thread.comments.get(), by=ann)
 
 
 def test_proposal_that_breaks_a_rule_leaves_a_draft(review: Review, ann: Person, cora: Person) -> None:
     thread = open_thread(review, cora, path="contracts[payments-api].policy.timeouts.total_ms", proposal=10)
-    assert threads.accept(thread.comments.get(), by=ann) is None
+    assert proposals.accept(thread.comments.get(), by=ann) is None
     revision = Revision.objects.get()
     assert (revision.state, revision.record.contracts[0].policy.timeouts.total_ms) == ("draft", 10)
     assert Review.objects.get().state == "withdrawn"
@@ -87,7 +87,7 @@ def test_proposal_that_breaks_a_rule_leaves_a_draft(review: Review, ann: Person,
 
 def test_a_value_is_taken_into_a_draft_without_a_round(draft: Revision, ann: Person, cora: Person) -> None:
     thread = threads.open_thread(draft, path="sla.rto", text="", proposal="PT4H", by=cora)
-    assert threads.accept(thread.comments.get(), by=ann) is None
+    assert proposals.accept(thread.comments.get(), by=ann) is None
     assert Revision.objects.get().record.sla.rto == "PT4H"
     assert not Review.objects.exists()
 
@@ -95,7 +95,7 @@ def test_a_value_is_taken_into_a_draft_without_a_round(draft: Revision, ann: Per
 def test_a_proposal_may_clear_a_field_and_may_be_declined(review: Review, ann: Person, cora: Person) -> None:
     thread = open_thread(review, cora, path="overview.project", proposal=None)
     comment = thread.comments.get()
-    threads.decline(comment, by=ann)
+    proposals.decline(comment, by=ann)
     comment.refresh_from_db()
     assert (comment.outcome, comment.decided_by) == (Comment.Outcome.DECLINED, ann)
     assert not Thread.objects.get().is_resolved

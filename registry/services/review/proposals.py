@@ -1,0 +1,67 @@
+"""Accepts or declines a value that a comment proposes."""
+
+from django.db import transaction
+from django.utils import timezone
+
+from registry import permissions
+from registry.errors import Conflict, Invalid
+from registry.models import Comment, Integration, Person, Review, Revision, Thread
+from registry.record import documents
+from registry.record.findings import InvalidRecord
+from registry.services.authoring.revisions import replace
+from registry.services.review import pending, reviews, threads
+
+
+@transaction.atomic
+def decline(comment: Comment, *, by: Person) -> Comment:
+    """Decline a suggested value. The thread stays open until it is resolved."""
+    integration, thread, proposal = _lock_proposal(comment, by)
+    _decide(proposal, Comment.Outcome.DECLINED, by=by)
+    threads.record_event("proposal.declined", integration, thread, proposal, by=by)
+    return proposal
+
+
+@transaction.atomic
+def accept(comment: Comment, *, by: Person) -> Review | None:
+    """Apply a suggested value to the record. Under review this starts a new round; returns None if the version became a
+    draft.
+
+    That happens if the new text has errors, or warnings without a justification.
+    """
+    integration, thread, proposal = _lock_proposal(comment, by)
+    revision = thread.revision
+    try:
+        record = documents.replace_value(revision.record, thread.path, proposal.proposal)
+    except KeyError:
+        raise Conflict("The record no longer has this field.", "Decline the proposal, or edit the draft.") from None
+    except InvalidRecord as error:
+        raise Invalid(error.problems) from None
+    open_round = Review.objects.open().filter(revision=revision).first()
+    if open_round is not None:
+        # Before the thread is resolved, because a reply would reopen it.
+        pending.send(revision, by=by)
+    _decide(proposal, Comment.Outcome.TAKEN, by=by)
+    threads.mark_resolved(thread, by=by, at=timezone.now())
+    threads.record_event("proposal.taken", integration, thread, proposal, by=by)
+    reason = f"Accepted the value {proposal.by.name} proposed for {thread.path}"
+    if open_round is None:
+        replace(integration, revision, record, by=by)
+        return None
+    return reviews.revise(open_round, record, by=by, reason=reason)
+
+
+def _lock_proposal(comment: Comment, by: Person) -> tuple[Integration, Thread, Comment]:
+    integration, thread = threads.lock_thread(comment.thread)
+    proposal = Comment.objects.select_for_update(no_key=True, of=("self",)).select_related("by").get(pk=comment.pk)
+    permissions.require_proposal_answerer(by, integration)
+    if not proposal.proposes or proposal.outcome:
+        raise Conflict("There is no open proposal here.", "Read the thread again.")
+    if thread.revision.state not in (Revision.State.DRAFT, Revision.State.IN_REVIEW):
+        raise Conflict(f"Version {thread.revision.version} is approved and can't be changed.", "Start a new draft.")
+    proposal.thread = thread
+    return integration, thread, proposal
+
+
+def _decide(comment: Comment, outcome: Comment.Outcome, *, by: Person) -> None:
+    comment.outcome, comment.decided_by, comment.decided_at = outcome, by, timezone.now()
+    comment.save(update_fields=("outcome", "decided_by", "decided_at"))
