@@ -58,6 +58,16 @@ def walk(part: Part, pointer: str = "") -> Iterator[tuple[str, Part]]:
                 yield from walk(child, field_pointer + step)
 
 
+def iter_texts(root: Part) -> Iterator[tuple[str, str]]:
+    """Yield every text in `root` with the pointer of its field. The texts of a list have one line each."""
+    for part_pointer, part in walk(root):
+        for pointer, _, value in iter_fields(part, part_pointer):
+            if isinstance(value, str):
+                yield pointer, value
+            elif isinstance(value, tuple) and value and isinstance(value[0], str):
+                yield pointer, "\n".join(value)
+
+
 def split(pointer: str) -> list[str]:
     """Split a pointer into its steps: field names, and list items in brackets. Raises ValueError if it is malformed."""
     steps, end = [], 0

@@ -1,7 +1,5 @@
 """What is signed must be what is read: no text holds characters that cannot be seen or that reorder others."""
 
-from collections.abc import Iterator
-
 from ..record import DesignRecord, pointers
 from ..record.characters import describe_hidden
 from ..record.findings import Severity
@@ -18,16 +16,6 @@ def check_invisible_characters(place: Place[DesignRecord]) -> RuleResults:
     Delete the text around the place shown, and type it again. Pages show such a character as its number, such as
     U+202E.
     """
-    for pointer, text in _iter_texts(place.record):
+    for pointer, text in pointers.iter_texts(place.record):
         if description := describe_hidden(text):
             yield pointer, f"Contains {description}.", "Delete it, or type the text again."
-
-
-def _iter_texts(record: DesignRecord) -> Iterator[tuple[str, str]]:
-    """Every text of a record with its field. Texts of a list have one line each, to say which is meant."""
-    for part_pointer, part in pointers.walk(record):
-        for pointer, _, value in pointers.iter_fields(part, part_pointer):
-            if isinstance(value, str):
-                yield pointer, value
-            elif isinstance(value, tuple) and value and isinstance(value[0], str):
-                yield pointer, "\n".join(value)

@@ -1,16 +1,16 @@
 """Personal data and secrets: what schemas carry, what examples give away, what must never be in a record."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from typing import Any
 
 from ..definitions import schema_traversal, schemas
 from ..definitions.bodies import WITH_JSON, get_body
+from ..record import DesignRecord, pointers
 from ..record.base import Part
-from ..record.contracts import Authentication, BaseUrl, Definition, Frame, Header, Operation, Response
-from ..record.events import Event
-from ..record.findings import Severity
-from ..record.notes import Note
+from ..record.contracts import Definition
+from ..record.findings import Finding, Severity
 from .base import Place, RuleResults, rule
 
 PERSONAL = re.compile(
@@ -22,8 +22,12 @@ PERSONAL = re.compile(
 MARKS = ("x-pii", "x-masked", "x-encrypted", "x-tokenized", "x-classification")
 SECRET = re.compile(
     r"eyJ[A-Za-z0-9_-]{10,}\.[A-Za-z0-9_-]{5,}|AKIA[0-9A-Z]{16}|gh[pousr]_[A-Za-z0-9]{20,}|xox[abprs]-[A-Za-z0-9-]{10,}|"
-    r"sk_live_[A-Za-z0-9]{10,}|-----BEGIN [A-Z ]*PRIVATE KEY|://[^/\s:@]+:[^/\s:@{<]+@"
+    r"sk_live_[A-Za-z0-9]{10,}|-----BEGIN [A-Z ]*PRIVATE KEY|://[^/\s:@]+:[^/\s:@{<]+@|"
+    # An address without a user, as for Redis, or with a colon in its password. Quotes end an address in JSON.
+    r"://[^/\s:@\"']*:[^/\s@{<\"',]+@"
 )
+SECRET_RULE = "secret-in-record"  # noqa: S105 - the code of a rule
+PLACEHOLDER_FIX = "Write a placeholder such as <token>."
 SAFE_DOMAINS = re.compile(r"(?:^|[.@])(?:example(?:\.(?:com|org|net))?|test|invalid|localhost)$", re.IGNORECASE)
 _MAIL = re.compile(r"[A-Za-z0-9._%+-]{1,64}@((?:[A-Za-z0-9-]{1,63}\.){1,8}[A-Za-z]{2,20})")
 _CARD = re.compile(r"(?<!\d)\d(?:[ -]?\d){12,18}(?!\d)")
@@ -102,13 +106,8 @@ def _is_card(digits: str) -> bool:
     return sum(number - 9 if number > 9 else number for number in doubled) % 10 == 0
 
 
-@rule(
-    "secret-in-record",
-    Severity.ERROR,
-    "A secret in the record",
-    on=(Authentication, Header, BaseUrl, Operation, Response, Frame, Event, Note),
-)
-def check_secret_in_record(place: Place[Part]) -> RuleResults:
+@rule(SECRET_RULE, Severity.ERROR, "A secret in the record", on=DesignRecord)
+def check_secret_in_record(place: Place[DesignRecord]) -> RuleResults:
     """Everyone who can sign in can read every design record, and versions are never deleted. Treat a token or key in a
     record as leaked.
 
@@ -116,14 +115,36 @@ def check_secret_in_record(place: Place[Part]) -> RuleResults:
 
     Replace it with a placeholder. If the secret was real, replace the secret itself immediately.
     """
-    for name in type(place.part).model_fields:
-        value = getattr(place.part, name)
-        if isinstance(value, str) and SECRET.search(value):
-            yield (
-                name,
-                "Contains what looks like a real key, token or password.",
-                "Write a placeholder such as <token>.",
-            )
+    for pointer, text in pointers.iter_texts(place.record):
+        if SECRET.search(text):
+            yield pointer, "Contains what looks like a real key, token or password.", PLACEHOLDER_FIX
+
+
+def mark_leaked_secrets(
+    findings: Iterable[Finding], record: DesignRecord, kept_records: Iterable[tuple[str, DesignRecord]]
+) -> list[Finding]:
+    """Return the findings. Those about a secret that one of the `kept_records` has too say to change the secret itself,
+    because a placeholder doesn't remove it there. `kept_records` come with their version numbers.
+    """
+    versions: dict[str, str] = {}
+    for version, kept_record in kept_records:
+        for _, text in pointers.iter_texts(kept_record):
+            versions = dict.fromkeys(_list_secrets(text), version) | versions
+    texts = dict(pointers.iter_texts(record))
+
+    def mark(finding: Finding) -> Finding:
+        secrets = _list_secrets(texts[finding.path]) if finding.code == SECRET_RULE else []
+        version = next((versions[secret] for secret in secrets if secret in versions), None)
+        if version is None:
+            return finding
+        fix = f"Change that password, key or token now: version {version} has it, and is never deleted."
+        return replace(finding, fix=f"{fix} {PLACEHOLDER_FIX}")
+
+    return [mark(finding) for finding in findings]
+
+
+def _list_secrets(text: str) -> list[str]:
+    return [match[0] for match in SECRET.finditer(text)]
 
 
 @rule("personal-data-in-definition", Severity.WARNING, "Unmarked personal data, in a definition", on=Definition)

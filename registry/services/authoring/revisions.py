@@ -1,6 +1,6 @@
 """Versions of a design record: drafts are started, saved, and restored from an older version."""
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from datetime import datetime
 from typing import Any
 
@@ -10,11 +10,11 @@ from django.utils import timezone
 from registry import permissions, scoping
 from registry.diff import compare
 from registry.errors import Conflict, Invalid, Stale
-from registry.models import Contribution, Event, Integration, Person, Revision, Version
+from registry.models import Contribution, Event, Integration, Person, Review, Revision, Version
 from registry.models.audit import IMPORTED, SAVED
 from registry.record import SECTIONS, DesignRecord, documents
 from registry.record.findings import Finding, InvalidRecord, Problem
-from registry.rules import check, sort_findings
+from registry.rules import check, privacy, sort_findings
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import across, indexing
@@ -167,13 +167,17 @@ def check_record(revision: Revision, record: DesignRecord) -> list[Finding]:
 def check_record_unredacted(revision: Revision, record: DesignRecord) -> list[Finding]:
     """Return the same with the details of all other integrations, for storing."""
     with scoping.lift_limits():
-        return sort_findings(
-            record,
-            [
-                *check(record, entries.load_catalog(record, revision.integration_id)),
-                *across.list_findings(revision, record),
-            ],
-        )
+        findings = check(record, entries.load_catalog(record, revision.integration_id))
+        if any(finding.code == privacy.SECRET_RULE for finding in findings):
+            findings = privacy.mark_leaked_secrets(findings, record, _iter_kept_records(revision))
+        return sort_findings(record, [*findings, *across.list_findings(revision, record)])
+
+
+def _iter_kept_records(revision: Revision) -> Iterator[tuple[str, DesignRecord]]:
+    """Yield the texts of this integration that were signed or sent for signing, with their version numbers."""
+    for review in Review.objects.filter(integration=revision.integration_id).select_related("revision").order_by("pk"):
+        is_approved = review.state == Review.State.APPROVED
+        yield review.revision.version if is_approved else review.version, review.record
 
 
 def check_record_cached(revision: Revision, record: DesignRecord) -> list[Finding]:
