@@ -39,6 +39,8 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
             add_form_errors(form, error)
         else:
             messages.success(request, f"{saved.name} is saved.")
-            return redirect("custom-fields")
-    context = {"form": form, "custom_field": field}
+            # The field's own page lists the values that are no longer choices.
+            return redirect(request.path if field and custom_fields.count_former_choices(saved) else "custom-fields")
+    former_choices = custom_fields.count_former_choices(field) if field else {}
+    context = {"form": form, "custom_field": field, "former_choices": list(former_choices.items())}
     return render(request, "console/catalog/custom_field.html", context, status=400 if form.errors else 200)

@@ -35,7 +35,8 @@ class SystemForm(forms.Form):
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
         for definition in CustomField.load(CustomField.Subject.SYSTEM):
-            self.fields[CUSTOM_PREFIX + definition.slug] = _build_custom_field(definition)
+            name = CUSTOM_PREFIX + definition.slug
+            self.fields[name] = _build_custom_field(definition, self.initial.get(name, ""))
 
     def clean(self) -> dict[str, Any]:
         names = [name for name in self.cleaned_data if name.startswith(CUSTOM_PREFIX)]
@@ -49,10 +50,13 @@ class SystemForm(forms.Form):
         return {name: getattr(system, name) for name in names} | custom_values
 
 
-def _build_custom_field(definition: Definition) -> forms.Field:
+def _build_custom_field(definition: Definition, stored_value: str) -> forms.Field:
     """The service validates the value."""
+    choices = [("", "Not stated"), *zip(definition.choices, definition.choices, strict=True)]
+    if stored_value and stored_value not in definition.choices:
+        choices.append((stored_value, f"{stored_value} (no longer a choice)"))
     widgets = {
-        "choice": forms.Select(choices=[("", "Not stated"), *zip(definition.choices, definition.choices, strict=True)]),
+        "choice": forms.Select(choices=choices),
         "date": forms.TextInput(attrs={"type": "date"}),
     }
     return forms.CharField(

@@ -4,11 +4,11 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from django.db import transaction
-from django.db.models import JSONField, Value
+from django.db.models import Count, JSONField, TextField, Value
 
 from registry import custom_values, permissions
 from registry.errors import Conflict
-from registry.models import CustomField, Person, System
+from registry.models import CustomField, Integration, Person, System
 from registry.models.sql import Sql
 from registry.services.audit import events
 from registry.services.validation import Validator
@@ -30,7 +30,7 @@ def save(
     description: str = "",
     by: Person,
 ) -> CustomField:
-    """Create or change a field. Values that no longer fit stay, and become findings."""
+    """Create or change a field. Values that no longer fit stay. In design records, they become findings."""
     permissions.require_catalog_editor(by)
     validator = Validator()
     slug = validator.clean_slug("slug", slug)
@@ -71,8 +71,18 @@ def delete(field: CustomField, *, by: Person) -> None:
     events.record("custom_field.deleted", by=by, subject=f"custom-field/{field.slug}", data=event_data)
 
 
-def clean_system_values(validator: Validator, texts: Mapping[str, str]) -> dict[str, str]:
-    """Return the values as they are stored, without empty ones."""
+def count_former_choices(field: CustomField) -> dict[str, int]:
+    """Return the values that are in use but no longer choices, with the number of systems or integrations."""
+    if field.kind != "choice":
+        return {}
+    holders = System.objects.all() if field.subject == CustomField.Subject.SYSTEM else Integration.objects.all()
+    value = Sql("{} ->> {}::text", "custom_fields", Value(field.slug), output_field=TextField())
+    values = holders.filter(custom_fields__has_key=field.slug).annotate(value=value).exclude(value__in=field.choices)
+    return dict(values.order_by("value").values_list("value").annotate(Count("pk")))
+
+
+def clean_system_values(validator: Validator, texts: Mapping[str, str], *, system_slug: str) -> dict[str, str]:
+    """Return the values as they are stored, without empty ones. The system may keep a choice that was removed."""
     fields = {field.slug: field for field in CustomField.load(CustomField.Subject.SYSTEM)}
     for slug in sorted(texts.keys() - fields.keys()):
         validator.add_error(f"custom_fields.{slug[:100]}", "is not a custom field of systems", "Define it first.")
@@ -81,9 +91,15 @@ def clean_system_values(validator: Validator, texts: Mapping[str, str]) -> dict[
         text, path = texts.get(slug, "").strip(), f"custom_fields.{slug}"
         if text and (normalized := field.normalize(text)):
             values[slug] = normalized
+        elif text and text == _load_system_values(system_slug).get(slug):
+            values[slug] = text
         elif text or field.is_required:
             validator.add_error(path, field.find_problem(text) if text else "is missing", field.fix)
     return values
+
+
+def _load_system_values(slug: str) -> dict[str, str]:
+    return System.objects.filter(slug=slug).values_list("custom_fields", flat=True).first() or {}
 
 
 def _clean_choices(validator: Validator, kind: str, choices: Sequence[str]) -> list[str]:

@@ -100,9 +100,9 @@ def save_system(
         "contact": validator.clean_line("contact", contact, max_length=300, required=False),
         "status_page_url": _clean_status_page_url(validator, status_page_url),
     }
-    if custom_fields is not None:
-        fields["custom_fields"] = clean_system_values(validator, custom_fields)
     slug = validator.clean_slug("slug", slug)
+    if custom_fields is not None:
+        fields["custom_fields"] = clean_system_values(validator, custom_fields, system_slug=slug)
     validator.raise_if_invalid()
     system, before, after = _save(System, slug, fields)
     if not before:

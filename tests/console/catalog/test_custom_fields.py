@@ -88,3 +88,36 @@ def test_a_field_of_systems_is_defined_filled_and_deleted_in_the_console(catalog
     assert "Payment Service" not in text(browser.get("/systems/?cf_tier=Gold"))
     browser.post(f"/custom-fields/{CustomField.objects.get().pk}/", {"delete": "1"})
     assert System.objects.get(slug="order-service").custom_fields == {}
+
+
+@pytest.mark.parametrize("is_required", [False, True])
+def test_a_system_keeps_a_choice_that_was_renamed(catalog, ada, is_required):
+    browser, editor = browse(ada), "/systems/order-service/edit/"
+    tier = {"slug": "tier", "name": "Tier", "subject": "system", "kind": "choice", "is_required": is_required}
+    field = custom_fields.save(**tier, choices=["gold", "silver"], by=ada)
+    browser.post(editor, form(browser.get(editor)) | {"custom_fields.tier": "gold"})
+    page = browser.post(f"/custom-fields/{field.pk}/", tier | {"choices": "premium\nsilver"}, follow=True)
+    assert "gold: 1 system" in text(page)
+    assert 'href="/systems/?cf_tier=gold"' in page.content.decode()
+    systems = text(browser.get("/systems/?cf_tier=gold"))
+    assert ("Order Service" in systems, "Payment Service" in systems) == (True, False)
+    assert "gold (no longer a choice)" in text(browser.get(editor))
+    browser.post(editor, form(browser.get(editor)) | {"description": "Takes orders."})
+    system = System.objects.get(slug="order-service")
+    assert (system.description, system.custom_fields) == ("Takes orders.", {"tier": "gold"})
+    other_editor = "/systems/payment-service/edit/"
+    refusal = browser.post(other_editor, form(browser.get(other_editor)) | {"custom_fields.tier": "gold"})
+    assert "not one of the choices" in text(refusal)
+
+
+def test_a_draft_keeps_a_choice_that_was_removed(draft, ada, ann):
+    budget = {"slug": "budget", "name": "Budget", "subject": "integration", "kind": "choice"}
+    field = custom_fields.save(**budget, choices=["small", "large"], by=ada)
+    type_budget(ann, "large")
+    custom_fields.save(**budget, choices=["small"], by=ada)
+    browser = browse(ann)
+    browser.post(EDITOR, form(browser.get(EDITOR), "sheet") | {"overview.purpose": "Pays."})
+    draft.refresh_from_db()
+    assert (draft.record.overview.purpose, draft.record.overview.custom_values) == ("Pays.", {"budget": "large"})
+    assert "large: 1 integration" in text(browse(ada).get(f"/custom-fields/{field.pk}/"))
+    assert "Orders to payments" in text(browser.get("/integrations/?cf_budget=large"))
