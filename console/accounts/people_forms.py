@@ -7,7 +7,7 @@ from django import forms
 from django.contrib.auth.models import Group
 from django.utils.text import capfirst
 
-from registry.models import Team
+from registry.models import Person, Team
 from registry.services.accounts.people import Access
 
 MAX_CHECKBOXES = 60
@@ -56,6 +56,23 @@ class InvitationForm(AccessForm):
     name = forms.CharField(label="Full name", max_length=150, help_text="Shown on signatures.")
     email = forms.EmailField(label="E-mail address", max_length=254)
     username = forms.CharField(max_length=150, widget=forms.TextInput(attrs={"autocomplete": "off"}))
+    shares_email = forms.BooleanField(
+        required=False,
+        widget=forms.HiddenInput,
+        label="Invite with this address anyway",
+        help_text="Accounts that share an address can only sign in with their usernames.",
+    )
+    field_order = ("name", "email", "shares_email", "username")
+
+    def clean(self) -> None:
+        email = self.cleaned_data.get("email")
+        holder = Person.objects.filter(email__iexact=email).order_by("-is_active", "pk").first() if email else None
+        if holder is None:
+            return
+        self.fields["shares_email"].widget = forms.CheckboxInput()
+        if not self.cleaned_data["shares_email"]:
+            account = holder.username if holder.is_active else f"{holder.username}, deactivated"
+            self.add_error("email", f"{holder.name} ({account}) already has this address.")
 
 
 def parse_access(cleaned: dict[str, Any]) -> Access:

@@ -15,7 +15,9 @@ def _build_code_field(help_text: str, **attrs: object) -> forms.CharField:
 
 
 class SignInForm(forms.Form):
-    username = UsernameField(max_length=150, widget=forms.TextInput(attrs={"autofocus": True}))
+    username = UsernameField(
+        label="Username or e-mail address", max_length=254, widget=forms.TextInput(attrs={"autofocus": True})
+    )
     password = _build_password_field("Password", "current-password")
 
     def clean(self) -> None:

@@ -7,6 +7,7 @@ from django.contrib import auth
 from django.contrib.auth.password_validation import validate_password
 from django.core.exceptions import ValidationError
 from django.db import transaction
+from django.db.models import Q
 
 from registry import origin
 from registry.errors import Invalid, NotAllowed
@@ -36,17 +37,26 @@ def require_local_sign_in() -> None:
         raise NotAllowed("This registry only allows single sign-on.", f"Continue with {settings.OIDC_NAME}.")
 
 
-def authenticate(username: str, password: str) -> Person:
-    """Return the user with this name and password. Unknown names are counted and answered like known ones."""
+def authenticate(name: str, password: str) -> Person:
+    """Return the user with this username or e-mail address, in any letter case, and this password.
+
+    All spellings of an account share its limits. Unknown names are counted and answered like known ones.
+    """
     require_local_sign_in()
+    account = _find_account(name)
+    username = account.username if account else name.upper()
     pair_limit = Limit(f"sign-in:{username}:{_get_client_network()}", MAX_SIGN_INS)
     wider_limits = (get_address_limit(), _get_name_limit(username))
     for limit in (pair_limit, *wider_limits):
         limit.count_attempt()
-    person = auth.authenticate(username=username, password=password)
+    # For an unknown name this only takes the time of a real check.
+    person = auth.authenticate(username=account.username if account else name, password=password)
     if person is None:
-        attempts.record_failure(Person.objects.filter(username=username).first(), "password")
-        raise NotAllowed("Wrong username or password.", "The password is case-sensitive.")
+        attempts.record_failure(account, "password")
+        raise NotAllowed(
+            "Wrong username or password.",
+            "The password is case-sensitive. If accounts share your address, use your username.",
+        )
     pair_limit.reset()
     for limit in wider_limits:
         limit.refund_attempt()
@@ -124,6 +134,21 @@ def record_password_set(person: Person, *, by: Person | None) -> None:
         sessions.end_all(person)
     events.record("person.password_set", by=by, subject=f"person/{person}")
     mails.send_change_notice(person, "An administrator has set a new password")
+
+
+def _find_account(name: str) -> Person | None:
+    """Return the account that a name stands for. Accounts can share an address, and older ones can differ only in the
+    letter case of their usernames. Then only the exact username counts.
+    """
+    if not name:
+        return None
+    accounts = list(Person.objects.filter(Q(username__iexact=name) | Q(email__iexact=name)))
+    usable_accounts = [account for account in accounts if account.is_active and account.has_usable_password()]
+    candidates = usable_accounts or accounts
+    exact_matches = [account for account in candidates if account.username == name]
+    username_matches = [account for account in candidates if account.username.upper() == name.upper()]
+    matches = exact_matches or username_matches or candidates
+    return matches[0] if len(matches) == 1 else None
 
 
 def _replace(person: Person, password: str) -> None:

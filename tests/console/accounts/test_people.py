@@ -50,6 +50,17 @@ def test_invalid_invitations_are_explained_at_their_field(ada, settings):
     assert list_person_events() == []
 
 
+def test_an_address_is_only_invited_again_after_a_warning(ada, ann):
+    client, invitation = browse(ada), NINA | {"email": ann.email.upper()}
+    assert "this address anyway" not in text(client.get("/people/invite/"))
+    page = text(client.post("/people/invite/", invitation))
+    assert f"{ann.name} (ann) already has this address." in page
+    assert "Invite with this address anyway" in page
+    assert list_person_events() == []
+    client.post("/people/invite/", invitation | {"shares_email": "on"})
+    assert list_person_events() == ["invited"]
+
+
 def test_only_administrators_manage_people(ann, zoe):
     client = browse(ann)
     for page in ("", "invite/", f"{ann.pk}/", f"{zoe.pk}/active/", f"{zoe.pk}/invite/"):

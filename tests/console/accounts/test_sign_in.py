@@ -163,3 +163,40 @@ def test_queries_of_the_sign_in_pages(client, ann, django_assert_num_queries):
     for page, queries in (pages | {links.RESET.build_url(ann): 2, links.INVITATION.build_url(ann): 2}).items():
         with django_assert_num_queries(queries):
             assert client.get(page).status_code == 200
+
+
+@pytest.mark.parametrize("name", ["Ann", "ann", "ANN", " ann ", "ann.lee@example.com", "Ann.Lee@EXAMPLE.com"])
+def test_the_username_and_the_address_sign_in_in_any_letter_case(client, ann, name):
+    Person.objects.filter(pk=ann.pk).update(username="Ann", email="Ann.Lee@example.com")
+    assert sign_in(client, name, "ANN").status_code == 200
+    sign_in(client, name, "ann")
+    assert client.session["_auth_user_id"] == str(ann.pk)
+
+
+def test_accounts_that_share_a_name_or_an_address_need_their_exact_username(ann, zoe):
+    Person.objects.filter(pk=zoe.pk).update(username="Ann", email=ann.email.upper(), password=ann.password)
+    assert (passwords.authenticate("ann", "ann"), passwords.authenticate("Ann", "ann")) == (ann, zoe)
+    for name in ("ANN", ann.email):
+        with pytest.raises(NotAllowed, match="Wrong username or password"):
+            passwords.authenticate(name, "ann")
+    Person.objects.filter(pk=zoe.pk).update(is_active=False)
+    assert passwords.authenticate(ann.email, "ann") == ann
+
+
+def test_a_username_wins_over_the_address_of_another_account(ann, zoe):
+    Person.objects.filter(pk=zoe.pk).update(username=ann.email)
+    assert passwords.authenticate(ann.email.upper(), "zoe") == zoe
+
+
+def test_all_spellings_share_one_limit_which_a_reset_lifts(client, ann):
+    for name in ("ann", "ANN", "aNn", ann.email, ann.email.upper()) * 2:
+        assert sign_in(client, name, "wrong").status_code == 200
+    assert sign_in(client, "Ann", "ann").status_code == 429
+    Client().post(links.RESET.build_url(ann), NEW_PASSWORD_FORM)
+    assert sign_in(client, ann.email, NEW_PASSWORD).status_code == 302
+
+
+def test_spellings_of_an_unknown_name_share_one_limit_too(client, db):
+    for name in ("nobody", "NOBODY") * 5:
+        sign_in(client, name, "wrong")
+    assert sign_in(client, "Nobody", "wrong").status_code == 429
