@@ -163,8 +163,9 @@ def _describe_status(response: HttpResponseBase) -> str:
     return f"{phrase}." if phrase else ""
 
 
+@csrf_exempt
 def not_found(request: HttpRequest, rest: str) -> HttpResponse:
-    """Return 404 for unknown URLs below /api."""
+    """Return 404 for unknown URLs below /api, whatever the method is."""
     return problem_response(request, "not-found")
 
 

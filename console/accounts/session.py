@@ -76,9 +76,9 @@ def get_form_page(request: PageRequest) -> str:
 
 def handle_csrf_failure(request: PageRequest, reason: str = "") -> HttpResponse:
     """Answer a form without a valid CSRF token. If the session has ended, ask the user to sign in and return to the
-    page.
+    page. A client of the API would follow that redirect, and take the sign-in page for a success.
     """
-    if request.user.is_authenticated or request.path == reverse("sign-in"):
+    if request.user.is_authenticated or request.path == reverse("sign-in") or request.path.startswith("/api/"):
         return csrf_failure(request, reason)
     return redirect_to_login(get_form_page(request))
 

@@ -48,3 +48,25 @@ def test_unexpected_error_returns_a_problem_without_details(db: None) -> None:
 def test_unknown_host_returns_a_problem(client: Client) -> None:
     response = client.get("/api/v1/integrations", headers={"Host": "evil.example.com"})
     assert (response.status_code, response["Content-Type"]) == (400, MEDIA_TYPE)
+
+
+@pytest.mark.parametrize("method", ["post", "put", "patch", "delete"])
+@pytest.mark.parametrize(
+    "address",
+    [
+        "/api/v1/service-tokens/null",
+        "/api/v1/integrations/No Slug/draft",
+        "/api/v1/integrations/",
+        "/api/v2/a",
+        "/api/",
+    ],
+)
+def test_a_write_to_an_unknown_address_is_not_found(db: None, method: str, address: str) -> None:
+    response = Client(enforce_csrf_checks=True).generic(method.upper(), address)
+    assert (response.status_code, response["Content-Type"]) == (404, MEDIA_TYPE)
+
+
+@pytest.mark.parametrize("address", ["/api/docs/", "/api/redoc/", "/api/schema/", "/api/v1/keys", "/api/v1/apply"])
+def test_a_write_without_a_token_is_refused_and_not_redirected(db: None, address: str) -> None:
+    response = Client(enforce_csrf_checks=True).post(address)
+    assert response.status_code in (401, 405)
