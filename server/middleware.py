@@ -1,4 +1,4 @@
-"""Middleware for all requests: request ids, the request log and security headers."""
+"""Middleware for all requests: request ids, the request log, security headers and caching of fragments."""
 
 import ipaddress
 import logging
@@ -10,6 +10,7 @@ from collections.abc import Callable
 from django.conf import settings
 from django.http import HttpRequest
 from django.http.response import HttpResponseBase
+from django.utils.cache import patch_cache_control, patch_vary_headers
 
 from registry import origin
 
@@ -72,6 +73,24 @@ class SecurityHeadersMiddleware:
         # Views can set their own policy, as those of the API reference do.
         response.headers.setdefault("Content-Security-Policy", STRICT_POLICY)
         response.headers.setdefault("Permissions-Policy", "camera=(), geolocation=(), microphone=()")
+        return response
+
+
+class FragmentCacheMiddleware:
+    """Keeps caches from confusing a page with the fragments that htmx requests from the same address.
+
+    Back shows what the browser has stored for an address without asking the server, so fragments are never stored.
+    """
+
+    def __init__(self, get_response: GetResponse) -> None:
+        self.get_response = get_response
+
+    def __call__(self, request: HttpRequest) -> HttpResponseBase:
+        response = self.get_response(request)
+        if response.get("Content-Type", "").startswith("text/html"):
+            patch_vary_headers(response, ("HX-Request", "HX-Target"))
+        if "HX-Request" in request.headers:
+            patch_cache_control(response, no_store=True)
         return response
 
 

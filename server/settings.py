@@ -75,6 +75,7 @@ MIDDLEWARE = [
     "server.middleware.SecurityHeadersMiddleware",
     "api.monitoring.request_metrics.RequestMetricsMiddleware",
     "api.problems.ProblemMiddleware",
+    "server.middleware.FragmentCacheMiddleware",
     "django_htmx.middleware.HtmxMiddleware",
     "django.middleware.security.SecurityMiddleware",
     "whitenoise.middleware.WhiteNoiseMiddleware",
