@@ -25,6 +25,7 @@ from registry.importers import Folder
 from registry.models import Description, Revision
 from registry.services.authoring import consumers, description_updates, descriptions, uploads, verdicts
 
+BOOLEANS = ("true", "false")
 VERSION = query_parameter("version", "A version such as 1.0, `draft` or `in-force`. Default: the newest")
 
 
@@ -119,6 +120,7 @@ class DescriptionList(Endpoint):
             query_parameter(
                 "only", "Tags, path prefixes or channels, separated by commas. Default: those of the last import"
             ),
+            query_parameter("force", "Whether other people's edits in the draft may be replaced", BOOLEANS),
         ),
         operation_id="update_description",
     )
@@ -126,13 +128,16 @@ class DescriptionList(Endpoint):
         """Send an API description as a file or zip archive. If it has changed, the change is saved to a draft."""
         by, owner = get_person(request), get_integration(slug)
         permissions.require_writer(by, owner)
-        params = query_params.parse(request, {"filename": (), "main": (), "contract": (), "only": ()})
+        params = query_params.parse(
+            request, {"filename": (), "main": (), "contract": (), "only": (), "force": BOOLEANS}
+        )
         with uploads.convert_errors(params["filename"]):
             folder = Folder.from_upload(imports.read_file(request), params["filename"])
         selection = description_updates.Selection(
             params["contract"], uploads.split_selection(params["only"]), params["main"]
         )
-        draft = description_updates.apply(owner, description_updates.read(owner, folder, selection), by=by)
+        incoming = description_updates.read(owner, folder, selection)
+        draft = description_updates.apply(owner, incoming, by=by, force=params["force"] == "true")
         return build_json_response(
             DescriptionUpdate(
                 **dict(_serialize_descriptions(draft or _get_revision(slug, ""))), changed=draft is not None

@@ -48,7 +48,10 @@ class RecordFiles(Shape):
     submit: bool = False
     """Whether drafts are also submitted for review."""
     force: bool = False
-    """Whether edits that were made to a draft in the registry are overwritten."""
+    """Whether files overwrite drafts that were edited in the registry or by someone else."""
+    take_over: list[Annotated[str, Field(max_length=300)]] = Field(default=[], max_length=MAX_FILES)
+    """The slugs of integrations whose drafts may be overwritten and submitted, whoever edited them. Otherwise such a
+    draft is not submitted if the file equals it."""
 
 
 class RecordFilesToApply(RecordFiles):
@@ -100,6 +103,8 @@ class PlanStep(Shape):
     """`not_compared` means that nothing is known to break, but the effect of some changes is unknown."""
     obstacles: list[str]
     """Why the file can't be applied."""
+    note: str
+    """What happens to a draft that was edited in the registry or by someone else."""
     findings: list[FileFinding]
     """The findings, by line."""
     difference: Difference | None
@@ -202,7 +207,9 @@ class Apply(Endpoint):
 
 
 def _build_folder(body: RecordFiles) -> folders.Folder:
-    records = plans.PlanRequest(body.files, body.house_rules, body.submit, body.force, body.author)
+    records = plans.PlanRequest(
+        body.files, body.house_rules, body.submit, body.force, body.author, tuple(body.take_over)
+    )
     return folders.Folder(body.configuration, body.prune, records)
 
 
@@ -258,6 +265,7 @@ def _serialize_step(step: plans.Step) -> PlanStep:
         breaking=verdict.name != "harmless",
         verdict=verdict.name,
         obstacles=step.obstacles,
+        note=step.note,
         findings=findings,
         difference=difference,
     )

@@ -5,10 +5,11 @@ from dataclasses import dataclass, replace
 from django.db import transaction
 
 from registry import importers, permissions
-from registry.errors import Invalid
+from registry.diff import compare
+from registry.errors import Conflict, Invalid
 from registry.importers import Folder, ImportOptions, ImportResult, Sides, updates
 from registry.models import Description, Integration, Person, Revision
-from registry.record import documents
+from registry.record import documents, pointers
 from registry.record.findings import Problem
 from registry.services import locks
 from registry.services.authoring import comparisons, descriptions, revisions, uploads
@@ -57,8 +58,13 @@ def read(integration: Integration, folder: Folder, selection: Selection) -> list
 
 
 @transaction.atomic
-def apply(integration: Integration, incoming: list[importers.Description], *, by: Person) -> Revision | None:
-    """Save what changed to the open draft or a new one, and return it. Return None if nothing changed."""
+def apply(
+    integration: Integration, incoming: list[importers.Description], *, by: Person, force: bool = False
+) -> Revision | None:
+    """Save what changed to the open draft or a new one, and return it. Return None if nothing changed.
+
+    Without `force`, nothing is saved if that would replace an edit in a draft that other people work on.
+    """
     permissions.require_writer(by, integration)
     locked_integration = locks.lock_integration(integration.pk)
     assert locked_integration.current is not None
@@ -84,6 +90,8 @@ def apply(integration: Integration, incoming: list[importers.Description], *, by
             stored_by_name[description.name].document if description.name in stored_by_name else {},
             description.document,
         )
+        if not force:
+            _refuse_lost_edits(draft, update.overwritten, by=by)
         document = update.document
         descriptions.save(draft, description, by=by, conflicts=update.conflicts)
     path, content = next(iter(changed_descriptions[0].files.items()))
@@ -96,6 +104,26 @@ def apply(integration: Integration, incoming: list[importers.Description], *, by
         saved_draft.lock_version += 1
         saved_draft.save(update_fields=("lock_version",))
     return saved_draft
+
+
+def _refuse_lost_edits(draft: Revision, overwritten_paths: list[str], *, by: Person) -> None:
+    """Edits that were approved stay in the history. Those of the draft would be gone."""
+    if not overwritten_paths or draft.state != Revision.State.DRAFT:
+        return
+    contributions = draft.contributions.filter(person__is_machine=False).exclude(person=by)
+    names = [contribution.person.name for contribution in contributions.select_related("person").order_by("first_at")]
+    changes = compare(draft.based_on.record if draft.based_on else None, draft.record)
+    lost_paths = [path for path in overwritten_paths if any(_overlap(path, change.path) for change in changes)]
+    if names and lost_paths:
+        raise Conflict(
+            f"{', '.join(names)} edited draft {draft.version}, and the description would replace {lost_paths[0]}.",
+            "Import the description on the page of the draft, or send it with sync --force.",
+        )
+
+
+def _overlap(path: str, other_path: str) -> bool:
+    shorter, longer = sorted((pointers.split(path), pointers.split(other_path)), key=len)
+    return longer[: len(shorter)] == shorter
 
 
 def _build_options(stored: Description | None, selection: Selection) -> ImportOptions:

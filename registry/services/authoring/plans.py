@@ -11,15 +11,16 @@ from registry.importers.record_files import RecordFile, read_house_rules, read_r
 from registry.models import Event, Integration, Person, Revision
 from registry.models.audit import IMPORTED, SAVED
 from registry.record import documents
-from registry.record.findings import Finding, InvalidRecord, Severity
+from registry.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.rules import house
 from registry.services.accounts import machines
-from registry.services.authoring import integrations, readiness, revisions, uploads
+from registry.services.authoring import descriptions, integrations, readiness, revisions, uploads
 from registry.services.validation import Validator
 
 INVALID = "invalid-file"
 FORMAT = "record file"
 EDITS = (SAVED, IMPORTED, "revision.restored", "proposal.taken", "integration.created")
+DESCRIPTION_EDITS = ("description.saved", "description.removed")
 Action = Literal["create", "start_draft", "update_draft", "none"]
 
 
@@ -32,6 +33,8 @@ class PlanRequest:
     submit: bool = False
     force: bool = False
     author: str = ""
+    take_over: tuple[str, ...] = ()
+    """The integrations whose drafts may be overwritten and submitted, whoever edited them."""
 
 
 @dataclass(slots=True)
@@ -47,6 +50,8 @@ class Step:
     findings: list[tuple[int, Finding]] = field(default_factory=list)
     justifications: dict[str, str] = field(default_factory=dict)
     obstacles: list[str] = field(default_factory=list)
+    note: str = ""
+    """What happens to a draft with edits that didn't come from the user's files."""
 
     @property
     def state(self) -> str:
@@ -59,6 +64,9 @@ def build_plan(request: PlanRequest, *, by: Person) -> list[Step]:
     with uploads.convert_errors("house_rules"):
         rules = [] if request.house_rules is None else read_house_rules(request.house_rules)
     slugs = Counter(map(get_stem, request.files))
+    if unknown := sorted(set(request.take_over) - set(slugs)):
+        message = f"{unknown[0][:100]} has no file here"
+        raise Invalid([Problem("take_over", message, "Name the integration of one of the files.")])
     current = {}
     for integration in Integration.objects.filter(slug__in=slugs).select_related("current", "in_force"):
         assert integration.current is not None
@@ -112,14 +120,31 @@ def _decide(step: Step, file: RecordFile, request: PlanRequest, *, by: Person) -
     step.submits = request.submit and _needs_review(current, content_hash)
     if step.action == "none" and not step.submits:
         return
-    if obstacle := _find_obstacle(step, force=request.force, by=by):
+    editor = _find_other_editor(current, request.author, by=by) if current else ""
+    is_taken_over = step.slug in request.take_over
+    if editor and step.action == "none" and not is_taken_over:
+        # A pulled copy of a draft says nothing about whether that draft is finished.
+        step.submits = False
+        step.note = f"{editor}, so it is not submitted. To submit it, use --take-over {step.slug}."
+        return
+    obstacle = _find_obstacle(step, by=by)
+    if editor and (request.force or is_taken_over):
+        step.note = f"{editor}. You take that draft over."
+    elif editor and not obstacle:
+        obstacle = f"{editor}. Add those edits to the file, then use --take-over {step.slug}."
+    if obstacle:
         step.obstacles.append(obstacle)
-    elif step.submits:
+    if step.submits:
+        _check_submission(step, request.author, by=by)
+
+
+def _check_submission(step: Step, author_name: str, *, by: Person) -> None:
+    if not step.obstacles:
         try:
-            machines.choose_author(current.integration if current else None, request.author, by=by)
+            machines.choose_author(step.current.integration if step.current else None, author_name, by=by)
         except Invalid as error:
             step.obstacles.append(f"{error.message}. {error.fix}")
-    for _, finding in step.findings if step.submits else ():
+    for _, finding in step.findings:
         if finding.severity == Severity.ERROR:
             step.obstacles.append(f"Fix the error {finding.key}.")
         elif finding.severity == Severity.WARNING and finding.key not in step.justifications:
@@ -135,7 +160,7 @@ def _needs_review(current: Revision | None, content_hash: str) -> bool:
     return content_hash not in (last_hash, in_force.content_hash if in_force else None)
 
 
-def _find_obstacle(step: Step, *, force: bool, by: Person) -> str:
+def _find_obstacle(step: Step, *, by: Person) -> str:
     current = step.current
     if not permissions.may_edit(by, current.integration if current else None):
         return "You can't edit this integration. Use the token of one of its architects."
@@ -145,14 +170,34 @@ def _find_obstacle(step: Step, *, force: bool, by: Person) -> str:
         return "The integration is retired. Remove the file."
     if current.state == Revision.State.IN_REVIEW:
         return f"Version {current.version} is in review. Wait for its approval, or withdraw it."
-    if step.action == "update_draft" and not force and (name := _find_last_editor(current)):
-        return f"{name} edited draft {current.version} in the registry. Add those edits to the file, then use --force."
     return ""
 
 
-def _find_last_editor(draft: Revision) -> str:
-    """Return who last changed the draft, unless that change came from a file like this one."""
-    if draft.based_on and draft.based_on.content_hash == draft.content_hash:
+def _find_other_editor(draft: Revision, author_name: str, *, by: Person) -> str:
+    """Say who last changed a draft, unless that was the user with a file like this one. Return "" otherwise."""
+    if draft.state != Revision.State.DRAFT:
         return ""
-    last_edit = Event.objects.filter(chain=draft.integration.slug, kind__in=EDITS).order_by("-sequence").first()
-    return last_edit.actor_name if last_edit and last_edit.details.get("imported", {}).get("format") != FORMAT else ""
+    own_ids = _list_own_ids(author_name, by=by)
+    base = draft.based_on
+    history = Event.objects.filter(chain=draft.integration.slug).order_by("-sequence")
+    if base is None or base.content_hash != draft.content_hash:
+        edit = history.filter(kind__in=EDITS).first()
+        if edit and edit.details.get("imported", {}).get("format") != FORMAT:
+            return f"{edit.actor_name} edited draft {draft.version} in the registry"
+        if edit and edit.actor_id not in own_ids:
+            return f"{edit.actor_name} saved draft {draft.version} from a file"
+    # Files don't contain API descriptions, but submitting the draft submits those too.
+    if descriptions.load_hashes(draft) != (descriptions.load_hashes(base) if base else {}):
+        edit = history.filter(kind__in=DESCRIPTION_EDITS).first()
+        if edit and edit.actor_id not in own_ids and not (edit.actor and edit.actor.is_machine):
+            return f"{edit.actor_name} changed an API description in draft {draft.version}"
+    return ""
+
+
+def _list_own_ids(author_name: str, *, by: Person) -> set[int | None]:
+    """Return the user's ID and, for a machine account, that of the person for whom it submits."""
+    if not by.is_machine:
+        return {by.pk}
+    if not author_name:
+        return {by.pk, by.owner_id}
+    return {by.pk, *Person.objects.filter(username=author_name).values_list("pk", flat=True)}

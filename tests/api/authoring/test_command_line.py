@@ -1,6 +1,7 @@
 """The SDK's commands for records in Git, against a running registry."""
 
 import json
+import os
 import re
 import shlex
 import shutil
@@ -12,7 +13,9 @@ from integration_registry.__main__ import main
 
 from registry.models import Event, Integration, Review, Revision
 from registry.services.accounts import tokens
-from registry.services.authoring import revisions
+from registry.services.authoring import followed_sources, revisions
+from registry.services.authoring.description_updates import Selection
+from tests import landscape
 from tests.registry.importers.samples import PAYMENTS, edit_payments
 
 EXAMPLES = Path(__file__).parents[3] / "docs/examples"
@@ -102,12 +105,79 @@ def test_sync_sends_a_folder_and_exit_codes_tell_failures_apart(run, file_host, 
         (PAYMENTS, 0, "No changes"),
         (edit_payments("../s", "../x"), 1, "line 7"),
     ):
-        for path, text in files.items():
-            Path(path).parent.mkdir(exist_ok=True)
-            Path(path).write_bytes(text.encode())
+        write_description(files)
         assert output in run("sync orders-to-payments api --fail-on breaking", code)
     assert "follows no source" in run("sync orders-to-payments", 2)
     assert "gone.yaml" in run("lint gone.yaml", 2)
     assert "not from a registry" in run(f"pull --records --to . --url {file_host.url}", 3)
     monkeypatch.setenv("REGISTRY_TOKEN", "reg_wrong")
     assert "unknown, expired or revoked" in run("lint integrations", 3)
+
+
+@pytest.fixture
+def colleague(approved):
+    return landscape.create_person("bea", "Bea Brook", group="lead-architects")
+
+
+@pytest.mark.parametrize("command", ["apply --yes", "apply --yes --force", "push --submit"])
+def test_a_pulled_draft_is_only_submitted_when_it_is_taken_over(run, approved, colleague, command):
+    draft = revisions.start_draft(approved, by=colleague)
+    revisions.save_section(draft, "sla", {"rto": "PT1H"}, by=colleague, if_match=draft.etag)
+    run("pull --records --to integrations")
+    events = Event.objects.count()
+    output = run(f"{command} integrations -m Faster")
+    assert "Bea Brook edited draft 1.1 in the registry, so it is not submitted" in output
+    assert Event.objects.count() == events
+    assert "has no file here" in run(f"{command} integrations -m Faster --take-over orders", 1)
+    assert "Submitted" in run(f"{command} integrations -m Faster --take-over orders-to-payments")
+    assert Review.objects.open().get().version == "1.1"
+
+
+def test_a_colleagues_broken_draft_does_not_block_the_plan(run, approved, colleague):
+    draft = revisions.start_draft(approved, by=colleague)
+    revisions.save_section(draft, "parties", [], by=colleague, if_match=draft.etag)
+    run("pull --records --to integrations")
+    run("lint integrations", 1)
+    assert "0 to change, 1 unchanged, 0 blocked" in run("apply integrations --yes -m Faster")
+
+
+def test_a_draft_from_a_colleagues_file_is_theirs(run, ann, colleague, monkeypatch):
+    own_token = os.environ["REGISTRY_TOKEN"]
+    monkeypatch.setenv("REGISTRY_TOKEN", tokens.issue_personal(name="ci", person=colleague, by=colleague)[1])
+    edit("connect_ms: 500", "connect_ms: 400")
+    run("push integrations")
+    monkeypatch.setenv("REGISTRY_TOKEN", own_token)
+    assert "so it is not submitted" in run("apply integrations --yes -m Faster")
+    edit("connect_ms: 400", "connect_ms: 300")
+    assert "Blocked: Bea Brook saved draft 1.1 from a file" in run("push integrations", 1)
+    assert Revision.objects.get(state="draft").record.contracts[0].policy.timeouts.connect_ms == 400
+    assert "You take that draft over" in run("push integrations --take-over orders-to-payments")
+    assert "Submitted" in run("apply integrations --yes -m Faster")
+
+
+def write_description(files):
+    for path, text in files.items():
+        Path(path).parent.mkdir(exist_ok=True)
+        Path(path).write_bytes(text.encode())
+
+
+def test_a_description_replaces_a_colleagues_edit_only_with_force(run, ann, colleague, file_host):
+    write_description(PAYMENTS)
+    run("sync orders-to-payments api")
+    file_host.publish(PAYMENTS)
+    draft = Revision.objects.get(state="draft")
+    followed_sources.follow(draft.integration, url=f"{file_host.url}/api/openapi.yaml", selection=Selection(), by=ann)
+    contracts = draft.document["contracts"]
+    contracts[0]["operations"][0]["summary"] = "Ask legal"
+    revisions.save_section(draft, "contracts", contracts, by=colleague, if_match=draft.etag)
+    write_description(edit_payments("required: false", "required: true"))
+    assert "Saved to draft 1.1" in run("sync orders-to-payments api")
+
+    reworded = edit_payments("Reserve an", "Hold an")
+    write_description(reworded)
+    file_host.publish(reworded)
+    for command in ("sync orders-to-payments api", "sync orders-to-payments"):
+        assert "Bea Brook edited draft 1.1, and the description would replace" in run(command, 1)
+    assert Revision.objects.get(state="draft").record.contracts[0].operations[0].summary == "Ask legal"
+    run("sync orders-to-payments api --force")
+    assert Revision.objects.get(state="draft").record.contracts[0].operations[0].summary == "Hold an amount"

@@ -53,7 +53,16 @@ def add_commands(commands: Any, add_registry: Callable[[argparse.ArgumentParser]
         command.add_argument("--secrets-to", type=Path, metavar="DIR", help="where new tokens and secrets are written")
     for command in (push, plan, apply):
         command.add_argument("--author", default="", metavar="USERNAME", help="for a machine account; else its owner")
-        command.add_argument("--force", action="store_true", help="overwrite edits that were made in the registry")
+        command.add_argument(
+            "--force", action="store_true", help="overwrite all drafts that differ, whoever edited them"
+        )
+        command.add_argument(
+            "--take-over",
+            action="append",
+            default=[],
+            metavar="INTEGRATION",
+            help="overwrite or submit this integration's draft, whoever edited it; can be repeated",
+        )
     lint.add_argument("--format", choices=FORMATS, default="text", help="default: text")
     lint.add_argument("--output", type=Path, metavar="FILE", help="write the report here, and print it as text")
     lint.add_argument("--fail-on", choices=("error", "warning", "never"), default="error", help="default: error")
@@ -71,6 +80,7 @@ def add_commands(commands: Any, add_registry: Callable[[argparse.ArgumentParser]
     sync.add_argument("--main", default="", metavar="FILE", help="the file of the folder to start from")
     sync.add_argument("--contract", default="", metavar="NAME", help="the contract to update")
     sync.add_argument("--only", default="", metavar="LIST", help="tags, paths or channels, separated by commas")
+    sync.add_argument("--force", action="store_true", help="also replace other people's edits in the draft")
     sync.add_argument("--fail-on", choices=("breaking", "never"), default="never", help="default: never")
     pull.add_argument("--records", action="store_true", help="write design records instead; needs a personal token")
     pull.add_argument("--configuration", action="store_true", help="write teams, systems, people and so on instead")

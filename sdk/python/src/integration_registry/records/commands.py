@@ -70,6 +70,8 @@ def apply(api: Api, args: Namespace) -> int:
     request = _read_files(args) | {"submit": args.submit, "force": args.force}
     if args.author:
         request["author"] = args.author
+    if args.take_over:
+        request["take_over"] = args.take_over
     steps, changes = _request_plan(api, request)
     if "configuration" in request:
         print("\n".join(configuration.describe(changes)), flush=True)
@@ -104,6 +106,8 @@ def _report_applied(api: Api, applied: dict[str, Any], args: Namespace) -> None:
 def sync(api: Api, args: Namespace) -> int:
     base = integration_path(args.integration)
     options = {"main": args.main, "contract": args.contract, "only": args.only}
+    if args.force:
+        options["force"] = "true"
     if args.path:
         content = files.description_at(args.path)
         result = api.json(
@@ -111,7 +115,7 @@ def sync(api: Api, args: Namespace) -> int:
         )
         print(f"Saved to draft {result['version']}." if result["changed"] else "No changes.")
     elif any(options.values()):
-        raise WrongUsage("--main, --contract and --only need a PATH.")
+        raise WrongUsage("--main, --contract, --only and --force need a PATH.")
     else:
         _read_sources(api, base)
         result = api.json("GET", f"{base}/descriptions")

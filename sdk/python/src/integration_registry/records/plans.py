@@ -35,8 +35,12 @@ def difference(step: Step) -> Iterator[str]:
 
 def plan(steps: list[Step]) -> Iterator[str]:
     for step in steps:
-        if has_work(step) or step["obstacles"]:
+        # Registries up to 0.3.0 send no note.
+        note = step.get("note")
+        if has_work(step) or step["obstacles"] or note:
             yield from difference(step)
+        if note:
+            yield printable(f"  {note}")
         if has_work(step):
             open_findings = [
                 finding
