@@ -60,7 +60,7 @@ export interface Integration {
   readonly refused: string | undefined;
   /** Returns a fetch for a contract. All of them share the contract's circuit breaker and rate limits. */
   http(contract: string, options?: HttpOptions): LiveFetch;
-  /** Returns an instance of axios 1.12 or later that calls through `http`. */
+  /** Returns an instance of axios 1.12 or later whose own adapter sends each attempt. */
   axios<Instance>(axios: { create(): Instance }, contract: string, options?: HttpOptions): Instance;
   topic(name: string): Topic;
   breakerState(contract: string): BreakerState;

@@ -55,7 +55,7 @@ class Integration {
 
   /** @param {any} axios @param {string} contract @param {api.HttpOptions} options */
   axios(axios, contract, options = {}) {
-    return createAxios(axios, this.http(contract, options));
+    return createAxios(axios, (httpOptions) => this.http(contract, httpOptions), options);
   }
 
   listUsedContracts() {

@@ -8,9 +8,10 @@ const { discardBody } = require("./response.js");
 const MAX_REDIRECTS = 20;
 const REDIRECT_STATUSES = [301, 302, 303, 307, 308];
 const ORIGIN_HEADERS = ["authorization", "proxy-authorization", "cookie", "host"];
+const CREDENTIAL_HEADERS = ["authorization", "cookie"];
 const BODY_HEADERS = ["content-encoding", "content-language", "content-length", "content-location", "content-type"];
 
-/** @typedef {CallOptions & { headers: Record<string, string> }} Init */
+/** @typedef {CallOptions & { headers: Record<string, string>, senderFollowsRedirects?: boolean }} Init */
 
 /** @param {Response} response */
 function isRedirect(response) {
@@ -32,6 +33,7 @@ class RedirectChain {
   async fetch(url, init) {
     const send = this.#send;
     if (init.redirect === "manual") return send(url, init);
+    if (init.senderFollowsRedirects) return send(url, Object.assign({ onRedirect: this.#watch(url) }, init));
     for (;;) {
       const response = await send(url, { ...init, redirect: "manual" });
       if (!isRedirect(response)) {
@@ -50,6 +52,18 @@ class RedirectChain {
       }
       url = target.href;
     }
+  }
+
+  /** Returns what a sender that follows redirects itself calls before each. @param {string} url */
+  #watch(url) {
+    return (/** @type {string} */ target, /** @type {Record<string, unknown>} */ headers) => {
+      this.count++;
+      this.hasLeftOrigin ||= new URL(target).origin !== new URL(url).origin;
+      if (!this.hasLeftOrigin) return;
+      for (const name of Object.keys(headers)) {
+        if (CREDENTIAL_HEADERS.includes(name.toLowerCase())) delete headers[name];
+      }
+    };
   }
 }
 

@@ -45,8 +45,8 @@ test("what would bypass the settings or be ignored is refused", async (t) => {
   const integration = await openIntegration({ endpoint });
   const client = integration.axios(axios, "api");
   await assert.rejects(client.get(endpoint, { adapter: "http" }), /bypass/);
-  await assert.rejects(client.get(endpoint, { env: { fetch } }), /bypass/);
-  await assert.rejects(client.get("a", { httpsAgent: {} }), /httpsAgent has no effect/);
+  const fetchClient = integration.axios(axios, "api", { fetch });
+  await assert.rejects(fetchClient.get("a", { httpsAgent: {} }), /httpsAgent has no effect/);
   assert.throws(() => integration.axios({ ...axios, VERSION: "1.11.0" }, "api"), /bypass/);
   assert.deepEqual(received, []);
 });

@@ -1,0 +1,161 @@
+/** The same calls with plain axios and with the SDK's instance. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createReadStream } from "node:fs";
+import { Agent, createServer } from "node:http";
+import { Readable } from "node:stream";
+import { buffer, text } from "node:stream/consumers";
+import { test } from "node:test";
+import { gzipSync } from "node:zlib";
+import axios from "axios";
+import PackageForm from "form-data";
+import { Agent as Dispatcher } from "undici";
+import { OfflineRegistry } from "../src/index.js";
+
+const BYTES = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
+const RETRY = { max_retries: 2, delays_ms: [0], retry_on_statuses: [503], retry_on_network_errors: true };
+const ANSWERS = {
+  "/bytes": (response) => response.end(BYTES),
+  "/zipped": (response) => response.writeHead(200, { "content-encoding": "gzip" }).end(gzipSync('\uFEFF{"a":1}')),
+  "/missing": (response) => response.writeHead(404, { "set-cookie": ["a=1", "b=2"] }).end('{"why":"gone"}'),
+  "/busy": (response) => response.writeHead(503).end(),
+  "/moved": (response, query) => response.writeHead(307, { location: query.get("to") ?? "/moved" }).end(),
+  "/silent": () => {},
+  "/late-body": (response) => response.writeHead(200).flushHeaders() ?? setTimeout(() => response.end("late"), 1_500),
+  "/cut": (response) => response.writeHead(200, { "content-length": 9 }).write("a", () => response.destroy()),
+};
+
+async function serve(t) {
+  const received = [];
+  const server = createServer(async (request, response) => {
+    const body = await buffer(request).catch(() => Buffer.alloc(0));
+    received.push({ url: request.url, headers: request.headers, body });
+    const { pathname, searchParams } = new URL(request.url, "http://localhost");
+    (ANSWERS[pathname] ?? (() => response.end()))(response, searchParams);
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  t.after(() => server.close().closeAllConnections());
+  return { endpoint: `http://127.0.0.1:${server.address().port}`, received };
+}
+
+async function openClient(contract, options) {
+  const registry = new OfflineRegistry({ orders: { contracts: { api: contract } } });
+  return (await registry.integration("orders")).axios(axios, "api", options);
+}
+
+/** Boundaries are random. */
+function describeUpload({ headers, body }) {
+  const [type, boundary = "no boundary"] = (headers["content-type"] ?? "").split("; boundary=");
+  return [type, body.toString("latin1").replaceAll(boundary, "")];
+}
+
+function buildForm(form, file) {
+  form.append("name", "Zoë");
+  form.append("file", file, "a.bin");
+  return form;
+}
+
+const MULTIPART = { headers: { "Content-Type": "multipart/form-data" } };
+const UPLOADS = {
+  "form-data": (client, url) => client.put(url, buildForm(new PackageForm(), BYTES)),
+  "form-data with a file": (client, url) =>
+    client.put(url, buildForm(new PackageForm(), createReadStream(new URL(import.meta.url)))),
+  FormData: (client, url) => client.put(url, buildForm(new FormData(), new Blob([BYTES]))),
+  putForm: (client, url) => client.putForm(url, { name: "a", file: BYTES }),
+  "an object as a form": (client, url) => client.put(url, { name: "Zoë" }, MULTIPART),
+  "a stream": (client, url) => client.put(url, Readable.from([BYTES, "Zoë"])),
+  "a Buffer": (client, url) => client.put(url, BYTES.subarray(3)),
+  "a Blob": (client, url) => client.put(url, new Blob([BYTES], { type: "image/png" })),
+  URLSearchParams: (client, url) => client.put(url, new URLSearchParams({ name: "Zoë" })),
+};
+
+for (const [name, upload] of Object.entries(UPLOADS)) {
+  for (const [face, options] of Object.entries({ "": {}, " with a dispatcher": { dispatcher: new Dispatcher() } })) {
+    test(`each attempt uploads ${name} as plain axios does${face}`, async (t) => {
+      const { endpoint, received } = await serve(t);
+      await upload(axios, `${endpoint}/upload`);
+      const expected = describeUpload(received.pop());
+      await assert.rejects(upload(await openClient({ endpoint, retry: RETRY }, options), "busy"), { status: 503 });
+      assert.deepEqual(received.map(describeUpload), [expected, expected, expected]);
+    });
+  }
+}
+
+const CALLS = {
+  arraybuffer: async (client) => (await client.get("bytes", { responseType: "arraybuffer" })).data,
+  stream: async (client) => {
+    const { data } = await client.get("zipped", { responseType: "stream" });
+    return [data instanceof Readable, await text(data)];
+  },
+  "compressed JSON": async (client) => (await client.get("zipped")).data,
+  "another encoding": async (client) => (await client.get("bytes", { responseEncoding: "latin1" })).data,
+  "an error status": (client) => client.get("missing"),
+  "a refused connection": (client) => client.get("http://127.0.0.1:1/"),
+  "a cut body": (client) => client.get("cut").catch((error) => error.code),
+  maxContentLength: (client) => client.get("bytes", { maxContentLength: 100 }),
+  maxBodyLength: (client) => client.put("a", BYTES, { maxBodyLength: 100 }),
+  "a timeout": (client) => client.get("silent", { timeout: 50 }),
+  "a signal": (client) => client.get("silent", { signal: AbortSignal.timeout(50) }),
+  "a cancel token": (client) =>
+    client.get("silent", { cancelToken: new axios.CancelToken((cancel) => setTimeout(cancel, 50, "enough")) }),
+  "no redirects": (client) => client.get("moved", { maxRedirects: 0 }),
+  "too many redirects": (client) => client.get("moved", { maxRedirects: 2 }),
+  beforeRedirect: async (client) => {
+    const paths = [];
+    await client.get("moved?to=/b", { beforeRedirect: (request) => paths.push(request.path) });
+    return paths;
+  },
+  "headers and parameters": async (client, received) => {
+    const headers = { "User-Agent": false, "X-List": ["a", "b"] };
+    const auth = { username: "a", password: "b" };
+    await client.post("a", undefined, { headers, auth, params: { name: "O'Hara" }, httpAgent: new Agent() });
+    const { url, headers: sent } = received.at(-1);
+    return [url, Object.entries(sent).filter(([name]) => !["x-request-id", "traceparent"].includes(name))];
+  },
+};
+
+function describeError(error) {
+  const { status, data, headers } = error.response ?? {};
+  return [axios.isAxiosError(error), error.code, error.message, status, data, headers?.["set-cookie"]];
+}
+
+for (const [name, call] of Object.entries(CALLS)) {
+  test(`${name}: as with plain axios`, async (t) => {
+    const { endpoint, received } = await serve(t);
+    const expected = await call(axios.create({ baseURL: endpoint }), received).catch(describeError);
+    assert.deepEqual(await call(await openClient({ endpoint }), received).catch(describeError), expected);
+  });
+}
+
+test("the read timeout ends with the headers", async (t) => {
+  const { endpoint } = await serve(t);
+  const client = await openClient({ endpoint, timeouts: { read_ms: 1_000 } });
+  const [late, silent] = await Promise.allSettled([client.get("late-body"), client.get("silent")]);
+  assert.equal(late.value.data, "late");
+  assert.deepEqual([silent.reason.code, silent.reason.cause.name], ["ECONNABORTED", "TimeoutError"]);
+});
+
+test("a POST is not repeated if the target of its redirect is unreachable", async (t) => {
+  const { endpoint, received } = await serve(t);
+  const client = await openClient({ endpoint, retry: RETRY });
+  await assert.rejects(client.post("moved?to=http://127.0.0.1:1/"), { code: "ECONNREFUSED" });
+  assert.equal(received.length, 1);
+});
+
+test("credentials stay with the endpoint's origin", async (t) => {
+  const [first, other] = [await serve(t), await serve(t)];
+  for (const options of [{}, { fetch }]) {
+    const client = await openClient({ endpoint: first.endpoint }, { ...options, credentials: () => "secret" });
+    await client.get("moved", { params: { to: `${other.endpoint}/b` } });
+    const [sent, redirected] = [first.received.pop(), other.received.pop()];
+    assert.deepEqual([sent.headers.authorization, redirected.headers.authorization], ["Bearer secret", undefined]);
+    assert.equal(redirected.url, "/b");
+  }
+});
+
+test("an upload whose stream fails is not sent", async (t) => {
+  const { endpoint, received } = await serve(t);
+  const client = await openClient({ endpoint });
+  await assert.rejects(client.put("a", createReadStream(new URL("absent", import.meta.url))), { code: "ENOENT" });
+  assert.deepEqual(received, []);
+});
