@@ -5,11 +5,13 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
 Process = subprocess.Popen[bytes]
+NOTE_EVERY_S = 30.0
 
 
 class StartError(Exception):
@@ -50,18 +52,33 @@ def wrap_to_exit_with_parent(command: list[str], exit_signal: signal.Signals) ->
 def start_until_ready(
     launch: Callable[[], Process], is_ready: Callable[[], bool], *, name: str, log: Path, seconds: float
 ) -> Process:
-    """Start a server and wait until it responds. If it ends early, start it again until the time is up."""
+    """Start a server and wait until it responds. If it ends early, start it again, but only for `seconds`."""
     deadline = time.monotonic() + seconds
-    process = launch()
-    while time.monotonic() < deadline:
-        if process.poll() is not None:
-            time.sleep(0.3)
-            process = launch()
-        elif is_ready():
-            return process
-        time.sleep(0.03)
-    stop(process, by=signal.SIGTERM)
-    raise StartError(f"{name} did not start within {seconds:.0f} s. The end of {log}:\n{read_last_lines(log)}")
+    while True:
+        process = launch()
+        try:
+            if wait_while_alive([process], is_ready, name=name, log=log):
+                return process
+        except BaseException:
+            stop(process, by=signal.SIGTERM)
+            raise
+        if time.monotonic() > deadline:
+            raise StartError(f"{name} did not start. The end of {log}:\n{read_last_lines(log)}")
+        time.sleep(0.3)
+
+
+def wait_while_alive(processes: Sequence[Process], is_ready: Callable[[], bool], *, name: str, log: Path) -> bool:
+    """Wait until a server is ready, however long a busy machine needs. Return False if one of its processes ends."""
+    started_at = noted_at = time.monotonic()
+    while all(process.poll() is None for process in processes):
+        if is_ready():
+            return True
+        if time.monotonic() - noted_at >= NOTE_EVERY_S:
+            noted_at = time.monotonic()
+            note = f"{name} is still starting after {noted_at - started_at:.0f} s. Its log is {log}"
+            print(f"\n  {note}", end=" ", file=sys.stderr, flush=True)
+        time.sleep(0.05)
+    return False
 
 
 def stop(process: Process, *, by: signal.Signals, seconds: float = 8) -> None:

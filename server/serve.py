@@ -15,13 +15,13 @@ from server.environment import BadEnvironment, env, env_int
 from server.front import web_processes
 from server.logs import configure_logging
 from server.places import get_state_folder, get_web_socket
-from server.processes import Process, stop_all, wrap_to_exit_with_parent
+from server.processes import Process, stop_all, wait_while_alive, wrap_to_exit_with_parent
 from server.programs import lock_folder
 from server.supervise import CannotRun, Child, describe_exit, ignore_signals, require_free_port, stop_on_signals
 
 log = logging.getLogger("server.serve")
 
-STARTS_WITHIN_S, STOPS_WITHIN_S = 120, 25
+STOPS_WITHIN_S = 25
 
 
 def main(arguments: list[str]) -> int:
@@ -76,13 +76,11 @@ def launch(module: str) -> Process:
 
 def wait_until_live(webs: list[Child], base: Path) -> None:
     """Wait for the web processes, so that the port only opens when all requests can be answered."""
-    deadline = time.monotonic() + STARTS_WITHIN_S
     for child in webs:
         assert child.process
-        while not web.is_live(web_processes.get_process_socket(base, child.process.pid)):
-            if child.has_ended or time.monotonic() > deadline:
-                raise CannotRun("A web process did not start. See above.")
-            time.sleep(0.2)
+        is_live = partial(web.is_live, web_processes.get_process_socket(base, child.process.pid))
+        if not wait_while_alive([child.process], is_live, name="A web process", log=child.log):
+            raise CannotRun("A web process did not start. See above.")
 
 
 def watch(children: list[Child]) -> None:

@@ -9,12 +9,13 @@ import socket
 import subprocess
 import sys
 import time
-import urllib.error
-import urllib.request
 from collections.abc import Callable
+from contextlib import closing
 from dataclasses import dataclass, field
+from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 from types import FrameType
+from urllib.parse import urlsplit
 
 from server.embedded import Postgres, Valkey, find_postgres_bin, find_valkey_server
 from server.environment import BadEnvironment, env, env_int
@@ -28,7 +29,16 @@ from server.places import (
     get_state_folder,
     get_web_socket,
 )
-from server.processes import Process, StartError, read_last_lines, spawn, stop_all, wrap_to_exit_with_parent
+from server.processes import (
+    NOTE_EVERY_S,
+    Process,
+    StartError,
+    read_last_lines,
+    spawn,
+    stop_all,
+    wait_while_alive,
+    wrap_to_exit_with_parent,
+)
 from server.progress import step
 from server.unprivileged import get_postgres_home
 from server.watchdog import Watchdog
@@ -168,15 +178,13 @@ class Supervisor:
         assert child.process
         self.watchdog.watch(child.process.pid, child.stop_signal)
 
-    def wait_for_web(self, seconds: float = 90) -> None:
+    def wait_for_web(self) -> None:
         web, front = self.workers[:2]
-        deadline = time.monotonic() + seconds
-        while time.monotonic() < deadline and not (web.has_ended or front.has_ended):
-            if is_responding(f"http://{self.url.split('/')[2]}/healthz/live"):
-                return
-            time.sleep(0.1)
-        log = front.log if front.has_ended else web.log
-        raise StartError(f"The web server did not start. The end of {log}:\n{read_last_lines(log)}")
+        assert web.process and front.process
+        is_ready = functools.partial(is_responding, f"{self.url}healthz/live")
+        if not wait_while_alive([web.process, front.process], is_ready, name="The web server", log=web.log):
+            log = front.log if front.has_ended else web.log
+            raise StartError(f"The web server did not start. The end of {log}:\n{read_last_lines(log)}")
 
     def watch(self) -> None:
         """Restart processes that end, in an endless loop."""
@@ -213,14 +221,13 @@ class Supervisor:
 
 def is_responding(url: str) -> bool:
     """Whether a web process responds, even with an error. The front answers 502 or 503 if there is no web process."""
-    try:
-        with urllib.request.urlopen(url, timeout=2):  # noqa: S310 - our own address
-            return True
-    except urllib.error.HTTPError as error:
-        error.close()
-        return error.code not in {502, 503}
-    except OSError:
-        return False
+    # Unlike urllib, this client ignores the proxy that the environment may name.
+    with closing(HTTPConnection(urlsplit(url).netloc, timeout=NOTE_EVERY_S)) as connection:
+        try:
+            connection.request("GET", urlsplit(url).path)
+            return connection.getresponse().status not in {502, 503}
+        except (OSError, HTTPException):
+            return False
 
 
 def describe_exit(code: int) -> str:
