@@ -93,7 +93,9 @@ def release(request: PageRequest, slug: str) -> HttpResponse:
     environment = _get_environment(request.GET.get("environment", ""))
     before = releases.get_in_force(integration, environment)
     source = environment.promoted_from and releases.get_in_force(integration, environment.promoted_from)
-    by, version = get_user(request), request.GET.get("version", "")
+    by = get_user(request)
+    # The form names its version, because another one may be approved or promoted while the page is open.
+    version = request.POST.get("version") or request.GET.get("version", "")
     permissions.require_releaser(by)
     default_revision = source.revision if source else integration.in_force
     revision = subject.get_revision(integration, version) if version else default_revision
@@ -135,7 +137,9 @@ def _submit_release(
         )
         return redirect("rollout", integration.slug, started.pk)
     if request.POST.get("when") == "later":
-        scheduled = schedules.schedule(revision, environment, due_at=_parse_due_at(request.POST), by=by, reason=reason)
+        scheduled = schedules.schedule(
+            revision, environment, due_at=_parse_due_at(request.POST), by=by, reason=reason, seen_release=seen
+        )
         message = (
             f"{revision.version} will be served in {environment.name} from {scheduled.due_at:%d %B %Y, %H:%M} UTC."
         )

@@ -11,7 +11,7 @@ from registry.errors import Conflict, DomainError
 from registry.models import Environment, Integration, Person, Release, Revision, ScheduledRelease
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.live import releases
+from registry.services.live import releases, roll_backs
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
 
 MAX_LEAD_TIME = timedelta(days=92)
@@ -19,7 +19,13 @@ MAX_LEAD_TIME = timedelta(days=92)
 
 @transaction.atomic
 def schedule(
-    revision: Revision, environment: Environment, *, due_at: datetime, by: Person, reason: str = ""
+    revision: Revision,
+    environment: Environment,
+    *,
+    due_at: datetime,
+    by: Person,
+    reason: str = "",
+    seen_release: int | None = None,
 ) -> ScheduledRelease:
     """Schedule the release of an approved version in an environment."""
     permissions.require_releaser(by)
@@ -30,6 +36,7 @@ def schedule(
         validator.add_error("due_at", "is not in the next three months", "Choose a future date and time, in UTC.")
     validator.raise_if_invalid()
     integration, locked_revision = locks.lock_revision(revision.pk)
+    releases.require_seen_in_force(integration, environment, seen_release)
     _require_schedulable(integration, locked_revision, environment, due_at)
     if other := _select_waiting(integration).filter(environment=environment).first():
         raise Conflict(
@@ -124,6 +131,21 @@ def _require_still_releasable(scheduled: ScheduledRelease, before: Release | Non
         raise Conflict(f"{before.revision.version} is served there since, which is newer.")
     if before is not None and before.revision_id == scheduled.revision_id:
         raise Conflict("It is served there already.")
+    source = scheduled.environment.promoted_from
+    for in_force in (before, source and releases.get_in_force(scheduled.integration, source)):
+        if in_force is not None:
+            _require_no_later_roll_back(scheduled, in_force)
+
+
+def _require_no_later_roll_back(scheduled: ScheduledRelease, in_force: Release) -> None:
+    """Whoever scheduled the release could only decide about the roll-backs before that."""
+    for roll_back in roll_backs.list_roll_backs(in_force, scheduled.revision.record):
+        is_repeated = bool(roll_back.repeated) or roll_back.withdrawn.pk == scheduled.revision_id
+        if is_repeated and roll_back.release.released_at > scheduled.scheduled_at:
+            raise Conflict(
+                f"{roll_back.withdrawn.version} was rolled back in {in_force.environment.name} since, "
+                "and this would bring its values back."
+            )
 
 
 def _require_schedulable(

@@ -161,7 +161,7 @@ def test_promotion_runs_now_or_is_scheduled_and_cancelled(
     assert "Promote 1.1…" in client.get(f"{LIVE}?environment=later").content.decode()
     address = f"{LIVE}release/?environment=later"
     form_data = form(client.get(address))
-    assert form_data == {"seen": "0", "when": "now", "due_at": "", "reason": ""}
+    assert form_data == {"seen": "0", "version": "1.1", "when": "now", "due_at": "", "reason": ""}
     invalid = client.post(address, form_data | {"when": "later", "due_at": "tomorrow"})
     assert (invalid.status_code, "Is not a date and time" in invalid.content.decode()) == (400, True)
     due_at = (datetime.now(UTC) + timedelta(hours=5)).strftime("%Y-%m-%dT%H:%M")
