@@ -17,7 +17,6 @@ from console.review.submit import build_diff_context
 from registry import permissions, scoping
 from registry.errors import DomainError, Invalid, NotAllowed
 from registry.models import (
-    Environment,
     Integration,
     Person,
     Review,
@@ -32,6 +31,7 @@ from registry.permissions import RoleOffer
 from registry.record import DesignRecord, labels
 from registry.record.findings import Problem, RelatedPlace, Severity
 from registry.services.authoring import across, consumers, verdicts
+from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.observations.estimates import load_estimates
 from registry.services.review import coverage, reviews, viewed
 from registry.services.signers import Signers, get_signed_ids, list_signers
@@ -198,11 +198,13 @@ def _build_signing_context(
     open_seats = [seat for seat in open_seats if not (seat.offer.other_side and seat.role == Role.PROVIDER_LEAD)]
     signs_last = bool(open_seats) and sum(seat.missing for seat in seats) == len(open_seats[0].offer.parts)
     has_signed = "signed" in request.GET
+    forecast = forecast_approval(selected_round.integration, selected_round.record) if is_open else Forecast([])
     return {
         "verdict": verdict,
         "seats": seats,
         "yours": open_seats,
-        "last": describe_last_signature(selected_round, verdict) if signs_last else None,
+        "last": describe_last_signature(selected_round, verdict, forecast) if signs_last else None,
+        "forecast": forecast,
         "next_to_sign": _find_next_to_sign(by, selected_round) if has_signed else None,
         "has_signed": has_signed,
         "signed": sum(len(seat.valid) for seat in seats),
@@ -293,11 +295,11 @@ def judge_review(review: Review) -> verdicts.Verdict:
     return verdicts.judge(to_version(base) if base else None, Version(review.version, review.revision, review))
 
 
-def describe_last_signature(open_review: Review, verdict: verdicts.Verdict) -> LastSignature:
+def describe_last_signature(open_review: Review, verdict: verdicts.Verdict, forecast: Forecast) -> LastSignature:
     """Describe what happens to an open review when its last missing signature is given."""
     major, minor = reviews.compute_approved_version(open_review.revision.based_on, open_review.revision, verdict)
-    served = Environment.objects.filter(promoted_from=None).values_list("name", flat=True)
-    return LastSignature(f"{major}.{minor}", tuple(served), reviews.count_blocking_threads(open_review))
+    names = tuple(environment.name for environment in forecast.released)
+    return LastSignature(f"{major}.{minor}", names, reviews.count_blocking_threads(open_review))
 
 
 def _find_next_to_sign(by: Person, selected_round: Review) -> Review | None:

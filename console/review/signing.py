@@ -16,12 +16,15 @@ from console.current_user import get_user
 from console.requests import PageRequest
 from console.review.review import describe_last_signature, judge_review, select_rounds
 from registry import permissions
-from registry.errors import Conflict, NotAllowed
-from registry.models import Integration, Person, Review, Role, SignOff
+from registry.errors import Conflict, DomainError, NotAllowed
+from registry.models import Environment, Integration, Person, Review, Role, SignOff
 from registry.permissions import RoleOffer
 from registry.services.accounts.identities import Identity
 from registry.services.authoring import consumers
+from registry.services.live.forecasts import forecast_approval
 from registry.services.review import reviews
+
+FORM_FIELDS = ("review", "seen", "forecast")
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
@@ -41,20 +44,23 @@ def _handle(request: PageRequest, slug: str, role: str, *, carried: bool) -> Htt
         raise Http404(role)
     integration = subject.find(slug)
     confirmation = single_sign_on.take_confirmation(request)
-    form = confirmation.form if confirmation else {name: request.POST.get(name, "") for name in ("review", "seen")}
+    form = confirmation.form if confirmation else {name: request.POST.get(name, "") for name in FORM_FIELDS}
     is_sent = confirmation is not None or request.method == "POST"
     review = _find_review(integration, form["review"])
     if review is None:
         raise Http404("nothing is under review")
     by = get_user(request)
     seen = form["seen"] if is_sent else request.GET.get("seen", review.content_hash)
+    seen_forecast = form.get("forecast", "")
     offer = next((candidate for candidate in permissions.list_role_offers(by, review) if candidate.role == role), None)
     if offer is None:
         raise Http404(f"this review asks for no {role}")
     if confirmation:
-        return _sign(request, integration, review, offer, seen, carried=carried, identity=confirmation.identity)
+        return _sign(
+            request, integration, review, offer, seen, seen_forecast, carried=carried, identity=confirmation.identity
+        )
     if is_sent and (by.has_usable_password() or not settings.OIDC_ISSUER):
-        return _sign(request, integration, review, offer, seen, carried=carried)
+        return _sign(request, integration, review, offer, seen, seen_forecast, carried=carried)
     if own_sign_off := _find_own_sign_off(review, role, by):
         return _render_not_signed(request, integration, review, seen, own_sign_off=own_sign_off, status=200)
     if seen != review.content_hash or not review.is_open:
@@ -62,7 +68,7 @@ def _handle(request: PageRequest, slug: str, role: str, *, carried: bool) -> Htt
     if not offer.allowed:
         raise NotAllowed(offer.reason, "See the review page for who may sign.")
     if is_sent:
-        return single_sign_on.confirm(request, {"review": str(review.pk), "seen": seen})
+        return single_sign_on.confirm(request, {"review": str(review.pk), "seen": seen, "forecast": seen_forecast})
     return _render_page(request, integration, review, offer, carried=carried and offer.carries is not None)
 
 
@@ -87,6 +93,7 @@ def _sign(
     review: Review,
     offer: RoleOffer,
     seen: str,
+    seen_forecast: str,
     *,
     carried: bool,
     identity: Identity | None = None,
@@ -94,7 +101,17 @@ def _sign(
     by, password = get_user(request), request.POST.get("password", "")
     sign_review = reviews.carry_over if carried else reviews.sign
     try:
-        sign_review(review, role=offer.role, by=by, password=password, identity=identity, seen_hash=seen)
+        sign_off = sign_review(
+            review,
+            role=offer.role,
+            by=by,
+            password=password,
+            identity=identity,
+            seen_hash=seen,
+            seen_forecast=seen_forecast,
+        )
+    except reviews.StaleForecast as error:
+        return _render_page(request, integration, review, offer, carried=carried, error=error, status=409)
     except Conflict as error:
         fresh_review = select_rounds(integration).get(pk=review.pk)
         return _render_not_signed(
@@ -112,17 +129,24 @@ def _sign(
     signed_review = Review.objects.select_related("revision").filter(pk=review.pk).first()
     if signed_review is None:
         # An external user approved the change that removes their team, and no longer sees the integration.
-        messages.success(request, "Signed. The version is approved and served from now on.")
+        messages.success(request, f"Signed. The version {_describe_approval(sign_off)}")
         return redirect("home")
     if not signed_review.is_open:
-        messages.success(
-            request, f"Signed. Version {signed_review.revision.version} is approved and served from now on."
-        )
+        messages.success(request, f"Signed. Version {signed_review.revision.version} {_describe_approval(sign_off)}")
     elif carried:
         messages.success(request, f"Your signature as {offer.label} also applies to this round.")
     else:
         messages.success(request, f"Signed as {offer.label}.")
     return redirect(f"{reverse('review', args=[integration.slug])}?signed={offer.role.value}")
+
+
+def _describe_approval(last_sign_off: SignOff) -> str:
+    held_slugs = [slug for slug, summary in last_sign_off.saw.get("served", {}).items() if summary["is_held"]]
+    if not held_slugs:
+        return "is approved and served from now on."
+    names = Environment.objects.filter(slug__in=held_slugs).values_list("name", flat=True)
+    verb = "stays" if len(names) == 1 else "stay"
+    return f"is approved. It is not served in {', '.join(names)}, which {verb} rolled back."
 
 
 def _render_page(
@@ -132,7 +156,7 @@ def _render_page(
     offer: RoleOffer,
     *,
     carried: bool,
-    error: NotAllowed | None = None,
+    error: DomainError | None = None,
     status: int = 200,
 ) -> HttpResponse:
     valid = [sign_off for sign_off in review.sign_offs.all() if sign_off.voided_at is None]
@@ -141,6 +165,7 @@ def _render_page(
     verdict = judge_review(review)
     comparison = build_comparison(base.record if base else None, review.record, verdict=verdict)
     sections = dict.fromkeys(name for part in offer.parts for name in review.get_hashes_to_sign(part.role))
+    forecast = forecast_approval(integration, review.record)
     changed = {change.section for change in comparison.changes}
     context: dict[str, Any] = subject.build_head_context(integration, by=get_user(request), tab="review") | {
         "review": review,
@@ -153,7 +178,8 @@ def _render_page(
         "verdict": verdict,
         "consumers": consumers.find_visible(review.revision, review.record, verdict),
         "still_missing": still_missing,
-        "last": None if still_missing else describe_last_signature(review, verdict),
+        "last": None if still_missing else describe_last_signature(review, verdict, forecast),
+        "forecast": forecast,
         "refused": error,
     }
     return render(request, "console/review/sign.html", context, status=status)

@@ -30,6 +30,7 @@ from registry.models import (
 from registry.record import DesignRecord
 from registry.record.findings import Finding, Problem, Severity
 from registry.services.authoring import across, consumers, readiness, revisions, verdicts
+from registry.services.live.forecasts import forecast_approval
 from registry.services.review import coverage, requirements, submitting
 from registry.services.signers import list_signers
 
@@ -132,6 +133,7 @@ def _render_submit_page(
         **_build_signers_context(preview, draft),
         "requirement": requirement,
         "verdict": verdict,
+        "forecast": forecast_approval(integration, draft.record),
         "consumers": consumers.find_visible(draft, draft.record, verdict),
         "dispute": request.POST.get("dispute", ""),
         "dispute_problem": by_path.get("dispute"),

@@ -14,6 +14,7 @@ from registry.models import (
     Comment,
     Contribution,
     Delegation,
+    Environment,
     FollowedSource,
     IndexedParty,
     Integration,
@@ -89,15 +90,16 @@ def notify_changes_requested(review: Review) -> None:
     )
 
 
-def notify_approved(review: Review) -> None:
-    """Notify all authors and signers."""
+def notify_approved(review: Review, *, held: list[Environment]) -> None:
+    """Notify all authors and signers. `held` are the environments that stay rolled back."""
     signed_people = Person.objects.filter(pk__in=SignOff.objects.filter(review=review).values("person"))
     name = f"{review.integration.name} {review.revision.version}"
+    exception = f", except where they were rolled back: {', '.join(map(str, held))}" if held else ""
     _notify(
         _select_authors(review) | signed_people,
         "revision.approved",
         f"Approved: {name}",
-        f"{name} is approved and its settings are served.",
+        f"{name} is approved and its settings are served{exception}.",
         _build_review_url(review.integration),
     )
 

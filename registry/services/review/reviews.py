@@ -11,7 +11,6 @@ from registry.diff import compare
 from registry.errors import Conflict, Invalid, NotAllowed, Stale
 from registry.models import (
     Delegation,
-    Environment,
     Integration,
     Person,
     Release,
@@ -35,6 +34,7 @@ from registry.services.audit import events
 from registry.services.authoring import descriptions, indexing, review_dates, revisions, verdicts
 from registry.services.authoring.revisions import format_subject
 from registry.services.live import releases, schedules
+from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.notifications import notices
 from registry.services.review import pending, requirements, submitting
 from registry.services.validation import Validator
@@ -51,27 +51,50 @@ class UnresolvedThreads(Conflict):
     """The last signature has to wait for open threads."""
 
 
+class StaleForecast(Conflict):
+    """The signature would do something else in an environment than its signer saw."""
+
+
 def sign(
-    review: Review, *, role: str, by: Person, seen_hash: str, password: str = "", identity: Identity | None = None
+    review: Review,
+    *,
+    role: str,
+    by: Person,
+    seen_hash: str,
+    password: str = "",
+    identity: Identity | None = None,
+    seen_forecast: str | None = None,
 ) -> SignOff:
     """Sign the reviewed version in a role, as the user saw it. The last required signature approves and releases it.
 
     The user proves who they are with their `password`, or with the `identity` from a new single sign-on.
+    `seen_forecast` is the digest of the forecast that a page showed. If it is outdated, the call fails.
     """
     if role not in Role.values:
         raise Invalid([Problem("role", "is not a role of a review", f"Choose from {', '.join(Role.values)}.")])
     proof = single_sign_on.confirm(by, identity) if identity else _confirm(by, password, review=review, role=role)
-    return _sign_and_send(review, Role(role), by=by, proof=proof, seen_hash=seen_hash, carry_over=False)
+    return _sign_and_send(
+        review, Role(role), by=by, proof=proof, seen_hash=seen_hash, seen_forecast=seen_forecast, carry_over=False
+    )
 
 
 def carry_over(
-    review: Review, *, role: str, by: Person, seen_hash: str, password: str = "", identity: Identity | None = None
+    review: Review,
+    *,
+    role: str,
+    by: Person,
+    seen_hash: str,
+    password: str = "",
+    identity: Identity | None = None,
+    seen_forecast: str | None = None,
 ) -> SignOff:
     """Apply the user's signature of an earlier round to this one. All sections of the role must be unchanged."""
     if role not in Role.values:
         raise Invalid([Problem("role", "is not a role of a review", f"Choose from {', '.join(Role.values)}.")])
     proof = single_sign_on.confirm(by, identity) if identity else _confirm(by, password, review=review, role=role)
-    return _sign_and_send(review, Role(role), by=by, proof=proof, seen_hash=seen_hash, carry_over=True)
+    return _sign_and_send(
+        review, Role(role), by=by, proof=proof, seen_hash=seen_hash, seen_forecast=seen_forecast, carry_over=True
+    )
 
 
 @transaction.atomic
@@ -168,13 +191,22 @@ def restart(review: Review, *, by: Person, reason: str) -> Review:
 
 
 def _sign_and_send(
-    review: Review, role: Role, *, by: Person, proof: dict[str, Any], seen_hash: str, carry_over: bool
+    review: Review,
+    role: Role,
+    *,
+    by: Person,
+    proof: dict[str, Any],
+    seen_hash: str,
+    seen_forecast: str | None,
+    carry_over: bool,
 ) -> SignOff:
     """Sign, and send the signer's pending comments. They also go out if open threads hold the signature back, because
     they have to be resolved too.
     """
     try:
-        return _sign(review.pk, role, by=by, proof=proof, seen_hash=seen_hash, carry_over=carry_over)
+        return _sign(
+            review.pk, role, by=by, proof=proof, seen_hash=seen_hash, seen_forecast=seen_forecast, carry_over=carry_over
+        )
     except UnresolvedThreads as error:
         sent_count = pending.send(review.revision, by=by)
         if not sent_count:
@@ -183,7 +215,16 @@ def _sign_and_send(
 
 
 @transaction.atomic
-def _sign(key: int, role: Role, *, by: Person, proof: dict[str, Any], seen_hash: str, carry_over: bool) -> SignOff:
+def _sign(
+    key: int,
+    role: Role,
+    *,
+    by: Person,
+    proof: dict[str, Any],
+    seen_hash: str,
+    seen_forecast: str | None,
+    carry_over: bool,
+) -> SignOff:
     integration, revision, review = locks.lock_review(key)
     _require_open(review)
     if seen_hash != review.content_hash:
@@ -194,10 +235,15 @@ def _sign(key: int, role: Role, *, by: Person, proof: dict[str, Any], seen_hash:
         raise Conflict(
             "Sections your signature covers have changed, so it can't be carried over.", "Read it and sign again."
         )
+    forecast = forecast_approval(integration, review.record)
+    if seen_forecast not in (None, forecast.digest):
+        raise StaleForecast(
+            "What the environments serve has changed since you opened the page.", "Check it below, then sign again."
+        )
     pending.send(revision, by=by)
     now = timezone.now()
     sign_offs = [
-        _build_sign_off(integration, review, part, by=by, proof=proof, at=now, carry_over=carry_over)
+        _build_sign_off(integration, review, part, forecast, by=by, proof=proof, at=now, carry_over=carry_over)
         for part in offer.parts
     ]
     missing = sum(review.count_missing_signatures().values()) - len(sign_offs)
@@ -222,11 +268,11 @@ def _sign(key: int, role: Role, *, by: Person, proof: dict[str, Any], seen_hash:
             "review.signed", by=by, integration=integration, subject=format_subject(revision), data=event_data
         )
         return sign_off
-    event_data |= _approve(integration, revision, review, by=by, at=now)
+    event_data |= _approve(integration, revision, review, forecast, by=by, at=now)
     events.record(
         "revision.approved", by=by, integration=integration, subject=format_subject(revision), data=event_data
     )
-    notices.notify_approved(review)
+    notices.notify_approved(review, held=forecast.held)
     pending.hand_back(revision)
     return sign_off
 
@@ -249,11 +295,9 @@ def _require_threads_resolved(review: Review) -> None:
 
 
 def _approve(
-    integration: Integration, revision: Revision, review: Review, *, by: Person, at: datetime
+    integration: Integration, revision: Revision, review: Review, forecast: Forecast, *, by: Person, at: datetime
 ) -> dict[str, Any]:
-    """Put the version in force, and release it in environments that need no promotion. Return the details for the audit
-    log.
-    """
+    """Put the version in force, and release it where the forecast says. Return the details for the audit log."""
     previous = integration.in_force
     before = {"state": integration.state, "version": previous and previous.version}
     verdict = verdicts.judge(to_version(previous) if previous else None, Version(review.version, revision, review))
@@ -271,13 +315,14 @@ def _approve(
     integration.save(update_fields=("in_force", "state", "updated_at"))
     indexing.mark_compared(integration)
     review_dates.update_due_date(integration)
-    environments = list(Environment.objects.filter(release_policy=Environment.ReleasePolicy.AT_ONCE))
+    environments = forecast.released
     new_releases = releases.issue(revision, environments, kind=Release.Kind.APPROVAL, by=by, at=at)
     schedules.cancel_older(revision, environments, by=by, at=at)
     return {
         "before": before,
         "after": {"state": str(integration.state), "version": revision.version, "reviewed_as": review.version},
         "releases": {release.environment.slug: release.number for release in new_releases},
+        **({"held": [environment.slug for environment in forecast.held]} if forecast.held else {}),
     }
 
 
@@ -298,6 +343,7 @@ def _build_sign_off(
     integration: Integration,
     review: Review,
     offer: RoleOffer,
+    forecast: Forecast,
     *,
     by: Person,
     proof: dict[str, Any],
@@ -323,7 +369,11 @@ def _build_sign_off(
         content_hash=review.content_hash,
         section_hashes=review.get_hashes_to_sign(role),
         # Inside `saw`, so that earlier releases of the registry can verify the signature too.
-        saw=_describe_displayed_page(integration, review) | {"authentication": proof} | teams | alone | covered,
+        saw=_describe_displayed_page(integration, review, forecast)
+        | {"authentication": proof}
+        | teams
+        | alone
+        | covered,
         signed_at=at,
     )
     signature = signing.sign(sign_off.signed_bytes)
@@ -342,8 +392,8 @@ def _format_on_behalf(delegation: Delegation | None) -> str:
     )
 
 
-def _describe_displayed_page(integration: Integration, review: Review) -> dict[str, Any]:
-    """Return what the page displayed: the round, its findings, and the changes since the version in force."""
+def _describe_displayed_page(integration: Integration, review: Review, forecast: Forecast) -> dict[str, Any]:
+    """Return what the page displayed: the round, its findings, the changes, and what the environments serve."""
     before = integration.in_force
     changes = compare(before.record if before else None, review.record)
     return {
@@ -355,6 +405,7 @@ def _describe_displayed_page(integration: Integration, review: Review) -> dict[s
         "changed_fields": len(changes),
         "changed_paths": [change.path for change in changes[:MAX_PATHS_SEEN]],
         "findings": [finding["key"] for finding in review.findings],
+        **({"served": forecast.summary} if forecast.summary else {}),
     }
 
 
