@@ -1,48 +1,146 @@
-// Restores the input of a form that was sent after the session had ended, once the user has signed in again.
+// Keeps what is typed into a form until that form is sent, also if another control, a refresh or a new sign-in replaces
+// the page. The text stays in this tab, for this user. The editor has its own store in unsaved.js.
 "use strict";
 
-(() => {
-  const KEY = "typed-while-signed-out";
-  const currentPage = location.pathname + location.search;
-  const signIn = document.querySelector("form[data-sign-in]");
+const typedForms = (() => {
+  const KEY_PREFIX = "typed:";
+  const user = document.body.dataset.user;
+  const storageKey = KEY_PREFIX + user;
+  const isRefusal = performance.getEntriesByType("navigation")[0]?.responseStatus >= 400;
+  let isRestoring = false;
 
-  const isPost = (form) => form.getAttribute("method")?.toLowerCase() === "post";
+  const isChoice = (field) => field.type === "checkbox" || field.type === "radio";
+  const isText = (field) => !isChoice(field) && !field.options;
+  const isVisible = (field) => field.matches("input, select, textarea") && field.name && field.type !== "hidden";
+  const isSecret = (field) => field.type === "password" || field.autocomplete === "one-time-code";
+  const listFields = (form) => [...form.elements].filter((field) => isVisible(field) && !isSecret(field) && !["file", "submit"].includes(field.type));
+  const isKept = (form) => Boolean(user && form?.matches("[method=post i]:not([data-kept-as])"));
+  const getFieldKey = (field) => (isChoice(field) ? `${field.name}=${field.value}` : field.name);
 
-  function read() {
-    try { return JSON.parse(sessionStorage.getItem(KEY)); } catch { return null; }
+  // Forms with the same action are told apart by `data-about`, by the ID of their first field, or by their hidden fields.
+  function getFormKey(form) {
+    const path = new URL(form.getAttribute("action") ?? "", location.href).pathname;
+    const hiddenFields = [...form.querySelectorAll("[type=hidden]:not([name=csrfmiddlewaretoken])")];
+    const subject = form.dataset.about ?? (listFields(form)[0]?.id || hiddenFields.map((field) => field.value).join());
+    return `${path} ${subject}`;
   }
 
-  function write(submission) {
+  function getValue(field) {
+    if (field.options) return [...field.selectedOptions].map((option) => option.value).join("\n");
+    return isChoice(field) ? field.checked : field.value;
+  }
+
+  function getDefault(field) {
+    if (!field.options) return isChoice(field) ? field.defaultChecked : field.defaultValue;
+    const defaults = [...field.options].filter((option) => option.defaultSelected);
+    if (!defaults.length && !field.multiple) return field.options[0]?.value ?? "";
+    return defaults.map((option) => option.value).join("\n");
+  }
+
+  function setValue(field, value) {
+    if (field.options) for (const option of field.options) option.selected = value.split("\n").includes(option.value);
+    else if (isChoice(field)) field.checked = value;
+    else field.value = value;
+  }
+
+  // Returns the entries by form. Each has `edits` by field, and `isSent` while the answer to its form is unknown.
+  function read(key = storageKey) {
+    try { return JSON.parse(sessionStorage.getItem(key)) ?? {}; } catch { return {}; }
+  }
+
+  function update(change, key = storageKey) {
+    const entries = read(key);
+    change(entries);
     try {
-      if (submission) sessionStorage.setItem(KEY, JSON.stringify(submission));
-      else sessionStorage.removeItem(KEY);
-    } catch { /* Without storage the form is empty, as it would be without this file. */ }
+      sessionStorage.setItem(key, JSON.stringify(entries));
+    } catch { /* Without storage the form is empty after a reload, as it would be without this file. */ }
   }
 
-  function restore({ action, values }) {
-    const form = [...document.forms].find((candidate) => candidate.getAttribute("action") === action && isPost(candidate));
-    if (!form) return;
-    for (const field of form.elements) {
-      if (!field.name || ["hidden", "password", "file", "submit"].includes(field.type)) continue;
-      const fieldValues = values.filter(([name]) => name === field.name).map(([, value]) => value);
-      if (field.type === "checkbox" || field.type === "radio") field.checked = fieldValues.includes(field.value);
-      else if (fieldValues.length) field.value = fieldValues[0];
-      if (fieldValues.some(Boolean)) field.closest("details")?.setAttribute("open", "");
+  function forget(form) {
+    update((entries) => delete entries[getFormKey(form)]);
+    form.querySelector("[data-restored]")?.remove();
+  }
+
+  function keep(form, { isSent }) {
+    update((entries) => {
+      const formKey = getFormKey(form);
+      const edits = {};
+      let hasText = false;
+      for (const field of listFields(form)) {
+        // A refused form comes back with the typed text as its default, so the first default counts.
+        const original = entries[formKey]?.edits[getFieldKey(field)]?.original ?? getDefault(field);
+        if (getValue(field) === original) continue;
+        edits[getFieldKey(field)] = { original, value: getValue(field) };
+        hasText ||= isText(field);
+      }
+      if (hasText || isSent) entries[formKey] = { edits, isSent, about: form.dataset.about };
+      else delete entries[formKey];
+    });
+  }
+
+  function restore(form) {
+    const entry = read()[getFormKey(form)];
+    if (!entry || entry.isSent) return;
+    // A value that someone has changed on the server since is not overwritten.
+    const fields = listFields(form).filter((field) => entry.edits[getFieldKey(field)]?.original === getDefault(field));
+    for (const field of fields) {
+      setValue(field, entry.edits[getFieldKey(field)].value);
+      for (let fold = field.closest("details"); fold; fold = fold.parentElement.closest("details")) fold.open = true;
     }
-    form.querySelector("textarea, input:not([type=hidden])")?.focus();
+    isRestoring = true;
+    for (const field of fields) field.dispatchEvent(new Event("input", { bubbles: true }));
+    isRestoring = false;
+    if (fields.length) showNote(form);
+    else if (!isRefusal) forget(form);
   }
 
-  const storedSubmission = read();
-  if (signIn) write(storedSubmission && { ...storedSubmission, isSignedOut: true });
-  else if (storedSubmission) {
-    write(null);
-    if (storedSubmission.isSignedOut && storedSubmission.page === currentPage) restore(storedSubmission);
+  // Without the note, restored text would look as if it had been saved.
+  function showNote(form) {
+    if (form.querySelector("[data-restored]")) return;
+    const note = document.createElement("p");
+    note.className = "small soft";
+    note.dataset.restored = "";
+    note.innerHTML = 'You typed this earlier, and it is not sent yet. <button type="reset" class="button is-small is-quiet">Discard</button>';
+    form.append(note);
   }
 
-  document.addEventListener("submit", ({ target: form }) => {
-    if (!isPost(form) || form === signIn || "keptAs" in form.dataset) return;
-    const isSecret = (name) => name === "csrfmiddlewaretoken" || form.elements[name]?.type === "password";
-    const values = [...new FormData(form)].filter(([name, value]) => typeof value === "string" && !isSecret(name));
-    write({ page: currentPage, action: form.getAttribute("action"), values });
+  // A form that led to the sign-in page or to an error was not accepted.
+  function settleSentForms(key, { isAccepted }) {
+    update((entries) => {
+      for (const [formKey, entry] of Object.entries(entries)) {
+        if (entry.isSent && isAccepted) delete entries[formKey];
+        entry.isSent = false;
+      }
+    }, key);
+  }
+
+  function listStorageKeys() {
+    try { return Object.keys(sessionStorage).filter((key) => key.startsWith(KEY_PREFIX)); } catch { return []; }
+  }
+
+  const restoreAll = (root) => [root, ...root.querySelectorAll("form")].filter(isKept).forEach(restore);
+
+  for (const key of listStorageKeys()) settleSentForms(key, { isAccepted: Boolean(user) && !isRefusal });
+  document.addEventListener("DOMContentLoaded", () => restoreAll(document.body));
+  document.addEventListener("htmx:load", ({ target }) => target !== document.body && restoreAll(target));
+  document.addEventListener("input", ({ target }) => {
+    if (!isRestoring && isKept(target.form)) keep(target.form, { isSent: false });
   });
+  document.addEventListener("submit", ({ target: form, defaultPrevented }) => {
+    if (form.matches("[data-sign-out]")) listStorageKeys().forEach((key) => sessionStorage.removeItem(key));
+    else if (isKept(form) && !defaultPrevented) keep(form, { isSent: true });
+  });
+  document.addEventListener("reset", ({ target: form }) => isKept(form) && forget(form));
+  document.addEventListener("click", ({ target }) => {
+    const form = target.closest("a")?.textContent.trim() === "Cancel" && target.closest("form");
+    if (form && isKept(form)) forget(form);
+  });
+
+  return {
+    // Returns the `data-about` of the forms that have unsent text for this action.
+    listSubjects(action) {
+      const entries = Object.entries(read()).filter(([formKey]) => formKey.startsWith(`${action} `));
+      return entries.map(([, entry]) => entry.about).filter((about) => about !== undefined);
+    },
+  };
 })();

@@ -1,0 +1,80 @@
+"""Typed text stays until its form is sent, and Back shows whole pages."""
+
+import pytest
+from playwright.sync_api import expect
+
+from registry.models import Comment, Review
+
+pytestmark = pytest.mark.browser
+REVIEW = "/integrations/payment-status-live/review/"
+
+
+def start_comment(page, position, text):
+    page.locator(".talk:visible").nth(position).click()
+    expect(page.locator("#say textarea")).to_be_empty()
+    page.locator("#say textarea").fill(text)
+
+
+def list_comment_texts(page):
+    return page.locator(".say-here textarea").evaluate_all("boxes => boxes.map(box => box.value)")
+
+
+def test_half_written_comments_outlive_other_controls(visit):
+    page = visit("cora")
+    page.goto(REVIEW)
+    start_comment(page, 0, "First thought")
+    start_comment(page, 1, "Second thought")
+    page.get_by_text("Request changes…").click()
+    page.get_by_label("What needs to change").fill("Almost there")
+    with page.expect_navigation():
+        page.locator(".viewed button").last.click()
+    expect(page.locator(".say-here [data-restored]")).to_have_count(2)
+    assert list_comment_texts(page) == ["First thought", "Second thought"]
+    expect(page.get_by_label("What needs to change")).to_have_value("Almost there")
+    expect(page.locator("#say textarea")).not_to_be_focused()
+    with page.expect_navigation():
+        page.locator(".say-here").first.get_by_role("button", name="Comment").click()
+    expect(page.locator(".say-here [data-restored]")).to_have_count(1)
+    assert list_comment_texts(page) == ["Second thought"]
+    assert Comment.objects.filter(text__endswith=" thought").get().text == "First thought"
+    page.locator(".say-here").get_by_role("button", name="Discard").click()
+    page.reload()
+    expect(page.get_by_label("What needs to change")).to_have_value("Almost there")
+    assert page.evaluate(f"typedForms.listSubjects('{REVIEW.replace('review', 'threads')}')") == []
+
+
+def test_requesting_changes_asks_about_a_half_written_comment(visit):
+    page = visit("cora")
+    page.goto(REVIEW)
+    start_comment(page, 0, "First thought")
+    page.get_by_text("Request changes…").click()
+    page.get_by_label("What needs to change").fill("See my comments")
+    questions = []
+    page.on("dialog", lambda dialog: (questions.append(dialog.message), dialog.dismiss()))
+    page.get_by_role("button", name="Request changes").click()
+    assert questions == ["You have typed a comment that is not sent. Continue without it?"]
+    assert Review.objects.open().filter(integration__slug="payment-status-live").exists()
+
+
+def test_any_form_keeps_its_text_until_it_is_cancelled_but_never_a_password(visit):
+    page = visit("cora")
+    page.goto("/account/security/passkeys/new/")
+    page.get_by_label("Name", exact=True).fill("Work laptop")
+    page.get_by_label("Current password").fill("plum-harbour-41")
+    page.reload()
+    expect(page.get_by_label("Name", exact=True)).to_have_value("Work laptop")
+    assert "plum-harbour-41" not in page.evaluate("JSON.stringify(sessionStorage)")
+    page.get_by_role("link", name="Cancel").click()
+    page.goto("/account/security/passkeys/new/")
+    expect(page.get_by_label("Name", exact=True)).to_have_value("")
+
+
+@pytest.mark.parametrize("address", ["/integrations/", "/systems/", "/search/"])
+def test_back_shows_the_whole_page_after_a_search(visit, address):
+    page = visit("cora")
+    page.goto(address)
+    page.locator("main #q").fill("pay")
+    page.wait_for_url("**q=pay*")
+    page.goto("/account/")
+    page.go_back()
+    expect(page.locator("main #q")).to_have_value("pay")
