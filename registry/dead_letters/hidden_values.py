@@ -2,31 +2,37 @@
 
 import base64
 import html
-import json
 import re
 from collections.abc import Iterable, Iterator
+from datetime import datetime
 from typing import Any
-from urllib.parse import quote, quote_plus
 
-from registry.dead_letters import exact_json
+from registry.dead_letters import exact_json, spellings
+from registry.dead_letters.hidden_dates import HiddenDates
+from registry.record.findings import InvalidRecord
 
 HIDDEN = "•••••"
 WORD_LENGTH = 6
 """Shorter values only count as whole words or numbers: Ann isn't hidden in Annotation."""
-MAX_DIRECT_SEARCH = 100
-"""Up to this many values are searched one by one."""
+MAX_DIRECT_SEARCH = 500
+"""Up to this many spellings are searched one by one, if the text is long enough for that to be faster."""
+MAX_WRAPPINGS = 5
+"""How many layers of JSON in a string, or of Base64, are opened."""
 MAX_LABELS = 50_000
 """The maximum number of values that are read after field names in one text."""
 MAX_VALUE_LENGTH = 20_000
-_BASE64 = re.compile(r"[A-Za-z0-9+/]{4,}={0,2}")
+DATE_PARTS = ("year", "month", "day")
 
 
 class HiddenValues:
     """Values that must not be displayed."""
 
-    def __init__(self, values: Iterable[str] = ()) -> None:
-        self.values = frozenset(value.strip() for value in values) - {"", HIDDEN}
-        self._spellings = {_fold(spelling) for value in self.values for spelling in _list_spellings(value)}
+    def __init__(self, values: Iterable[str] = (), *, min_length: int = 1) -> None:
+        self.values = frozenset(value.strip() for value in values if len(value.strip()) >= min_length) - {HIDDEN}
+        self._spellings: set[str] = set()
+        for value in self.values:
+            self._spellings.update(_fold(text) for text in spellings.list_spellings(value) if len(text) >= min_length)
+        self._dates = HiddenDates(self.values)
         self._lengths: dict[str, set[int]] = {}
         for spelling in self._spellings:
             self._lengths.setdefault(spelling[:2], set()).add(len(spelling))
@@ -51,13 +57,11 @@ class HiddenValues:
         text = raw.decode(errors="replace")
         if "\ufffd" in text or "\0" in text:
             return any(map(self.occur_in, decode_loosely(raw)))
-        if len(text) % 4 or not _BASE64.fullmatch(text):
-            return False
-        decoded = base64.b64decode(text).decode(errors="replace")
-        return "\ufffd" not in decoded and self.occur_in(decoded)
+        return self.occur_in(spellings.decode_base64_text(text))
 
     def _find(self, text: str) -> Iterator[tuple[int, int]]:
         folded = _fold(text) if self.values else ""
+        yield from self._dates.find(folded)
         for spelling in self._list_candidates(folded):
             start = folded.find(spelling)
             while start >= 0:
@@ -67,7 +71,7 @@ class HiddenValues:
                 start = folded.find(spelling, start + 1)
 
     def _list_candidates(self, folded: str) -> set[str]:
-        if len(self._spellings) <= MAX_DIRECT_SEARCH:
+        if len(self._spellings) <= min(MAX_DIRECT_SEARCH, 2 * len(folded)):
             return self._spellings
         candidates = self._spellings & set(folded)
         for start in range(len(folded)):
@@ -93,6 +97,37 @@ def list_scalars(value: Any) -> Iterator[str]:
             yield from (value.text, repr(float(value)))
         case str() | int() | float():
             yield str(value)
+
+
+def list_masked_texts(value: Any, depth: int = 0) -> Iterator[str]:
+    """Yield what a masked value consists of, also inside its JSON and Base64."""
+    match value:
+        case {"year": int() | exact_json.Number(), "month": _, "day": _}:
+            yield "-".join(text for name in DATE_PARTS for text in list(list_scalars(value[name]))[:1])
+        case [int() | exact_json.Number(), int() | exact_json.Number(), int() | exact_json.Number()]:
+            yield ",".join(text for part in value for text in list(list_scalars(part))[:1])
+    if isinstance(value, dict | list):
+        for member in value.values() if isinstance(value, dict) else value:
+            yield from list_masked_texts(member, depth)
+    elif isinstance(value, datetime):
+        yield value.isoformat()
+    else:
+        yield from list_scalars(value)
+    if isinstance(value, bytes):
+        yield base64.b64encode(value).decode()
+    if isinstance(value, str | bytes) and depth < MAX_WRAPPINGS and (content := unwrap(value)) is not None:
+        yield from list_masked_texts(content, depth + 1)
+
+
+def unwrap(value: str | bytes) -> Any:
+    """Return what a text holds as JSON or in Base64, or None."""
+    text = value if isinstance(value, str) else value.decode(errors="replace")
+    if not text.lstrip().startswith(("{", "[", '"')):
+        return spellings.decode_base64_text(text) or None
+    try:
+        return exact_json.parse(text.encode(errors="replace"), max_bytes=spellings.MAX_UNPACKED_SIZE)
+    except InvalidRecord:
+        return None
 
 
 def list_labelled_values(text: str, names: Iterable[str]) -> Iterator[str]:
@@ -123,22 +158,10 @@ def decode_loosely(raw: bytes) -> list[str]:
 
 def _read_labelled_value(text: str, start: int) -> list[str]:
     try:
-        return list(list_scalars(exact_json.parse_at(text[start : start + MAX_VALUE_LENGTH], 0)))
+        return list(list_masked_texts(exact_json.parse_at(text[start : start + MAX_VALUE_LENGTH], 0)))
     except (ValueError, RecursionError):
         # The text was cut in the middle of the value.
         return re.findall(r'[:\[,]\s*"([^"\n]+)', ":" + text[start : start + 2_000].partition("\n")[0])[:20]
-
-
-def _list_spellings(value: str) -> set[str]:
-    if value.isascii() and value.isalnum():
-        return {value}
-    escaped = (json.dumps(value), json.dumps(value, ensure_ascii=False), repr(value))
-    encoded = value.encode(errors="replace")
-    return {
-        *(value, html.escape(value), html.escape(value, quote=False), value.replace("'", "''")),
-        *(quote(encoded, safe=""), quote(encoded, safe="/@"), quote_plus(encoded)),
-        *(text[1:-1] for text in escaped),
-    }
 
 
 def _fold(text: str) -> str:

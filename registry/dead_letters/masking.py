@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Any, Self
 
-from registry.dead_letters import exact_json, hidden_values
+from registry.dead_letters import exact_json, hidden_values, spellings
 from registry.dead_letters.brokers import Headers, Value, to_text
 from registry.dead_letters.brokers.base import AMQP_TYPES
 from registry.dead_letters.decoding import MAX_PARSED_SIZE, DecodedPayload, xml_fields
@@ -100,7 +100,7 @@ class Mask:
         bound_mask = copy(self)
         bound_mask.hides_sentences |= any(isinstance(part, DecodedPayload) and part.awaits_schema for part in payloads)
         bound_mask.values = HiddenValues(values)
-        bound_mask.copies = HiddenValues(value for value in values if len(value.strip()) >= MIN_COPY_LENGTH)
+        bound_mask.copies = HiddenValues(values, min_length=MIN_COPY_LENGTH)
         return bound_mask
 
     def redact(self, text: str) -> str:
@@ -116,19 +116,21 @@ class Mask:
     def _list_header_values(self, headers: Headers) -> Iterator[str]:
         for name, value in headers:
             if self.hides_header(name):
-                yield from hidden_values.list_scalars(value)
+                yield from hidden_values.list_masked_texts(value)
             elif name != AMQP_TYPES:
                 yield from self._list_values(value)
 
-    def _list_values(self, value: Any, steps: tuple[str | int, ...] = ()) -> Iterator[str]:
+    def _list_values(self, value: Any, steps: tuple[str | int, ...] = (), depth: int = 0) -> Iterator[str]:
         if self.hides(steps):
-            yield from hidden_values.list_scalars(value)
+            yield from hidden_values.list_masked_texts(value)
         elif isinstance(value, dict | list):
             for step, member in value.items() if isinstance(value, dict) else enumerate(value):
-                yield from self._list_values(member, (*steps, step))
+                yield from self._list_values(member, (*steps, step), depth)
         elif isinstance(value, str | bytes):
             for content in [value] if isinstance(value, str) else hidden_values.decode_loosely(value):
                 yield from hidden_values.list_labelled_values(content, {path[-1] for path in self.paths})
+            if depth < hidden_values.MAX_WRAPPINGS and (inner := hidden_values.unwrap(value)) is not None:
+                yield from self._list_values(inner, steps, depth + 1)
 
     def __bool__(self) -> bool:
         return bool(self.paths)
@@ -181,6 +183,8 @@ class Mask:
         if isinstance(value, dict):
             # A word such as "order" is a field's name, even if it is also a masked value.
             return any(self.copies.occur_in(name) for name in value if not name.replace("_", "").isalpha())
+        if isinstance(value, str) and self.copies.occur_in(spellings.decode_base64_text(value)):
+            return True
         return any(map(self.copies.occur_in, hidden_values.list_scalars(value)))
 
     def apply(self, value: Any, steps: tuple[str | int, ...] = ()) -> Any:
@@ -210,7 +214,11 @@ class Mask:
             return False
         if steps and steps[-1] == ENCODED:
             return True
-        return is_document(to_text(value))
+        text = to_text(value)
+        if is_document(text):
+            return True
+        decoded = spellings.decode_base64_text(text)
+        return bool(decoded) and any(self._list_values(decoded, steps))
 
 
 def _is_sentence(value: str | bytes) -> bool:

@@ -1,7 +1,9 @@
 """A masked value is also hidden where an error, a header, an id or another field repeats it."""
 
 import base64
+import gzip
 import json
+from datetime import date
 from typing import Any
 
 import pytest
@@ -172,6 +174,57 @@ def test_a_mask_can_be_added_after_an_edit_failed_its_schema(
 def test_an_error_keeps_everything_but_the_masked_values(body: str | bytes, error: str | bytes, displayed: str) -> None:
     payload = PlainPayload(body if isinstance(body, bytes) else body.encode(), ((ERROR, error),))
     assert masking.mask_payload(payload, ["name"]).headers[0].value == displayed
+
+
+def encode(content: str | bytes) -> str:
+    return base64.b64encode(content.encode() if isinstance(content, str) else content).decode()
+
+
+CARD = "4111111111111111"
+BORN = (date(1989, 3, 2) - date(1970, 1, 1)).days
+BIRTHDAYS = (
+    *("1989-03-02", "1989/3/2", "19890302", "02.03.1989", "3/2/89", "2 March 1989", "March 2nd, 1989", "02-MAR-89"),
+    *("1989, 3, 2", "Mar 02 00:00:00 UTC 1989", "1989-03-02T00:00:00Z", "1989-03-01T19:00:00-05:00"),
+)
+PAT = json.dumps({"name": "Pat"})
+
+
+@pytest.mark.parametrize(
+    ("body", "quoted"),
+    [
+        *(({"name": encode(CARD)}, card) for card in (CARD, CARD.encode().hex(), "4111 1111 1111 1111")),
+        ({"name": encode("123")}, "123"),
+        *(({"name": encode(b"\xff\0ab")}, raw) for raw in ("FF006162", "-1, 0, 97, 98", "\\xff\\x00ab")),
+        *(({"name": BORN}, birthday) for birthday in BIRTHDAYS),
+        *(({"name": born}, "2 Mar 1989") for born in ("1989-03-02", [1989, 3, 2], BORN * 86_400_000)),
+        ({"name": {"year": 1989, "month": 3, "day": 2}}, "1989-03-02"),
+        ({"name": (BORN * 86_400 + 83_045) * 10**6}, "1989-03-03 04:34:05.000+05:30"),
+        ({"name": "1234.50"}, "1,234.50"),
+        ({"name": "pat@example.org"}, encode("pat@example.org")),
+        *(({"name": "Zoë & Co"}, name) for name in ("Zo\\\\u00eb & Co", "Zoë \\u0026 Co", "Zo\\xc3\\xab & Co")),
+        ({"name": json.dumps({"first": "Pat"})}, "Pat"),
+        ({"data": encode(PAT)}, "Pat"),
+        ({"data": encode(gzip.compress(PAT.encode(), mtime=0))}, "Pat"),
+        ({"data": encode("<name>Pat</name>")}, "Pat"),
+        ({"Message": json.dumps({"data": encode(PAT)})}, "Pat"),
+        ({"a": json.dumps({"b": json.dumps({"c": json.dumps({"d": PAT})})})}, "Pat"),
+    ],
+    ids=lambda value: ascii(value)[:30],
+)
+def test_a_value_is_hidden_however_it_is_stored_and_quoted(body: dict[str, Any], quoted: str) -> None:
+    rest = "in order 4711 of 2024-05-06T07:08:09Z"
+    payload = PlainPayload(json.dumps(body | {"order": 4711}).encode(), ((ERROR, f"No ({quoted}) {rest}"),))
+    displayed = masking.mask_payload(payload, ["name"])
+    assert displayed.headers[0].value == f"No ({HIDDEN}) {rest}"
+    assert json.loads(displayed.body) == dict.fromkeys(body, HIDDEN) | {"order": 4711}
+
+
+@pytest.mark.parametrize("prefix", ["", "a", "ab"])
+def test_a_value_is_hidden_within_longer_base64(prefix: str) -> None:
+    encoded = encode(f"{prefix}to pat@example.org, with thanks")
+    payload = PlainPayload(b'{"name": "pat@example.org"}', ((ERROR, f"Bad data: {encoded}"),))
+    before, after = masking.mask_payload(payload, ["name"]).headers[0].value.removeprefix("Bad data: ").split(HIDDEN)
+    assert len(encoded) - len(before + after) >= 19
 
 
 def test_the_value_of_a_masked_header_is_hidden_in_errors_and_the_body() -> None:
