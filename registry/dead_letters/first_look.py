@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from django.db import transaction
@@ -13,6 +14,7 @@ from registry.dead_letters import (
     design_sync,
     failure_headers,
     masking,
+    places,
     schema_fetching,
     sources,
 )
@@ -66,29 +68,37 @@ def can_look(source: DeadLetterSource) -> bool:
 
 
 def look(source: DeadLetterSource, *, by: Person) -> list[Glimpse]:
-    """Return the first messages of a queue, and put them back. They aren't stored. The look is logged first."""
+    """Return the first messages of a queue, and put them back. They aren't stored. The look is logged first.
+
+    It is refused if the broker might drop or move a message because of it.
+    """
     permissions.require_looker(by, source.owner)
     if not permissions.may_read_messages(by, source.pk):
         raise NotAllowed("Only this source's teams and people on call can read its messages.", "Ask one of them.")
     design_sync.sync(source)
-    with transaction.atomic():
-        source = sources.lock_source(source)
-        if not can_look(source):
-            raise Conflict("A look is only for queues that are just counted.", "Open the source's messages instead.")
-        if not (source.is_active and source.broker.is_active):
-            raise Conflict("This source, or its broker, is switched off.", "Switch it on first.")
-        sources.record_event("source.looked", source, {"at_most": MAX_MESSAGES}, by=by)
+    source = _lock_counted_queue(source)
     try:
-        with (
-            connections.open(source.broker, source.place, source.place_kind) as client,
-            client.take(MAX_MESSAGES) as batch,
-        ):
-            messages = list(batch.messages)
+        with connections.open(source.broker, source.place, source.place_kind) as client:
+            if hazard := client.find_look_hazard(partial(places.fetch_queue_settings, source.broker, source.place)):
+                raise Conflict(hazard, "No message was touched. Change that, or let the registry take over the queue.")
+            with transaction.atomic():
+                sources.record_event("source.looked", _lock_counted_queue(source), {"at_most": MAX_MESSAGES}, by=by)
+            messages = client.look(MAX_MESSAGES)
     except BrokerError as error:
         raise Conflict(str(error), "Nothing was removed from the queue.") from None
     schema_fetching.fetch_for(source.broker, messages)
     schemas = SourceSchemas(source)
     return [_mask(source, message, schemas) for message in messages]
+
+
+@transaction.atomic
+def _lock_counted_queue(source: DeadLetterSource) -> DeadLetterSource:
+    source = sources.lock_source(source)
+    if not can_look(source):
+        raise Conflict("A look is only for queues that are just counted.", "Open the source's messages instead.")
+    if not (source.is_active and source.broker.is_active):
+        raise Conflict("This source, or its broker, is switched off.", "Switch it on first.")
+    return source
 
 
 def _mask(source: DeadLetterSource, message: BrokerMessage, schemas: SourceSchemas) -> Glimpse:

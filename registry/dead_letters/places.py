@@ -15,6 +15,7 @@ from registry.services.validation import truncate
 EXCHANGE = "exchange"
 MAX_ANSWER_SIZE = 20_000_000
 TIMEOUT_S = 10
+WRONG_ANSWER = "The answer is not from RabbitMQ's management API. Check the port in the broker's address."
 _DEAD_WORD = re.compile(
     r"(?:^|[^a-z])(?:dlq|dlt|dlx|dead|deadletters?|errors?|failed|failures?|poison(?:ed)?|parking(?:lot)?|skipped)(?![a-z])"
 )
@@ -59,7 +60,22 @@ def list_readers(broker: Broker, topic: str, kind: str) -> list[str]:
     return sorted({truncate(name, 300) for name in names})
 
 
+def fetch_queue_settings(broker: Broker, name: str) -> dict[str, Any]:
+    """Return what RabbitMQ's management API says about a queue. Raises BrokerError."""
+    queue = _fetch_json(broker, f"/api/queues/{{vhost}}/{quote(name, safe='')}")
+    if not isinstance(queue, dict):
+        raise BrokerError(WRONG_ANSWER)
+    return queue
+
+
 def _ask_management(broker: Broker, path: str) -> list[dict[str, Any]]:
+    entries = _fetch_json(broker, path)
+    if not isinstance(entries, list) or not all(isinstance(entry, dict) for entry in entries):
+        raise BrokerError(WRONG_ANSWER)
+    return entries
+
+
+def _fetch_json(broker: Broker, path: str) -> Any:
     response = connections.get_from_management(broker, path, MAX_ANSWER_SIZE, time.monotonic() + TIMEOUT_S)
     if response is None:
         raise UnsupportedOperation(
@@ -71,9 +87,6 @@ def _ask_management(broker: Broker, path: str) -> list[dict[str, Any]]:
     if response.status != HTTPStatus.OK:
         raise BrokerError(f"RabbitMQ's management API answers with status {response.status}.")
     try:
-        entries = json.loads(response.body)
+        return json.loads(response.body)
     except (ValueError, RecursionError):
-        entries = None
-    if not isinstance(entries, list) or not all(isinstance(entry, dict) for entry in entries):
-        raise BrokerError("The answer is not from RabbitMQ's management API. Check the port in the broker's address.")
-    return entries
+        raise BrokerError(WRONG_ANSWER) from None

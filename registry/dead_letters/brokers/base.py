@@ -2,12 +2,12 @@
 
 import hashlib
 import ssl
-from collections.abc import Callable, Generator, Sequence, Set
+from collections.abc import Callable, Generator, Mapping, Sequence, Set
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
-from typing import Protocol
+from typing import Any, Protocol
 
 Value = str | bytes | int | float | bool | datetime | None | list["Value"] | dict[str, "Value"]
 Headers = tuple[tuple[str, Value], ...]
@@ -305,6 +305,18 @@ class Broker(Protocol):
 
         `on_exclusive` is called when there is no other consumer, before any message is delivered.
         """
+
+    def find_look_hazard(self, fetch_settings: Callable[[], Mapping[str, Any]]) -> str:
+        """Return why the queue might drop or move a message that is delivered and put back, or "" if it can't.
+
+        `fetch_settings` asks the broker's management API about the queue, and raises BrokerError.
+        """
+        return "It is not known whether this queue keeps a message that is put back."
+
+    def look(self, limit: int) -> list[BrokerMessage]:
+        """Return up to `limit` messages of a queue, or MAX_BYTES, and put them back."""
+        with self.take(limit) as batch:
+            return list(batch.messages)
 
     def send(self, message: OutgoingMessage) -> SendOutcome:
         """Send one message, and wait until the broker accepts or refuses it.

@@ -6,7 +6,7 @@ import struct
 import sys
 import time
 from collections import deque
-from collections.abc import Callable, Generator, Iterator, Set
+from collections.abc import Callable, Generator, Iterator, Mapping, Set
 from contextlib import AbstractContextManager, closing, contextmanager, suppress
 from dataclasses import replace
 from datetime import UTC, datetime
@@ -28,7 +28,7 @@ from amqp.exceptions import (
     RecoverableConnectionError,
 )
 
-from . import amqp_messages, frames
+from . import amqp_messages, delivery_limits, frames
 from .base import (
     AMQP_UNREAD,
     LOG_RECREATED,
@@ -60,6 +60,8 @@ RECOUNTING_VERSIONS = ((4, 0), (4, 3))
 """In versions from the first of these up to (not including) the second, returning a dead letter resets its delivery
 count.
 """
+TYPE_NAMING_VERSION = (3, 10)
+"""From this version on, a queue refuses the consumer arguments of other types."""
 CONSUMER_WAIT_S = 1
 SILENT_S = 0.1
 """After this many seconds without a message, the queue is asked whether it has more."""
@@ -220,9 +222,43 @@ class RabbitMQ(Broker):
             yield lease
 
     def _resets_delivery_count(self) -> bool:
-        version = re.match(r"(\d+)\.(\d+)", str(self.connection.server_properties.get("version", "")))
+        version = self._read_version()
         since, until = RECOUNTING_VERSIONS
-        return version is not None and since <= (int(version[1]), int(version[2])) < until
+        return version is not None and since <= version < until
+
+    def _read_version(self) -> tuple[int, int] | None:
+        version = re.match(r"(\d+)\.(\d+)", str(self.connection.server_properties.get("version", "")))
+        return (int(version[1]), int(version[2])) if version else None
+
+    def find_look_hazard(self, fetch_settings: Callable[[], Mapping[str, Any]]) -> str:
+        if self.place.kind == CLASSIC and self._is_classic():
+            return ""
+        try:
+            settings = fetch_settings()
+        except BrokerError as error:
+            return f"{delivery_limits.UNREAD} {error}"
+        return delivery_limits.find_hazard(settings, self._read_version())
+
+    def _is_classic(self) -> bool:
+        """The kind was chosen by a person. AMQP only names the real one when it refuses an argument for streams."""
+        if (self._read_version() or (0, 0)) < TYPE_NAMING_VERSION:
+            return False
+        with self._open_channel() as channel:
+            channel.basic_qos(0, 1, False)
+            try:
+                channel.basic_consume(self.place.name, arguments={OFFSET: "next"})
+            except PreconditionFailed as error:
+                return str(error).endswith("rabbit_classic_queue")
+        return False
+
+    def look(self, limit: int) -> list[BrokerMessage]:
+        """Messages are fetched without a consumer: an auto-delete queue is deleted when its last consumer leaves."""
+        with self._open_channel() as channel, _raise_recursion_limit():
+            lease = _Lease(channel, self.place, recounts=False)
+            for _ in range(min(limit, lease.count_ready())):
+                if sum(len(message.body) for message in lease.messages) >= MAX_BYTES or not lease.fetch_one():
+                    break
+            return lease.messages
 
     def _fill(self, lease: "_Lease", limit: int, on_exclusive: Callable[[], None] | None) -> None:
         """Take as many messages as there are, up to the limit, and make sure no others are in transit afterwards."""
@@ -382,6 +418,13 @@ class _Lease:
             raise self._build_busy_error() from None
         # Quorum queues ignore the exclusive flag, so check for other consumers.
         self._wait_until_alone(1)
+
+    def fetch_one(self) -> bool:
+        """Receive the next message. Return whether there was one."""
+        message = self.channel.basic_get(self.queue)
+        if message is not None:
+            self._on_message(message)
+        return message is not None
 
     def stop(self) -> None:
         """Stop receiving. Messages in transit arrive before the broker's answer."""

@@ -60,9 +60,8 @@ RABBITMQ = Description(
     ' loss: declare orders.dead with x-queue-type=stream and use a policy such as {"dead-letter-exchange": "",'
     ' "dead-letter-routing-key": "orders.dead"}.',
     look_risk="The messages are delivered to the registry and put back. They are marked as redelivered, and may"
-    " change their place in the queue. A quorum queue raises their delivery count, and drops a message above its"
-    " delivery-limit, which is 20 by default since RabbitMQ 4.0. From 4.3 on, one look can drop a message that was"
-    " dead-lettered because of that limit. Set delivery-limit to -1 first.",
+    " change their place in the queue. A quorum queue raises their delivery count, so a look is refused unless the"
+    " management API shows that it has no delivery-limit. Since RabbitMQ 4.0 that takes a limit of -1.",
     delivery_counting_kinds=(QUORUM,),
     has_management_api=True,
     has_routing_keys=True,

@@ -2,7 +2,7 @@
 
 import hashlib
 import re
-from collections.abc import Callable, Iterator, Set
+from collections.abc import Callable, Iterator, Mapping, Set
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import replace
 from datetime import UTC, datetime
@@ -121,6 +121,12 @@ class SQS(Broker):
 
     def peek(self, cursor: str, limit: int) -> PeekResult:
         raise UnsupportedOperation("SQS counts every read as a receive. Messages are consumed, or not read.")
+
+    def find_look_hazard(self, fetch_settings: Callable[[], Mapping[str, Any]]) -> str:
+        response = self._call("get_queue_attributes", QueueUrl=self.queue, AttributeNames=["RedrivePolicy"])
+        if response.get("Attributes", {}).get("RedrivePolicy"):
+            return "This queue has a redrive policy, so SQS moves a message away that was received too often."
+        return ""
 
     def take(
         self, limit: int, *, on_exclusive: Callable[[], None] | None = None

@@ -35,8 +35,9 @@ SQS = Description(
     reading_mode=Mode.CONSUME,
     consume_risk="Messages are deleted from the queue once they are stored here. While they are collected, other"
     " consumers don't see them for two minutes. Each read raises their receive count.",
-    look_risk="The messages are received and put back. That raises their receive count, so a redrive policy of this"
-    " queue may move them. Other consumers don't see them for a moment. A standard queue chooses which ones are shown.",
+    look_risk="The messages are received and put back. That raises their receive count, so a look is refused if"
+    " the queue has a redrive policy. Other consumers don't see them for a moment. A standard queue chooses which ones"
+    " are shown.",
     assigns_message_ids=True,
     limits_header_count=True,
     failure_record=FailureRecord.SOURCE_ARN,

@@ -7,13 +7,13 @@ from urllib.parse import urlsplit
 import pytest
 
 from registry.dead_letters import connections, first_look, places
-from registry.dead_letters.brokers import BrokerError, ListedPlace
-from registry.errors import NotAllowed
+from registry.dead_letters.brokers import BrokerError, ListedPlace, Place, delivery_limits
+from registry.errors import Conflict, NotAllowed
 from registry.models import Event, Team
 from tests import letters
 from tests.file_host import file_host as file_host
 from tests.registry.dead_letters.brokers.test_contract import QUEUES, WORLDS
-from tests.registry.dead_letters.brokers.worlds import wait_until
+from tests.registry.dead_letters.brokers.worlds import generate_name, wait_until
 
 pytestmark = pytest.mark.brokers
 
@@ -26,11 +26,30 @@ def world(request, urls):
 
 
 @pytest.fixture
-def broker(world, catalog, monkeypatch):
+def broker(world, catalog, monkeypatch, file_host):
     login = urlsplit(world.url).netloc.rpartition("@")[0]
     monkeypatch.setenv("BROKER_TESTS", login)
     address = {"url": world.url.replace(f"{login}@", ""), "credentials": "env:BROKER_TESTS" if login else ""}
+    if world.broker == "rabbitmq":
+        address["url"] += f"?management={file_host.server_port}"
     return letters.create_broker(catalog.environments["production"], kind=world.broker, **address)
+
+
+def describe_quorum_queue(argument=None, policy=None):
+    return {
+        "type": "quorum",
+        "arguments": {} if argument is None else {"x-delivery-limit": argument},
+        "effective_policy_definition": {} if policy is None else {"delivery-limit": policy},
+    }
+
+
+def choose_no_limit(world):
+    return [] if world.connection._impl.server_properties["version"].startswith("3.") else [-1]
+
+
+def add_source(broker, place, by, kind=None):
+    team = Team.objects.get(slug="payments")
+    return first_look.add_source(team, broker, place=place.name, place_kind=kind or place.kind, by=by)
 
 
 @pytest.mark.parametrize("world", ["nats", "sqs"], indirect=True)
@@ -41,8 +60,10 @@ def test_a_broker_lists_its_places(world, broker):
 
 
 @pytest.mark.parametrize("world", QUEUES, indirect=True)
-def test_a_look_shows_the_first_messages_and_leaves_all_in_the_queue(world, broker, paul, mallory):
+def test_a_look_shows_the_first_messages_and_leaves_all_in_the_queue(world, broker, file_host, paul, mallory):
     place = world.place()
+    if place.kind == "quorum":
+        file_host.files[f"/api/queues/%2F/{place.name}"] = json.dumps(describe_quorum_queue(*choose_no_limit(world)))
     orders = [json.dumps({"order": number, "email": "pat@example.com"}).encode() for number in range(12)]
     world.put(place, *((order, (), None, "") for order in orders))
     team = Team.objects.get(slug="payments")
@@ -54,6 +75,66 @@ def test_a_look_shows_the_first_messages_and_leaves_all_in_the_queue(world, brok
     with connections.open(broker, place.name, place.kind) as client:
         wait_until(lambda: client.measure_depth().messages == 12)
     assert not source.letters.exists() and Event.objects.filter(kind="source.looked").count() == 1
+
+
+@pytest.mark.parametrize("world", ["rabbitmq-quorum"], indirect=True)
+@pytest.mark.parametrize("kind", ["quorum", "classic"], ids=["as quorum", "taken for classic"])
+def test_no_look_delivers_from_a_queue_with_a_delivery_limit(world, broker, file_host, paul, kind):
+    place = world.declare(Place(world.url, generate_name(), "quorum"), **{"x-delivery-limit": 1})
+    world.put(place, *[(b"{}", (), None, "")] * 3)
+    source = add_source(broker, place, paul, kind)
+    answers = {json.dumps(describe_quorum_queue(1)): "limit of 1", 401: "can't be read", "[]": "can't be read"}
+    for answer, problem in answers.items():
+        file_host.files[f"/api/queues/%2F/{place.name}"] = answer
+        with pytest.raises(Conflict, match=problem):
+            first_look.look(source, by=paul)
+    assert (world.state(place), world.read_deliveries(place)) == (3, {(False, 0)})
+    assert not Event.objects.filter(kind="source.looked").exists()
+
+
+@pytest.mark.parametrize(
+    ("queue", "version", "hazard"),
+    [
+        (describe_quorum_queue(), (3, 13), None),
+        (describe_quorum_queue(policy=5), (3, 13), "limit of 5"),
+        (describe_quorum_queue(0), (3, 13), "limit of 0"),
+        (describe_quorum_queue(-1), (3, 13), "limit of -1"),
+        (describe_quorum_queue(), (4, 0), "limit of 20"),
+        (describe_quorum_queue(-1), (4, 0), None),
+        (describe_quorum_queue(policy=-1), (4, 2), None),
+        (describe_quorum_queue(-1, 5), (4, 2), "limit of 5"),
+        (describe_quorum_queue(), None, "can't be read"),
+        ({"type": "quorum", "arguments": {}}, (3, 13), "can't be read"),
+        ({"type": "classic"}, (4, 0), None),
+    ],
+)
+def test_the_delivery_limit_comes_from_the_argument_the_policy_or_the_version(queue, version, hazard):
+    explanation = delivery_limits.find_hazard(queue, version)
+    assert hazard in explanation if hazard else explanation == ""
+
+
+@pytest.mark.parametrize("world", ["rabbitmq-classic"], indirect=True)
+def test_a_look_does_not_delete_an_auto_delete_queue(world, broker, paul):
+    place = Place(world.url, generate_name(), "classic")
+    with world.connection.channel() as channel:
+        channel.queue_declare(place.name, durable=True, auto_delete=True)
+    world.put(place, (b"{}", (), None, ""))
+    source = add_source(broker, place, paul)
+    for _ in range(2):
+        assert len(first_look.look(source, by=paul)) == 1
+        wait_until(lambda: world.state(place) == 1)
+
+
+@pytest.mark.parametrize("world", ["sqs"], indirect=True)
+def test_no_look_receives_from_a_queue_with_a_redrive_policy(world, broker, paul):
+    place, target = world.place(), world.place()
+    answer = world.client.get_queue_attributes(QueueUrl=world.get_queue_url(target), AttributeNames=["QueueArn"])
+    policy = json.dumps({"deadLetterTargetArn": answer["Attributes"]["QueueArn"], "maxReceiveCount": 1})
+    world.client.set_queue_attributes(QueueUrl=world.get_queue_url(place), Attributes={"RedrivePolicy": policy})
+    world.put(place, (b"{}", (), None, ""))
+    with pytest.raises(Conflict, match="redrive policy"):
+        first_look.look(add_source(broker, place, paul), by=paul)
+    assert [message["Attributes"]["ApproximateReceiveCount"] for message in world.receive_all(place)] == ["1"]
 
 
 def test_rabbitmq_lists_queues_and_bindings_through_its_management_api(catalog, file_host):
