@@ -137,7 +137,8 @@ GAUGES: dict[str, tuple[str, tuple[str, ...], str]] = {
         LEFT JOIN registry_integration integration ON integration.id = source.integration_id
         LEFT JOIN registry_team team ON team.id = source.team_id
         JOIN registry_broker broker ON broker.id = source.broker_id
-        JOIN registry_environment environment ON environment.id = broker.environment_id GROUP BY 1, 2, 3""",
+        JOIN registry_environment environment ON environment.id = broker.environment_id
+        WHERE counted.state <> 'parked_by_registry' GROUP BY 1, 2, 3""",
     ),
     "registry_dead_letters_waiting": (
         "Dead letters that wait for a person, when last counted.",

@@ -36,7 +36,7 @@ class ActionTexts:
 
 ACTION_TEXTS: Mapping[str, ActionTexts] = {
     "archive": ActionTexts("Archive", "archived", "They are closed. You can reopen them until their retention ends."),
-    "park": ActionTexts("Park", "parked", "They are set aside until someone reopens them."),
+    "park": ActionTexts("Park", "parked", "They are set aside. You can reopen them until their retention ends."),
     "reopen": ActionTexts("Reopen", "open again", "They are open again."),
     "take": ActionTexts("Assign", "assigned to you", "They are assigned to you.", after="to me"),
     "discard": ActionTexts("Discard", "discarded", "Their content is deleted permanently.", after="permanently"),

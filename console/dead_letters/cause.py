@@ -84,7 +84,7 @@ def _build_merge_context(group: DeadLetterGroup) -> dict[str, Any]:
 def _select_newest_per_state(group: DeadLetterGroup) -> Any:
     """Return the keys of the latest undecided messages. Reads each state separately, which an index makes fast."""
     letters = DeadLetter.objects.filter(group=group).order_by("-died_at", "-pk").values("pk")
-    first, *others = (letters.filter(state=state)[:1] for state in UNDECIDED)
+    first, *others = (letters.filter(condition)[:1] for condition in UNDECIDED)
     return first.union(*others, all=True)
 
 

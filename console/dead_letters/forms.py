@@ -118,10 +118,12 @@ class SourceSettingsForm(forms.Form):
         help_text="Fields and headers to search by. Their values are stored unencrypted. One per line.",
     )
     retention_days = forms.IntegerField(
-        initial=30, label="Kept for", help_text="After this time, the content of messages is deleted."
+        initial=30,
+        label="Kept for",
+        help_text="Then the content is deleted. Messages that wait for a decision are kept.",
     )
     max_redrives = forms.IntegerField(
-        initial=3, label="Redriven at most", help_text="Messages that fail more often are parked."
+        initial=3, label="Redriven at most", help_text="Messages that fail more often are parked until someone decides."
     )
     returns_within_seconds = forms.IntegerField(
         initial=600,

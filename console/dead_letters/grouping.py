@@ -37,7 +37,7 @@ class Breakdown:
 def load_breakdown(source: DeadLetterSource, column: str) -> Breakdown:
     """Count the newest messages of each undecided state, which an index provides in order."""
     values = DeadLetter.objects.filter(source=source).order_by("-died_at", "-pk").values_list(column, flat=True)
-    values_by_state = [list(values.filter(state=state)[: MAX_COUNTED + 1]) for state in UNDECIDED]
+    values_by_state = [list(values.filter(condition)[: MAX_COUNTED + 1]) for condition in UNDECIDED]
     counts: Counter[str] = Counter()
     for state_values in values_by_state:
         counts.update(state_values[:MAX_COUNTED])

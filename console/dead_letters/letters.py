@@ -41,7 +41,7 @@ from registry.models import (
     count_capped,
     paginate,
 )
-from registry.models.letters import UNDECIDED, select_undecided
+from registry.models.letters import IS_UNDECIDED, select_undecided
 from registry.record.findings import Problem
 
 MAX_SOURCES = 200
@@ -231,7 +231,7 @@ def _count_letters(letter_source: DeadLetterSource) -> tuple[list[tuple[DeadLett
     of_source = DeadLetter.objects.filter(source=OuterRef("pk")).order_by()
     querysets = {str(state): of_source.filter(state=state) for state in State}
     for name, since, until in AGES:
-        aged = of_source.filter(state__in=UNDECIDED)
+        aged = of_source.filter(IS_UNDECIDED)
         aged = aged.filter(died_at__gt=now - since) if since else aged
         querysets[name] = aged.filter(died_at__lte=now - until) if until else aged
     bounded = [count_capped(rows.values("pk"), up_to=MAX_COUNT) for rows in querysets.values()]

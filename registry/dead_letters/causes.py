@@ -15,7 +15,6 @@ from registry.dead_letters.actions import format_subject
 from registry.dead_letters.trends import truncate_to_hour
 from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, GroupHour, Person, RedriveJob
-from registry.models.letters import UNDECIDED
 from registry.models.sources import READINGS_KEPT_DAYS
 from registry.services import locks
 from registry.services.audit import events
@@ -46,7 +45,10 @@ WHERE (h.group_id, h.hour) = (moved.group_id, moved.hour)
 RECOUNT = """
 UPDATE registry_deadlettergroup AS g SET open_letters = counted.letters
 FROM (
-    SELECT cause.id, (SELECT count(*) FROM registry_deadletter WHERE group_id = cause.id AND state = ANY(%s)) AS letters
+    SELECT cause.id, (
+        SELECT count(*) FROM registry_deadletter WHERE group_id = cause.id
+            AND state IN ('open', 'uncertain', 'parked') AND (state <> 'parked' OR moved_by_id IS NULL)
+    ) AS letters
     FROM registry_deadlettergroup cause WHERE source_id = %s
 ) AS counted WHERE g.id = counted.id AND g.open_letters <> counted.letters
 """
@@ -87,7 +89,7 @@ def recount_open() -> None:
     for key in DeadLetterSource.objects.filter(harvested__gt=0).values_list("pk", flat=True):
         with transaction.atomic(), connection.cursor() as cursor:
             if DeadLetterSource.objects.select_for_update(no_key=True, skip_locked=True).filter(pk=key).values("pk"):
-                cursor.execute(RECOUNT, [list(UNDECIDED), key])
+                cursor.execute(RECOUNT, [key])
 
 
 @transaction.atomic
@@ -155,7 +157,7 @@ def _summarize_groups(letters: Sequence[DeadLetter]) -> list[tuple[int, int, int
     rows = []
     for key, members in sorted(letters_by_group.items()):
         times = [letter.died_at for letter in members]
-        open_count = sum(letter.state in UNDECIDED for letter in members)
+        open_count = sum(letter.is_undecided for letter in members)
         rows.append((key, len(members), open_count, min(times), max(times)))
     return rows
 

@@ -11,6 +11,7 @@ from django.db.models import Count, F
 from django.utils import timezone
 
 from registry.models import DeadLetter, LedgerReading, Person
+from registry.models.letters import IS_PARKED_BY_REGISTRY
 
 log = logging.getLogger(__name__)
 
@@ -96,6 +97,9 @@ def check() -> int:
     counts = DeadLetter.objects.order_by().values_list("source", "state").annotate(Count("pk"))
     for source, state, count in counts:
         states.setdefault(source, {})[state] = count
+    parked_letters = DeadLetter.objects.filter(IS_PARKED_BY_REGISTRY).order_by()
+    for source, count in parked_letters.values_list("source").annotate(Count("pk")):
+        states.setdefault(source, {})["parked_by_registry"] = count
     LedgerReading.objects.bulk_create(
         (
             LedgerReading(

@@ -131,7 +131,7 @@ def _link_to_parent(
     source: DeadLetterSource, letter: DeadLetter, message: BrokerMessage, attempt: RedriveAttempt, at: datetime
 ) -> None:
     if returns.parse_attempt_number(message.headers) == attempt.pk:
-        lineage = returns.record_return(source, message, at, group_key=letter.group.key)
+        lineage = returns.record_return(source, message, at)
     else:
         lineage = returns.record_unchanged_return(attempt, at)
     letter.parent, letter.root, letter.redrive_count = lineage.parent, lineage.root, lineage.redrive_count

@@ -267,21 +267,30 @@ class DeadLetter(models.Model):
     def __str__(self) -> str:
         return f"dead letter {self.pk}"
 
+    @property
+    def is_undecided(self) -> bool:
+        if self.state == self.State.PARKED:
+            return self.moved_by_id is None
+        return self.state in (self.State.OPEN, self.State.UNCERTAIN)
 
-UNDECIDED = (DeadLetter.State.OPEN, DeadLetter.State.UNCERTAIN)
-"""The states of messages that still need a decision."""
+
+IS_PARKED_BY_REGISTRY = Q(state=DeadLetter.State.PARKED, moved_by__isnull=True)
+UNDECIDED = (Q(state=DeadLetter.State.OPEN), Q(state=DeadLetter.State.UNCERTAIN), IS_PARKED_BY_REGISTRY)
+"""The messages that still need a person's decision, by state."""
+IS_UNDECIDED = Q(state__in=("open", "uncertain", "parked")) & (~Q(state="parked") | Q(moved_by__isnull=True))
+"""The same as one condition, whose list of states an index can answer."""
 
 
 def select_undecided(outer_field: str) -> models.QuerySet[Any]:
     """Select messages that need a decision, for a source or group in an outer query."""
-    return DeadLetter.objects.filter(**{outer_field: OuterRef("pk")}, state__in=UNDECIDED).order_by().values("pk")
+    return DeadLetter.objects.filter(IS_UNDECIDED, **{outer_field: OuterRef("pk")}).order_by().values("pk")
 
 
 def select_open_since() -> Least:
     """Return when the oldest message without a decision failed, for a source in an outer query."""
     of_source = DeadLetter.objects.filter(source=OuterRef("pk")).order_by("died_at", "id").values("died_at")
     # One subquery per state, so that each reads only the first entry of an index.
-    return Least(*(Subquery(of_source.filter(state=state)[:1]) for state in UNDECIDED))
+    return Least(*(Subquery(of_source.filter(condition)[:1]) for condition in UNDECIDED))
 
 
 class LetterWords(models.Model):
@@ -327,7 +336,7 @@ class LedgerReading(models.Model):
     at = models.DateTimeField()
     imbalance = models.PositiveBigIntegerField()
     states = models.JSONField(default=dict)
-    """The number of messages in each state."""
+    """The number of messages in each state. `parked_by_registry` is a part of `parked`."""
 
     def __str__(self) -> str:
         return f"books of {self.source_id} at {self.at:%H:%M}"

@@ -51,7 +51,7 @@ def presume_resolved(*, at: datetime | None = None) -> int:
             quiet_letters = letters.filter(read_at__lte=min(now, source.read_through_at) - returns_within)
             count += _mark_presumed(quiet_letters.filter(is_assumed=False), "It did not fail again.", now)
             count += _mark_presumed(quiet_letters.filter(is_assumed=True), ASSUMED_REASON, now)
-        past_retention = letters.filter(payload__kept_since__lt=now - timedelta(days=source.retention_days))
+        past_retention = letters.filter(moved_at__lt=now - timedelta(days=source.retention_days))
         count += _mark_presumed(past_retention.filter(read_at__lte=now - returns_within), UNREAD_REASON, now)
     return count
 

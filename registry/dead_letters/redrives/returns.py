@@ -43,7 +43,7 @@ class Lineage:
     root: DeadLetter | None = None
     redrive_count: int = 0
     parked_reason: str = ""
-    """Why the message is parked instead of open, or ""."""
+    """Why the message is parked instead of open, or "". It still waits for a person, but no redrive takes it."""
     ignored_reason: str = ""
     """Why its headers were ignored, or "" if they were accepted or absent."""
 
@@ -57,7 +57,7 @@ def parse_attempt_number(headers: Headers) -> int | None:
     return int(text) if text.isascii() and text.isdigit() and len(text) <= MAX_DIGITS else None
 
 
-def record_return(source: DeadLetterSource, message: BrokerMessage, at: datetime, *, group_key: str = "") -> Lineage:
+def record_return(source: DeadLetterSource, message: BrokerMessage, at: datetime) -> Lineage:
     """Find the message from which this one descends by its headers, and mark that one as returned. Runs in the
     transaction that stores the batch.
 
@@ -79,7 +79,7 @@ def record_return(source: DeadLetterSource, message: BrokerMessage, at: datetime
         return Lineage(ignored_reason="Its headers name a redrive attempt that was not sent.")
     _mark_returned(attempt, parent, at)
     count = parent.redrive_count + 1
-    return Lineage(parent, parent.root or parent, count, _find_park_reason(source, parent, count, group_key))
+    return Lineage(parent, parent.root or parent, count, _find_park_reason(source, count))
 
 
 def record_unchanged_return(attempt: RedriveAttempt, at: datetime) -> Lineage:
@@ -188,7 +188,7 @@ def _mark_arrived(letter_by_attempt: Mapping[int, int], at: datetime) -> None:
 
 def _lock_attempt(source: DeadLetterSource, number: int) -> RedriveAttempt | None:
     attempts = RedriveAttempt.objects.select_for_update(of=("self",)).filter(pk=number, letter__source=source)
-    return attempts.select_related("letter__root", "letter__group", "item").first()
+    return attempts.select_related("letter__root", "item").first()
 
 
 def _mark_returned(attempt: RedriveAttempt, parent: DeadLetter, at: datetime) -> None:
@@ -215,8 +215,7 @@ def _has_other_attempt(attempt: RedriveAttempt) -> bool:
     return RedriveAttempt.objects.filter(letter=attempt.letter_id, state=AttemptState.CLAIMED).exists()
 
 
-def _find_park_reason(source: DeadLetterSource, parent: DeadLetter, count: int, group_key: str) -> str:
-    if count >= source.max_redrives:
-        return f"It was sent again {count} times." if count > 1 else "It was sent again once."
-    is_same_cause = group_key == parent.group.key or parent.group.merged_groups.filter(key=group_key).exists()
-    return "It failed with the same cause as before." if is_same_cause else ""
+def _find_park_reason(source: DeadLetterSource, count: int) -> str:
+    if count < source.max_redrives:
+        return ""
+    return f"It was sent again {count} times." if count > 1 else "It was sent again once."

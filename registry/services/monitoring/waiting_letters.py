@@ -6,7 +6,7 @@ _UNDECIDED = """coalesce((
     SELECT sum(counted.letters::bigint)
     FROM registry_ledgerreading reading, jsonb_each_text(reading.states) AS counted(state, letters)
     WHERE reading.source_id = source.id AND (
-        counted.state IN ('open', 'uncertain')
+        counted.state IN ('open', 'uncertain', 'parked_by_registry')
         OR counted.state = 'queued' AND EXISTS (
             SELECT FROM registry_redrivejob job
             WHERE job.source_id = source.id AND job.state IN ('awaiting_approval', 'paused')

@@ -84,7 +84,7 @@ def test_source_age_falls_back_to_the_ledger(source: DeadLetterSource, by_ann: C
     assert "Age of the oldest open message" in text(page)
     assert "The oldest was 5\xa0hours old at the last check" in page.content.decode()
     DeadLetterSource.objects.update(oldest_at=since)
-    assert "undecided" not in text(by_ann.get(reverse("source", args=[source.pk])))
+    assert "oldest open message 5 hours ago" not in text(by_ann.get(reverse("source", args=[source.pk])))
 
 
 def test_source_page_reports_a_replaced_log_and_unknown_depth(source: DeadLetterSource, by_ann: Client) -> None:
@@ -116,7 +116,7 @@ def test_source_page_lists_failure_causes(
 
 def test_redrive_is_offered_only_when_possible(source: DeadLetterSource, oncall: Person) -> None:
     parked = letters.create_letter(source, error_class="ValueError")
-    ledger.move(parked, State.PARKED)
+    ledger.move(parked, State.PARKED, by=oncall)
     client, address = browse(oncall), reverse("source", args=[source.pk])
     list_url = reverse("letters", args=[source.pk])
     assert "ValueError No open messages. Change state… of all messages of ValueError 0 1" in text(client.get(address))
@@ -139,7 +139,7 @@ def test_undecided_count_is_the_same_on_every_page(source: DeadLetterSource, by_
         by_ann.get(reverse(name, args=args)).context["sources"][0].opened
         for name, args in (("dead-letters", []), ("integration-dead-letters", [letters.get_integration(source).slug]))
     ]
-    assert counted == [2, 2]
+    assert counted == [3, 3], "no person has parked it"
 
 
 def test_list_marks_edited_letters(source: DeadLetterSource, oncall: Person) -> None:
@@ -388,7 +388,7 @@ def test_missing_design_notice_appears_once(catalog: Any, ann: Person, by_ann: C
         letters.create_letter(source, error_class=error)
     page_text = text(by_ann.get(reverse("source", args=[source.pk])))
     assert page_text.count("No design is in force here") == 1
-    assert "The design is empty" not in page_text
+    assert "Not covered by the design" not in page_text
 
 
 def test_markup_for_many_invisible_characters_stays_small() -> None:

@@ -106,7 +106,7 @@ def test_pages_metrics_and_events_work_without_an_integration(source, paul, ops_
     assert Event.objects.get(kind="letter.parked").subject == f"team/payments/production/source/{source.pk}"
     [gauge] = [family for family in ContentCollector().collect() if family.name == "registry_dead_letters_waiting"]
     assert [sample.labels["integration"] for sample in gauge.samples] == ["team/payments"]
-    assert collecting.prune(at=redriving.get_future_time(40)) == 4
+    assert collecting.prune(at=redriving.get_future_time(40)) == 1, "only the one that a person has parked"
 
 
 def test_only_its_team_reads_it_in_strict_mode_or_from_outside(source, paul, cora):

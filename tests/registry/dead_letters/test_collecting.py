@@ -647,26 +647,21 @@ def test_attempt_headers_from_another_source_are_ignored(stream: DeadLetterSourc
 # --- retention ---------------------------------------------------------------------------------------------------
 
 
-def test_retention_deletes_payloads_and_keeps_rows(stream: DeadLetterSource) -> None:
+def test_retention_deletes_payloads_and_keeps_rows(stream: DeadLetterSource, ops: Person) -> None:
     State = DeadLetter.State
     old = timezone.now() - timedelta(days=31)
     states = [State.OPEN, State.PARKED, State.ARCHIVED, State.QUEUED, State.DISCARDED]
-    rows = [letters.create_letter(stream, harvested_at=old, facts={"region": "eu"}) for _ in states]
-    fresh = letters.create_letter(stream, facts={"region": "eu"})
+    facts = {"region": "eu"}
+    rows = [letters.create_letter(stream, harvested_at=old, facts=facts) for _ in states]
+    fresh = letters.create_letter(stream, facts=facts)
     for row, state in zip(rows[1:], states[1:], strict=True):
-        assert ledger.move(row, state)
-    assert collecting.prune() == 4
+        assert ledger.move(row, state, by=ops, at=old)
+    assert collecting.prune() == 3
     assert collecting.prune() == 0
     became = list(DeadLetter.objects.order_by("id").values_list("state", "facts"))
-    facts = {"region": "eu"}
-    assert became == [
-        *[("expired", {})] * 3,
-        ("queued", facts),
-        ("discarded", {}),
-        ("open", facts),
-    ]
-    assert set(Payload.objects.values_list("letter_id", flat=True)) == {rows[3].pk, fresh.pk}
-    assert rows[0].moves.order_by("-version")[0].why == "Its retention period of 30 days is over."
+    assert became == [("open", facts), *[("expired", {})] * 2, ("queued", facts), ("discarded", {}), ("open", facts)]
+    assert set(Payload.objects.values_list("letter_id", flat=True)) == {rows[0].pk, rows[3].pk, fresh.pk}
+    assert rows[1].moves.order_by("-version")[0].why == "Its retention period of 30 days is over."
 
 
 def test_old_depth_readings_are_pruned(stream: DeadLetterSource) -> None:

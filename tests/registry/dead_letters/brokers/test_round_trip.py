@@ -431,7 +431,7 @@ def test_a_message_that_fails_again_keeps_its_routing_key(
     wait_until(lambda: collecting.collect(source.pk) == 1)
     assert list(source.letters.order_by("pk").values_list("state", "origin_conflict")) == [
         ("returned", ""),
-        ("parked", ""),
+        ("open", ""),
     ]
 
 
@@ -448,7 +448,7 @@ def test_sqs_message_with_a_single_free_attribute_is_recognized_again(registry: 
         QueueUrl=world.get_queue_url(dead), MessageBody=message["Body"], MessageAttributes=attributes
     )
     collecting.collect(source.pk)
-    assert redriving.list_states(source) == ["returned", "parked"]
+    assert redriving.list_states(source) == ["returned", "open"]
 
 
 def test_a_message_that_waited_for_a_retry_returns_to_its_queue(registry: Registry, rabbit: Any, urls: Any) -> None:

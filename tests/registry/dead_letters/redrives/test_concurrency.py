@@ -218,7 +218,7 @@ def test_a_report_that_arrives_while_a_batch_is_settled_counts(
     assert job.state == "finished"
 
 
-def test_letter_either_expires_or_is_sent_in_a_race(
+def test_retention_takes_no_letter_from_a_redrive_in_a_race(
     source: DeadLetterSource,
     stream: Stream,
     start_redrive: StartRedrive,
@@ -244,5 +244,5 @@ def test_letter_either_expires_or_is_sent_in_a_race(
     )
     job.refresh_from_db()
     assert (job.state, ledger.count_imbalance()) == ("finished", 0)
-    assert list_states(source).count("expired") == 40 - len(stream.read_ids())
+    assert ("expired" in list_states(source), len(stream.read_ids())) == (False, 40)
     assert len(set(stream.read_ids())) == len(stream.read_ids())

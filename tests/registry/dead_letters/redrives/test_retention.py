@@ -1,40 +1,29 @@
-"""Messages in a redrive when their retention ends."""
+"""A message is counted and kept until a person has decided."""
 
-from collections.abc import Sequence
 from datetime import timedelta
 from typing import Any
 
 import pytest
 from django.utils import timezone
 
-from registry.dead_letters import collecting, ledger
-from registry.dead_letters.brokers import Broker
-from registry.dead_letters.redrives import jobs, sending, settling, waves
-from registry.dead_letters.redrives.claiming import Claim
-from registry.dead_letters.redrives.leases import Lease
-from registry.dead_letters.redrives.settling import SendResult
-from registry.models import (
-    DeadLetter,
-    DeadLetterSource,
-    Event,
-    Payload,
-    Person,
-    RedriveAttempt,
-    RedriveItem,
-    RedriveJob,
-)
+from console.dead_letters.grouping import load_breakdown
+from registry.dead_letters import actions, causes, collecting, ledger, waiting_sources
+from registry.dead_letters.brokers import BrokerMessage
+from registry.dead_letters.redrives import jobs, sending, settling
+from registry.models import DeadLetter, DeadLetterSource, Payload, Person, RedriveJob
+from registry.models.letters import select_open_since
+from registry.services.monitoring import waiting_letters
 from tests import letters as factories
 from tests.registry.dead_letters.redrives.redriving import (
     StartRedrive,
     Stream,
     WorkerKilled,
     drive,
+    get_future_time,
     kill_worker,
     list_states,
     release_lease,
 )
-
-EXPIRY_NOTE = "Its retention period of 30 days is over."
 
 
 def create_old_letter(source: DeadLetterSource, **fields: Any) -> DeadLetter:
@@ -55,99 +44,78 @@ def crash_after_sending(job: RedriveJob, patch: pytest.MonkeyPatch) -> RedriveJo
     return release_lease(job)
 
 
-def list_item_states(job: RedriveJob) -> list[tuple[str, str]]:
-    return list(RedriveItem.objects.filter(job=job).order_by("position").values_list("state", "note"))
+def fail_again(source: DeadLetterSource, stream: Stream) -> DeadLetter:
+    """Collect the last message that was sent, with the same error as its original."""
+    headers = tuple((name, value) for name, value in stream.messages()[-1].items() if name != "body")
+    [letter] = factories.collect(source, BrokerMessage(f"{len(stream.messages()) + 1}-0", b"{}", headers))
+    return letter
 
 
-def test_uncertain_letter_expires_and_unblocks_its_key(
-    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
+def count_waiting(source: DeadLetterSource, by: Person) -> list[int]:
+    """Return the numbers of the metric, the inbox, the source's page and the causes."""
+    ledger.check()
+    causes.recount_open()
+    DeadLetterSource.objects.update(read_through_at=timezone.now(), open_since=select_open_since())
+    assert source.integration
+    return [
+        sum(waiting_letters.count_by_source(source.integration, source.broker.environment).values()),
+        sum(listed.opened for listed in waiting_sources.list_longest_waiting(by, limit=5)),
+        sum(count for _, count in load_breakdown(source, "origin").rows),
+        sum(source.groups.values_list("open_letters", flat=True)),
+    ]
+
+
+def test_letter_that_keeps_failing_is_counted_and_kept_until_a_person_decides(
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
-    set_policy(source, "hold")
-    first, _ = create_old_letter(source, key=b"same"), factories.create_letter(source, key=b"same")
-    job = drive(crash_after_sending(start_redrive(), monkeypatch))
-    assert (list_states(source), "decision" in job.trouble) == (["uncertain", "queued"], True)
-    assert collecting.prune() == 1
-    assert collecting.prune() == 0
-    assert not Payload.objects.filter(letter=first).exists()
-    last = first.moves.latest("version")
-    assert (last.was, last.became, last.why) == ("uncertain", "expired", EXPIRY_NOTE)
-    assert RedriveAttempt.objects.get().state == "unknown"
-    assert list_item_states(job)[0] == ("cancelled", EXPIRY_NOTE)
-    assert ledger.count_imbalance() == 0
-    assert drive(job).state == "finished"
-    assert (list_states(source), len(stream.read_ids())) == (["expired", "presumed_resolved"], 2)
+    [first] = factories.collect(source, BrokerMessage("1-0", b"{}", ()))
+    for state in ("open", "open", "parked"):
+        sending.advance(start_redrive().pk)
+        letter = fail_again(source, stream)
+        assert (letter.state, letter.group_id) == (state, first.group_id)
+        assert count_waiting(source, ops_on_call) == [1, 1, 1, 1]
+        collecting.prune(at=get_future_time(days=400))
+        assert [payload.letter_id for payload in Payload.objects.all()] == [letter.pk]
+        for job in RedriveJob.objects.under_way():
+            jobs.cancel(job, reason="Still broken", by=ops_on_call)
+    actions.reopen(source, [letter.pk], reason="Mine", by=ops_on_call)
+    actions.park(source, [letter.pk], reason="Not worth it", by=ops_on_call)
+    assert count_waiting(source, ops_on_call) == [0, 0, 0, 0]
+    assert collecting.prune(at=get_future_time(days=31)) == 1
 
 
-def test_uncertain_letter_of_an_ended_redrive_expires(
+def test_retention_of_an_old_letter_starts_when_it_is_set_aside(source: DeadLetterSource, ops_on_call: Person) -> None:
+    actions.archive(source, [create_old_letter(source).pk], reason="Done by hand", by=ops_on_call)
+    assert (collecting.prune(at=get_future_time(days=29)), list_states(source)) == (0, ["archived"])
+    assert (collecting.prune(at=get_future_time(days=31)), list_states(source)) == (1, ["expired"])
+
+
+def test_old_letter_can_be_reopened_after_its_redrive(
+    source: DeadLetterSource, start_redrive: StartRedrive, ops_on_call: Person
+) -> None:
+    letter = create_old_letter(source)
+    drive(start_redrive())
+    assert (collecting.prune(), list_states(source)) == (0, ["presumed_resolved"])
+    assert actions.reopen(source, [letter.pk], reason="It was not processed", by=ops_on_call) == 1
+
+
+def test_uncertain_letter_is_kept_also_after_its_redrive_has_ended(
     source: DeadLetterSource, start_redrive: StartRedrive, ops_on_call: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    set_policy(source, "resend")
-    create_old_letter(source)
-    job = crash_after_sending(start_redrive(), monkeypatch)
-    jobs.cancel(job, reason="Enough", by=ops_on_call)
-    assert collecting.prune() == 1
-    assert (list_states(source), list_item_states(job)) == (["expired"], [("cancelled", EXPIRY_NOTE)])
-    job.refresh_from_db()
-    assert job.state == "cancelled"
-
-
-def test_late_confirmation_does_not_change_an_expired_letter(
-    source: DeadLetterSource, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
-) -> None:
     set_policy(source, "hold")
+    create_old_letter(source, key=b"same")
+    create_old_letter(source, key=b"same")
+    job = drive(crash_after_sending(start_redrive(), monkeypatch))
+    assert (collecting.prune(at=get_future_time(days=31)), list_states(source)) == (0, ["uncertain", "queued"])
+    jobs.cancel(job, reason="Enough", by=ops_on_call)
+    assert (collecting.prune(at=get_future_time(days=31)), list_states(source)) == (0, ["uncertain", "open"])
+    assert (Payload.objects.count(), ledger.count_imbalance()) == (2, 0)
+
+
+@pytest.mark.parametrize("state", ["running", "paused", "awaiting_approval"])
+def test_letters_in_a_redrive_are_kept(source: DeadLetterSource, start_redrive: StartRedrive, state: str) -> None:
     create_old_letter(source)
-    job = start_redrive()
-    send = sending._send_all
-
-    def send_and_expire(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
-        outcomes = send(broker, claims, lease)
-        release_lease(job)
-        assert collecting.prune() == 1
-        return outcomes
-
-    monkeypatch.setattr(sending, "_send_all", send_and_expire)
-    sending.advance(job.pk)
-    assert (list_states(source), RedriveAttempt.objects.get().state) == (["expired"], "confirmed")
-    assert drive(job).state == "finished"
-
-
-@pytest.mark.parametrize("state", ["paused", "awaiting_approval"])
-def test_stalled_redrive_finishes_when_its_last_letter_expires(
-    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, state: str
-) -> None:
-    create_old_letter(source)
-    fresh = factories.create_letter(source)
     job = start_redrive()
     sending.advance(job.pk, seconds=0)
     RedriveJob.objects.filter(pk=job.pk).update(state=state)
-    assert collecting.prune() == 1
-    assert (list_states(source), ledger.count_imbalance()) == (["expired", "queued"], 0)
-    assert list_item_states(job) == [("cancelled", EXPIRY_NOTE), ("waiting", "")]
-    job.refresh_from_db()
-    assert job.state == state
-    assert collecting.prune(at=timezone.now() + timedelta(days=31)) == 1
-    job.refresh_from_db()
-    assert (job.state, list_states(source), stream.read_ids()) == ("finished", ["expired", "expired"], [])
-    assert Event.objects.get(kind="redrive.finished").details["counts"] == {"cancelled": 2}
-    assert not Payload.objects.filter(letter=fresh).exists()
-
-
-def test_letters_of_an_active_redrive_do_not_expire(
-    source: DeadLetterSource, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    set_policy(source, "resend")
-    for _ in range(2):
-        create_old_letter(source)
-    job = start_redrive()
-    sending.advance(job.pk, seconds=0)
-    assert (list_states(source), collecting.prune()) == (["queued", "queued"], 0)
-    with monkeypatch.context() as patch:
-        patch.setattr(settling, "settle", kill_worker)
-        with pytest.raises(WorkerKilled):
-            sending.advance(job.pk)
-    assert (list_states(source), collecting.prune()) == (["publishing", "queued"], 0)
-    release_lease(job)
-    assert (list_states(source), collecting.prune()) == (["uncertain", "queued"], 0)
-    monkeypatch.setattr(waves, "MAX_RESENDS", 1)
-    assert collecting.prune() == 1, "it is sent no more"
-    assert list_states(source) == ["expired", "queued"]
+    assert (collecting.prune(at=get_future_time(days=31)), list_states(source)) == (0, ["queued"])

@@ -60,13 +60,10 @@ def test_returned_letter_descends_from_the_redriven_letter(
     ), "twice changes nothing more"
 
 
-def test_returned_letter_is_parked_on_same_cause_or_redrive_limit(
+def test_returned_letter_is_only_parked_at_the_redrive_limit(
     source: DeadLetterSource, sent_attempt: RedriveAttempt
 ) -> None:
-    of_the_same = returns.record_return(
-        source, build_returned_message(sent_attempt), timezone.now(), group_key=sent_attempt.letter.group.key
-    )
-    assert of_the_same.parked_reason == "It failed with the same cause as before."
+    assert returns.record_return(source, build_returned_message(sent_attempt), timezone.now()).parked_reason == ""
     source.max_redrives = 1
     assert (
         returns.record_return(source, build_returned_message(sent_attempt), timezone.now()).parked_reason
