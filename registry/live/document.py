@@ -7,9 +7,10 @@ from ..record import DesignRecord
 from ..record.contracts import Contract, Operation
 from ..record.documents import dump
 from ..record.monitoring import Monitoring
+from ..record.operation_policies import normalize_path
 from ..record.policy import LIVE_PARTS, OperationPolicy, Policy, Retry
 from ..record.topics import Topic
-from .operations import list_routes, normalize_path
+from .operations import list_routes
 
 __all__ = ["compile_settings", "extract_served_part"]
 
@@ -44,10 +45,7 @@ def extract_served_part(record: DesignRecord, environment: str) -> DesignRecord:
         Contract(
             **{name: getattr(contract, name) for name in _SERVED},
             base_urls=tuple(url for url in contract.base_urls if url.environment == environment),
-            operations=tuple(
-                Operation(name=operation.name, method=operation.method, path=operation.path)
-                for operation, _ in list_routes(contract)
-            ),
+            operations=_extract_served_operations(contract, environment),
             policy=contract.policy.for_environment(environment),
         )
         for contract in record.contracts
@@ -64,6 +62,15 @@ def extract_served_part(record: DesignRecord, environment: str) -> DesignRecord:
     )
 
 
+def _extract_served_operations(contract: Contract, environment: str) -> tuple[Operation, ...]:
+    names = {operation.name for operation, _ in list_routes(contract, environment)}
+    return tuple(
+        Operation(name=operation.name, method=operation.method, path=operation.path)
+        for operation in contract.operations
+        if operation.name in names
+    )
+
+
 def _compile_contract(contract: Contract, environment: str) -> dict[str, Any]:
     policy = contract.policy.for_environment(environment)
     endpoint = next((base_url.url for base_url in contract.base_urls if base_url.environment == environment), None)
@@ -76,7 +83,7 @@ def _compile_contract(contract: Contract, environment: str) -> dict[str, Any]:
         "idempotency_header": contract.idempotency_header,
         **{name: dump(getattr(policy, name)) for name in LIVE_PARTS},
         "errors": [_compile_error(row) for row in dump(contract.errors)],
-        "operations": [_compile_operation(*route, policy) for route in list_routes(contract)],
+        "operations": [_compile_operation(*route, policy) for route in list_routes(contract, environment)],
     }
     fields["retry"] |= _compile_delays(policy.retry)
     return _drop_empty(fields)

@@ -1,55 +1,95 @@
-"""Finds the operations that live settings must name, in the order in which clients match them. Pure functions."""
+"""Finds the operations that live settings must name, in the order in which clients match them. Pure functions.
 
-import re
-from urllib.parse import quote
+Clients take the first match. So where a call may belong to several operations, the one that repeats least comes first.
+"""
+
+from collections.abc import Iterator
 
 from ..record.contracts import Contract, Operation
-from ..record.operation_policies import find_operation, list_ordinary_operations
-from ..record.policy import OperationPolicy
+from ..record.operation_policies import (
+    find_repeated_base_path,
+    format_pattern,
+    list_ordinary_operations,
+    list_own_policies,
+    normalize_path,
+)
+from ..record.policy import OperationPolicy, Policy
 
-_PARAMETER = re.compile(r"(?:\{[^{}/]*\})+")
+Route = tuple[Operation, OperationPolicy]
+SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
 
 
-def list_routes(contract: Contract) -> list[tuple[Operation, OperationPolicy]]:
+def list_routes(contract: Contract, environment: str) -> list[Route]:
     """Return the operations with a policy of their own, literal paths before those with parameters.
 
     `GET /payments/search` is included without a policy if `GET /payments/{id}` has one, so that it keeps the
     contract's settings.
     """
-    routes = [
-        (operation, overrides)
-        for overrides in contract.policy.operations
-        if overrides.operation and (operation := find_operation(contract, overrides))
-    ]
+    common = contract.policy.for_environment(environment)
+    routes = list_own_policies(contract)
+    ordinary = [operation for operation in list_ordinary_operations(contract) if operation.path]
+    listed = routes + [(operation, OperationPolicy()) for operation in ordinary]
+    for operation, overrides in _list_without_base_path(contract, environment, listed):
+        if _is_never_repeated(overrides, common) and overrides.operation:
+            routes.append((operation, overrides))
+        else:
+            ordinary.append(operation)
     exceptions = [
         (operation, OperationPolicy())
-        for operation in list_ordinary_operations(contract)
-        if operation.path and any(_covers(general, operation) for general, _ in routes)
+        for operation in ordinary
+        if any(_covers(general, operation) for general, _ in routes)
     ]
-    return sorted(routes + exceptions, key=lambda route: _rank(route[0]))
+    ordered = sorted(routes + exceptions, key=lambda route: (_rank(route[0]), _rank_repeats(route[1], common)))
+    return [served for route in ordered for served in (*_list_custom_methods(route, common), route)]
 
 
-def normalize_path(operation: Operation) -> str:
-    """Return the path as it is sent: percent-encoded, with a leading slash and without a query."""
-    path = (operation.path or "").partition("?")[0].strip("/")
-    return "/" + quote(path, safe="/{}:@!$&'()*+,;=%")
+def _list_without_base_path(contract: Contract, environment: str, routes: list[Route]) -> Iterator[Route]:
+    """`/v1/reports` below an endpoint that ends in `/v1` probably means `/reports`, unless that is listed too."""
+    endpoint = next((base_url.url for base_url in contract.base_urls if base_url.environment == environment), None)
+    patterns = {(operation.method, format_pattern(operation)) for operation, _ in routes}
+    for operation, overrides in routes:
+        if base_path := find_repeated_base_path(operation, endpoint or ""):
+            shortened = operation.model_copy(update={"path": normalize_path(operation).removeprefix(base_path) or "/"})
+            if (shortened.method, format_pattern(shortened)) not in patterns:
+                yield shortened, overrides
 
 
-def _split_path(operation: Operation) -> list[str]:
-    return _PARAMETER.sub("{}", normalize_path(operation)).split("/")
+def _list_custom_methods(route: Route, common: Policy) -> Iterator[Route]:
+    """`POST /orders/7:refund` matches `/orders/{id}`, but may be another operation, which the contract doesn't list.
+
+    It may also be a call with a colon in its ID, so it keeps the timeouts.
+    """
+    operation, overrides = route
+    cautious = OperationPolicy(timeouts=overrides.timeouts)
+    last_segment = format_pattern(operation).rpartition("/")[2]
+    takes_colon = last_segment.endswith("{}") and operation.method not in SAFE_METHODS
+    if takes_colon and _rank_repeats(cautious, common) < _rank_repeats(overrides, common):
+        yield operation.model_copy(update={"path": f"{normalize_path(operation)}:{{verb}}"}), cautious
+
+
+def _is_never_repeated(overrides: OperationPolicy, common: Policy) -> bool:
+    return overrides.idempotent is False or not common.for_operation(overrides).retry.max_retries
+
+
+def _rank_repeats(overrides: OperationPolicy, common: Policy) -> tuple[bool, bool, int]:
+    max_retries = common.for_operation(overrides).retry.max_retries or 0
+    is_repeated = not _is_never_repeated(overrides, common)
+    return is_repeated, is_repeated and overrides.idempotent is True, max_retries
 
 
 def _rank(operation: Operation) -> tuple[list[tuple[bool, int]], bool]:
-    segments = [("{}" in segment, -len(segment)) for segment in _split_path(operation)]
+    segments = [("{}" in segment, -len(segment)) for segment in format_pattern(operation).split("/")]
     return segments, operation.method is None
 
 
 def _covers(general: Operation, specific: Operation) -> bool:
-    """Whether a call of `specific` may match `general`, although `specific` describes it better."""
-    if general.method not in (None, specific.method) or _rank(specific) >= _rank(general):
+    """Whether a call of `specific` may match `general`, although `specific` describes it as well or better."""
+    if general.method not in (None, specific.method):
         return False
-    patterns, segments = _split_path(general), _split_path(specific)
-    if len(patterns) != len(segments):
+    if format_pattern(general) == format_pattern(specific):
+        return True
+    patterns, segments = format_pattern(general).split("/"), format_pattern(specific).split("/")
+    if len(patterns) != len(segments) or _rank(specific) >= _rank(general):
         return False
     return all(
         "{}" in pattern + segment or pattern == segment for pattern, segment in zip(patterns, segments, strict=True)

@@ -1,7 +1,12 @@
 """Connects the policies of operations with the operations of their contract."""
 
+import re
+from urllib.parse import quote, urlsplit
+
 from .contracts import Contract, Operation
 from .policy import OperationPolicy
+
+_PARAMETER = re.compile(r"(?:\{[^{}/]*\})+")
 
 
 def find_operation(contract: Contract, overrides: OperationPolicy) -> Operation | None:
@@ -30,3 +35,35 @@ def list_ordinary_operations(contract: Contract) -> list[Operation]:
     """Return the operations without a policy of their own."""
     names = {overrides.operation for overrides in contract.policy.operations if overrides.operation}
     return [operation for operation in contract.operations if operation.name not in names]
+
+
+def list_own_policies(contract: Contract) -> list[tuple[Operation, OperationPolicy]]:
+    """Return the operations with a policy of their own."""
+    return [
+        (operation, overrides)
+        for overrides in contract.policy.operations
+        if overrides.operation and (operation := find_operation(contract, overrides))
+    ]
+
+
+def normalize_path(operation: Operation) -> str:
+    """Return the path as it is sent: percent-encoded, with a leading slash and without a query."""
+    return _normalize(operation.path or "")
+
+
+def format_pattern(operation: Operation) -> str:
+    """Return the path as clients match it, which is without the names of its parameters."""
+    return _PARAMETER.sub("{}", normalize_path(operation))
+
+
+def find_repeated_base_path(operation: Operation, base_url: str) -> str:
+    """Return the path of the base URL if that of the operation begins with it again, or ""."""
+    try:
+        base_path = _normalize(urlsplit(base_url).path)
+    except ValueError:
+        return ""
+    return base_path if base_path != "/" and f"{normalize_path(operation)}/".startswith(f"{base_path}/") else ""
+
+
+def _normalize(path: str) -> str:
+    return "/" + quote(path.partition("?")[0].strip("/"), safe="/{}:@!$&'()*+,;=%")

@@ -1,7 +1,15 @@
 """Policies of single operations: whether calls can be matched to them."""
 
+from ..record.contracts import Contract, Operation
 from ..record.findings import Severity
-from ..record.operation_policies import find_operation
+from ..record.operation_policies import (
+    find_operation,
+    find_repeated_base_path,
+    format_pattern,
+    list_ordinary_operations,
+    list_own_policies,
+    normalize_path,
+)
 from ..record.policy import OperationPolicy
 from .base import Place, RuleResults, rule
 
@@ -27,3 +35,59 @@ def check_unmatched(place: Place[OperationPolicy]) -> RuleResults:
         )
     elif overrides.path and overrides.path != operation.path:
         yield "path", f"The path of {overrides.operation} is {operation.path}.", "Remove the path here."
+
+
+@rule("operation-policy-ambiguous", Severity.ERROR, "Two policies for one route", on=OperationPolicy)
+def check_ambiguous(place: Place[OperationPolicy]) -> RuleResults:
+    """Clients recognize an operation by its method and path, without the query. If two operations differ in nothing
+    else, both get the policy that repeats least.
+
+    Bad: POST /rpc?action=read is idempotent, and POST /rpc?action=pay is not. Good: POST /read and POST /pay.
+
+    Give both the same policy, or different paths.
+    """
+    operation = find_operation(place.contract, place.part)
+    if operation is None:
+        return
+    ordinary = [(other, OperationPolicy()) for other in list_ordinary_operations(place.contract) if other.path]
+    for other, other_policy in (*list_own_policies(place.contract), *ordinary):
+        if _is_same_route(operation, other) and _get_settings(other_policy) != _get_settings(place.part):
+            route = f"{operation.method or ''} {normalize_path(operation)[:100]}".strip()
+            yield (
+                "operation",
+                f"Clients can't tell {operation.name} from {other.name or 'another operation'}: both are {route}, "
+                "but their policies differ.",
+                "Give both the same policy, or different paths.",
+            )
+            return
+
+
+def _is_same_route(operation: Operation, other: Operation) -> bool:
+    return operation.method == other.method and format_pattern(operation) == format_pattern(other)
+
+
+def _get_settings(overrides: OperationPolicy) -> tuple[object, ...]:
+    return overrides.idempotent, overrides.retry, overrides.timeouts
+
+
+@rule("base-path-repeated", Severity.WARNING, "A path that repeats the base URL's", on=Contract)
+def check_base_path_repeated(place: Place[Contract]) -> RuleResults:
+    """The path of an operation is appended to the base URL. If both name the same beginning, calls don't match the
+    operation, and its policy has no effect unless it forbids retries.
+
+    Bad: https://reports.example.com/v1 and /v1/reports. Good: https://reports.example.com/v1 and /reports.
+
+    Remove the beginning from the paths, or from the base URL.
+    """
+    contract = place.part
+    operations = [operation for operation, _ in list_own_policies(contract)] + list_ordinary_operations(contract)
+    for operation in operations:
+        for base_url in contract.base_urls:
+            if base_path := find_repeated_base_path(operation, base_url.url or "")[:100]:
+                path = normalize_path(operation)[:100]
+                yield (
+                    "operations",
+                    f"A base URL ends in {base_path}, so {path} is called as {base_path}{path}.",
+                    f"Remove {base_path} from the paths, or from the base URL.",
+                )
+                return

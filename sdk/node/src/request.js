@@ -4,9 +4,7 @@
 /** @import { CallOptions, Contract, HttpOptions } from "./api.js" */
 const { randomUUID } = require("node:crypto");
 const { NoSettingsError, TimeoutError } = require("./errors.js");
-const { selectOperation } = require("./operations.js");
-
-const SAFE_METHODS = ["GET", "HEAD", "OPTIONS"];
+const { SAFE_METHODS, selectOperation } = require("./operations.js");
 
 /**
  * @typedef {object} PreparedRequest

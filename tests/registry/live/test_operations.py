@@ -51,6 +51,45 @@ def test_literal_path_is_not_taken_for_a_parameter() -> None:
     assert list_served(extract_served_part(record, "production")) == list_served(record)
 
 
+READ = {"name": "read", "method": "POST", "path": "/rpc?action=read"}
+PAY = {"name": "pay", "method": "POST", "path": "/rpc/?action=pay"}
+ORDER = {"name": "read", "method": "POST", "path": "/orders/{id}"}
+ANY = {"name": "read", "method": "POST", "path": "/{kind}"}
+REPEATED = {"operation": "read", "idempotent": True}
+NEVER = {"operation": "pay", "idempotent": False}
+BASE_URLS = [{"environment": "production", "url": "https://example.com/v1/"}]
+
+
+@pytest.mark.parametrize(
+    ("operations", "policies", "path", "idempotent"),
+    [
+        ([READ, PAY], [REPEATED, NEVER], "/rpc", False),
+        ([READ, PAY], [REPEATED], "/rpc", None),
+        ([ORDER], [REPEATED], "/orders/7:refund", None),
+        ([ORDER], [REPEATED], "/orders/7", True),
+        ([ORDER | {"name": "pay"}], [NEVER], "/orders/urn:7", False),
+        ([ANY, PAY | {"path": "/v1/pay"}], [REPEATED, NEVER], "/pay", False),
+        ([ANY, PAY | {"path": "/v1/pay"}], [REPEATED], "/pay", None),
+    ],
+)
+def test_the_first_match_does_not_repeat_the_call_of_another_operation(
+    operations: list[dict[str, str]], policies: list[dict[str, Any]], path: str, idempotent: bool | None
+) -> None:
+    """Released clients take the first match, whatever follows it."""
+    record = build_record(*policies, operations=operations, base_urls=BASE_URLS)
+    served = parse_defaults("x", compile_settings(record, "production")).contracts["api"].operations
+    assert next(operation for operation in served if operation.pattern.fullmatch(path)).idempotent is idempotent
+    assert list_served(extract_served_part(record, "production")) == list_served(record)
+
+
+@pytest.mark.parametrize(
+    ("policies", "count"), [([REPEATED, NEVER], 2), ([REPEATED], 1), ([NEVER | {"operation": "read"}, NEVER], 0)]
+)
+def test_one_route_with_two_policies_is_an_error(policies: list[dict[str, Any]], count: int) -> None:
+    findings = check(build_record(*policies, operations=[READ, PAY]))
+    assert [finding.code for finding in findings].count("operation-policy-ambiguous") == count
+
+
 @pytest.mark.parametrize(("max_retries", "expected"), [(1, 1), (3, 4)])
 def test_only_fewer_retries_in_an_override_apply_to_every_operation(max_retries: int, expected: int) -> None:
     record = build_record({"operation": "search", "retry": {"max_retries": 4}})

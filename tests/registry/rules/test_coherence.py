@@ -566,6 +566,34 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
+        {
+            "contracts.0.policy.operations": [
+                {"operation": "read", "path": "/rpc?action=read", "idempotent": True},
+                {"operation": "pay", "path": "/rpc?action=pay"},
+            ]
+        },
+        [
+            (
+                "operation-policy-ambiguous",
+                f"contracts[payments-api].policy.operations[{name}].operation",
+                f"Clients can't tell {name} from {other}: both are /rpc, but their policies differ.",
+                "Give both the same policy, or different paths.",
+            )
+            for name, other in (("read", "pay"), ("pay", "read"))
+        ],
+    ),
+    (
+        {"contracts.0.base_urls.0.url": "https://example.com/payments"},
+        [
+            (
+                "base-path-repeated",
+                "contracts[payments-api].operations",
+                "A base URL ends in /payments, so /payments is called as /payments/payments.",
+                "Remove /payments from the paths, or from the base URL.",
+            )
+        ],
+    ),
+    (
         {"contracts.0.policy.operations": [{"operation": "export", "timeouts": {"read_ms": 60000}}]},
         [
             (

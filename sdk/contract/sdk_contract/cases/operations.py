@@ -65,6 +65,55 @@ def an_operation_that_is_not_idempotent_is_never_repeated(bench: Bench) -> None:
 
 
 @case("calls", "operations")
+def operations_with_one_route_get_the_policy_that_repeats_least(bench: Bench) -> None:
+    operations = [
+        _build_operation("POST", "/rpc", idempotent=True),
+        _build_operation("POST", "/rpc", idempotent=False),
+        _build_operation("PUT", "/jobs/{id}"),
+        _build_operation("PUT", "/jobs/{name}", retry={"max_retries": 0}),
+        _build_operation("POST", "/query", idempotent=True),
+        _build_operation("POST", "/query"),
+        _build_operation("POST", "/search", idempotent=True),
+    ]
+    bench.obey(idempotent=False, idempotency_header=None, operations=operations)
+    calls = [("POST", "/rpc?action=pay"), ("PUT", "/jobs/7"), ("POST", "/query"), ("POST", "/search")]
+    attempts = [_count_attempts(bench, *call) for call in calls]
+    assert attempts == [1, 1, 1, 3], attempts
+
+
+@case("calls", "operations")
+def an_operation_that_repeats_the_base_path_can_only_forbid_retries(bench: Bench) -> None:
+    operations = [
+        _build_operation("PUT", "/v1/reports", idempotent=False),
+        _build_operation("POST", "/v1/search", idempotent=True),
+        _build_operation("PUT", "/{kind}", idempotent=True),
+        _build_operation("PUT", "/{kind}/{id}", idempotent=False),
+    ]
+    bench.obey(endpoint=f"{bench.provider.url}/v1", idempotent=False, idempotency_header=None, operations=operations)
+    calls = [("PUT", "/reports"), ("POST", "/search"), ("PUT", "/orders")]
+    attempts = [_count_attempts(bench, *call) for call in calls]
+    assert attempts == [1, 1, 3], attempts
+
+
+@case("calls", "operations")
+def an_unlisted_custom_method_of_an_operation_is_not_repeated(bench: Bench) -> None:
+    operations = [
+        _build_operation("POST", "/orders/{id}:price", idempotent=True),
+        _build_operation("POST", "/orders/{id}", idempotent=True),
+        _build_operation("GET", "/orders/{id}", idempotent=False),
+    ]
+    bench.obey(idempotent=False, idempotency_header=None, operations=operations)
+    expected = {
+        ("POST", "/orders/7:refund"): 1,
+        ("POST", "/orders/7:price"): 3,
+        ("POST", "/orders/7"): 3,
+        ("GET", "/orders/urn:7"): 1,
+    }
+    attempts = {call: _count_attempts(bench, *call) for call in expected}
+    assert attempts == expected, attempts
+
+
+@case("calls", "operations")
 def operations_share_the_breaker_of_their_contract(bench: Bench) -> None:
     bench.obey(
         circuit_breaker={"minimum_calls": 3, "open_seconds": 60}, operations=[_build_operation("GET", "/export")]

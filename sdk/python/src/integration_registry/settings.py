@@ -17,6 +17,8 @@ _URL = re.compile(r"https?://[A-Za-z0-9._~\-\[\]:@]+(?:[/?#][^\s<>\"`\\^{}|]*)?"
 _PERCENT = re.compile(r"\d{1,3}(?:\.\d{1,6})?")
 _HEADER = re.compile(r"[!#$%&'*+\-.^_`|~0-9A-Za-z]{1,100}")
 _PATH = re.compile(r"/\S{0,3600}")
+_CUSTOM_METHOD = re.compile(r":[^/:]+/?$")
+_SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
 _PARAMETERS = re.compile(r"(?:\{[^{}/]*\})+")
 
 
@@ -120,6 +122,20 @@ class Operation:
     timeouts: Timeouts
 
 
+def _is_never_repeated(operation: Operation) -> bool:
+    return operation.idempotent is False or not operation.retry.max_retries
+
+
+def _rank_repeats(operation: Operation) -> tuple[bool, bool, int]:
+    is_repeated = not _is_never_repeated(operation)
+    return is_repeated, is_repeated and operation.idempotent is True, operation.retry.max_retries
+
+
+def _names_base_path(operation: Operation, full_path: str) -> bool:
+    """Whether the operation's path repeats that of the endpoint. A parameter in its place would match any text."""
+    return bool(operation.pattern.fullmatch(full_path)) and not operation.pattern.fullmatch(f"/_{full_path[1:]}")
+
+
 @dataclass(frozen=True, slots=True)
 class Contract:
     """How the consumer calls the provider."""
@@ -145,17 +161,38 @@ class Contract:
         return bool(self.limits) and self.limits[0].is_shared
 
     def for_call(self, method: str, path: str, base_path: str = "") -> "Contract":
-        """Return the settings for one call. `path` is percent-encoded, and `base_path` is that of the endpoint."""
+        """Return the settings for one call. `path` is percent-encoded, and `base_path` is that of the endpoint.
+
+        If the call may belong to several operations, it gets the settings of the one that repeats least.
+        """
+        operation = min(self._list_candidates(method, path, base_path), key=_rank_repeats, default=None)
+        if operation is None:
+            return self
+        idempotent = self.idempotent if operation.idempotent is None else operation.idempotent
+        return replace(
+            self, operation=operation, idempotent=idempotent, retry=operation.retry, timeouts=operation.timeouts
+        )
+
+    def _list_candidates(self, method: str, path: str, base_path: str) -> list[Operation]:
         base_path = base_path.rstrip("/")
-        if f"{path}/".startswith(f"{base_path}/"):
-            path = path.removeprefix(base_path)
-        for operation in self.operations:
-            if operation.method in (None, method) and operation.pattern.fullmatch(path):
-                idempotent = self.idempotent if operation.idempotent is None else operation.idempotent
-                return replace(
-                    self, operation=operation, idempotent=idempotent, retry=operation.retry, timeouts=operation.timeouts
-                )
-        return self
+        relative_path = path.removeprefix(base_path) if f"{path}/".startswith(f"{base_path}/") else path
+        operations = [operation for operation in self.operations if operation.method in (None, method)]
+        candidates = []
+        if first := next((operation for operation in operations if operation.pattern.fullmatch(relative_path)), None):
+            candidates = [
+                other for other in operations if (other.method, other.pattern) == (first.method, first.pattern)
+            ]
+            # /orders/7:refund matches /orders/{id}, but may be an operation that isn't listed.
+            resource_path = _CUSTOM_METHOD.sub("", relative_path)
+            if (
+                method not in _SAFE_METHODS
+                and resource_path != relative_path
+                and first.pattern.fullmatch(resource_path)
+            ):
+                candidates.append(replace(first, idempotent=None, retry=self.retry))
+        if relative_path != path:
+            candidates += [other for other in operations if _is_never_repeated(other) and _names_base_path(other, path)]
+        return candidates
 
     def error_for(self, status: int) -> ErrorRow | None:
         """Return the row of the error table for `status`. An exact status takes precedence over a range."""

@@ -109,14 +109,12 @@ public record Contract(
     FAIL_FAST
   }
 
-  /** Returns the first operation that matches a call. {@code basePath} is the percent-encoded path of the endpoint. */
+  /**
+   * Returns the first operation that matches a call. If the call may belong to several, it is the one that repeats
+   * least. {@code basePath} is the percent-encoded path of the endpoint.
+   */
   public Optional<Operation> operationFor(String method, String rawPath, String basePath) {
-    String base = basePath.endsWith("/") ? basePath.substring(0, basePath.length() - 1) : basePath;
-    String path = (rawPath + "/").startsWith(base + "/") ? rawPath.substring(base.length()) : rawPath;
-    return operations.stream()
-        .filter(operation -> operation.method == null || operation.method.equals(method))
-        .filter(operation -> operation.path.matcher(path).matches())
-        .findFirst();
+    return OperationMatcher.select(this, method, rawPath, basePath);
   }
 
   /** Returns the settings for the calls of an operation. */
