@@ -64,6 +64,8 @@ class Description:
     options: "ImportOptions"
     reference: Callable[[], Iterable[Entry]] = field(compare=False)
     build_api: Callable[[], DescribedApi] | None = field(compare=False)
+    archive_name: str | None = ""
+    """That of its `Folder`, if the folder was read as a whole."""
 
 
 @dataclass(frozen=True, slots=True)

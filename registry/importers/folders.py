@@ -27,6 +27,8 @@ class Folder:
         self.main = next(iter(files)) if len(files) == 1 else main
         """The file to start from, if there is no choice."""
         self.is_upload = False
+        self.archive_name: str | None = ""
+        """The name of the archive that the files came in. Empty without an archive, and None if it has no name."""
         self._fetch = fetch
         self._absent: set[str] = set()
         self._by_name: dict[str, list[str]] = defaultdict(list)
@@ -43,6 +45,7 @@ class Folder:
             refuse("is an Office document, but not one of Word", fix)
         folder = cls(files)
         folder.is_upload = True
+        folder.archive_name = (filename or None) if is_archive else ""
         return folder
 
     def has(self, path: str) -> bool:

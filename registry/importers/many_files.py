@@ -145,6 +145,7 @@ def read_main_file(main: MainFile, format: str | None, options: ImportOptions) -
         options,
         imported.reference,
         imported.build_api,
+        "" if options.main else folder.archive_name,
     )
     return replace(imported, descriptions=(description,))
 

@@ -7,7 +7,7 @@ from typing import Any
 from .base import Description, Sides
 from .system_guesses import apply_sides
 
-__all__ = ["UpdateResult", "adapt_description", "apply_update", "get_call_key", "rename_contract"]
+__all__ = ["UpdateResult", "adapt_description", "apply_removal", "apply_update", "get_call_key", "rename_contract"]
 
 Values = dict[str, Any]
 SECTIONS = ("contracts", "events", "topics")
@@ -58,6 +58,15 @@ def apply_update(record: Values, old: Values, new: Values) -> UpdateResult:
         versions = record.get(section), old.get(section), new.get(section)
         update.document[section] = _merge(*versions, (section,), update.conflicts)
     return update
+
+
+def apply_removal(record: Values, old: Values, others: list[Values]) -> UpdateResult:
+    """Remove what a deleted description brought, except what the other descriptions bring too."""
+    remaining = {}
+    for section in SECTIONS:
+        names = {entry.get("name") for other in others for entry in other.get(section, [])}
+        remaining[section] = [entry for entry in old.get(section, []) if entry.get("name") in names]
+    return apply_update(record, old, remaining)
 
 
 def _merge(current: Any, old: Any, new: Any, path: tuple[str, ...], conflicts: list[str]) -> Any:

@@ -12,7 +12,7 @@ from registry.models import Description, Integration, Person, Revision
 from registry.record import documents, pointers
 from registry.record.findings import Problem
 from registry.services import locks
-from registry.services.authoring import comparisons, descriptions, revisions, uploads
+from registry.services.authoring import comparisons, description_matching, descriptions, revisions, uploads
 from registry.services.validation import Validator
 
 
@@ -40,7 +40,7 @@ def read(integration: Integration, folder: Folder, selection: Selection) -> list
         raise Invalid(
             [Problem("contract", "can't be given for several descriptions", "Name a main file, or no contract.")]
         )
-    name = selection.contract or _find_contract_name(current, imported.descriptions[0], stored_by_name)
+    name = selection.contract or description_matching.find_names(current, imported.descriptions, stored_by_name)[0]
     options = _build_options(stored_by_name.get(name), selection)
     options = replace(options, sides=_choose_sides(current, imported, options.sides))
     if options.only != first_options.only or (
@@ -49,12 +49,14 @@ def read(integration: Integration, folder: Folder, selection: Selection) -> list
     ):
         imported = _read(folder, options)
     guessed_sides = importers.guess_sides(imported) or Sides()
-    first, *others = (replace(description, options=options) for description in imported.descriptions)
-    _refuse_empty(first)
-    return [
-        updates.adapt_description(first, guessed_sides, options.sides, name),
-        *(updates.adapt_description(description, guessed_sides, options.sides) for description in others),
-    ]
+    _refuse_empty(replace(imported.descriptions[0], options=options))
+    _, *other_names = description_matching.find_names(current, imported.descriptions, stored_by_name)
+    incoming = []
+    for description, own_name in zip(imported.descriptions, (name, *other_names), strict=True):
+        archive_name = "" if selection.contract else description.archive_name
+        selected = replace(description, options=options, archive_name=archive_name)
+        incoming.append(updates.adapt_description(selected, guessed_sides, options.sides, own_name))
+    return incoming
 
 
 @transaction.atomic
@@ -76,7 +78,8 @@ def apply(
         for description in incoming
         if not descriptions.is_same(stored_by_name.get(description.name), description)
     ]
-    if not changed_descriptions:
+    deleted_descriptions = description_matching.list_deleted(incoming, stored_by_name)
+    if not changed_descriptions and not deleted_descriptions:
         return None
     draft = (
         revisions.start_draft(locked_integration, by=by)
@@ -84,6 +87,12 @@ def apply(
         else locked_integration.current
     )
     document = documents.dump(draft.record)
+    for deleted in deleted_descriptions:
+        update = updates.apply_removal(document, deleted.document, [description.document for description in incoming])
+        if not force:
+            _refuse_lost_edits(draft, update.overwritten, by=by)
+        document = update.document
+        descriptions.remove(draft, deleted.name, by=by)
     for description in changed_descriptions:
         update = updates.apply_update(
             document,
@@ -94,10 +103,9 @@ def apply(
             _refuse_lost_edits(draft, update.overwritten, by=by)
         document = update.document
         descriptions.save(draft, description, by=by, conflicts=update.conflicts)
-    path, content = next(iter(changed_descriptions[0].files.items()))
-    source = uploads.Source(
-        path or changed_descriptions[0].name, uploads.compute_digest(content), changed_descriptions[0].format
-    )
+    first = (changed_descriptions or incoming)[0]
+    path, content = next(iter(first.files.items()))
+    source = uploads.Source(path or first.name, uploads.compute_digest(content), first.format)
     saved_draft = revisions.save(draft, document, by=by, if_match=draft.etag, source=source)
     if saved_draft.etag == draft.etag:
         # A page that was opened before must not submit a description that no one has seen.
@@ -154,37 +162,6 @@ def _refuse_empty(description: importers.Description) -> None:
         raise Invalid(
             [Problem(next(iter(description.files)), message, "Check the file and the selected tags or paths.")]
         )
-
-
-def _find_contract_name(
-    revision: Revision, description: importers.Description, stored_by_name: dict[str, Description]
-) -> str:
-    """Find the description's contract by its name, its title, or the operations that they share."""
-    contracts = {
-        contract["name"]: contract for contract in revision.document.get("contracts", []) if contract.get("name")
-    }
-    if description.name in stored_by_name or description.name in contracts:
-        return description.name
-    same_title = [
-        name
-        for name, stored in stored_by_name.items()
-        if (stored.title, stored.format) == (description.title, description.format)
-    ]
-    imported_contract = description.document.get("contracts", [{}])[0]
-    calls = set(map(updates.get_call_key, imported_contract.get("operations", []))) - {""}
-    alike = []
-    for name, contract in contracts.items():
-        if not imported_contract or name in stored_by_name:
-            continue
-        if contract.get("protocol") != imported_contract.get("protocol"):
-            continue
-        operations = contract.get("operations")
-        if not operations or not calls.isdisjoint(map(updates.get_call_key, operations)):
-            alike.append(name)
-    for names in (same_title, alike):
-        if len(names) == 1:
-            return str(names[0])
-    return description.name
 
 
 def _choose_sides(revision: Revision, imported: ImportResult, last_sides: Sides) -> Sides:

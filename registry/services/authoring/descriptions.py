@@ -47,6 +47,7 @@ def save(draft: Revision, incoming: importers.Description, *, by: Person, confli
             "only": incoming.options.only,
             "sides": asdict(incoming.options.sides),
             "domain": incoming.options.domain,
+            "archive": incoming.archive_name,
             "fingerprint": _compute_fingerprint(incoming),
         },
         notes=_limit_notes([*conflicts, *_summarize_notes(incoming.left_out)]),
