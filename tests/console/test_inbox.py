@@ -178,7 +178,7 @@ def test_sources_are_sorted_by_own_team_then_oldest_open_letter(
 def test_inbox_omits_dead_letters_when_none_are_open(approved: Integration, ops: Person) -> None:
     letters.create_source(approved, letters.create_broker(Environment.objects.get(slug="production")))
     depths.count_depths()
-    assert 'aria-labelledby="dead"' not in get_home_page(ops).content.decode()
+    assert "Dead letters of" not in text(get_home_page(ops))
 
 
 def test_signers_see_the_author_and_author_sees_signature_count(review, sign, ann, cora):

@@ -95,7 +95,7 @@ def test_table_from_the_template_maps_to_its_columns() -> None:
         },
         {"name": "new", "type": "counter"},
     ]
-    assert "Not placed" not in message
+    assert "Not pasted" not in message
 
 
 def test_a_heading_without_names_adds_rows_and_unknown_columns_are_named() -> None:

@@ -53,7 +53,8 @@ def test_field_thread_is_opened_answered_and_resolved(by_cora: Client, review: R
     assert "Contracts › payments-api › Policy › Retry › Max retries" in html
     assert "Approval is blocked until every comment is resolved." in html
     by_ann = sign_in(ann)
-    assert "Settle</button>" not in get_html(by_ann.get(REVIEW_URL))
+    assert 'name="resolve"' in html
+    assert 'name="resolve"' not in get_html(by_ann.get(REVIEW_URL))
     by_ann.post(f"/integrations/orders-to-payments/threads/{thread.pk}/", {"text": "It is a pilot."})
     assert "It is a pilot." in get_html(by_cora.get(REVIEW_URL))
     by_cora.post(f"/integrations/orders-to-payments/threads/{thread.pk}/", {"resolve": "1"})
