@@ -22,7 +22,7 @@ from tests.support import template_database
 def pytest_configure(config: pytest.Config) -> None:
     """When all tests run, start one RabbitMQ for all workers."""
     is_selection = config.option.file_or_dir or config.option.markexpr or config.option.keyword
-    if not is_selection and config.getoption("numprocesses", None) and servers.RABBITMQ.exists():
+    if config.option.all and not is_selection and config.getoption("numprocesses", None) and servers.RABBITMQ.exists():
         stack = ExitStack()
         config.add_cleanup(stack.close)
         home = Path(stack.enter_context(TemporaryDirectory()))

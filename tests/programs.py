@@ -1,9 +1,12 @@
 """Programs that tests run. Without one, a test is skipped with the command that installs it."""
 
+import os
 import shutil
 from typing import NoReturn
 
 import pytest
+
+from tests.support.skips import LEFT_OUT
 
 FROM_CONDA_FORGE = {
     "helm": "kubernetes-helm",
@@ -21,17 +24,28 @@ DEBIAN_PACKAGES = {
     "mvn": "maven",
     "node": "nodejs",
     "go": "golang",
+    "taskset": "util-linux",
     "nginx": "nginx-light",
     "tinyproxy": "tinyproxy-bin",
     "pdfimages": "poppler-utils",
     "pdftotext": "poppler-utils",
 }
 """The packages that aren't named like their program."""
+_are_programs_refused = False
+
+
+def refuse_programs() -> None:
+    """Leave out every test that asks for a program, whether or not it is installed."""
+    global _are_programs_refused
+    _are_programs_refused = True
 
 
 def find_program(*names: str) -> str:
     """Return the path of a program that has one of these names, or skip the test."""
-    return next(filter(None, map(shutil.which, names)), None) or skip_without(names[0])
+    if _are_programs_refused:
+        pytest.skip(f"{LEFT_OUT}with other projects' programs")
+    path = f"{os.environ['PATH']}{os.pathsep}/usr/sbin"
+    return next(filter(None, (shutil.which(name, path=path) for name in names)), None) or skip_without(names[0])
 
 
 def skip_without(name: str) -> NoReturn:

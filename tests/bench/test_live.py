@@ -1,6 +1,5 @@
 """The benchmark of live settings still works."""
 
-import shutil
 from argparse import Namespace
 from pathlib import Path
 
@@ -10,6 +9,7 @@ from bench.live import __main__ as bench
 from bench.live import followers
 from bench.live.followers import FanOut
 from bench.live.reads import KINDS, Target, compute_ratio
+from tests.programs import find_program
 
 
 def test_ratio_compares_values_of_the_same_round() -> None:
@@ -44,9 +44,9 @@ def test_the_report_has_a_row_for_each_measurement() -> None:
     assert rows[-1] == "| 1,000 | 2.0 | 1.0 | 2.00 | at most 1.3: missed by 54% | 5.0 | at most 8: met |"
 
 
-@pytest.mark.skipif(bool(followers.list_missing_tools()), reason="gcc and taskset: apt install gcc util-linux")
 def test_followers_are_counted_to_the_last(tmp_path: Path) -> None:
-    assert shutil.which("gcc")
+    find_program("gcc")
+    find_program("taskset")
     followers.build(tmp_path)
     measurement = followers.measure(tmp_path, 20, 5)
     assert (measurement.count, len(measurement.front_ms), len(measurement.loop_ms)) == (20, 5, 5)

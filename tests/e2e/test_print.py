@@ -1,6 +1,5 @@
 """Printed pages."""
 
-import shutil
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -10,6 +9,7 @@ from playwright.sync_api import BrowserContext, Page
 
 from registry.models import Integration, Person
 from tests.e2e.test_pages import sign_in
+from tests.programs import find_program
 
 pytestmark = pytest.mark.browser
 PAGES = {"A4": (595, 842), "Letter": (612, 792)}
@@ -18,9 +18,7 @@ PAGES = {"A4": (595, 842), "Letter": (612, 792)}
 def print_pages(page: Page, size: str, to: Path) -> list[str]:
     """Return the text of each printed page."""
     page.pdf(path=to, format=size)
-    reader = shutil.which("pdftotext")
-    if reader is None:
-        pytest.skip("pdftotext: apt install poppler-utils")
+    reader = find_program("pdftotext")
     text = subprocess.run([reader, "-layout", to, "-"], check=True, capture_output=True, text=True).stdout
     return text.split("\f")[:-1]
 

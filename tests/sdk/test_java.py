@@ -14,7 +14,6 @@ from sdk_contract.registry import TOKEN, Registry
 from server.demo_clients.runtimes import SMALL_JVM, build_java_classpath
 from tests.sdk.languages import list_problems, read_examples, require_java, run_command, select_cases
 
-pytestmark = pytest.mark.long
 OTHER_FACES = {
     "async": "as often|cut short is|dripping|failed trial|limit that waits|credentials|no connection|redirect",
     "spring": "key of the caller|new endpoint|full limit|total time bounds|redirect",

@@ -19,7 +19,6 @@ from server.demo_clients.runtimes import SMALL_JVM, build_java_classpath
 from tests.sdk.conftest import wait_until
 from tests.sdk.languages import read_examples, require_java, run_command
 
-pytestmark = pytest.mark.long
 SOURCES = Path(__file__).parent / "java_clients"
 SPRING_CLOUD_BY_BOOT = {"3.5.16": "2025.0.0", "4.2.0": "2026.0.0"}
 HTTP_CLIENTS = ("RestClient", "RestTemplate", "WebClient", "Feign")

@@ -12,7 +12,6 @@ from sdk_contract.registry import INTEGRATION, TOKEN, Registry
 
 from server.places import PROJECT
 
-pytestmark = pytest.mark.long
 GUIDE = (PROJECT / "docs/guides/kubernetes-services.md").read_text(encoding="utf-8")
 
 

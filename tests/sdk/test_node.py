@@ -14,7 +14,6 @@ from server.places import PROJECT
 from tests.database import owner_url
 from tests.sdk.languages import list_problems, read_examples, require_node, run_command, select_cases
 
-pytestmark = pytest.mark.long
 SDK = PROJECT / "sdk" / "node"
 OTHER_FACES = {
     "node-fetch": "redirect|origin|cut|dripping|no connection|first byte",

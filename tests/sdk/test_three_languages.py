@@ -17,8 +17,6 @@ from server.places import PROJECT
 from tests.sdk.conftest import ENVIRONMENT, Change
 from tests.sdk.languages import require_java, require_node
 
-pytestmark = pytest.mark.long
-
 
 @pytest.fixture
 def demo(registry_url: str, provider: Provider) -> Iterator[None]:

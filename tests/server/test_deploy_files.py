@@ -10,17 +10,17 @@ import yaml
 
 from registry.services.operations.deploy_checks import MAP_PACKAGES
 from server.places import PROJECT
-from tests.programs import skip_without
+from tests.programs import find_program
 
 CHART = str(PROJECT / "deploy" / "helm" / "integration-registry")
 NEEDED = "--set=host=registry.example,image.repository=images.example/registry"
 
 
 def run(name, *arguments, **environment):
-    if not shutil.which(name):
-        skip_without(name)
     environment |= {"PATH": os.environ["PATH"]}
-    return subprocess.run([name, *arguments], cwd=PROJECT, env=environment, capture_output=True, text=True)
+    return subprocess.run(
+        [find_program(name), *arguments], cwd=PROJECT, env=environment, capture_output=True, text=True
+    )
 
 
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")

@@ -1,4 +1,4 @@
-"""`make test`: describes the test run, and runs the tests on all cores. Adds the option `--quick`."""
+"""`make test`: describes the test run, and runs the tests on all cores."""
 
 import os
 import shutil
@@ -10,27 +10,22 @@ from contextlib import contextmanager
 from server.places import PROJECT
 
 BROWSERS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
-QUICK = "not browser and not brokers and not faults and not long"
-"""The marks of the tests that `--quick` skips."""
 
 
 def main() -> int:
-    given = sys.argv[1:]
+    arguments = sys.argv[1:]
     for name, what in {"DATABASE_URL": "PostgreSQL", "REDIS_URL": "Valkey"}.items():
         where = f"the one {name} names" if os.environ.get(name) else "a temporary one"
         print(f"  {what}: {where}", flush=True)
-    if "--quick" in given:
-        given[given.index("--quick") : given.index("--quick") + 1] = ["-m", QUICK]
-        print("  Quick: without a browser, brokers, stopped processes, and whatever else takes long", flush=True)
-    else:
+    if "--all" in arguments:
         print(f"  Browser: {browser() or 'none found; its tests say so and are skipped'}", flush=True)
-    return run(given)
+    return run(arguments)
 
 
-def run(given: list[str]) -> int:
+def run(arguments: list[str]) -> int:
     # Keep compiled modules, because every worker imports them.
     environment = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
-    command = [sys.executable, "-m", "pytest", "-q", *choose_worker_options(given), *given]
+    command = [sys.executable, "-m", "pytest", "-q", *choose_worker_options(arguments), *arguments]
     with compiling(environment):
         return subprocess.run(command, cwd=PROJECT, env=environment, check=False).returncode
 
@@ -50,15 +45,15 @@ def browser() -> str | None:
     return os.environ.get("CHROME") or next(filter(None, map(shutil.which, BROWSERS)), None)
 
 
-def choose_worker_options(given: list[str]) -> list[str]:
+def choose_worker_options(arguments: list[str]) -> list[str]:
     """Distribute the tests over all cores by file, because tests in a file share expensive fixtures. Keep their order.
 
     If tests wait for browsers, brokers and processes, use three workers for two cores.
     """
-    if any(argument.startswith(("-n", "--numprocesses")) for argument in given):
+    if any(argument.startswith(("-n", "--numprocesses")) for argument in arguments):
         return []
     cores = os.cpu_count() or 1
-    workers = cores if QUICK in given else cores + (cores + 1) // 2
+    workers = cores + (cores + 1) // 2 if "--all" in arguments else cores
     return ["-n", str(workers), "--dist", "loadfile", "--no-loadscope-reorder"]
 
 

@@ -1,7 +1,6 @@
 """Durations of test functions, in `tests/support/durations.json`. `make test ARGS=--record-durations` updates the file.
 
-The slowest files start first, so that no worker is still busy with one at the end. Slow tests are marked `long`, and
-`--quick` skips them.
+The slowest files start first, so that no worker is still busy with one at the end.
 """
 
 import json
@@ -12,7 +11,7 @@ import pytest
 
 FILE = Path(__file__).with_suffix(".json")
 LONG_S = 0.1
-"""Tests that take at least this long count as slow, and are listed in the file."""
+"""Tests that take at least this long are listed in the file."""
 USUAL_S = 0.04
 recorded: dict[str, list[float]] = defaultdict(list)
 
@@ -35,10 +34,7 @@ def pytest_collection_modifyitems(items):
     took = json.loads(FILE.read_text(encoding="utf-8"))
     by_file: dict[Path, float] = defaultdict(float)
     for item in items:
-        seconds = took.get(function(item.nodeid), 0)
-        by_file[item.path] += seconds or USUAL_S
-        if seconds:
-            item.add_marker(pytest.mark.long)
+        by_file[item.path] += took.get(function(item.nodeid), USUAL_S)
     items.sort(key=lambda item: -by_file[item.path])
 
 

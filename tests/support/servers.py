@@ -8,6 +8,7 @@ import shutil
 import tempfile
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from urllib.parse import urlsplit
 
 import pytest
 from hypothesis import HealthCheck, settings
@@ -37,6 +38,13 @@ def pytest_load_initial_conftests(early_config: pytest.Config, args: list[str]) 
         start_servers(early_config.add_cleanup)
         template_database.ensure_template(os.environ["DATABASE_URL"])
     yield
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_configure(config: pytest.Config) -> None:
+    """Besides this machine, tests may connect to the Valkey that `REDIS_URL` names."""
+    if host := urlsplit(os.environ.get("REDIS_URL", "")).hostname:
+        config.option.allow_hosts += f",{host}"
 
 
 def pytest_collection() -> None:

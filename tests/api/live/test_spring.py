@@ -2,7 +2,6 @@
 
 import base64
 import json
-import shutil
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -17,6 +16,7 @@ from registry.services.authoring import integrations
 from registry.services.review import submitting
 from tests import landscape, tools
 from tests.api.conftest import TokenFactory
+from tests.programs import find_program
 
 NAME = "/spring/orders-to-payments"
 MAX_ATTEMPTS = "resilience4j.retry.instances.payments-api.maxAttempts"
@@ -162,7 +162,6 @@ public class Read {
 """
 
 
-@pytest.mark.skipif(not shutil.which("java"), reason="java: apt install default-jdk-headless")
 def test_java_reads_every_property_unchanged(tmp_path: Path) -> None:
     properties = {
         "topics[arn:aws:sns:eu]": "a = b",
@@ -175,7 +174,9 @@ def test_java_reads_every_property_unchanged(tmp_path: Path) -> None:
         f"{spring._escape_name(name)}: {spring._format_property(value)}\n" for name, value in properties.items()
     )
     (program := tmp_path / "Read.java").write_text(READ_BY_JAVA)
-    read = subprocess.run(["java", str(program)], input=text.encode(), capture_output=True, check=True, timeout=60)
+    read = subprocess.run(
+        [find_program("java"), str(program)], input=text.encode(), capture_output=True, check=True, timeout=60
+    )
     decoded = [bytes.fromhex(line).decode() for line in read.stdout.decode().split("\n")[:-1]]
     assert dict(zip(decoded[::2], decoded[1::2], strict=True)) == properties
 

@@ -262,7 +262,6 @@ def send_heartbeat(front: Front) -> None:
     asyncio.run_coroutine_threadsafe(front.state._send_heartbeats(), loop).result(10)
 
 
-@pytest.mark.long
 def test_a_request_that_announces_an_empty_body_gets_the_stream(front: Front, token: tuple[Token, str]) -> None:
     with front.connect() as connection:
         assert follow(connection, token[1], Content_Length="0").read_event()["event"] == "bookmark"

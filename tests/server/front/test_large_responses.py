@@ -12,8 +12,6 @@ from registry.models import Integration, Token
 from server.front.large_responses import FOLDER, MIN_READS, LargeResponses
 from tests.server.front.conftest import Front, Reader, build_request
 
-pytestmark = pytest.mark.long
-
 
 @pytest.mark.skipif(not os.access(FOLDER, os.W_OK), reason="needs Linux")
 def test_a_slow_reader_gets_every_byte_even_after_the_file_was_replaced() -> None:

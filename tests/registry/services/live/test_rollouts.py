@@ -20,8 +20,6 @@ from tests.registry.services.live import test_safeguard
 from tests.registry.services.live.test_overrides import PATCH, approve_next
 from tests.states import shared_fixture
 
-pytestmark = pytest.mark.long
-
 
 @shared_fixture
 def fleet(just_now: None, approved: Integration, ann: Person, zoe: Person, sign: Any) -> Fleet:
