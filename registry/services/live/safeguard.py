@@ -41,7 +41,7 @@ class Suspicion:
 
 
 def find_suspicion(alert: Alert) -> Suspicion | None:
-    """Return the release in force if the trouble began soon after it and another version preceded it."""
+    """Return the release in force if the trouble began soon after it and an older version preceded it."""
     if alert.environment is None:
         return None
     release = releases.get_in_force(alert.integration, alert.environment)
@@ -50,7 +50,8 @@ def find_suspicion(alert: Alert) -> Suspicion | None:
     earlier = Release.objects.filter(integration=alert.integration, environment=alert.environment)
     others = earlier.filter(number__lt=release.number).exclude(revision=release.revision_id)
     before = others.select_related("revision", "environment").defer("body").order_by("-number").first()
-    if before is None or had_trouble_before(release):
+    # Returning to a newer version would undo someone's roll-back.
+    if before is None or before.revision.number > release.revision.number or had_trouble_before(release):
         return None
     return Suspicion(release, before)
 

@@ -132,7 +132,8 @@ def _require_still_releasable(scheduled: ScheduledRelease, before: Release | Non
     if before is not None and before.revision_id == scheduled.revision_id:
         raise Conflict("It is served there already.")
     source = scheduled.environment.promoted_from
-    for in_force in (before, source and releases.get_in_force(scheduled.integration, source)):
+    source_release = releases.get_in_force(scheduled.integration, source) if source else None
+    for in_force in (before, source_release):
         if in_force is not None:
             _require_no_later_roll_back(scheduled, in_force)
 

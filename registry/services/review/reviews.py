@@ -355,6 +355,7 @@ def _build_sign_off(
     hashes = descriptions.load_hashes(review.revision)
     covered = {name: value for name, value in (("descriptions", hashes), ("dispute", review.dispute)) if value}
     alone = {"alone": True} if review.is_alone else {}
+    displayed_page = _describe_displayed_page(integration, review, forecast)
     sign_off = SignOff(
         review=review,
         role=role,
@@ -369,11 +370,7 @@ def _build_sign_off(
         content_hash=review.content_hash,
         section_hashes=review.get_hashes_to_sign(role),
         # Inside `saw`, so that earlier releases of the registry can verify the signature too.
-        saw=_describe_displayed_page(integration, review, forecast)
-        | {"authentication": proof}
-        | teams
-        | alone
-        | covered,
+        saw=displayed_page | {"authentication": proof} | teams | alone | covered,
         signed_at=at,
     )
     signature = signing.sign(sign_off.signed_bytes)

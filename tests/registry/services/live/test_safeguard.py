@@ -183,3 +183,16 @@ def test_the_timeline_names_no_person_for_an_automatic_roll_back(second: Integra
     assert page.count("by the registry") == 1
     for address in ("/integrations/orders-to-payments/live/", "/environments/production/"):
         assert re.search(r'"By">\s*the registry\s*<', browse(oncall).get(address).text)
+
+
+@WITH_ROLL_BACK
+def test_an_alert_does_not_bring_back_a_version_that_someone_replaced(
+    approved: Integration, ann: Person, zoe: Person, oncall: Person, sign: landscape.Signs
+) -> None:
+    for rto in ("PT4H", "PT5H"):
+        draft = revisions.start_draft(approved, by=ann)
+        draft = revisions.save_section(draft, "sla", {"rto": rto}, by=ann, if_match=draft.etag)
+        sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x"))
+    releases.publish(approved.revisions.get(major=1, minor=1), Environment.objects.get(slug="production"), by=zoe)
+    report(oncall)
+    assert get_served_version() == "1.1"
