@@ -15,17 +15,19 @@ def find_hazard(queue: Mapping[str, Any], version: tuple[int, int] | None) -> st
     """Any limit is a hazard: a message's delivery count is only known once it is delivered, which is too late."""
     if queue.get("type") == CLASSIC:
         return ""
-    # The policy is missing for some seconds after a queue was declared, and if statistics are switched off.
     arguments, policy = queue.get("arguments"), queue.get("effective_policy_definition")
     policy = {} if policy == [] else policy
     if queue.get("type") != QUORUM or not isinstance(arguments, dict) or not isinstance(policy, dict) or not version:
-        return UNREAD
+        return f"{UNREAD} The management API names a queue's policy only with statistics, and some seconds late."
     stated = (arguments.get("x-delivery-limit"), policy.get("delivery-limit"))
     limits = [limit for limit in stated if limit is not None]
     if not all(isinstance(limit, int) for limit in limits):
         return UNREAD
     if version >= DEFAULT_LIMIT_SINCE:
         limits = [limit for limit in limits or [DEFAULT_LIMIT] if limit >= 0]
+    applied_limit = queue.get("delivery_limit")
+    if isinstance(applied_limit, int) and applied_limit >= 0:
+        limits.append(applied_limit)
     if not limits:
         return ""
     return f"This queue has a delivery limit of {min(limits)}, so RabbitMQ drops a message that was put back too often."

@@ -103,6 +103,7 @@ def test_no_look_delivers_from_a_queue_with_a_delivery_limit(world, broker, file
         (describe_quorum_queue(-1), (4, 0), None),
         (describe_quorum_queue(policy=-1), (4, 2), None),
         (describe_quorum_queue(-1, 5), (4, 2), "limit of 5"),
+        (describe_quorum_queue(policy=-1) | {"delivery_limit": 20}, (4, 2), "limit of 20"),
         (describe_quorum_queue(), None, "can't be read"),
         ({"type": "quorum", "arguments": {}}, (3, 13), "can't be read"),
         ({"type": "classic"}, (4, 0), None),
