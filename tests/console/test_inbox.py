@@ -161,7 +161,7 @@ def test_sources_are_sorted_by_own_team_then_oldest_open_letter(
         letter = letters.create_letter(source, died_at=now - timedelta(days=days))
         letters.create_letter(source, died_at=now)
         if place == "calm":
-            ledger.move_all(source.letters.values_list("pk", flat=True), State.OPEN, State.PARKED)
+            ledger.move_all(source.letters.values_list("pk", flat=True), State.OPEN, State.PARKED, by=ops)
         if place == "old":
             assert ledger.move(letter, State.ARCHIVED)
     assert list_urgent_sources(ops) == []
@@ -169,7 +169,7 @@ def test_sources_are_sorted_by_own_team_then_oldest_open_letter(
     assert list_urgent_sources(ops) == [("older", 2, False), ("own", 2, False), ("old", 1, False)]
     assert list_urgent_sources(cora) == [("own", 2, True), ("older", 2, False), ("old", 1, False)]
     assert "Dead letters of Orders to payments Production 2 open in own oldest 1 day ago" in text(get_home_page(cora))
-    DeadLetter.objects.filter(source__place="older").update(state="parked", version=F("version") + 1)
+    DeadLetter.objects.filter(source__place="older").update(state="parked", moved_by=ops, version=F("version") + 1)
     assert list_urgent_sources(ops) == [("own", 2, False), ("old", 1, False)]
     with django_assert_num_queries(2):
         assert len(services.list_longest_waiting(ops, limit=1)) == 1
