@@ -1,5 +1,7 @@
 """An organisation's own fields, in the editor, the document, lists, sheets, the API and house rules."""
 
+from functools import partial
+
 import pytest
 
 from registry.custom_values import Definition
@@ -111,10 +113,12 @@ def test_a_system_keeps_a_choice_that_was_renamed(catalog, ada, is_required):
 
 
 def test_a_draft_keeps_a_choice_that_was_removed(draft, ada, ann):
-    budget = {"slug": "budget", "name": "Budget", "subject": "integration", "kind": "choice"}
-    field = custom_fields.save(**budget, choices=["small", "large"], by=ada)
+    save_budget = partial(
+        custom_fields.save, slug="budget", name="Budget", subject="integration", kind="choice", by=ada
+    )
+    field = save_budget(choices=["small", "large"])
     type_budget(ann, "large")
-    custom_fields.save(**budget, choices=["small"], by=ada)
+    save_budget(choices=["small"])
     browser = browse(ann)
     browser.post(EDITOR, form(browser.get(EDITOR), "sheet") | {"overview.purpose": "Pays."})
     draft.refresh_from_db()

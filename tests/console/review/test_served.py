@@ -7,7 +7,7 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
-from registry.models import Environment, Event, Integration, Release, Review, ScheduledRelease, SignOff
+from registry.models import Environment, Event, Integration, Release, Review, Revision, ScheduledRelease, SignOff
 from registry.services.authoring import revisions
 from registry.services.live import overrides, releases, rollouts, schedules
 from registry.services.review import submitting
@@ -76,7 +76,7 @@ def test_a_typo_fix_shows_the_roll_back_and_leaves_it_in_place(client, changed, 
 
     sign(submit(start_draft(ann), ann))
     assert read_settings()["revision"] == "1.0"
-    releases.publish(Integration.objects.get().in_force, get_environment(), by=zoe)
+    releases.publish(Revision.objects.latest("number"), get_environment(), by=zoe)
     sign(submit(start_draft(ann), ann))
     assert read_settings()["revision"] == "1.4"
 
@@ -193,7 +193,7 @@ def test_a_scheduled_release_does_not_undo_a_later_roll_back(changed, ann, zoe, 
         release_policy="promote", promoted_from=get_environment("staging")
     )
     sign(submit(start_draft(ann), ann))
-    newest, due_at = Integration.objects.get().in_force, timezone.now() + timedelta(days=1)
+    newest, due_at = Revision.objects.latest("number"), timezone.now() + timedelta(days=1)
     schedules.schedule(newest, get_environment(), due_at=due_at, by=zoe)
     roll_back(zoe, rolled_back_in)
     assert schedules.release_due(at=due_at) == 0
