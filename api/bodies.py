@@ -12,10 +12,10 @@ from rest_framework.renderers import BaseRenderer, JSONRenderer
 from rest_framework.request import Request
 
 from api.problems import ApiError
-from registry.definitions.files import find_codec
-from registry.record.characters import escape_hidden, is_plain
-from registry.record.findings import InvalidRecord, Problem
-from registry.untrusted import parse_untrusted
+from registry.design.definitions.files import find_codec
+from registry.design.record.characters import escape_hidden, is_plain
+from registry.design.record.findings import InvalidRecord, Problem
+from registry.design.untrusted import parse_untrusted
 
 Shape = TypeVar("Shape", bound=BaseModel)
 Format = Literal["json", "yaml"]

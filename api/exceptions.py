@@ -9,7 +9,7 @@ from rest_framework.views import set_rollback
 
 from api.problems import BY_STATUS, ApiError, problem_response, token_needed_response
 from registry import errors
-from registry.record.findings import InvalidRecord
+from registry.design.record.findings import InvalidRecord
 
 DJANGO_PROBLEMS: dict[type[Exception], str] = {
     Http404: "not-found",

@@ -13,7 +13,7 @@ from django.http.response import HttpResponseBase
 from django.views.decorators.csrf import csrf_exempt
 
 if TYPE_CHECKING:
-    from registry.record.findings import Problem
+    from registry.design.record.findings import Problem
 
 MEDIA_TYPE = "application/problem+json"
 

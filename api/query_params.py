@@ -6,7 +6,7 @@ from urllib.parse import urlencode
 from rest_framework.request import Request
 
 from api.problems import ApiError
-from registry.record.findings import Problem
+from registry.design.record.findings import Problem
 
 MAX_VALUE_LENGTH = 2_000
 

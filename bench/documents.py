@@ -9,9 +9,9 @@ from functools import partial
 import docx
 
 from registry import exporters
+from registry.design.record import DesignRecord, documents
 from registry.exporters.markdown import Cover
 from registry.importers import Folder, read_folder
-from registry.record import DesignRecord, documents
 
 CHAPTER_COUNTS = (15, 150)
 MAX_RATIO = 15

@@ -74,9 +74,9 @@ def run_prometheus(size: int) -> Iterator[str]:
 
 
 def add_designs(size: int) -> None:
+    from registry.design.record import documents
+    from registry.design.skeletons import apply_defaults
     from registry.models import Integration, Person, Revision
-    from registry.record import documents
-    from registry.skeletons import apply_defaults
 
     now, author = datetime.now(UTC), Person.objects.create(username="bench")
     contract = apply_defaults({"contracts": [{"name": "api", "protocol": "rest"}]}, "bench")["contracts"][0]

@@ -142,8 +142,8 @@ def build_rows(key: int, document: dict[str, Any], by: Any) -> Iterator[Any]:
     """
     from django.utils import timezone
 
+    from registry.design.record import documents
     from registry.models import Integration, Revision
-    from registry.record import documents
     from registry.services.authoring import indexing
 
     record, now = documents.parse(document), timezone.now()
@@ -172,8 +172,8 @@ def measure(size: int) -> dict[str, Any]:
     from django.db import connection
     from django.test.utils import CaptureQueriesContext
 
+    from registry.design.rules import Owner, collect_facts, survey
     from registry.models import Revision
-    from registry.rules import Owner, collect_facts, survey
     from registry.services.authoring import across as landscapes
 
     keys = random.Random(0).sample(range(1, size + 1), min(SAMPLE, size))  # noqa: S311

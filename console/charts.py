@@ -9,7 +9,7 @@ from django.utils.safestring import SafeString, mark_safe
 from django.utils.timesince import timesince
 
 from registry.dead_letters.trends import DAY, LEVEL_HOURS, Level, Trend
-from registry.quantities.plurals import format_count
+from registry.design.quantities.plurals import format_count
 
 STEP, BAR, HEIGHT = 4, 3, 40
 ARROWS = {"rising": "\N{BLACK UP-POINTING TRIANGLE}", "falling": "\N{BLACK DOWN-POINTING TRIANGLE}", "steady": "="}

@@ -8,11 +8,11 @@ from typing import Any
 from console import policy_picture
 from console.changes import Cells, Marker
 from console.changes.html import format_value
-from registry.diff import Change, Consequence, Verdict, assess, compare, judge_records
-from registry.diff.changes import list_fields
-from registry.record import SECTIONS, DesignRecord, labels, pointers
-from registry.record.base import Part
-from registry.record.documents import dump
+from registry.design.diff import Change, Consequence, Verdict, assess, compare, judge_records
+from registry.design.diff.changes import list_fields
+from registry.design.record import SECTIONS, DesignRecord, labels, pointers
+from registry.design.record.base import Part
+from registry.design.record.documents import dump
 
 MAX_CHANGES = 100
 """The maximum number of changes on a page."""

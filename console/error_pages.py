@@ -13,8 +13,8 @@ from django.template import loader
 from django.views.defaults import server_error
 
 from console.requests import PageRequest
+from registry.design.record.findings import Problem
 from registry.errors import Conflict, DomainError, Invalid, NotAllowed
-from registry.record.findings import Problem
 
 STATUSES: tuple[tuple[type[DomainError], HTTPStatus], ...] = (
     (NotAllowed, HTTPStatus.FORBIDDEN),

@@ -19,10 +19,10 @@ from console.set_up import steps
 from console.templatetags.editing import as_text
 from registry import permissions
 from registry.dead_letters import waiting_sources
+from registry.design.quantities.plurals import format_count
 from registry.models import Comment, Integration, Override, Person, RedriveJob, Review, Thread, Visit
 from registry.models import inbox as queries
 from registry.models.people import select_display_name
-from registry.quantities.plurals import format_count
 from registry.services.set_up import organisation
 
 MAX_ROWS = 20

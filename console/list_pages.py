@@ -12,7 +12,7 @@ from console import listings
 from console.current_user import get_user
 from console.listings import Listing, ListQuery
 from console.requests import PageRequest
-from registry.custom_values import Definition
+from registry.design.custom_values import Definition
 from registry.models import choices
 
 MAX_CHOICES = 200

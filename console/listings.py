@@ -9,10 +9,10 @@ from django.http import QueryDict
 
 from console import navigation
 from console.requests import PageRequest
-from registry.custom_values import Definition
+from registry.design.custom_values import Definition
+from registry.design.record import labels
 from registry.models import ME, NOBODY, CustomField, ListPreference, Person
 from registry.models.lists import list_view_tabs
-from registry.record import labels
 
 CUSTOM_PREFIX = "cf_"
 MAX_VALUE_LENGTH = 300

@@ -4,9 +4,9 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from registry.record import labels
-from registry.record.base import Part, get_unit
-from registry.record.policy import LIVE_PARTS, OPERATION_PARTS, Policy
+from registry.design.record import labels
+from registry.design.record.base import Part, get_unit
+from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS, Policy
 
 
 @dataclass(frozen=True, slots=True)

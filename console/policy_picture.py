@@ -3,13 +3,13 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from registry.diff.consequence import format_ms
-from registry.diff.matching import match
-from registry.quantities.plurals import format_count
-from registry.record import DesignRecord
-from registry.record.contracts import Contract
-from registry.record.operation_policies import narrow_to_operation
-from registry.record.policy import Policy
+from registry.design.diff.consequence import format_ms
+from registry.design.diff.matching import match
+from registry.design.quantities.plurals import format_count
+from registry.design.record import DesignRecord
+from registry.design.record.contracts import Contract
+from registry.design.record.operation_policies import narrow_to_operation
+from registry.design.record.policy import Policy
 
 MAX_PICTURES = 6
 MIN_LABELED_PERCENT = 11

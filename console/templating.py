@@ -7,7 +7,7 @@ from django.http import HttpRequest
 from django.template.backends.django import DjangoTemplates, Template
 from django.utils.safestring import SafeString, mark_safe
 
-from registry.record.characters import is_plain, reveal_hidden
+from registry.design.record.characters import is_plain, reveal_hidden
 
 _PIECES = re.compile(r"(?:<textarea\b|<script\b).*?(?:</textarea>|</script>)|<[^>]*>", re.DOTALL | re.IGNORECASE)
 """Matches everything that is not displayed text. The values of form fields must stay unchanged."""

@@ -7,9 +7,9 @@ from django.core.files.uploadhandler import FileUploadHandler, SkipFile, StopUpl
 from django.http.multipartparser import MultiPartParser
 
 from console.requests import PageRequest
+from registry.design.record.findings import Problem
 from registry.errors import Invalid
 from registry.importers import MAX_FILE_SIZE, archives
-from registry.record.findings import Problem
 from registry.services.authoring import uploads
 
 _EXCEEDED = "console.exceeded_upload_limit"

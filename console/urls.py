@@ -62,7 +62,7 @@ from console.observations import lists as observation_lists
 from console.observations import telemetry
 from console.review import approval_rules, review, signing, submit, threads, verification
 from console.set_up import connect, organisation
-from registry.record.base import SLUG_PATTERN
+from registry.design.record.base import SLUG_PATTERN
 
 View = Callable[..., HttpResponseBase]
 

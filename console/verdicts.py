@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from registry.compatibility import Effect
+from registry.design.compatibility import Effect
 
 MAX_OPEN_GROUPS = 8
 MAX_GROUPS = 300

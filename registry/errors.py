@@ -4,7 +4,7 @@ import traceback
 from collections.abc import Iterable
 from typing import Any
 
-from registry.record.findings import Problem
+from registry.design.record.findings import Problem
 
 
 def locate_error(error: Exception) -> tuple[str, str]:

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Any
 
-from registry.record import DesignRecord
+from registry.design.record import DesignRecord
 
 PAGE = "docs/reference/record.md"
 INTRODUCTION = """\

@@ -6,8 +6,8 @@ from typing import Any, Literal, get_args, get_origin
 from hypothesis import strategies as st
 from pydantic.fields import FieldInfo
 
-from registry.record import DesignRecord
-from registry.record.base import (
+from registry.design.record import DesignRecord
+from registry.design.record.base import (
     Code,
     Decimal,
     Duration,
@@ -22,8 +22,8 @@ from registry.record.base import (
     Url,
     YesNo,
 )
-from registry.record.contracts import StatusRange
-from registry.record.notes import Digest
+from registry.design.record.contracts import StatusRange
+from registry.design.record.notes import Digest
 
 NAMES = ("order-service", "payment-service", "production", "staging", "a")
 LINES = (

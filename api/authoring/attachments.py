@@ -12,7 +12,7 @@ from api.authoring import imports, shapes
 from api.authoring.exports import ExportedFile, FormatFromPath
 from api.endpoints import Endpoint, build_json_response, get_revision
 from api.openapi_decorators import describe, query_parameter
-from registry.attached_files import DOWNLOAD
+from registry.design.attached_files import DOWNLOAD
 from registry.services.authoring import attachments
 
 

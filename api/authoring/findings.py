@@ -9,8 +9,8 @@ from api import query_params
 from api.authoring import shapes
 from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import PAGING_HELP, describe, query_parameter
+from registry.design.rules import CROSS_RULES
 from registry.models import Survey, SurveyFinding, paginate
-from registry.rules import CROSS_RULES
 
 FILTERS: dict[str, tuple[str, ...]] = {
     "rule": tuple(rule.code for rule in CROSS_RULES),

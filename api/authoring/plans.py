@@ -17,7 +17,7 @@ from api.shapes import Shape, Text
 from registry import permissions
 from registry.configuration import folders
 from registry.configuration import plans as configuration_plans
-from registry.diff import judge_records
+from registry.design.diff import judge_records
 from registry.models import to_version
 from registry.services.authoring import plans, verdicts
 

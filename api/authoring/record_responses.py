@@ -4,10 +4,10 @@ from api import shapes
 from api.authoring import shapes as record_shapes
 from api.endpoints import build_integration_url
 from registry import scoping
-from registry.compatibility import Effect
-from registry.diff import assess, compare
+from registry.design.compatibility import Effect
+from registry.design.diff import assess, compare
+from registry.design.record import DesignRecord
 from registry.models import Integration, Review, Revision, Version
-from registry.record import DesignRecord
 from registry.services.authoring import verdicts
 
 

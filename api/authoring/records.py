@@ -30,9 +30,9 @@ from api.openapi_decorators import ETAG, IF_MATCH, IF_NONE_MATCH, PAGING_HELP, d
 from api.problems import ApiError
 from api.query_params import Choices
 from registry import permissions
+from registry.design.record import DesignRecord
+from registry.design.record.upgrades import upgrade
 from registry.models import NOBODY, Integration, Revision, find_version, paginate
-from registry.record import DesignRecord
-from registry.record.upgrades import upgrade
 from registry.services.authoring import integrations, revisions, verdicts
 from registry.services.review import submitting
 

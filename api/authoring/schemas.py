@@ -9,8 +9,8 @@ from django.http import HttpRequest, HttpResponse
 
 from api.etags import is_unchanged
 from api.problems import read_only
-from registry.record.base import UNITS
-from registry.record.documents import build_json_schema
+from registry.design.record.base import UNITS
+from registry.design.record.documents import build_json_schema
 
 
 @read_only

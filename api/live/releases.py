@@ -13,8 +13,8 @@ from api.live import shapes
 from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
 from api.problems import ApiError
 from registry import permissions
+from registry.design.record.findings import Problem
 from registry.models import Environment, Integration, Override, Release, ScheduledRelease, paginate
-from registry.record.findings import Problem
 from registry.services.live import board, overrides, releases
 from registry.services.live.board import EnvironmentStatus
 

@@ -12,8 +12,8 @@ from api.live.releases import PROBLEMS, get_environment
 from api.openapi_decorators import describe
 from api.problems import ApiError
 from registry import permissions
+from registry.design.record.findings import Problem
 from registry.models import Rollout
-from registry.record.findings import Problem
 from registry.services.live import rollouts
 
 

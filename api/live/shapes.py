@@ -6,8 +6,8 @@ from typing import Any, Literal
 from pydantic import Field
 
 from api.shapes import Reason, ReleaseKind, ReleaseNumber, SeenRelease, Shape, Text, Uptake
-from registry.record.contracts import ErrorRow
-from registry.record.policy import CircuitBreaker, RateLimit, Retry, RetryBudget, Timeouts
+from registry.design.record.contracts import ErrorRow
+from registry.design.record.policy import CircuitBreaker, RateLimit, Retry, RetryBudget, Timeouts
 from registry.services.live.rollouts import Plan
 
 

@@ -14,8 +14,8 @@ from api.endpoints import Endpoint, build_json_response, get_integration
 from api.openapi_decorators import describe
 from api.shapes import Shape, Text
 from registry import permissions
+from registry.design.record import DesignRecord
 from registry.models import Environment, Integration, SyntheticCheck, SyntheticCheckOutage
-from registry.record import DesignRecord
 from registry.services.monitoring import synthetic_checks
 from registry.services.monitoring.synthetic_checks import CheckTarget
 

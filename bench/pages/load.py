@@ -19,6 +19,8 @@ from django.db import connection, transaction
 from django.db.models import Model
 
 from bench.pages import records, tables
+from registry.design.record import DesignRecord, documents
+from registry.design.record.findings import Finding, Severity
 from registry.live.document import compile_settings
 from registry.models import (
     FIVE_ROLES,
@@ -40,8 +42,6 @@ from registry.models import (
     Tagging,
     Team,
 )
-from registry.record import DesignRecord, documents
-from registry.record.findings import Finding, Severity
 from registry.search import pieces, words
 from registry.services import search_entries
 from registry.services.authoring import indexing

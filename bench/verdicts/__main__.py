@@ -6,8 +6,9 @@ import time
 from collections import Counter
 from pathlib import Path
 
-from registry import compatibility, importers
-from registry.record.findings import InvalidRecord
+from registry import importers
+from registry.design import compatibility
+from registry.design.record.findings import InvalidRecord
 
 from .peers import PEERS, Pair
 from .policies import find_policy

@@ -2,7 +2,7 @@
 
 import re
 
-from registry.compatibility import Effect
+from registry.design.compatibility import Effect
 
 from .peers import Pair
 

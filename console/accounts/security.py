@@ -18,9 +18,9 @@ from console.accounts.form_pages import FormData
 from console.accounts.sign_in_forms import AppForm, ChangePasswordForm, ConfirmForm, NewPasskeyForm
 from console.current_user import get_user
 from console.requests import PageRequest
+from registry.design.quantities.plurals import format_count
 from registry.errors import NotAllowed
 from registry.models import AuthenticatorApp, Passkey, RecoveryCode, SignIn
-from registry.quantities.plurals import format_count
 from registry.services.accounts import passkeys, passwords, second_factors, sessions
 from registry.services.accounts import single_sign_on as provider
 

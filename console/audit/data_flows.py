@@ -9,9 +9,9 @@ from django.utils import timezone
 
 from console import list_exports, listings
 from console.requests import PageRequest
+from registry.design.record import labels
+from registry.design.record.classification import FILTER_VALUES, PERSONAL, UNCLASSIFIED
 from registry.models import System, data_flows, paginate
-from registry.record import labels
-from registry.record.classification import FILTER_VALUES, PERSONAL, UNCLASSIFIED
 
 MAX_COUNT = 1_000
 EXPORT_BATCH_SIZE = 200

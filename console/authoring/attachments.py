@@ -10,7 +10,7 @@ from console.authoring.editor import load_draft, render_no_draft
 from console.current_user import get_user
 from console.requests import PageRequest
 from console.uploads import read_files
-from registry.attached_files import SVG
+from registry.design.attached_files import SVG
 from registry.errors import Invalid
 from registry.services.authoring import attachments, uploads
 

@@ -22,8 +22,8 @@ from console.authoring.editor import (
 )
 from console.current_user import get_user
 from console.requests import PageRequest
+from registry.design.record import SECTIONS
 from registry.errors import DomainError
-from registry.record import SECTIONS
 
 YAML = "yaml"
 

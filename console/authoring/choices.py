@@ -2,8 +2,8 @@
 
 from collections.abc import Callable, Iterable
 
+from registry.design.record import DesignRecord
 from registry.models import Broker, Environment, System, Team
-from registry.record import DesignRecord
 
 MAX_CHOICES = 500
 Names = list[tuple[str, str]]

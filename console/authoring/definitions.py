@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from registry.definitions import proto
-from registry.definitions.proto.symbols import Symbols
-from registry.definitions.proto.tree import Enum, Message
+from registry.design.definitions import proto
+from registry.design.definitions.proto.symbols import Symbols
+from registry.design.definitions.proto.tree import Enum, Message
 
 MAX_ROWS = 1_200
 """The most fields and values shown. The rest can be read in the source."""

@@ -9,8 +9,8 @@ from console import subject
 from console.comparison import MAX_CHANGES, build_comparison
 from console.current_user import get_user
 from console.requests import PageRequest
+from registry.design.record import SECTIONS
 from registry.models import Version, to_version
-from registry.record import SECTIONS
 from registry.services.authoring import verdicts
 
 VIEWS = ("inline", "side")

@@ -11,13 +11,13 @@ from console import subject
 from console.authoring import outline
 from console.current_user import get_user
 from console.requests import PageRequest
+from registry.design.record import DesignRecord
 from registry.exporters.html_page import build_page_css
 from registry.exporters.pact import build_pacts
 from registry.exporters.saga import render_saga_svg
 from registry.exporters.topology import render_topology_svg
 from registry.models import Review, Revision, SignOff, Version
 from registry.models.reviews import list_document_roles
-from registry.record import DesignRecord
 from registry.services.authoring import revisions
 from registry.services.monitoring import scenario_results
 

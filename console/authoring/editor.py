@@ -17,10 +17,10 @@ from console.comparison import build_comparison
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry import permissions
+from registry.design.merge import Side
+from registry.design.record import FREE_SECTIONS, SECTIONS, DesignRecord, documents, renames
 from registry.errors import Conflict, DomainError
-from registry.merge import Side
 from registry.models import CustomField, Integration, Revision
-from registry.record import FREE_SECTIONS, SECTIONS, DesignRecord, documents, renames
 from registry.services.authoring import revisions
 from registry.services.observations.estimates import load_estimates
 

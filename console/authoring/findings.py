@@ -5,8 +5,8 @@ from django.http import HttpResponse
 from django.shortcuts import render
 
 from console.requests import PageRequest
+from registry.design.rules import RULES
 from registry.models import Survey, SurveyFinding, paginate
-from registry.rules import RULES
 
 MAX_LENGTH = 60
 

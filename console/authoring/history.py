@@ -13,9 +13,9 @@ from console.comparison import build_comparison
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry import permissions
+from registry.design.record import labels
 from registry.errors import DomainError, Invalid, Stale
 from registry.models import Integration, Review, Revision, Version, paginate
-from registry.record import labels
 from registry.services.authoring import revisions
 
 MAX_REVISIONS = 25

@@ -11,14 +11,15 @@ from typing import Any
 from django.http import QueryDict
 
 from console.authoring import progress
-from registry import diff, importers, names, skeletons
+from registry import importers, names
+from registry.design import diff, skeletons
+from registry.design.merge import Conflict, Side
+from registry.design.record import SECTIONS, DesignRecord, documents, labels
+from registry.design.record.base import is_slug
+from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.errors import Invalid
 from registry.importers import Description, Folder, ImportOptions, ImportResult, Note, Role, Sides, updates
-from registry.merge import Conflict, Side
 from registry.models import Revision, System, Upload
-from registry.record import SECTIONS, DesignRecord, documents, labels
-from registry.record.base import is_slug
-from registry.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.services.authoring import starting, uploads
 
 MAX_CHANGES = 300

@@ -12,11 +12,11 @@ from console.list_pages import MAX_CHOICES, Choice
 from console.listings import INTEGRATIONS, ListQuery
 from console.requests import PageRequest
 from registry import permissions
+from registry.design.record import labels
+from registry.design.record.overview import Criticality, IntegrationType
 from registry.models import ME, NOBODY, Integration, Revision, choices, paginate
 from registry.models.health import select_health
 from registry.models.people import select_display_name
-from registry.record import labels
-from registry.record.overview import Criticality, IntegrationType
 
 MAX_COUNT = 1_000
 LIST_FIELDS = (

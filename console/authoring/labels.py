@@ -15,9 +15,9 @@ from console.current_user import get_user
 from console.listings import INTEGRATIONS, MAX_CURSOR_LENGTH, ListQuery, clean_param
 from console.requests import PageRequest
 from registry import permissions, scoping
+from registry.design.record.findings import Problem
 from registry.errors import Invalid
 from registry.models import Integration, Person, Tag, Tagging, count_capped, paginate
-from registry.record.findings import Problem
 from registry.services.authoring import labels
 from registry.services.authoring.labels import MAX_AT_ONCE, BulkOutcome
 

@@ -12,10 +12,10 @@ from console import subject
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry import permissions
-from registry.custom_values import parse_date
+from registry.design.custom_values import parse_date
+from registry.design.record.findings import Problem
 from registry.errors import Invalid
 from registry.models import Integration
-from registry.record.findings import Problem
 from registry.services.authoring import lifecycle, review_dates
 
 

@@ -11,11 +11,12 @@ from console.authoring import import_preview
 from console.authoring import imports as bringing
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry import importers, permissions, skeletons
+from registry import importers, permissions
+from registry.design import skeletons
+from registry.design.record import documents
+from registry.design.record.findings import Problem
 from registry.errors import Invalid
 from registry.models import Integration, Person, System, Team
-from registry.record import documents
-from registry.record.findings import Problem
 from registry.services.authoring import integrations, starting
 
 MAX_TO_COPY = 200

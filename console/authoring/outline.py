@@ -3,8 +3,8 @@
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from registry.record import DesignRecord
-from registry.record.findings import Finding, Severity
+from registry.design.record import DesignRecord
+from registry.design.record.findings import Finding, Severity
 
 _WORST_FIRST = tuple(Severity)
 

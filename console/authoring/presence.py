@@ -12,8 +12,8 @@ from redis.backoff import NoBackoff
 from redis.retry import Retry
 
 from console import fields
+from registry.design.record import SECTIONS
 from registry.models import Person, Revision
-from registry.record import SECTIONS
 
 log = logging.getLogger("console.presence")
 

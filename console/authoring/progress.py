@@ -8,10 +8,10 @@ from django.urls import reverse
 
 from console import fields
 from console.authoring import saving
+from registry.design.record import SECTIONS, DesignRecord, documents
+from registry.design.record.findings import Finding, Severity
+from registry.design.rules.completeness import REQUIREMENTS
 from registry.models import Integration
-from registry.record import SECTIONS, DesignRecord, documents
-from registry.record.findings import Finding, Severity
-from registry.rules.completeness import REQUIREMENTS
 from registry.services.authoring import revisions
 
 COMPLETENESS = frozenset(rule.code for rule in REQUIREMENTS)

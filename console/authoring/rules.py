@@ -6,9 +6,9 @@ from django.shortcuts import get_object_or_404, render
 
 from console.authoring import rule_guides
 from console.requests import PageRequest
+from registry.design.record.findings import Severity
+from registry.design.rules import RULES, house
 from registry.models import HouseRule, Integration, SurveyFinding
-from registry.record.findings import Severity
-from registry.rules import RULES, house
 
 MAX_LENGTH = 100
 MAX_INTEGRATIONS = 20

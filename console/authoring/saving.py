@@ -6,10 +6,10 @@ from typing import Any
 
 from django.core import signing
 
+from registry.design.merge import MergeResult, Side, merge
+from registry.design.record import documents
 from registry.errors import Conflict, Stale
-from registry.merge import MergeResult, Side, merge
 from registry.models import Person, Revision
-from registry.record import documents
 from registry.services.authoring import revisions
 
 MAX_MERGES = 5

@@ -7,7 +7,7 @@ from datetime import datetime
 
 from django.db.models import Count, Max, Min
 
-from registry.diff import compare
+from registry.design.diff import compare
 from registry.models import Integration, Release, Review, Revision, SignOff
 from registry.services.authoring import verdicts
 

@@ -21,11 +21,11 @@ from console.authoring.editor import (
 )
 from console.current_user import get_user
 from console.requests import PageRequest
+from registry.design.quantities.plurals import format_count
+from registry.design.record import DesignRecord, documents
+from registry.design.record.findings import Finding
 from registry.errors import Conflict, DomainError
 from registry.models import Integration, Revision
-from registry.quantities.plurals import format_count
-from registry.record import DesignRecord, documents
-from registry.record.findings import Finding
 from registry.services.authoring import revisions
 
 MAX_NUMBERED_LINES = 5_000

@@ -6,9 +6,9 @@ from typing import Any
 
 import yaml
 
+from registry.design.record import DesignRecord, documents, pointers
+from registry.design.record.findings import Finding, InvalidRecord, Problem
 from registry.importers.source import Source, read_yaml
-from registry.record import DesignRecord, documents, pointers
-from registry.record.findings import Finding, InvalidRecord, Problem
 
 _WORST_FIRST = ("problem", "error", "warning", "hint")
 

@@ -5,7 +5,7 @@ from typing import Any
 from django import forms
 
 from console.forms import SLUG_HELP, SlugChoiceField
-from registry.custom_values import KINDS, Definition
+from registry.design.custom_values import KINDS, Definition
 from registry.models import CustomField, Environment, Membership, Person, System, Team
 
 CUSTOM_PREFIX = "custom_fields."

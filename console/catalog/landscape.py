@@ -12,11 +12,11 @@ from console.catalog import landscape_health, landscape_selection
 from console.catalog import landscape_map as maps
 from console.catalog.landscape_observed import add_observed_lines
 from console.requests import PageRequest
+from registry.design.record import labels
+from registry.design.record.overview import Criticality, IntegrationType
 from registry.exporters.landscape import LayoutError, LayoutTimeout, LineStatus, write_landscape_mermaid
 from registry.models import Environment, Integration, System, Team
 from registry.models.landscape import MapFilters
-from registry.record import labels
-from registry.record.overview import Criticality, IntegrationType
 
 MAX_LENGTH = 100
 MAX_CHOICES = 200

@@ -8,11 +8,11 @@ from django.shortcuts import render
 from console import list_pages
 from console.listings import EVENTS, TOPICS, ListQuery
 from console.requests import PageRequest
+from registry.design.record import labels
+from registry.design.record.topics import TopicKind
 from registry.models import IndexedTopic, System
 from registry.models import topics as read
 from registry.models.topics import COMPARED_FIELDS, Declaration
-from registry.record import labels
-from registry.record.topics import TopicKind
 
 
 def topics(request: PageRequest) -> HttpResponse:

@@ -12,9 +12,9 @@ from console.changes.alignment import Budget, Run, align, keep_new, keep_old
 from console.changes.html import LineBudget, format_value, join_html, wrap_in
 from console.changes.items import is_item, render_item
 from console.templatetags.notes import note_html
-from registry.diff import Change
-from registry.diff.consequence import format_ratio
-from registry.record.notes import Attachment
+from registry.design.diff import Change
+from registry.design.diff.consequence import format_ratio
+from registry.design.record.notes import Attachment
 
 MIN_WORDS = 3
 """Texts with fewer words are shown in full, since that is easier to read than marked words."""

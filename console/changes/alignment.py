@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from registry.diff.matching import find_longest_increasing
+from registry.design.diff.matching import find_longest_increasing
 
 MAX_EDITS = 250
 """If two anchors have more differences than this between them, that stretch counts as replaced."""

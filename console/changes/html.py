@@ -7,7 +7,7 @@ from typing import Any
 from django.utils.html import format_html
 from django.utils.safestring import SafeString, mark_safe
 
-from registry.record import base, labels
+from registry.design.record import base, labels
 
 
 @dataclass(slots=True)

@@ -8,7 +8,7 @@ from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
 from console.changes.html import LineBudget, format_value
-from registry.record import labels
+from registry.design.record import labels
 
 MAX_ROW_LENGTH = 160
 MAX_VALUES = 12

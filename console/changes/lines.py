@@ -10,8 +10,8 @@ from django.utils.safestring import SafeString, mark_safe
 from console.changes import words
 from console.changes.alignment import Budget, align, keep_new, keep_old
 from console.changes.html import LineBudget, join_html
-from registry.record.findings import InvalidRecord
-from registry.untrusted import parse_untrusted
+from registry.design.record.findings import InvalidRecord
+from registry.design.untrusted import parse_untrusted
 
 CONTEXT_LINES = 3
 """The number of unchanged lines shown around a change. The others can be expanded."""

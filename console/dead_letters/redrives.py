@@ -26,6 +26,7 @@ from registry.dead_letters import actions, edits
 from registry.dead_letters.redrives import consumption, jobs, waves
 from registry.dead_letters.redrives.plan import Plan, estimate_seconds, make_plan
 from registry.dead_letters.redrives.selector import Selector
+from registry.design.record.findings import Problem
 from registry.errors import DomainError, Invalid
 from registry.models import (
     DeadLetter,
@@ -37,7 +38,6 @@ from registry.models import (
     RedriveJob,
     paginate,
 )
-from registry.record.findings import Problem
 
 MAX_ACTIVE = 50
 MAX_NAMES = 6

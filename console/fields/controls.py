@@ -4,8 +4,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from console.policy_picture import Picture
+from registry.design.record.findings import Finding, Problem, Severity
 from registry.observations.estimates import Estimate
-from registry.record.findings import Finding, Problem, Severity
 
 from .specs import Kind, Spec, get_section_spec, get_specs
 

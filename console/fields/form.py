@@ -5,12 +5,12 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from console import policy_picture
-from registry.definitions import bodies, schemas
+from registry.design.definitions import bodies, schemas
+from registry.design.record import pointers
+from registry.design.record.base import Part
+from registry.design.record.contracts import Contract
+from registry.design.record.findings import Finding, Problem
 from registry.observations.estimates import Estimate
-from registry.record import pointers
-from registry.record.base import Part
-from registry.record.contracts import Contract
-from registry.record.findings import Finding, Problem
 
 from .controls import Control, Field, Group, Items, ListMessage
 from .specs import Spec, get_section_spec, get_specs

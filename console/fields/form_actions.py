@@ -4,9 +4,9 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from registry.definitions import examples
-from registry.record import labels
-from registry.record.base import Part
+from registry.design.definitions import examples
+from registry.design.record import labels
+from registry.design.record.base import Part
 
 from .specs import Spec, get_section_spec, get_specs
 from .text import MAX_ITEMS, OPEN, Text, build_item_title, parse_index, value_to_text

@@ -4,8 +4,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from registry.merge import match
-from registry.record.base import Part
+from registry.design.merge import match
+from registry.design.record.base import Part
 
 from .specs import Spec, get_section_spec, get_specs
 from .text import OPEN, Text, value_to_text

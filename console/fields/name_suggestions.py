@@ -4,16 +4,16 @@ import re
 from typing import Any, get_args
 
 from registry import names
-from registry.record.base import Part, is_slug
-from registry.record.contracts import BaseUrl, Contract, Method, Operation
-from registry.record.events import Event
-from registry.record.monitoring import Sampling
-from registry.record.ordering import Ordering
-from registry.record.parties import Party
-from registry.record.policy import EnvironmentPolicy
-from registry.record.testing import TestEnvironment
-from registry.record.topics import Topic
-from registry.record.topology import Topology
+from registry.design.record.base import Part, is_slug
+from registry.design.record.contracts import BaseUrl, Contract, Method, Operation
+from registry.design.record.events import Event
+from registry.design.record.monitoring import Sampling
+from registry.design.record.ordering import Ordering
+from registry.design.record.parties import Party
+from registry.design.record.policy import EnvironmentPolicy
+from registry.design.record.testing import TestEnvironment
+from registry.design.record.topics import Topic
+from registry.design.record.topology import Topology
 
 CHOICES: dict[tuple[type[Part], str], str] = {
     (Party, "system"): "systems",

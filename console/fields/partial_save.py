@@ -2,9 +2,9 @@
 
 from typing import Any
 
-from registry.merge import match
-from registry.record import documents
-from registry.record.base import Part
+from registry.design.merge import match
+from registry.design.record import documents
+from registry.design.record.base import Part
 
 from .text import ParsedSection
 

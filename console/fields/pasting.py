@@ -5,9 +5,9 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
+from registry.design.quantities.plurals import format_count
+from registry.design.record.base import MAX_LIST_LENGTH
 from registry.importers.phrases import find_choice
-from registry.quantities.plurals import format_count
-from registry.record.base import MAX_LIST_LENGTH
 
 from .clipboard import PastedTable, parse_table
 from .columns import Column, parse_cell

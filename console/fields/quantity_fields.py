@@ -3,9 +3,9 @@
 import re
 from dataclasses import replace
 
-from registry.quantities import Quantity, UnclearQuantity
-from registry.record.base import MAX_LIST_LENGTH
-from registry.record.findings import Problem
+from registry.design.quantities import Quantity, UnclearQuantity
+from registry.design.record.base import MAX_LIST_LENGTH
+from registry.design.record.findings import Problem
 
 MAX_WORDS = 5 * MAX_LIST_LENGTH
 """More words than any valid list has, even with a unit and another word after each value."""

@@ -7,10 +7,10 @@ or a finding is never hidden.
 import re
 from typing import get_args
 
-from registry.record.base import Part
-from registry.record.contracts import Authentication, AuthenticationType, Contract, Protocol
-from registry.record.events import Event
-from registry.record.policy import CircuitBreaker, RateLimit, Retry
+from registry.design.record.base import Part
+from registry.design.record.contracts import Authentication, AuthenticationType, Contract, Protocol
+from registry.design.record.events import Event
+from registry.design.record.policy import CircuitBreaker, RateLimit, Retry
 
 PROTOCOLS = get_args(Protocol)
 AUTHENTICATION_TYPES = get_args(AuthenticationType)

@@ -9,9 +9,9 @@ from typing import Annotated, Any, Literal, Union, get_args, get_origin
 from annotated_types import Ge, Le, MaxLen
 from pydantic.fields import FieldInfo
 
-from registry.quantities import Quantity, get_quantity
-from registry.record import DesignRecord, documents, labels
-from registry.record.base import Code, Line, Part, Prose, Slug, format_duration, get_unit
+from registry.design.quantities import Quantity, get_quantity
+from registry.design.record import DesignRecord, documents, labels
+from registry.design.record.base import Code, Line, Part, Prose, Slug, format_duration, get_unit
 
 from . import lists, relevance
 from .name_suggestions import CHOICES

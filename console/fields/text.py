@@ -9,10 +9,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
-from registry.record import DesignRecord, documents
-from registry.record.base import Part
-from registry.record.findings import InvalidRecord, Problem
-from registry.record.overview import CustomValue
+from registry.design.record import DesignRecord, documents
+from registry.design.record.base import Part
+from registry.design.record.findings import InvalidRecord, Problem
+from registry.design.record.overview import CustomValue
 
 from . import lists, name_suggestions, quantity_fields
 from .specs import Kind, Spec, format_for_control, get_section_spec, get_specs

@@ -4,8 +4,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
+from registry.design.record.findings import Severity
 from registry.dialects import DIALECTS, Dialect, Loss, Rendering
-from registry.record.findings import Severity
 
 
 @dataclass(frozen=True, slots=True)

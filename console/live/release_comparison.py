@@ -3,10 +3,10 @@
 from dataclasses import dataclass
 
 from console.comparison import Comparison, build_comparison
+from registry.design.record import DesignRecord
 from registry.live.document import extract_served_part
 from registry.live.overrides import apply_patch
 from registry.models import Release
-from registry.record import DesignRecord
 
 
 @dataclass(frozen=True, slots=True)

@@ -18,9 +18,9 @@ from console.live.release_comparison import Difference, compare_releases
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry import permissions
+from registry.design.record.findings import Problem
 from registry.errors import DomainError, Invalid
 from registry.models import Environment, Integration, Release, Revision, ScheduledRelease, paginate
-from registry.record.findings import Problem
 from registry.services.live import release_checks, releases, rollouts, schedules
 from registry.services.monitoring import periods
 

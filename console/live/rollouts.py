@@ -14,9 +14,9 @@ from console.error_pages import get_status, list_problems
 from console.live.release_comparison import compare_releases
 from console.requests import PageRequest
 from registry import permissions
+from registry.design.record.findings import Problem
 from registry.errors import DomainError
 from registry.models import Release, Rollout
-from registry.record.findings import Problem
 from registry.services.live import rollouts
 
 

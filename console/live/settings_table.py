@@ -4,10 +4,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from registry.record import labels
-from registry.record.base import Part
-from registry.record.contracts import Contract
-from registry.record.policy import LIVE_PARTS, OPERATION_PARTS
+from registry.design.record import labels
+from registry.design.record.base import Part
+from registry.design.record.contracts import Contract
+from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS
 
 # A release sorts its settings by name for the hash. The tables use the order of the document instead.
 _PARTS: list[type[Part]] = [Contract, *LIVE_PARTS.values()]

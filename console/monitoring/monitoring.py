@@ -10,12 +10,12 @@ from console import history_charts, subject
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry import permissions
+from registry.design.record.monitoring import Metric
 from registry.models import Environment, Integration
 from registry.monitoring import RENDERINGS, Subject
 from registry.monitoring.alerts import compute_budget
 from registry.monitoring.observed_rules import describe_sources
 from registry.monitoring.routes import build_plan
-from registry.record.monitoring import Metric
 from registry.services.monitoring import (
     badges,
     current,

@@ -13,8 +13,8 @@ from console.current_user import get_user
 from console.error_pages import get_status, list_problems
 from console.requests import PageRequest
 from registry import permissions
+from registry.design.record.findings import Problem
 from registry.errors import DomainError
-from registry.record.findings import Problem
 from registry.services.monitoring import synthetic_checks
 
 TOKEN = "a token, or a client certificate with its key"  # noqa: S105

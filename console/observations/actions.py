@@ -11,9 +11,9 @@ from console.current_user import get_user
 from console.forms import SlugChoiceField
 from console.requests import PageRequest
 from registry import permissions
+from registry.design.quantities.plurals import format_count
 from registry.errors import Conflict
 from registry.models import NameRule, Observation, System, paginate
-from registry.quantities.plurals import format_count
 from registry.services.observations import drafts, name_rules
 
 MAX_AT_ONCE = 50

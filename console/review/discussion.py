@@ -9,9 +9,9 @@ from django.db.models import Prefetch
 
 from console import fields
 from registry import permissions
-from registry.diff import Change
+from registry.design.diff import Change
+from registry.design.record import SECTIONS, DesignRecord, documents, labels, pointers
 from registry.models import Comment, PendingComment, Person, Revision, Thread, Visit
-from registry.record import SECTIONS, DesignRecord, documents, labels, pointers
 from registry.services.review import threads as services
 
 MAX_THREADS = 200

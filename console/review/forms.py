@@ -5,10 +5,10 @@ from typing import Any, get_args
 
 from django import forms
 
+from registry.design.record import SECTIONS, labels
+from registry.design.record.classification import FILTER_VALUES
+from registry.design.record.overview import Criticality, IntegrationType
 from registry.models import FIVE_ROLES, ApprovalRule, Role
-from registry.record import SECTIONS, labels
-from registry.record.classification import FILTER_VALUES
-from registry.record.overview import Criticality, IntegrationType
 from registry.services.review.approvals import MAX_SIGNATURES
 
 CONDITIONS = (

@@ -15,6 +15,8 @@ from console.requests import PageRequest
 from console.review import discussion
 from console.review.submit import build_diff_context
 from registry import permissions, scoping
+from registry.design.record import DesignRecord, labels
+from registry.design.record.findings import Problem, RelatedPlace, Severity
 from registry.errors import DomainError, Invalid, NotAllowed
 from registry.models import (
     Integration,
@@ -28,8 +30,6 @@ from registry.models import (
     to_version,
 )
 from registry.permissions import RoleOffer
-from registry.record import DesignRecord, labels
-from registry.record.findings import Problem, RelatedPlace, Severity
 from registry.services.authoring import across, consumers, verdicts
 from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.observations.estimates import load_estimates

@@ -19,6 +19,8 @@ from console.comparison import build_comparison
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry import permissions
+from registry.design.record import DesignRecord
+from registry.design.record.findings import Finding, Problem, Severity
 from registry.errors import DomainError, Invalid, Stale
 from registry.exporters.topology import render_topology_svg
 from registry.models import (
@@ -27,8 +29,6 @@ from registry.models import (
     Revision,
     Role,
 )
-from registry.record import DesignRecord
-from registry.record.findings import Finding, Problem, Severity
 from registry.services.authoring import across, consumers, readiness, revisions, verdicts
 from registry.services.live.forecasts import forecast_approval
 from registry.services.review import coverage, requirements, submitting

@@ -16,9 +16,9 @@ from console.numbers import parse_number
 from console.requests import PageRequest
 from console.review import discussion
 from console.review.review import render_with_error
+from registry.design.quantities.plurals import format_count
 from registry.errors import DomainError
 from registry.models import Comment, Thread
-from registry.quantities.plurals import format_count
 from registry.services.review import pending, proposals, threads, viewed
 
 

@@ -5,8 +5,8 @@ from typing import Any, get_args
 
 from django import forms
 
+from registry.design.record.overview import Criticality
 from registry.models import ReviewMode
-from registry.record.overview import Criticality
 from registry.services.set_up.organisation import MAX_REVIEW_MONTHS
 
 MODE_DESCRIPTIONS = {

@@ -8,7 +8,7 @@ from django import template
 from django.utils.html import format_html
 
 from console.fields import Control, Items, build_element_id
-from registry.custom_values import Definition
+from registry.design.custom_values import Definition
 from registry.models import CustomField
 
 register = template.Library()

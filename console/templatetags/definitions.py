@@ -11,9 +11,9 @@ from django.utils.safestring import SafeString
 
 from console.authoring import definitions
 from console.policy_picture import draw as draw_policy
-from registry.definitions import files, graphql, properties, routing, schedules, sources
-from registry.record import DesignRecord
-from registry.record.contracts import Definition, Frame
+from registry.design.definitions import files, graphql, properties, routing, schedules, sources
+from registry.design.record import DesignRecord
+from registry.design.record.contracts import Definition, Frame
 
 register = template.Library()
 register.filter("policy_picture", draw_policy)

@@ -15,13 +15,13 @@ from django.utils.safestring import SafeString, mark_safe
 from console import highlight, icons, policy_differences, verdicts, visible_text
 from console.authoring import outline
 from console.dead_letters import redrive_progress
-from registry.compatibility import Effect
+from registry.design.compatibility import Effect
+from registry.design.record import base, labels
+from registry.design.record.monitoring import Metric
+from registry.design.record.policy import Policy
+from registry.design.record.testing import Scenario
 from registry.models import IndexedParty
 from registry.models.topics import Declaration
-from registry.record import base, labels
-from registry.record.monitoring import Metric
-from registry.record.policy import Policy
-from registry.record.testing import Scenario
 from registry.services.audit import event_names
 
 register = template.Library()

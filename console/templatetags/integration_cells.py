@@ -15,7 +15,7 @@ from console.icons import render_icon
 from console.listings import Column
 from console.templatetags.custom_fields import link_if_address
 from console.templatetags.formatting import NOT_STATED, ago, choice, level, state_badge
-from registry.quantities.plurals import format_count
+from registry.design.quantities.plurals import format_count
 
 NOTABLE_ERROR_PERCENT = 5
 register = template.Library()

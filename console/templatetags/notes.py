@@ -7,10 +7,10 @@ from django import template
 from django.urls import reverse
 from django.utils.safestring import SafeString
 
-from registry.attached_files import PICTURE_ENDINGS
+from registry.design.attached_files import PICTURE_ENDINGS
+from registry.design.record import DesignRecord
+from registry.design.record.notes import Attachment, Note
 from registry.exporters.note_html import render_note
-from registry.record import DesignRecord
-from registry.record.notes import Attachment, Note
 
 register = template.Library()
 

@@ -7,9 +7,9 @@ from django.utils.safestring import SafeString
 
 from console.templatetags.formatting import NOT_STATED, ago, choice, duration, or_not_stated
 from registry.dead_letters.masking import MaskedPayload
+from registry.design.record.contracts import Authentication, Definition
+from registry.design.record.policy import Retry
 from registry.models import Override
-from registry.record.contracts import Authentication, Definition
-from registry.record.policy import Retry
 
 register = template.Library()
 

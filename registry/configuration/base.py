@@ -7,10 +7,10 @@ from typing import Annotated, Any, ClassVar, Generic, NoReturn, TypeVar
 from django.db import IntegrityError, connection, models, transaction
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field
 
+from registry.design.record import DesignRecord
+from registry.design.record.findings import Problem
 from registry.errors import Conflict, Invalid
 from registry.models import Person
-from registry.record import DesignRecord
-from registry.record.findings import Problem
 
 Row = TypeVar("Row", bound=models.Model)
 Fields = dict[str, Any]

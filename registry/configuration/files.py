@@ -7,9 +7,9 @@ from typing import Any
 from registry.configuration.base import Fields, Resource
 from registry.configuration.resources import RESOURCES
 from registry.configuration.validation import parse_entry, suggest
+from registry.design.record.findings import InvalidRecord, Problem
 from registry.errors import Invalid
 from registry.importers.source import Source, read_source
-from registry.record.findings import InvalidRecord, Problem
 
 MAX_ENTRIES = 20_000
 Location = tuple[str | int, ...]

@@ -8,12 +8,12 @@ from django.db import transaction
 
 from registry import permissions
 from registry.configuration import plans
+from registry.design.record import DesignRecord
+from registry.design.record.findings import InvalidRecord, Problem
 from registry.errors import Conflict, Invalid
 from registry.importers.folders import get_stem
 from registry.importers.record_files import read_record
 from registry.models import Integration, Person
-from registry.record import DesignRecord
-from registry.record.findings import InvalidRecord, Problem
 from registry.services.audit import events
 from registry.services.authoring import plans as record_plans
 from registry.services.review import applying

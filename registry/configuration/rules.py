@@ -7,11 +7,11 @@ from pydantic import AfterValidator, Field
 
 from registry import permissions
 from registry.configuration.base import Entry, Fields, Names, Numbered, Resource, Saved, list_of, one_of
-from registry.custom_values import KINDS
+from registry.design.custom_values import KINDS
+from registry.design.record import SECTIONS
+from registry.design.record.classification import FILTER_VALUES
+from registry.design.record.overview import Criticality, IntegrationType
 from registry.models import ApprovalRule, CustomField, HouseRule, Person, Role
-from registry.record import SECTIONS
-from registry.record.classification import FILTER_VALUES
-from registry.record.overview import Criticality, IntegrationType
 from registry.services.authoring import house_rules
 from registry.services.catalog import custom_fields
 from registry.services.review import approvals

@@ -8,8 +8,8 @@ from pydantic import ValidationError
 from pydantic_core import ErrorDetails
 
 from registry.configuration.base import Entry, Fields
+from registry.design.record.findings import Problem
 from registry.errors import Invalid
-from registry.record.findings import Problem
 
 MAX_PROBLEMS = 20
 EXPLANATIONS = {

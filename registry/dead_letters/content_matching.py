@@ -7,7 +7,7 @@ from typing import Any
 from registry.dead_letters import hidden_values, masking
 from registry.dead_letters.decoding import DecodedPayload
 from registry.dead_letters.masking import Mask
-from registry.record.findings import InvalidRecord
+from registry.design.record.findings import InvalidRecord
 
 _FIELD_AND_VALUE = re.compile(r"(?:\$\.)?([\w.:@#-]+?)\s*=\s*(.+)")
 _USUALLY_ESCAPED = re.compile(r"""["'\\/<>&]""")

@@ -15,9 +15,9 @@ from registry.dead_letters import payloads, refreshing
 from registry.dead_letters.content_matching import ContentMatcher
 from registry.dead_letters.masking import Mask
 from registry.dead_letters.source_schemas import SourceSchemas
+from registry.design.record.findings import Problem
 from registry.errors import Invalid, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, LetterSearch, Payload, Person
-from registry.record.findings import Problem
 from registry.sealing import DecryptionError, SourceCipher
 from registry.services import outbox
 

@@ -7,9 +7,9 @@ from typing import Any
 from registry import names, permissions
 from registry.dead_letters import places
 from registry.dead_letters.masking import HIDDEN
+from registry.design.record.characters import describe_hidden
 from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterSource, Integration, Person
-from registry.record.characters import describe_hidden
 from registry.services.authoring import integrations
 from registry.services.validation import MAX_LINE_LENGTH
 

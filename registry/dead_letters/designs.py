@@ -4,9 +4,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from registry.dead_letters import failure_headers
+from registry.design.record import DesignRecord
+from registry.design.record.topics import Topic
 from registry.models import Broker, DeadLetterSource, Environment, Integration
-from registry.record import DesignRecord
-from registry.record.topics import Topic
 from registry.services.live import releases
 
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any, Self
 
-from registry.untrusted import parse_untrusted
+from registry.design.untrusted import parse_untrusted
 
 MAX_NUMBER_LENGTH = 300
 BOM = "\ufeff"

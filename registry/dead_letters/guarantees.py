@@ -4,8 +4,8 @@ from dataclasses import dataclass
 
 from registry.dead_letters.brokers import BROKERS
 from registry.dead_letters.redrives.route import Route
+from registry.design.record.base import to_seconds
 from registry.models import DeadLetterSource
-from registry.record.base import to_seconds
 
 Mode = DeadLetterSource.Mode
 Policy = DeadLetterSource.UnknownPolicy

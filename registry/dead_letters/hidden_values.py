@@ -9,7 +9,7 @@ from typing import Any
 
 from registry.dead_letters import exact_json, spellings
 from registry.dead_letters.hidden_dates import HiddenDates
-from registry.record.findings import InvalidRecord
+from registry.design.record.findings import InvalidRecord
 
 HIDDEN = "•••••"
 WORD_LENGTH = 6

@@ -15,7 +15,7 @@ from registry.dead_letters.decoding import MAX_PARSED_SIZE, DecodedPayload, xml_
 from registry.dead_letters.hidden_values import HIDDEN as HIDDEN
 from registry.dead_letters.hidden_values import HiddenValues
 from registry.dead_letters.payloads import PlainPayload
-from registry.record.findings import InvalidRecord
+from registry.design.record.findings import InvalidRecord
 from registry.sealing import SourceCipher
 
 DIGEST_LENGTH = 16

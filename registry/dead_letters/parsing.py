@@ -19,10 +19,10 @@ from registry.dead_letters.masking import HIDDEN, Mask, hash_key
 from registry.dead_letters.payloads import PlainPayload
 from registry.dead_letters.redrives import differences, messages
 from registry.dead_letters.source_schemas import SourceSchemas
-from registry.definitions import schema_traversal, schemas
+from registry.design.definitions import schema_traversal, schemas
+from registry.design.record import DesignRecord
+from registry.design.record.findings import InvalidRecord
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, RedriveAttempt
-from registry.record import DesignRecord
-from registry.record.findings import InvalidRecord
 from registry.sealing import SourceCipher
 from registry.services.validation import truncate
 

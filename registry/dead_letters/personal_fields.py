@@ -4,9 +4,9 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from registry.definitions import proto, schema_traversal, schemas
-from registry.record import DesignRecord
-from registry.record.events import Event
+from registry.design.definitions import proto, schema_traversal, schemas
+from registry.design.record import DesignRecord
+from registry.design.record.events import Event
 
 MARK = "x-pii"
 MAX_NAME_LENGTH = 200

@@ -8,8 +8,8 @@ from registry.dead_letters.decoding import DecodedPayload, MissingSchema, Writer
 from registry.dead_letters.designs import get_served_design
 from registry.dead_letters.masking import Mask
 from registry.dead_letters.payloads import PlainPayload
+from registry.design.record import DesignRecord
 from registry.models import DeadLetterSource, MessageSchema
-from registry.record import DesignRecord
 
 MAX_CACHED = 1_000
 

@@ -7,7 +7,7 @@ from typing import Any, Literal
 
 import yaml
 
-from ..record import pointers
+from registry.design.record import pointers
 
 HERE = Path(__file__).parent
 Reach = Literal["draft", "in_review", "approved"]

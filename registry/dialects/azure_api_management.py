@@ -2,7 +2,8 @@
 
 from xml.etree.ElementTree import Element, SubElement, tostring
 
-from ..record.findings import Severity
+from registry.design.record.findings import Severity
+
 from .base import (
     ONLY_SAFE,
     SAFE_METHODS,

@@ -6,10 +6,10 @@ from ipaddress import ip_address
 from typing import Any, Literal
 from urllib.parse import quote, urlsplit
 
-from ..record import labels
-from ..record.contracts import HTTP
-from ..record.findings import Severity
-from ..record.policy import LIVE_PARTS, OPERATION_PARTS
+from registry.design.record import labels
+from registry.design.record.contracts import HTTP
+from registry.design.record.findings import Severity
+from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS
 
 Settings = Mapping[str, Any]
 """The settings of one integration in one environment, in the format in which they are served."""

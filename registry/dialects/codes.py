@@ -1,6 +1,7 @@
 """gRPC status codes that correspond to HTTP statuses."""
 
-from ..record.findings import Severity
+from registry.design.record.findings import Severity
+
 from .base import Contract
 
 CODES = {

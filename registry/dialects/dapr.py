@@ -4,7 +4,8 @@ from typing import Any
 
 import yaml
 
-from ..record.findings import Severity
+from registry.design.record.findings import Severity
+
 from . import units
 from .base import (
     Contract,

@@ -5,8 +5,9 @@ AddStandardResilienceHandler.
 import json
 from typing import Any
 
-from ..record.findings import Severity
-from ..record.policy import DAY_MS
+from registry.design.record.findings import Severity
+from registry.design.record.policy import DAY_MS
+
 from .base import Contract, Dialect, Rendering, Settings, build_rendering, list_non_contract_losses, split_supported
 from .operations import describe_operations, take_operations
 from .units import format_timespan

@@ -6,7 +6,8 @@ from typing import Any
 
 import yaml
 
-from ..record.findings import Severity
+from registry.design.record.findings import Severity
+
 from .base import (
     CA_BUNDLE,
     Address,

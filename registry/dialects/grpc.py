@@ -4,7 +4,8 @@ import json
 import re
 from typing import Any
 
-from ..record.findings import Severity
+from registry.design.record.findings import Severity
+
 from .base import Contract, Dialect, Rendering, Settings, build_rendering, list_non_contract_losses, split_supported
 from .codes import list_codes, record_codes
 from .operations import take_operations

@@ -1,6 +1,7 @@
 """HAProxy as a proxy for the providers: one frontend, and a backend for each contract."""
 
-from ..record.findings import Severity
+from registry.design.record.findings import Severity
+
 from . import units
 from .base import (
     CA_BUNDLE,

@@ -2,7 +2,8 @@
 
 from urllib.parse import quote
 
-from ..record.findings import Severity
+from registry.design.record.findings import Severity
+
 from . import units
 from .base import (
     CA_BUNDLE,

@@ -5,7 +5,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from ..record.findings import Severity
+from registry.design.record.findings import Severity
+
 from .base import Contract, Loss
 
 PARAMETERS = re.compile(r"(?:\{[^{}/]*\})+")

@@ -3,7 +3,8 @@
 import json
 from typing import Any
 
-from ..record.findings import Severity
+from registry.design.record.findings import Severity
+
 from .base import (
     Contract,
     Dialect,

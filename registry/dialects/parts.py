@@ -2,7 +2,8 @@
 
 from typing import NamedTuple
 
-from ..record.findings import Severity
+from registry.design.record.findings import Severity
+
 from .base import Contract
 
 ACTIONS = {

@@ -4,7 +4,8 @@ from typing import Any
 
 import yaml
 
-from ..record.findings import Severity
+from registry.design.record.findings import Severity
+
 from . import units
 from .base import Contract, Dialect, Rendering, Settings, build_rendering, list_contracts, list_non_contract_losses
 from .operations import describe_operations, take_operations, use_common_connections

@@ -4,7 +4,8 @@ from collections.abc import Callable, Iterable, Iterator
 from itertools import groupby
 from typing import TypeAlias
 
-from ..record.findings import Severity
+from registry.design.record.findings import Severity
+
 from .base import (
     Address,
     Contract,

@@ -3,7 +3,8 @@
 from collections.abc import Iterator
 from typing import Any
 
-from ..record.findings import Severity
+from registry.design.record.findings import Severity
+
 from .base import Contract, Dialect, Rendering, Settings, build_rendering, list_contracts, list_non_contract_losses
 from .waits import Curve, fit_curve
 

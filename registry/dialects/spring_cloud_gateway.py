@@ -5,8 +5,9 @@ from typing import Any
 
 import yaml
 
-from ..record.findings import Severity
-from ..record.policy import DAY_MS
+from registry.design.record.findings import Severity
+from registry.design.record.policy import DAY_MS
+
 from . import units
 from .base import (
     ONLY_SAFE,

@@ -3,7 +3,8 @@
 from dataclasses import dataclass
 from decimal import Decimal, InvalidOperation
 
-from ..record.findings import Severity
+from registry.design.record.findings import Severity
+
 from .base import Contract
 
 

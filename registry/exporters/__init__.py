@@ -3,9 +3,10 @@
 from collections.abc import Callable
 from itertools import chain
 
-from ..attached_files import to_file_name
-from ..record import DesignRecord
-from ..record.characters import reveal_hidden
+from registry.design.attached_files import to_file_name
+from registry.design.record import DesignRecord
+from registry.design.record.characters import reveal_hidden
+
 from . import cloudevents, ddl, definitions
 from .archives import write_zip
 from .asyncapi import write_asyncapi

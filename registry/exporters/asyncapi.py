@@ -3,12 +3,13 @@
 from typing import Any
 from urllib.parse import urlsplit
 
-from ..definitions.paths import PARAMETER
-from ..record import DesignRecord
-from ..record.base import format_duration
-from ..record.contracts import Contract
-from ..record.events import Event
-from ..record.topics import Topic
+from registry.design.definitions.paths import PARAMETER
+from registry.design.record import DesignRecord
+from registry.design.record.base import format_duration
+from registry.design.record.contracts import Contract
+from registry.design.record.events import Event
+from registry.design.record.topics import Topic
+
 from .base import to_identifier
 from .cloudevents import build_envelope_schema
 from .markdown import Cover

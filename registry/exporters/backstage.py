@@ -4,7 +4,8 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from ..record import DesignRecord
+from registry.design.record import DesignRecord
+
 from .asyncapi import write_asyncapi
 from .base import to_identifier
 from .definitions import write_graphql, write_proto

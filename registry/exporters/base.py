@@ -6,7 +6,8 @@ from collections.abc import Callable, Container, Iterable, Iterator
 from dataclasses import dataclass
 from itertools import chain, count
 
-from ..record import DesignRecord
+from registry.design.record import DesignRecord
+
 from .markdown import Cover
 
 MAX_NAME_LENGTH = 58

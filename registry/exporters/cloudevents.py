@@ -2,8 +2,9 @@
 
 from typing import Any
 
-from ..record import DesignRecord
-from ..record.events import Event
+from registry.design.record import DesignRecord
+from registry.design.record.events import Event
+
 from .markdown import Cover
 from .schemas import parse_json
 from .yaml_json import as_json, drop_empty

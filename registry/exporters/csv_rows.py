@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from ..record.characters import reveal_hidden
+from registry.design.record.characters import reveal_hidden
 
 # If a cell starts with one of these characters, spreadsheet programs may treat it as a formula.
 FORMULA_PREFIXES = ("=", "+", "-", "@", "\t", "\r", "\n")

@@ -1,7 +1,8 @@
 """Exports the table in which consumers store the IDs of processed events. The SQL contains no text of users."""
 
-from ..record import DesignRecord
-from ..record.base import format_duration, to_seconds
+from registry.design.record import DesignRecord
+from registry.design.record.base import format_duration, to_seconds
+
 from .markdown import Cover
 
 POSTGRESQL = """\

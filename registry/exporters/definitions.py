@@ -1,6 +1,7 @@
 """Exports the definitions of gRPC and GraphQL contracts as they were written."""
 
-from ..record import DesignRecord
+from registry.design.record import DesignRecord
+
 from .base import CannotExport
 from .markdown import Cover
 

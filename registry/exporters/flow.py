@@ -4,12 +4,12 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Literal
 
-from ..record import DesignRecord, labels
-from ..record.base import format_duration
-from ..record.contracts import Contract
-from ..record.events import Event
-from ..record.policy import CircuitBreaker, Retry
-from ..record.topics import Topic
+from registry.design.record import DesignRecord, labels
+from registry.design.record.base import format_duration
+from registry.design.record.contracts import Contract
+from registry.design.record.events import Event
+from registry.design.record.policy import CircuitBreaker, Retry
+from registry.design.record.topics import Topic
 
 Side = Literal["consumer", "provider"]
 SIDES: tuple[Side, Side] = ("consumer", "provider")

@@ -9,9 +9,10 @@ from pathlib import Path
 from markdown_it import MarkdownIt
 from markdown_it.token import Token
 
-from ..attached_files import DOWNLOAD, detect_media_type
-from ..record import DesignRecord
-from ..record.documents import hash_content
+from registry.design.attached_files import DOWNLOAD, detect_media_type
+from registry.design.record import DesignRecord
+from registry.design.record.documents import hash_content
+
 from .markdown import Cover, write_markdown
 from .note_html import render_note
 from .saga import render_saga_svg

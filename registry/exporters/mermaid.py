@@ -4,7 +4,8 @@ import itertools
 import re
 from collections.abc import Iterator
 
-from ..record.contracts import Contract
+from registry.design.record.contracts import Contract
+
 from .flow import SIDES, Call, Channel, Flow, Side, summarize_breaker, summarize_retry
 
 

@@ -9,7 +9,7 @@ import nh3
 from markdown_it import MarkdownIt
 from markdown_it.token import Token
 
-from ..attached_files import PICTURE_ENDINGS, to_attachment_name
+from registry.design.attached_files import PICTURE_ENDINGS, to_attachment_name
 
 TAGS = {
     *("p", "br", "hr", "div", "span", "blockquote", "pre", "code", "kbd", "a", "img", "details", "summary"),

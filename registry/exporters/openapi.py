@@ -5,9 +5,10 @@ from collections.abc import Iterator
 from http.client import responses as reasons
 from typing import Any
 
-from ..definitions.paths import PARAMETER
-from ..record import DesignRecord, labels
-from ..record.contracts import Authentication, Contract, Operation
+from registry.design.definitions.paths import PARAMETER
+from registry.design.record import DesignRecord, labels
+from registry.design.record.contracts import Authentication, Contract, Operation
+
 from .base import CannotExport, to_identifier
 from .markdown import Cover
 from .schemas import Schemas, parse_json

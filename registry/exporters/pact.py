@@ -6,11 +6,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..definitions import paths
-from ..record import DesignRecord
-from ..record.contracts import Operation, Response
-from ..record.events import Event
-from ..record.testing import Pact
+from registry.design.definitions import paths
+from registry.design.record import DesignRecord
+from registry.design.record.contracts import Operation, Response
+from registry.design.record.events import Event
+from registry.design.record.testing import Pact
 
 __all__ = ["PactFile", "build_pacts", "list_titles"]
 

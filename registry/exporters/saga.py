@@ -5,8 +5,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Literal
 
-from ..record import DesignRecord
-from ..record.saga import Saga, SagaStep
+from registry.design.record import DesignRecord
+from registry.design.record.saga import Saga, SagaStep
+
 from .grid import Edge, Point, render_svg
 from .mermaid import Mermaid
 from .svg_text import Text, format_coord

@@ -3,8 +3,9 @@
 from collections.abc import Iterator
 from typing import Any
 
-from ..definitions import schemas
-from ..record import DesignRecord
+from registry.design.definitions import schemas
+from registry.design.record import DesignRecord
+
 from .base import CannotExport, to_identifier
 from .markdown import Cover
 from .yaml_json import as_json

@@ -5,8 +5,9 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
-from ..record import DesignRecord
-from ..record.contracts import Contract
+from registry.design.record import DesignRecord
+from registry.design.record.contracts import Contract
+
 from .flow import (
     SIDES,
     Call,

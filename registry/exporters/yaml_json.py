@@ -6,9 +6,9 @@ from typing import Any
 
 import yaml
 
-from ..record import DesignRecord
-from ..record.characters import escape_hidden, is_plain
-from ..record.documents import dump
+from registry.design.record import DesignRecord
+from registry.design.record.characters import escape_hidden, is_plain
+from registry.design.record.documents import dump
 
 __all__ = ["as_json", "as_yaml", "drop_empty", "write_json", "write_yaml"]
 

@@ -7,9 +7,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..record.base import MAX_LIST_LENGTH
-from ..record.contracts import ExchangeType
-from ..record.findings import InvalidRecord, Problem
+from registry.design.record.base import MAX_LIST_LENGTH
+from registry.design.record.contracts import ExchangeType
+from registry.design.record.findings import InvalidRecord, Problem
+
 from .base import DescribedApi, Group, Importer, ImportOptions, ImportResult, Path, Role, accept_nothing
 from .bindings import get_consumer_group, read_channel_facts
 from .coercion import (

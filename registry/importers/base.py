@@ -4,7 +4,8 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from ..compatibility import Interface
+from registry.design.compatibility import Interface
+
 from .folders import MainFile
 from .reference.entries import Entry
 

@@ -5,8 +5,9 @@ data.
 import re
 from typing import Any
 
-from ..definitions import examples, schemas
-from ..record.events import Event
+from registry.design.definitions import examples, schemas
+from registry.design.record.events import Event
+
 from .coercion import as_text, to_kebab_case, to_slug
 from .schemas import find_example_problem
 

@@ -8,11 +8,11 @@ from typing import Any, get_args
 
 from pydantic import TypeAdapter, ValidationError
 
-from .. import quantities
-from ..names import transliterate
-from ..quantities import format_iso
-from ..record import contracts
-from ..record.base import Url
+from registry.design import quantities
+from registry.design.quantities import format_iso
+from registry.design.record import contracts
+from registry.design.record.base import Url
+from registry.names import transliterate
 
 __all__ = [
     "as_dict",

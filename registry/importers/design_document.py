@@ -5,7 +5,8 @@ import re
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from ..record.findings import InvalidRecord, Problem
+from registry.design.record.findings import InvalidRecord, Problem
+
 from . import chapters, leftovers, pictures
 from .base import Importer, ImportOptions, ImportResult
 from .blocks import Block, Heading, Pair, Text, split_blocks, strip_markdown

@@ -2,8 +2,9 @@
 
 from typing import Any
 
-from ..record import SECTIONS
-from ..record.findings import InvalidRecord, Problem
+from registry.design.record import SECTIONS
+from registry.design.record.findings import InvalidRecord, Problem
+
 from .base import Importer, ImportOptions, ImportResult, accept_nothing
 from .report import ImportReport
 from .source import read_source

@@ -5,7 +5,8 @@ import re
 from collections.abc import Iterator
 from typing import Any, NamedTuple, get_args
 
-from ..quantities import UnclearQuantity
+from registry.design.quantities import UnclearQuantity
+
 from .blocks import strip_markdown
 from .invalid_values import drop_invalid_values
 from .parsed_values import AnnotatedValues, ExplicitItem, FieldParser

@@ -5,10 +5,11 @@ from collections.abc import Iterator
 from typing import Any
 from weakref import WeakKeyDictionary
 
-from ..compatibility.messages import Payload
-from ..record.base import MAX_LIST_LENGTH
-from ..record.characters import remove_hidden
-from ..record.findings import InvalidRecord, Problem
+from registry.design.compatibility.messages import Payload
+from registry.design.record.base import MAX_LIST_LENGTH
+from registry.design.record.characters import remove_hidden
+from registry.design.record.findings import InvalidRecord, Problem
+
 from .avro import get_full_name, inline_types, to_json_schema
 from .base import Importer, ImportOptions, ImportResult, Path, Role, accept_nothing
 from .cloudevents import build_event_source, build_event_type, generate_example, guess_domain

@@ -2,10 +2,11 @@
 
 from dataclasses import replace
 
-from ..definitions import schemas
-from ..definitions.bodies import WITH_JSON, get_body, validate_example
-from ..record import documents, pointers
-from ..rules.base import iter_places
+from registry.design.definitions import schemas
+from registry.design.definitions.bodies import WITH_JSON, get_body, validate_example
+from registry.design.record import documents, pointers
+from registry.design.rules.base import iter_places
+
 from .base import ImportResult, Note
 
 __all__ = ["drop_wrong_examples"]

@@ -3,7 +3,7 @@
 import codecs
 from typing import NoReturn
 
-from ..record.findings import InvalidRecord, Problem
+from registry.design.record.findings import InvalidRecord, Problem
 
 __all__ = ["MAX_FILE_SIZE", "decode_text", "refuse"]
 

@@ -8,8 +8,9 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from urllib.parse import unquote
 
-from ..record import characters
-from ..record.findings import InvalidRecord
+from registry.design.record import characters
+from registry.design.record.findings import InvalidRecord
+
 from . import archives, conversion
 from .files import decode_text, refuse
 from .word import is_word

@@ -6,8 +6,9 @@ from collections.abc import Iterable
 from contextlib import suppress
 from typing import Any
 
-from ..record.findings import InvalidRecord, Problem
-from ..untrusted.json_text import has_too_many_brackets
+from registry.design.record.findings import InvalidRecord, Problem
+from registry.design.untrusted.json_text import has_too_many_brackets
+
 from .base import Importer
 from .source import is_json, strip_comments
 

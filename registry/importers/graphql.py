@@ -6,10 +6,11 @@ from collections.abc import Iterator
 
 from graphql.language import DocumentNode, Node, TypeDefinitionNode, print_ast
 
-from ..compatibility.graphql import GraphqlApi
-from ..definitions import graphql
-from ..definitions.syntax_problems import ParseError
-from ..record.base import MAX_LIST_LENGTH
+from registry.design.compatibility.graphql import GraphqlApi
+from registry.design.definitions import graphql
+from registry.design.definitions.syntax_problems import ParseError
+from registry.design.record.base import MAX_LIST_LENGTH
+
 from .base import DescribedApi, Importer, ImportOptions, ImportResult, Path
 from .coercion import make_unique, to_kebab_case, to_line
 from .files import refuse

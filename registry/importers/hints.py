@@ -6,8 +6,9 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from ..quantities import Quantity, UnclearQuantity
-from ..quantities.rates import parse_rate
+from registry.design.quantities import Quantity, UnclearQuantity
+from registry.design.quantities.rates import parse_rate
+
 from .coercion import as_text, to_line
 from .retries import list_retried_statuses
 

@@ -1,15 +1,16 @@
-"""Turns OpenAPI, AsyncAPI and single schemas into what `registry.compatibility` compares."""
+"""Turns OpenAPI, AsyncAPI and single schemas into what `registry.design.compatibility` compares."""
 
 import itertools
 import re
 from collections.abc import Iterator
 from typing import Any
 
-from ..compatibility.access import Credential, Security, expand_address
-from ..compatibility.documents import Document
-from ..compatibility.effects import EVENT, REQUEST, WEBHOOK
-from ..compatibility.http import HttpApi, HttpOperation
-from ..compatibility.messages import Channel, Message, MessageApi, Payload
+from registry.design.compatibility.access import Credential, Security, expand_address
+from registry.design.compatibility.documents import Document
+from registry.design.compatibility.effects import EVENT, REQUEST, WEBHOOK
+from registry.design.compatibility.http import HttpApi, HttpOperation
+from registry.design.compatibility.messages import Channel, Message, MessageApi, Payload
+
 from .base import DescribedApi, Path
 from .coercion import as_dict, as_list, as_text
 from .messages import Messages, Use, choose_name

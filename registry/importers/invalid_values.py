@@ -3,9 +3,10 @@
 from collections.abc import Callable
 from typing import Any
 
-from ..record import documents
-from ..record.base import MAX_LIST_LENGTH
-from ..record.findings import InvalidRecord, Problem
+from registry.design.record import documents
+from registry.design.record.base import MAX_LIST_LENGTH
+from registry.design.record.findings import InvalidRecord, Problem
+
 from .base import Path
 
 MAX_ROUNDS = 60

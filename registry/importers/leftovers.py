@@ -4,7 +4,8 @@ import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 
-from ..record.base import MAX_LIST_LENGTH
+from registry.design.record.base import MAX_LIST_LENGTH
+
 from .template import Values
 
 MAX_TEXT_LENGTH = 190_000

@@ -6,9 +6,10 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
-from ..record.base import MAX_LIST_LENGTH
-from ..record.documents import MAX_DOCUMENT_SIZE
-from ..record.findings import InvalidRecord
+from registry.design.record.base import MAX_LIST_LENGTH
+from registry.design.record.documents import MAX_DOCUMENT_SIZE
+from registry.design.record.findings import InvalidRecord
+
 from .base import Description, ImportOptions, ImportResult, Note
 from .coercion import make_unique, to_slug, to_system_name
 from .conversion import PAGE_ENDINGS

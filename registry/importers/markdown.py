@@ -5,9 +5,10 @@ import re
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 
-from ..quantities import UnclearQuantity
-from ..record import pointers
-from ..record.policy import LIVE_PARTS, OPERATION_PARTS
+from registry.design.quantities import UnclearQuantity
+from registry.design.record import pointers
+from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS
+
 from .base import Group, ImportResult
 from .blocks import Block, Fence, Heading, Pair, Table, Text, parse_pairs, split_list, strip_markdown
 from .chapters import format_title

@@ -4,13 +4,14 @@ import re
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from ..quantities import UnclearQuantity, get_quantity, parse_duration
-from ..quantities.numbers import DIGITS, format_number, parse_amount, parse_number
-from ..quantities.times import get_unit_seconds, parse_lengths
-from ..record.base import Part
-from ..record.contracts import Authentication
-from ..record.monitoring import Condition, Sampling
-from ..record.policy import CircuitBreaker, Retry
+from registry.design.quantities import UnclearQuantity, get_quantity, parse_duration
+from registry.design.quantities.numbers import DIGITS, format_number, parse_amount, parse_number
+from registry.design.quantities.times import get_unit_seconds, parse_lengths
+from registry.design.record.base import Part
+from registry.design.record.contracts import Authentication
+from registry.design.record.monitoring import Condition, Sampling
+from registry.design.record.policy import CircuitBreaker, Retry
+
 from .blocks import strip_markdown, to_short_text
 from .parsed_values import ExplicitItem, FieldParser
 from .phrases import parse_identifier, parse_name

@@ -4,10 +4,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..merge import Conflict, Side
-from ..record import documents, labels, pointers
-from ..record.base import Part
-from ..record.documents import get_part_type
+from registry.design.merge import Conflict, Side
+from registry.design.record import documents, labels, pointers
+from registry.design.record.base import Part
+from registry.design.record.documents import get_part_type
 
 __all__ = ["MergeResult", "merge"]
 

@@ -4,7 +4,8 @@ import re
 from dataclasses import dataclass
 from typing import Any
 
-from ..compatibility.messages import Payload
+from registry.design.compatibility.messages import Payload
+
 from .avro import inline_types, to_json_schema
 from .base import ImportOptions, Path
 from .cloudevents import (

@@ -5,9 +5,10 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from ..definitions.schemas import limit_validation
-from ..record import characters
-from ..record.findings import InvalidRecord, Problem
+from registry.design.definitions.schemas import limit_validation
+from registry.design.record import characters
+from registry.design.record.findings import InvalidRecord, Problem
+
 from .asyncapi import ASYNCAPI
 from .base import Importer, ImportOptions, ImportResult, Note
 from .design_document import MARKDOWN

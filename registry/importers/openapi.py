@@ -5,9 +5,10 @@ import re
 from collections.abc import Iterator
 from typing import Any, get_args
 
-from ..record.base import MAX_LIST_LENGTH
-from ..record.contracts import ParameterLocation, ParameterType
-from ..record.findings import InvalidRecord, Problem
+from registry.design.record.base import MAX_LIST_LENGTH
+from registry.design.record.contracts import ParameterLocation, ParameterType
+from registry.design.record.findings import InvalidRecord, Problem
+
 from . import swagger
 from .base import Importer, ImportOptions, ImportResult, Path, Role, accept_nothing
 from .coercion import (

@@ -8,7 +8,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Any
 
-from ..record.base import MAX_LIST_LENGTH
+from registry.design.record.base import MAX_LIST_LENGTH
+
 from .base import Group, Path
 from .coercion import METHODS, as_dict, as_list, to_line
 from .report import ImportReport

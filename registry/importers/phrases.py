@@ -6,11 +6,12 @@ from collections.abc import Iterable
 from http.client import responses
 from typing import Any, Literal, get_args
 
-from ..record import labels
-from ..record.base import is_slug
-from ..record.monitoring import Channel
-from ..record.parties import PartyRole
-from ..record.policy import LimitAction
+from registry.design.record import labels
+from registry.design.record.base import is_slug
+from registry.design.record.monitoring import Channel
+from registry.design.record.parties import PartyRole
+from registry.design.record.policy import LimitAction
+
 from .blocks import strip_markdown
 from .coercion import to_kebab_case
 

@@ -5,8 +5,9 @@ import binascii
 import re
 from collections.abc import Iterable, Iterator
 
-from ..attached_files import MAX_SIZE, MAX_TOTAL_SIZE, compute_digest, to_attachment_name
-from ..record.base import MAX_LIST_LENGTH
+from registry.design.attached_files import MAX_SIZE, MAX_TOTAL_SIZE, compute_digest, to_attachment_name
+from registry.design.record.base import MAX_LIST_LENGTH
+
 from .folders import MainFile
 from .report import ImportReport
 from .template import Values

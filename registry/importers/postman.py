@@ -7,8 +7,9 @@ from dataclasses import dataclass, replace
 from typing import Any
 from urllib.parse import parse_qsl
 
-from ..record.findings import InvalidRecord
-from ..untrusted import parse_untrusted
+from registry.design.record.findings import InvalidRecord
+from registry.design.untrusted import parse_untrusted
+
 from .base import Importer, ImportOptions, ImportResult, Path, accept_nothing
 from .coercion import as_dict, as_list, as_text, to_line
 from .files import MAX_FILE_SIZE, refuse

@@ -4,11 +4,12 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from ..compatibility.protobuf import ProtoApi
-from ..definitions import proto
-from ..definitions.proto import Method, Service
-from ..record.base import MAX_LIST_LENGTH
-from ..record.findings import InvalidRecord, Problem
+from registry.design.compatibility.protobuf import ProtoApi
+from registry.design.definitions import proto
+from registry.design.definitions.proto import Method, Service
+from registry.design.record.base import MAX_LIST_LENGTH
+from registry.design.record.findings import InvalidRecord, Problem
+
 from .base import DescribedApi, Importer, ImportOptions, ImportResult, Note
 from .coercion import MAX_CODE_LENGTH, make_unique, to_kebab_case, to_line, to_slug
 from .proto_imports import ProtoSource, join_sources, read_with_imports

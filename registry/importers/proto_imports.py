@@ -3,8 +3,9 @@
 import re
 from dataclasses import dataclass, field
 
-from ..definitions import proto
-from ..definitions.syntax_problems import ParseError
+from registry.design.definitions import proto
+from registry.design.definitions.syntax_problems import ParseError
+
 from .files import refuse
 from .folders import MainFile
 

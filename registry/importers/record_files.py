@@ -3,9 +3,10 @@
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
-from ..record import DesignRecord, documents, pointers
-from ..record.findings import InvalidRecord, Problem
-from ..rules import house
+from registry.design.record import DesignRecord, documents, pointers
+from registry.design.record.findings import InvalidRecord, Problem
+from registry.design.rules import house
+
 from .source import Source, read_source
 
 __all__ = ["RecordFile", "read_house_rules", "read_record"]

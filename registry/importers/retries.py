@@ -3,8 +3,9 @@
 import re
 from typing import Any
 
-from ..quantities import UnclearQuantity, get_quantity
-from ..record.policy import Retry
+from registry.design.quantities import UnclearQuantity, get_quantity
+from registry.design.record.policy import Retry
+
 from .parsed_values import AnnotatedValues
 
 __all__ = ["list_retried_statuses", "parse_max_retries", "parse_retry_on"]

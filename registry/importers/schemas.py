@@ -6,8 +6,9 @@ References are replaced by their content, and recursive ones are kept in $defs.
 import re
 from typing import Any
 
-from ..definitions import schemas
-from ..rules.privacy import SECRET
+from registry.design.definitions import schemas
+from registry.design.rules.privacy import SECRET
+
 from .base import Path
 from .coercion import make_unique, to_json_text
 from .report import ImportReport

@@ -4,9 +4,10 @@ from typing import Any, Literal, get_args, get_origin
 
 from pydantic.fields import FieldInfo
 
-from ..quantities import get_quantity
-from ..record import labels
-from ..record.policy import LIVE_PARTS, EnvironmentPolicy, OperationPolicy
+from registry.design.quantities import get_quantity
+from registry.design.record import labels
+from registry.design.record.policy import LIVE_PARTS, EnvironmentPolicy, OperationPolicy
+
 from .blocks import strip_markdown
 from .phrases import find_exact_choice, parse_flag
 

@@ -5,8 +5,9 @@ from collections.abc import Callable, Mapping
 from typing import Any
 from urllib.parse import unquote
 
-from ..record.findings import InvalidRecord
-from ..untrusted import MAX_LONG_DIGITS, Lines, parse_long_yaml, parse_untrusted
+from registry.design.record.findings import InvalidRecord
+from registry.design.untrusted import MAX_LONG_DIGITS, Lines, parse_long_yaml, parse_untrusted
+
 from .base import OTHER_FILE, Path
 from .files import MAX_FILE_SIZE
 from .json_lines import JsonLines

@@ -5,12 +5,13 @@ import re
 from collections.abc import Callable, Sequence
 from typing import Any, get_args
 
-from ..record import contracts, events, monitoring, ordering, overview, topics, topology
-from ..record.classification import Classification
-from ..record.consistency import Consistency, ConsistencyModel
-from ..record.deduplication import Deduplication, DeduplicationStrategy
-from ..record.policy import CircuitBreaker, RateLimit, Retry, RetryBudget, Timeouts
-from ..record.sla import ServiceLevels
+from registry.design.record import contracts, events, monitoring, ordering, overview, topics, topology
+from registry.design.record.classification import Classification
+from registry.design.record.consistency import Consistency, ConsistencyModel
+from registry.design.record.deduplication import Deduplication, DeduplicationStrategy
+from registry.design.record.policy import CircuitBreaker, RateLimit, Retry, RetryBudget, Timeouts
+from registry.design.record.sla import ServiceLevels
+
 from .blocks import split_list, strip_markdown, to_short_text
 from .checkboxes import find_selected
 from .coercion import to_url

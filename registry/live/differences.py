@@ -4,8 +4,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from ..diff.matching import match
-from ..record import DesignRecord, labels
+from registry.design.diff.matching import match
+from registry.design.record import DesignRecord, labels
+
 from .document import compile_settings
 
 Path = tuple[str, ...]

@@ -3,13 +3,14 @@
 from collections.abc import Mapping
 from typing import Any
 
-from ..record import DesignRecord
-from ..record.contracts import Contract, Operation
-from ..record.documents import dump
-from ..record.monitoring import Monitoring
-from ..record.operation_policies import normalize_path
-from ..record.policy import LIVE_PARTS, OperationPolicy, Policy, Retry
-from ..record.topics import Topic
+from registry.design.record import DesignRecord
+from registry.design.record.contracts import Contract, Operation
+from registry.design.record.documents import dump
+from registry.design.record.monitoring import Monitoring
+from registry.design.record.operation_policies import normalize_path
+from registry.design.record.policy import LIVE_PARTS, OperationPolicy, Policy, Retry
+from registry.design.record.topics import Topic
+
 from .operations import list_routes
 
 __all__ = ["compile_settings", "extract_served_part"]

@@ -5,15 +5,15 @@ Clients take the first match. So where a call may belong to several operations, 
 
 from collections.abc import Iterator
 
-from ..record.contracts import Contract, Operation
-from ..record.operation_policies import (
+from registry.design.record.contracts import Contract, Operation
+from registry.design.record.operation_policies import (
     find_repeated_base_path,
     format_pattern,
     list_ordinary_operations,
     list_own_policies,
     normalize_path,
 )
-from ..record.policy import OperationPolicy, Policy
+from registry.design.record.policy import OperationPolicy, Policy
 
 Route = tuple[Operation, OperationPolicy]
 SAFE_METHODS = ("GET", "HEAD", "OPTIONS")

@@ -6,12 +6,12 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..record import DesignRecord
-from ..record.base import Part
-from ..record.documents import dump, parse
-from ..record.findings import InvalidRecord, Problem, Severity
-from ..record.policy import LIVE_PARTS, OPERATION_PARTS, Policy
-from ..rules import check
+from registry.design.record import DesignRecord
+from registry.design.record.base import Part
+from registry.design.record.documents import dump, parse
+from registry.design.record.findings import InvalidRecord, Problem, Severity
+from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS, Policy
+from registry.design.rules import check
 
 FORCED = ("open", "closed")
 PROVIDER_FIELDS = frozenset({"provider_requests_per_minute", "provider_limit_is_shared"})

@@ -4,8 +4,8 @@ from typing import Any
 
 from django.db import migrations
 
-from registry.record import documents
-from registry.record.upgrades import upgrade
+from registry.design.record import documents
+from registry.design.record.upgrades import upgrade
 from registry.search import pieces, words
 
 BATCH = 500

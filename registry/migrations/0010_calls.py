@@ -13,9 +13,9 @@ def index_numbers(apps: Any, schema_editor: Any) -> None:
     """
     from dataclasses import asdict
 
-    from registry.record import documents
-    from registry.record.upgrades import upgrade
-    from registry.rules.facts import compute_numbers, compute_overrides
+    from registry.design.record import documents
+    from registry.design.record.upgrades import upgrade
+    from registry.design.rules.facts import compute_numbers, compute_overrides
 
     contracts, revisions = (apps.get_model("registry", name) for name in ("IndexedContract", "Revision"))
     columns = [field.name for field in contracts._meta.fields if field.name in NUMBERS]

@@ -3,7 +3,7 @@
 from django.db import models
 from django.db.models import F, Func, Q, Value
 
-from registry import attached_files
+from registry.design import attached_files
 
 
 class AttachedFile(models.Model):

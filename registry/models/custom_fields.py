@@ -4,7 +4,7 @@ from django.contrib.postgres.fields import ArrayField
 from django.db import models
 from django.db.models import Q
 
-from registry.custom_values import KINDS, MAX_LENGTH, Definition
+from registry.design.custom_values import KINDS, MAX_LENGTH, Definition
 
 from .checks import SLUG
 

@@ -3,7 +3,7 @@
 from django.db import models
 from django.db.models import Q
 
-from registry.rules import house
+from registry.design.rules import house
 
 from .checks import SLUG
 
@@ -13,7 +13,7 @@ class HouseRule(models.Model):
 
     slug = models.CharField(max_length=50, unique=True)
     definition = models.JSONField()
-    """The fields of `registry.rules.house.HouseRule`, apart from its ID."""
+    """The fields of `registry.design.rules.house.HouseRule`, apart from its ID."""
 
     class Meta:
         ordering = ("slug",)

@@ -14,8 +14,8 @@ from django.db import models
 from django.db.models import Case, ExpressionWrapper, F, Func, OrderBy, Q, Value, When
 from django.db.models.lookups import Exact
 
+from registry.design.record.findings import Problem
 from registry.errors import Invalid
-from registry.record.findings import Problem
 
 Row = TypeVar("Row", bound=models.Model)
 Item = TypeVar("Item")

@@ -11,8 +11,8 @@ from django.db import models
 from django.db.models import Case, CharField, Exists, F, OuterRef, Q, Value, When
 from django.utils import timezone
 
-from registry.record import FREE_SECTIONS, SECTIONS, DesignRecord, documents
-from registry.record.upgrades import FORMAT, upgrade
+from registry.design.record import FREE_SECTIONS, SECTIONS, DesignRecord, documents
+from registry.design.record.upgrades import FORMAT, upgrade
 
 from .approval import Delegation
 from .checks import SHA256, both_or_neither, set_exactly_when

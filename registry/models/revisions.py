@@ -6,8 +6,8 @@ from django.db import models
 from django.db.models import Q
 from django.utils import timezone
 
-from registry.record import DesignRecord, documents
-from registry.record.upgrades import FORMAT, upgrade
+from registry.design.record import DesignRecord, documents
+from registry.design.record.upgrades import FORMAT, upgrade
 
 from .checks import SHA256, set_exactly_when
 from .integrations import Integration

@@ -3,7 +3,7 @@
 from django.db import models
 from django.db.models import Q
 
-from registry.record.findings import RelatedPlace, Severity
+from registry.design.record.findings import RelatedPlace, Severity
 
 from .integrations import Integration
 

@@ -3,7 +3,7 @@
 import re
 from dataclasses import dataclass
 
-from registry.record import DesignRecord
+from registry.design.record import DesignRecord
 
 from .integrations import Integration
 from .reviews import Review

@@ -5,9 +5,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from decimal import Decimal, InvalidOperation
 
-from ..record.base import format_duration, to_seconds
-from ..record.monitoring import Metric
-from ..record.sla import ServiceLevels
+from registry.design.record.base import format_duration, to_seconds
+from registry.design.record.monitoring import Metric
+from registry.design.record.sla import ServiceLevels
+
 from . import observed_rules
 from .breaker_delays import list_delays
 from .signals import BY_CONTRACT, CUSTOM, SIGNALS, SYNTHETIC_CHECK, Signal, build_error_ratio, find_signal

@@ -2,8 +2,8 @@
 
 from dataclasses import dataclass
 
-from ..record import DesignRecord
-from ..record.policy import Policy
+from registry.design.record import DesignRecord
+from registry.design.record.policy import Policy
 
 
 @dataclass(frozen=True, slots=True)

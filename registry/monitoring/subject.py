@@ -2,7 +2,8 @@
 
 from dataclasses import dataclass
 
-from ..record import DesignRecord
+from registry.design.record import DesignRecord
+
 from .telemetry import Selector, Source
 
 

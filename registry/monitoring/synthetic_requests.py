@@ -6,9 +6,9 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from urllib.parse import urlsplit
 
-from ..definitions import paths, schedules
-from ..record import DesignRecord
-from ..record.contracts import Contract, Operation
+from registry.design.definitions import paths, schedules
+from registry.design.record import DesignRecord
+from registry.design.record.contracts import Contract, Operation
 
 __all__ = [
     "CannotCheck",

@@ -4,12 +4,13 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..record import pointers
-from ..record.base import format_duration, to_seconds
-from ..record.contracts import Contract
-from ..record.policy import DAY_MS, Policy, RateLimit
-from ..record.sla import ServiceLevels
-from ..record.topics import Topic
+from registry.design.record import pointers
+from registry.design.record.base import format_duration, to_seconds
+from registry.design.record.contracts import Contract
+from registry.design.record.policy import DAY_MS, Policy, RateLimit
+from registry.design.record.sla import ServiceLevels
+from registry.design.record.topics import Topic
+
 from . import proposals
 from .proposals import MAX_PER_MINUTE, MIN_CALLS, round_up
 from .summary import Summary

@@ -3,9 +3,10 @@
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from ..quantities.plurals import format_count
-from ..record.contracts import Contract
-from ..record.policy import CircuitBreaker
+from registry.design.quantities.plurals import format_count
+from registry.design.record.contracts import Contract
+from registry.design.record.policy import CircuitBreaker
+
 from .differences import LIMITS, TIMEOUTS, find_peak, locate_contract, locate_setting
 from .proposals import MIN_CALLS
 from .summary import MIN_EPISODE_PERCENT, Summary

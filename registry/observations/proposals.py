@@ -3,7 +3,8 @@
 import math
 from typing import Any
 
-from ..record.policy import DAY_MS
+from registry.design.record.policy import DAY_MS
+
 from .summary import Summary
 
 MIN_CALLS = 100

@@ -2,7 +2,8 @@
 
 import math
 
-from ..quantities.plurals import format_count
+from registry.design.quantities.plurals import format_count
+
 from .summary import Range, Summary
 
 

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from datetime import UTC, datetime
 from fnmatch import fnmatchcase
 
-from registry.definitions import files, schedules
+from registry.design.definitions import files, schedules
 from registry.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing_http import RequestError
 

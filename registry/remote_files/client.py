@@ -5,10 +5,10 @@ import re
 import time
 from typing import Any
 
-from .. import outgoing_http
-from ..importers.files import MAX_FILE_SIZE, refuse
-from ..importers.folders import in_file
-from ..untrusted import parse_untrusted
+from registry import outgoing_http
+from registry.design.untrusted import parse_untrusted
+from registry.importers.files import MAX_FILE_SIZE, refuse
+from registry.importers.folders import in_file
 
 MAX_REQUESTS = 500
 MAX_SECONDS = 90

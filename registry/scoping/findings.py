@@ -4,9 +4,9 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import Any
 
+from registry.design.record.findings import Finding
+from registry.design.rules.landscape import MAX_OTHERS
 from registry.models import Integration
-from registry.record.findings import Finding
-from registry.rules.landscape import MAX_OTHERS
 
 from .statements import get_restricted_user
 from .tables import select_own_integrations

@@ -10,8 +10,8 @@ from django.apps import apps
 from django.db.models import Model
 from django.db.models.expressions import RawSQL
 
+from registry.design.rules.landscape import MAX_OTHERS
 from registry.models import DeadLetterSource, Integration, Person
-from registry.rules.landscape import MAX_OTHERS
 
 _OWN_INTEGRATIONS = """
     SELECT integration.id FROM public.registry_membership membership

@@ -13,18 +13,18 @@ from typing import Any, Literal, get_args, get_origin
 
 from pydantic.fields import FieldInfo
 
-from registry.record import SECTIONS, DesignRecord, labels, pointers
-from registry.record.base import Part
-from registry.record.contracts import Contract, ErrorRow, Frame, Operation
-from registry.record.events import Event
-from registry.record.findings import InvalidRecord
-from registry.record.monitoring import AlertRoute, Metric
-from registry.record.notes import Note
-from registry.record.policy import Policy
-from registry.record.testing import Scenario
-from registry.record.topics import Topic
+from registry.design.record import SECTIONS, DesignRecord, labels, pointers
+from registry.design.record.base import Part
+from registry.design.record.contracts import Contract, ErrorRow, Frame, Operation
+from registry.design.record.events import Event
+from registry.design.record.findings import InvalidRecord
+from registry.design.record.monitoring import AlertRoute, Metric
+from registry.design.record.notes import Note
+from registry.design.record.policy import Policy
+from registry.design.record.testing import Scenario
+from registry.design.record.topics import Topic
+from registry.design.untrusted import parse_untrusted
 from registry.search import words
-from registry.untrusted import parse_untrusted
 
 MAX_LINE_LENGTH = 20_000
 MAX_CODE_LENGTH = 6_000

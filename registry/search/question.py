@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import get_args
 
-from registry.record.overview import Criticality, IntegrationType
+from registry.design.record.overview import Criticality, IntegrationType
 from registry.search import words
 
 MAX_LENGTH = 300

@@ -4,8 +4,8 @@ from collections.abc import Iterable
 
 from django.db import connection, transaction
 
+from registry.design.record import DesignRecord
 from registry.models import Environment, Integration, SearchEntry, System, Team
-from registry.record import DesignRecord
 from registry.search import pieces, words
 from registry.search.pieces import Row
 from registry.services import locks

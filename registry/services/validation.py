@@ -2,10 +2,10 @@
 
 import re
 
+from registry.design.record.base import is_slug
+from registry.design.record.characters import describe_hidden
+from registry.design.record.findings import Problem
 from registry.errors import Invalid
-from registry.record.base import is_slug
-from registry.record.characters import describe_hidden
-from registry.record.findings import Problem
 
 MAX_LINE_LENGTH = 200
 MAX_PROSE_LENGTH = 20_000

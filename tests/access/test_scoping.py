@@ -8,8 +8,8 @@ from django.db import connection, transaction
 from django.db.models import Count
 
 from registry import scoping
+from registry.design.record.findings import Finding, RelatedPlace, Severity
 from registry.models import Integration, Membership, Notice, Person, Revision
-from registry.record.findings import Finding, RelatedPlace, Severity
 from registry.scoping import findings, tables
 from registry.services.authoring import integrations, labels
 from registry.services.review import threads

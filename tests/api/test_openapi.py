@@ -13,7 +13,7 @@ from jsonschema import Draft202012Validator
 from openapi_spec_validator import validate
 
 from api.openapi import build_description
-from registry.record import SECTIONS, documents
+from registry.design.record import SECTIONS, documents
 from tests.landscape import build_document
 
 PUBLIC = ("/api/v1/keys",)

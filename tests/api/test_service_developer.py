@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 
 from api.live.shapes import ContractSettings
+from registry.design.record.policy import LIVE_PARTS
 from registry.dialects.base import WAIT_SETTINGS
 from registry.models import Integration, Release
-from registry.record.policy import LIVE_PARTS
 from tests.api.conftest import TokenFactory
 
 GUIDE = (Path(__file__).parents[2] / "docs" / "guides" / "service-developer.md").read_text(encoding="utf-8")

@@ -11,8 +11,8 @@ from console.changes import Marker
 from console.live import settings_table
 from console.templatetags import formatting
 from console.templatetags.definitions import schema_rows
-from registry.definitions import properties
-from registry.diff import Change
+from registry.design.definitions import properties
+from registry.design.diff import Change
 from tests import states
 
 

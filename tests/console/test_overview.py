@@ -9,8 +9,8 @@ from django.urls import reverse
 from django.utils import timezone
 
 from console import policy_picture
+from registry.design.record.contracts import Contract
 from registry.models import Environment, HealthPoint, System
-from registry.record.contracts import Contract
 from registry.services.live import instances
 from registry.services.live.instances import Breaker, Counters, IntegrationReport
 from registry.services.monitoring import health_history

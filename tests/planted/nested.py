@@ -34,7 +34,7 @@ PRELOADED_MODULES = (
 EXTRA_MODULES = (
     *("amqp", "boto3", "confluent_kafka", "cryptography.hazmat.primitives.asymmetric.ed25519", "django.contrib.admin"),
     *("django.db.migrations", "httpx", "hypothesis.strategies", "nats", "pika", "pydantic.main", "requests"),
-    *("registry.dialects", "registry.diff", "registry.exporters", "registry.importers", "registry.rules"),
+    *("registry.dialects", "registry.design.diff", "registry.exporters", "registry.importers", "registry.design.rules"),
 )
 
 

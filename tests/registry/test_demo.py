@@ -19,6 +19,9 @@ from django.utils import timezone
 from registry.dead_letters import ledger
 from registry.demo import files, letters, services
 from registry.demo.files import Step, Story
+from registry.design.record import documents
+from registry.design.record.findings import Severity
+from registry.design.rules import CROSS_RULES, Catalog, Facts, Landscape, Owner, check, check_across, collect_facts
 from registry.management.demo_access import write_access_file
 from registry.models import (
     DeadLetter,
@@ -40,9 +43,6 @@ from registry.models import (
     Team,
     Token,
 )
-from registry.record import documents
-from registry.record.findings import Severity
-from registry.rules import CROSS_RULES, Catalog, Facts, Landscape, Owner, check, check_across, collect_facts
 from registry.services.accounts import tokens
 from registry.services.audit import integrity
 from registry.services.live import board, instances

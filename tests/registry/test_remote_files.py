@@ -7,8 +7,8 @@ import pytest
 from django.conf import settings
 
 from registry import remote_files
+from registry.design.record.findings import InvalidRecord
 from registry.importers import MAX_FILE_SIZE, read_folder
-from registry.record.findings import InvalidRecord
 from registry.remote_files.git_hosts import locate
 from tests.registry.importers.samples import ADDRESS, ORDER, PAYMENTS, build_zip, edit_payments
 

@@ -6,9 +6,9 @@ import pytest
 from integration_registry import bounds
 from integration_registry.settings import ErrorRow, parse_defaults
 
+from registry.design.record import contracts, documents, policy
 from registry.live.document import compile_settings
 from registry.models import releases
-from registry.record import contracts, documents, policy
 from tests.landscape import build_document
 
 PARTS: dict[str, type[Any]] = {

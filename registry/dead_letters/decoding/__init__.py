@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from registry.dead_letters import exact_json
 from registry.dead_letters.brokers import Headers, get_header
 from registry.dead_letters.payloads import PlainPayload
-from registry.record.findings import InvalidRecord
+from registry.design.record.findings import InvalidRecord
 
 from . import avro, celery_tasks, charsets, compression, framing, protobuf
 from .base import (

@@ -11,8 +11,8 @@ from google.protobuf.descriptor_pb2 import FileDescriptorProto
 from google.protobuf.message import DecodeError as WireError
 from google.protobuf.message import Message
 
-from registry.definitions.proto import descriptors
-from registry.definitions.syntax_problems import ParseError
+from registry.design.definitions.proto import descriptors
+from registry.design.definitions.syntax_problems import ParseError
 
 from .base import MAX_PARSED_SIZE, Decoded, DecodeError, EncodeError, Layer, WriterSchema
 

@@ -13,7 +13,7 @@ from registry.dead_letters import exact_json, masking
 from registry.dead_letters.brokers import Headers
 from registry.dead_letters.masking import BODY, Mask, MaskedHeader, MaskedPayload
 from registry.dead_letters.payloads import PlainPayload
-from registry.record.findings import InvalidRecord
+from registry.design.record.findings import InvalidRecord
 
 MAX_COMPARED_LENGTH = 50_000
 """The maximum length of a body that is compared line by line, in characters."""

@@ -15,7 +15,7 @@ from registry.dead_letters.edits.unmasking import Unmasker
 from registry.dead_letters.masking import HIDDEN, Mask, MaskedHeader, MaskedPayload
 from registry.dead_letters.parsing import ID, TYPE
 from registry.dead_letters.payloads import PlainPayload
-from registry.record.findings import InvalidRecord
+from registry.design.record.findings import InvalidRecord
 from registry.services.validation import Validator, is_storable, normalize_like_browser
 
 MAX_BODY_SIZE = 1_000_000

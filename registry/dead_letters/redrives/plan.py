@@ -18,8 +18,8 @@ from registry.dead_letters.readers import Audience
 from registry.dead_letters.redrives import differences, messages
 from registry.dead_letters.redrives.route import Clause, Route, load_route
 from registry.dead_letters.redrives.selector import Selector, limit_duration
+from registry.design.record.findings import Problem
 from registry.models import DeadLetter, DeadLetterSource, PayloadEdit, Person, RedriveItem, RedriveJob
-from registry.record.findings import Problem
 from registry.services.live.board import Breaker
 
 MAX_LETTERS = 100_000

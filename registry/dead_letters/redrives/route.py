@@ -12,11 +12,11 @@ from typing import Any
 from django.db.models import CharField, Func, Value
 from django.db.models.functions import Coalesce, Concat
 
+from registry.design.record import DesignRecord
+from registry.design.record.base import to_seconds
+from registry.design.record.contracts import Contract, ErrorRow
+from registry.design.record.topics import Topic
 from registry.models import DeadLetterSource, Release, SourceDestination
-from registry.record import DesignRecord
-from registry.record.base import to_seconds
-from registry.record.contracts import Contract, ErrorRow
-from registry.record.topics import Topic
 from registry.services.live import board, releases
 from registry.services.live.board import Breaker
 

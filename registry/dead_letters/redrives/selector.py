@@ -14,6 +14,7 @@ from django.utils.dateparse import parse_datetime
 from psycopg.errors import QueryCanceled
 
 from registry.dead_letters import content_search, sources
+from registry.design.record.findings import Problem
 from registry.errors import Invalid
 from registry.models import (
     ME,
@@ -28,7 +29,6 @@ from registry.models import (
     paginate_search,
 )
 from registry.models.letters import SEARCH_TEXT, DeadLetterQuerySet
-from registry.record.findings import Problem
 from registry.services.validation import Validator
 
 MAX_NAMED = 1_000

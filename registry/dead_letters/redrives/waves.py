@@ -9,9 +9,9 @@ from django.utils import timezone
 from registry import permissions
 from registry.dead_letters.redrives import consumption, jobs
 from registry.dead_letters.redrives.leases import Lease, renew
+from registry.design.quantities.plurals import format_count
 from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob
-from registry.quantities.plurals import format_count
 from registry.services.validation import truncate
 
 BATCH = 50

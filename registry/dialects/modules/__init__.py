@@ -4,7 +4,8 @@ import json
 from collections.abc import Callable
 from pathlib import Path
 
-from ...record.findings import Severity
+from registry.design.record.findings import Severity
+
 from ..base import Contract, Dialect, Rendering, Settings, build_rendering, list_non_contract_losses, split_supported
 from . import values
 from .values import Values

@@ -2,7 +2,8 @@
 
 from typing import Any
 
-from ...record.findings import Severity
+from registry.design.record.findings import Severity
+
 from ..base import ONLY_SAFE, Contract
 from ..parts import take_breaker, take_limit
 

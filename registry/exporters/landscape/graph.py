@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Literal
 
-from ...record import labels
+from registry.design.record import labels
 
 __all__ = [
     "LEVELS",

@@ -8,7 +8,8 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from itertools import chain
 
-from ...record import DesignRecord
+from registry.design.record import DesignRecord
+
 from .cells import RawMarkdown, join_list, write_heading, write_lines, write_table
 from .contracts import write_contracts
 from .notes import write_attachments, write_notes

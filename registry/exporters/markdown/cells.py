@@ -7,8 +7,8 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
-from ...record import labels
-from ...record.base import format_duration
+from registry.design.record import labels
+from registry.design.record.base import format_duration
 
 __all__ = [
     "UNSTATED",

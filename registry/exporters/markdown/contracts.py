@@ -5,10 +5,10 @@ from collections.abc import Iterator, Sequence
 from itertools import chain
 from typing import Any, Literal, get_args, get_origin
 
-from ...record import DesignRecord, labels
-from ...record.base import Part, get_unit
-from ...record.contracts import Authentication, Column, Contract, Definition, Header, Operation, Parameter
-from ...record.policy import (
+from registry.design.record import DesignRecord, labels
+from registry.design.record.base import Part, get_unit
+from registry.design.record.contracts import Authentication, Column, Contract, Definition, Header, Operation, Parameter
+from registry.design.record.policy import (
     LIVE_PARTS,
     OPERATION_PARTS,
     CircuitBreaker,
@@ -19,6 +19,7 @@ from ...record.policy import (
     RetryBudget,
     Timeouts,
 )
+
 from .cells import (
     PLACEHOLDER,
     UNSTATED,

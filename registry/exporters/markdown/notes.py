@@ -3,8 +3,9 @@
 import hashlib
 from collections.abc import Iterator
 
-from ...record import DesignRecord
-from ...record.notes import NoteSection
+from registry.design.record import DesignRecord
+from registry.design.record.notes import NoteSection
+
 from .cells import write_heading, write_table
 
 

@@ -4,11 +4,12 @@ import re
 from collections.abc import Iterator
 from itertools import chain, groupby
 
-from ...record import DesignRecord, labels
-from ...record.events import Event
-from ...record.monitoring import AlertRoute, Metric, Tracing
-from ...record.saga import Saga
-from ...record.testing import Pact, Scenario
+from registry.design.record import DesignRecord, labels
+from registry.design.record.events import Event
+from registry.design.record.monitoring import AlertRoute, Metric, Tracing
+from registry.design.record.saga import Saga
+from registry.design.record.testing import Pact, Scenario
+
 from ..saga import write_saga_mermaid
 from ..topology import write_topology_mermaid
 from .cells import (

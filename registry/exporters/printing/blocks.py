@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
-from ...record.characters import reveal_hidden
+from registry.design.record.characters import reveal_hidden
 
 
 class Run(NamedTuple):

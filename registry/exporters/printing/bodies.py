@@ -4,10 +4,11 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from ...definitions.bodies import WITH_JSON, get_body
-from ...definitions.named_types import NamedTypes
-from ...definitions.properties import Row, Table
-from ...record import DesignRecord, pointers
+from registry.design.definitions.bodies import WITH_JSON, get_body
+from registry.design.definitions.named_types import NamedTypes
+from registry.design.definitions.properties import Row, Table
+from registry.design.record import DesignRecord, pointers
+
 from .blocks import Block, Cell, Run, build_code, build_paragraph, build_table, to_cell
 
 WIDTHS = [0.24, 0.2, 0.56]

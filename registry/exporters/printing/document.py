@@ -5,14 +5,15 @@ from dataclasses import dataclass
 from datetime import date
 from http.client import responses
 
-from ...record import DesignRecord, labels
-from ...record.base import format_duration
-from ...record.characters import reveal_hidden
-from ...record.contracts import Contract, Operation
-from ...record.documents import hash_content
-from ...record.events import Event
-from ...record.monitoring import Metric
-from ...record.notes import Note, NoteSection
+from registry.design.record import DesignRecord, labels
+from registry.design.record.base import format_duration
+from registry.design.record.characters import reveal_hidden
+from registry.design.record.contracts import Contract, Operation
+from registry.design.record.documents import hash_content
+from registry.design.record.events import Event
+from registry.design.record.monitoring import Metric
+from registry.design.record.notes import Note, NoteSection
+
 from ..base import CannotExport
 from ..markdown import Cover
 from ..saga import render_saga_svg

@@ -6,9 +6,10 @@ from collections.abc import Iterable, Iterator, Mapping
 from bs4 import BeautifulSoup
 from bs4.element import Comment, NavigableString, PageElement, Tag
 
-from ...html_tables import list_rows, read_number
-from ...record.characters import reveal_hidden
-from ...record.notes import Note
+from registry.design.record.characters import reveal_hidden
+from registry.design.record.notes import Note
+from registry.html_tables import list_rows, read_number
+
 from ..note_html import MERMAID_CLASS, render_note
 from . import pictures
 from .blocks import Block, Cell, Run, build_code, build_heading, build_paragraph, compute_widths, join_runs

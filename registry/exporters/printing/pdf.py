@@ -9,7 +9,8 @@ from pathlib import Path
 
 import typst
 
-from ...record import DesignRecord
+from registry.design.record import DesignRecord
+
 from ..base import CannotExport
 from ..markdown import Cover
 from .document import build_document

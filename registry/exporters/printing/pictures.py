@@ -12,8 +12,9 @@ from functools import cache
 import typst
 from PIL import Image, ImageOps
 
-from ...attached_files import DOWNLOAD, SVG, detect_media_type
-from ...record.characters import reveal_hidden
+from registry.design.attached_files import DOWNLOAD, SVG, detect_media_type
+from registry.design.record.characters import reveal_hidden
+
 from ..html_page import CSS
 from .blocks import Block
 from .typesetting import compile_source

@@ -3,9 +3,10 @@
 from collections.abc import Collection, Iterator, Sequence
 from typing import Any
 
-from ...diff.changes import FieldFacts, list_fields
-from ...record import labels, pointers
-from ...record.base import Part, format_duration
+from registry.design.diff.changes import FieldFacts, list_fields
+from registry.design.record import labels, pointers
+from registry.design.record.base import Part, format_duration
+
 from ..markdown import Material
 from .blocks import Block, build_pairs, build_paragraph, build_table, to_cell, under_heading
 

@@ -19,7 +19,8 @@ from docx.section import Section
 from docx.shared import Emu, Mm, Pt
 from docx.text.paragraph import Paragraph
 
-from ...record import DesignRecord
+from registry.design.record import DesignRecord
+
 from ..archives import write_zip
 from ..markdown import Cover
 from .blocks import Block, Cell

@@ -2,7 +2,8 @@
 
 from collections.abc import Mapping, Sequence
 
-from ...custom_values import Definition
+from registry.design.custom_values import Definition
+
 from .. import archives
 from ..files import refuse
 from ..folders import Folder, in_file

@@ -7,8 +7,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from ...record import characters
-from ...record.findings import InvalidRecord
+from registry.design.record import characters
+from registry.design.record.findings import InvalidRecord
+
 from ..base import Description, ImportOptions, Sides
 from ..coercion import as_dict, as_list, as_text, to_prose
 from ..files import refuse

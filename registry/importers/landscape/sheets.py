@@ -5,7 +5,8 @@ import re
 from collections import defaultdict
 from collections.abc import Iterator
 
-from ...record.base import MAX_LIST_LENGTH
+from registry.design.record.base import MAX_LIST_LENGTH
+
 from ..coercion import make_unique, to_line
 from ..files import refuse
 from . import spellings

@@ -10,8 +10,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from ...record import characters
-from ...record.findings import InvalidRecord
+from registry.design.record import characters
+from registry.design.record.findings import InvalidRecord
+
 from .. import archives
 from ..coercion import to_prose
 from ..files import decode_text, refuse

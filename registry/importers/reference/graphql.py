@@ -4,7 +4,8 @@ from collections.abc import Iterator
 
 from graphql.language import DocumentNode
 
-from ...definitions import graphql
+from registry.design.definitions import graphql
+
 from .entries import Entry, Row
 
 __all__ = ["iter_entries"]

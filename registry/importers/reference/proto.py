@@ -2,7 +2,8 @@
 
 from collections.abc import Iterator
 
-from ...definitions.proto import Enum, Message, ProtoFile
+from registry.design.definitions.proto import Enum, Message, ProtoFile
+
 from .entries import Entry, Row
 
 __all__ = ["iter_entries"]

@@ -5,9 +5,9 @@ from typing import Any
 
 from django.core.management.base import BaseCommand, CommandParser
 
+from registry.design.quantities.plurals import format_count
 from registry.management.age_option import add_age
 from registry.management.refusals import explain_errors
-from registry.quantities.plurals import format_count
 from registry.services.operations import audit_archives
 
 

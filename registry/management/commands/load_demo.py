@@ -14,9 +14,9 @@ from django.contrib.auth.models import Group
 from django.core.management.base import BaseCommand, CommandError
 from django.db import transaction
 
-from registry import skeletons
 from registry.demo import files
 from registry.demo.files import Step, Story
+from registry.design import skeletons
 from registry.management.demo_clock import set_clock_back
 from registry.management.demo_letters import load_dead_letters
 from registry.management.demo_live import load_live_state, report_instances

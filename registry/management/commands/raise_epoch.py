@@ -9,9 +9,9 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.dead_letters.redrives import recovery
+from registry.design.quantities.plurals import format_count
 from registry.errors import DomainError
 from registry.models import Person
-from registry.quantities.plurals import format_count
 from registry.services.live import releases
 
 

@@ -6,8 +6,8 @@ from typing import Any
 
 from django.core.management.base import BaseCommand
 
+from registry.design.quantities.plurals import format_count
 from registry.models import Environment, Integration, SearchEntry, SearchWord, System, Team
-from registry.quantities.plurals import format_count
 from registry.services import search_entries
 
 

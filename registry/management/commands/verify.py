@@ -5,8 +5,8 @@ from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError, CommandParser
 
+from registry.design.quantities.plurals import format_count
 from registry.models import Release, Review
-from registry.quantities.plurals import format_count
 from registry.services.review import verification
 from registry.services.review.verification import Check, Verification
 

@@ -5,8 +5,8 @@ from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError, CommandParser
 
+from registry.design.quantities.plurals import format_count
 from registry.management.refusals import explain_errors
-from registry.quantities.plurals import format_count
 from registry.services.audit import integrity
 from registry.services.operations import audit_archives
 

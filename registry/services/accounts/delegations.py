@@ -6,9 +6,9 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import permissions
+from registry.design.record.findings import Problem
 from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import Delegation, Person
-from registry.record.findings import Problem
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.notifications import notices

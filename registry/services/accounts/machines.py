@@ -3,9 +3,9 @@
 from django.db import transaction
 
 from registry import permissions
+from registry.design.record.findings import Problem
 from registry.errors import Invalid
 from registry.models import Integration, Person
-from registry.record.findings import Problem
 from registry.services import locks
 from registry.services.accounts import people
 from registry.services.audit import events

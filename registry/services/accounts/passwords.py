@@ -10,9 +10,9 @@ from django.db import transaction
 from django.db.models import Q
 
 from registry import origin
+from registry.design.record.findings import Problem
 from registry.errors import Invalid, NotAllowed
 from registry.models import Person
-from registry.record.findings import Problem
 from registry.services import locks
 from registry.services.accounts import attempts, links, mails, sessions
 from registry.services.accounts.attempts import Limit

@@ -12,9 +12,9 @@ from django.db import IntegrityError, transaction
 from django.db.models import Q
 
 from registry import permissions
+from registry.design.record.findings import Problem
 from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import Membership, Person, Team
-from registry.record.findings import Problem
 from registry.services import locks
 from registry.services.accounts import links, mails, second_factors, sessions
 from registry.services.audit import events

@@ -13,10 +13,10 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import sealing
+from registry.design.record.documents import to_canonical_bytes
+from registry.design.record.findings import Problem
 from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import AuthenticatorApp, Event, Passkey, Person, RecoveryCode
-from registry.record.documents import to_canonical_bytes
-from registry.record.findings import Problem
 from registry.services import locks
 from registry.services.accounts import attempts, mails
 from registry.services.audit import events

@@ -8,8 +8,8 @@ from datetime import UTC, datetime
 from typing import Any
 
 from registry import origin
+from registry.design.record.documents import to_canonical_bytes
 from registry.models import Event, Integration, Person, System
-from registry.record.documents import to_canonical_bytes
 from registry.services.audit import webhook_queue
 
 REGISTRY = "registry"

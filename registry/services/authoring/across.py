@@ -5,11 +5,10 @@ from typing import Any
 
 from django.db import connection
 
-from registry.models import IndexedContract, IndexedEvent, IndexedTopic, Revision
-from registry.record import DesignRecord, pointers
-from registry.record.base import to_seconds
-from registry.record.findings import Finding
-from registry.rules import (
+from registry.design.record import DesignRecord, pointers
+from registry.design.record.base import to_seconds
+from registry.design.record.findings import Finding
+from registry.design.rules import (
     Call,
     Event,
     Facts,
@@ -22,8 +21,9 @@ from registry.rules import (
     check_across,
     collect_facts,
 )
-from registry.rules.chains import MAX_CHAIN_LENGTH
-from registry.rules.completeness import CALL_PROTOCOLS
+from registry.design.rules.chains import MAX_CHAIN_LENGTH
+from registry.design.rules.completeness import CALL_PROTOCOLS
+from registry.models import IndexedContract, IndexedEvent, IndexedTopic, Revision
 
 MAX_REACHED = 1_500
 """The maximum number of systems examined upstream and downstream each, the nearest first. Only extremely connected

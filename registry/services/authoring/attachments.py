@@ -6,11 +6,12 @@ from collections.abc import Iterable, Mapping
 from django.db import transaction
 from django.utils import timezone
 
-from registry import attached_files, permissions
+from registry import permissions
+from registry.design import attached_files
+from registry.design.record import DesignRecord, characters, documents
+from registry.design.record.findings import Problem
 from registry.errors import Invalid
 from registry.models import AttachedFile, Person, Review, Revision
-from registry.record import DesignRecord, characters, documents
-from registry.record.findings import Problem
 from registry.services import locks
 from registry.services.authoring import revisions, uploads
 

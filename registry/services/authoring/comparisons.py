@@ -5,11 +5,12 @@ from typing import Any
 
 from django.core.cache import cache
 
-from registry import compatibility, importers
-from registry.compatibility import Effect
+from registry import importers
+from registry.design import compatibility
+from registry.design.compatibility import Effect
+from registry.design.record.findings import InvalidRecord
 from registry.importers import Folder, ImportOptions, Sides, archives
 from registry.models import Description
-from registry.record.findings import InvalidRecord
 
 CACHE_SECONDS = 86_400
 

@@ -3,6 +3,7 @@
 from dataclasses import dataclass
 from datetime import UTC
 
+from registry.design.record import DesignRecord
 from registry.errors import Conflict
 from registry.exporters import CannotExport, Exporter, File
 from registry.exporters.markdown import Cover, HistoryRow, Material, SignatureRow
@@ -19,7 +20,6 @@ from registry.models import (
     Version,
 )
 from registry.models.reviews import list_document_roles
-from registry.record import DesignRecord
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,9 +11,9 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import importers, outgoing_http, permissions, remote_files, sealing
+from registry.design.record.findings import Problem
 from registry.errors import Conflict, DomainError, Invalid, NotAllowed, locate_error
 from registry.models import FollowedSource, Integration, Person
-from registry.record.findings import Problem
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import description_updates, uploads

@@ -6,10 +6,10 @@ from typing import Any
 from django.db import transaction
 
 from registry import permissions
+from registry.design.record.findings import InvalidRecord, Problem
+from registry.design.rules import house
 from registry.errors import Conflict, Invalid
 from registry.models import HouseRule, Person
-from registry.record.findings import InvalidRecord, Problem
-from registry.rules import house
 from registry.services.audit import events
 
 MAX_ID_LENGTH = 50

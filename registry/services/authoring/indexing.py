@@ -9,7 +9,11 @@ from typing import Any
 from django.db import models
 from django.db.models import ExpressionWrapper, Q
 
-from registry.definitions.schemas import hash_schema
+from registry.design.definitions.schemas import hash_schema
+from registry.design.record import DesignRecord
+from registry.design.record.findings import Finding, Severity
+from registry.design.record.ordering import Ordering
+from registry.design.rules.facts import compute_numbers, compute_overrides
 from registry.models import (
     IndexedContract,
     IndexedEvent,
@@ -20,10 +24,6 @@ from registry.models import (
     Revision,
     System,
 )
-from registry.record import DesignRecord
-from registry.record.findings import Finding, Severity
-from registry.record.ordering import Ordering
-from registry.rules.facts import compute_numbers, compute_overrides
 from registry.services import search_entries
 
 MAX_SEARCH_TEXT_LENGTH = 20_000

@@ -7,9 +7,9 @@ from django.db import IntegrityError, transaction
 from django.utils import timezone
 
 from registry import permissions
+from registry.design.record.findings import Problem
 from registry.errors import Invalid
 from registry.models import Integration, Person, Revision
-from registry.record.findings import Problem
 from registry.services.audit import events
 from registry.services.authoring import revisions
 from registry.services.authoring.uploads import Source

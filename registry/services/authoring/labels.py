@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from django.db import transaction
 
 from registry import permissions
+from registry.design.record.findings import Problem
 from registry.errors import Invalid
 from registry.models import Integration, Person, Tag, Tagging
-from registry.record.findings import Problem
 from registry.services.audit import events
 from registry.services.validation import Validator
 

@@ -5,11 +5,11 @@ from dataclasses import dataclass
 from typing import Literal
 
 from registry import permissions
+from registry.design.record.findings import Problem
 from registry.errors import Invalid
 from registry.importers import landscape
 from registry.importers.landscape import Landscape, NewIntegration
 from registry.models import CustomField, Integration, Person, System, Team
-from registry.record.findings import Problem
 from registry.services.authoring import descriptions, integrations, uploads
 from registry.services.catalog import entries
 

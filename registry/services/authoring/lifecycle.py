@@ -9,9 +9,9 @@ from django.db.models import Count, Max
 from django.utils import timezone
 
 from registry import permissions
+from registry.design.record.findings import Problem
 from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import InstanceReport, Integration, Person
-from registry.record.findings import Problem
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import indexing, review_dates

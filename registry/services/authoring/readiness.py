@@ -2,8 +2,8 @@
 
 from dataclasses import dataclass
 
+from registry.design.record.findings import Finding, Severity
 from registry.models import Integration, Revision
-from registry.record.findings import Finding, Severity
 from registry.services.authoring import revisions, verdicts
 
 

@@ -8,13 +8,13 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import permissions, scoping
-from registry.diff import compare
+from registry.design.diff import compare
+from registry.design.record import SECTIONS, DesignRecord, documents
+from registry.design.record.findings import Finding, InvalidRecord, Problem
+from registry.design.rules import check, privacy, sort_findings
 from registry.errors import Conflict, Invalid, Stale
 from registry.models import Contribution, Event, Integration, Person, Review, Revision, Version
 from registry.models.audit import IMPORTED, SAVED
-from registry.record import SECTIONS, DesignRecord, documents
-from registry.record.findings import Finding, InvalidRecord, Problem
-from registry.rules import check, privacy, sort_findings
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import across, indexing

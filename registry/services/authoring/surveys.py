@@ -8,8 +8,8 @@ from django.db import connection, transaction
 from django.db.models import Max
 from django.utils import timezone
 
+from registry.design.rules import CrossFinding, survey
 from registry.models import Integration, Survey, SurveyFinding
-from registry.rules import CrossFinding, survey
 from registry.services.authoring import across, rechecks
 
 MAX_UNSURVEYED = timedelta(minutes=15)

@@ -3,15 +3,16 @@
 from collections.abc import Iterable
 from dataclasses import replace
 
-from registry import diff, importers
-from registry.compatibility import Effect, to_key
-from registry.compatibility.effects import merge
-from registry.diff import Verdict
-from registry.diff.breaking import apply_modes, format_operation
+from registry import importers
+from registry.design import diff
+from registry.design.compatibility import Effect, to_key
+from registry.design.compatibility.effects import merge
+from registry.design.diff import Verdict
+from registry.design.diff.breaking import apply_modes, format_operation
+from registry.design.record import DesignRecord, documents
+from registry.design.record.findings import InvalidRecord
 from registry.importers import updates
 from registry.models import Description, Review, Revision, Version, to_version
-from registry.record import DesignRecord, documents
-from registry.record.findings import InvalidRecord
 from registry.services.authoring import comparisons
 
 __all__ = ["Verdict", "judge", "judge_draft", "judge_import"]

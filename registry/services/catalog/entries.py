@@ -12,6 +12,8 @@ from django.db.models import OuterRef, Value
 from django.db.models.functions import JSONArray
 
 from registry import permissions, scoping
+from registry.design.record import DesignRecord
+from registry.design.rules import Catalog
 from registry.errors import NotAllowed
 from registry.models import (
     AttachedFile,
@@ -26,8 +28,6 @@ from registry.models import (
     System,
     Team,
 )
-from registry.record import DesignRecord
-from registry.rules import Catalog
 from registry.services import locks, search_entries
 from registry.services.audit import events
 from registry.services.catalog.custom_fields import clean_system_values

@@ -10,11 +10,11 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import permissions
+from registry.design.record.findings import InvalidRecord
 from registry.errors import Conflict, Invalid
 from registry.live.overrides import OverriddenRecord, apply_override
 from registry.models import Environment, Integration, Override, Person, Release
 from registry.models.overrides import MAX_OVERRIDE
-from registry.record.findings import InvalidRecord
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.live import releases

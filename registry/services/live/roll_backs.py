@@ -4,9 +4,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import pairwise
 
+from registry.design.record import DesignRecord
 from registry.live.differences import SettingChange, find_repeated
 from registry.models import Release, Revision
-from registry.record import DesignRecord
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,11 +12,11 @@ from django.db.models import Func, JSONField, TextField, Value
 from django.db.models.functions import Cast
 
 from registry import monitoring
+from registry.design.record import SECTIONS, DesignRecord
+from registry.design.record.upgrades import upgrade
 from registry.models import Environment, Integration, Measurement, TelemetryServer
 from registry.monitoring import MonitoredEnvironment, Subject
 from registry.monitoring.subject import ObservedCalls
-from registry.record import SECTIONS, DesignRecord
-from registry.record.upgrades import upgrade
 from registry.services.monitoring.sources import list_sources
 
 UNUSED = [name for name in SECTIONS if name not in ("overview", "sla", "parties", "monitoring")]

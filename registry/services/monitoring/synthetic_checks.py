@@ -12,6 +12,7 @@ from django.db.models.functions import Round
 from django.utils import timezone
 
 from registry import permissions
+from registry.design.record import DesignRecord
 from registry.errors import Conflict
 from registry.models import (
     Broker,
@@ -30,7 +31,6 @@ from registry.monitoring.synthetic_requests import (
     find_default_path,
     list_environments,
 )
-from registry.record import DesignRecord
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.validation import Validator

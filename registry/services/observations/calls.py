@@ -5,12 +5,12 @@ from datetime import datetime, timedelta
 from functools import partial
 from typing import Any
 
+from registry.design.rules.completeness import CALL_PROTOCOLS
 from registry.models import InstanceReport, Measurement, TelemetryServer
 from registry.monitoring.telemetry import LABELS
 from registry.observations import differences
 from registry.observations.proposals import MIN_CALLS
 from registry.observations.wording import describe_basis, format_p99, format_percent, format_period, format_rough
-from registry.rules.completeness import CALL_PROTOCOLS
 from registry.services.observations.designs import OTHER_THAN_HTTP, Design, Designs
 from registry.services.observations.entries import Entry, State
 from registry.services.observations.rows import upsert

@@ -10,8 +10,8 @@ from urllib.parse import urlsplit
 
 from django.db import connection
 
-from registry.record import DesignRecord
-from registry.record.upgrades import upgrade
+from registry.design.record import DesignRecord
+from registry.design.record.upgrades import upgrade
 
 OTHER_THAN_HTTP = ("amqp", "database")
 """A contract with one of these doesn't explain direct calls between its systems."""

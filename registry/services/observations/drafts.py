@@ -8,13 +8,14 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry import names, permissions, skeletons
+from registry import names, permissions
+from registry.design import skeletons
+from registry.design.record import documents, pointers
 from registry.errors import Conflict
 from registry.models import IndexedContract, Integration, Measurement, Observation, Person, Revision, System
 from registry.observations import proposals
 from registry.observations.names import strip_decoration
 from registry.observations.summary import Summary
-from registry.record import documents, pointers
 from registry.services import locks
 from registry.services.authoring import integrations, revisions, starting
 from registry.services.catalog import entries

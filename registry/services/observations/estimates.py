@@ -2,13 +2,13 @@
 
 from dataclasses import dataclass
 
+from registry.design.record import DesignRecord
+from registry.design.rules.completeness import CALL_PROTOCOLS
 from registry.models import Measurement
 from registry.monitoring.telemetry import LABELS
 from registry.observations.estimates import Estimate, list_estimates
 from registry.observations.summary import Summary
 from registry.observations.wording import describe_basis
-from registry.record import DesignRecord
-from registry.rules.completeness import CALL_PROTOCOLS
 
 
 @dataclass(frozen=True, slots=True)

@@ -4,10 +4,10 @@ from collections import defaultdict
 from collections.abc import Iterator
 from datetime import datetime, timedelta
 
+from registry.design.record.topics import Topic
 from registry.models import Broker, Environment, IndexedTopic, ObservedTopic
 from registry.observations import differences
 from registry.observations.differences import BrokerTopic
-from registry.record.topics import Topic
 from registry.services.observations.entries import Entry, State
 
 MAX_AGE = timedelta(days=1)

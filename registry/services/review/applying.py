@@ -5,11 +5,11 @@ from collections.abc import Mapping
 from django.db import transaction
 
 from registry import permissions
+from registry.design.record import documents
+from registry.design.record.findings import Problem
 from registry.errors import Conflict, Invalid
 from registry.importers.folders import get_stem
 from registry.models import Integration, Person, Revision
-from registry.record import documents
-from registry.record.findings import Problem
 from registry.services import locks
 from registry.services.authoring import integrations, plans, revisions, uploads
 from registry.services.review import submitting

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from registry import signing, streaming
-from registry.attached_files import compute_digest, to_file_name
+from registry.design.attached_files import compute_digest, to_file_name
 from registry.evidence import SCRIPT
 from registry.exporters import EVIDENCE
 from registry.models import ChainCheckpoint, Description, Event, Release, Review

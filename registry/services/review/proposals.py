@@ -4,10 +4,10 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import permissions
+from registry.design.record import documents
+from registry.design.record.findings import InvalidRecord
 from registry.errors import Conflict, Invalid
 from registry.models import Comment, Integration, Person, Review, Revision, Thread
-from registry.record import documents
-from registry.record.findings import InvalidRecord
 from registry.services.authoring.revisions import replace
 from registry.services.review import pending, reviews, threads
 

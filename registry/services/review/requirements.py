@@ -6,7 +6,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from registry import permissions
-from registry.diff import compare
+from registry.design.diff import compare
+from registry.design.record import DesignRecord
+from registry.design.record.classification import UNCLASSIFIED
 from registry.importers import updates
 from registry.models import (
     FIVE_ROLES,
@@ -21,8 +23,6 @@ from registry.models import (
     Tag,
 )
 from registry.models.reviews import build_default_requirement
-from registry.record import DesignRecord
-from registry.record.classification import UNCLASSIFIED
 from registry.services.review import signing_teams
 
 TAG_EVENTS = ("integration.tagged", "integration.untagged")

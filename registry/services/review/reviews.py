@@ -7,7 +7,10 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import permissions, signing
-from registry.diff import compare
+from registry.design.diff import compare
+from registry.design.quantities.plurals import format_count
+from registry.design.record import SECTIONS, DesignRecord
+from registry.design.record.findings import Problem
 from registry.errors import Conflict, Invalid, NotAllowed, Stale
 from registry.models import (
     Delegation,
@@ -24,9 +27,6 @@ from registry.models import (
     to_version,
 )
 from registry.permissions import RoleOffer
-from registry.quantities.plurals import format_count
-from registry.record import SECTIONS, DesignRecord
-from registry.record.findings import Problem
 from registry.services import locks
 from registry.services.accounts import passwords, single_sign_on
 from registry.services.accounts.identities import Identity

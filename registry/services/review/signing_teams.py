@@ -5,9 +5,9 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from registry.design.record import DesignRecord
+from registry.design.record.parties import Party
 from registry.models import SIDES, Membership, Person, Role, System
-from registry.record import DesignRecord
-from registry.record.parties import Party
 
 REMOVED, ADDED = "removed by this change", "added by this change"
 

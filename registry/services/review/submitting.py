@@ -9,13 +9,13 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import permissions, scoping
-from registry.diff import compare
+from registry.design.diff import compare
+from registry.design.record import DesignRecord, documents
+from registry.design.record.findings import Finding, Problem, Severity
 from registry.errors import Invalid
 from registry.live.document import compile_settings
 from registry.models import Environment, Integration, Person, Review, Revision
 from registry.models.releases import MAX_BODY_SIZE
-from registry.record import DesignRecord, documents
-from registry.record.findings import Finding, Problem, Severity
 from registry.services import locks
 from registry.services.accounts import machines
 from registry.services.audit import events

@@ -7,10 +7,10 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import permissions
+from registry.design.record import documents, pointers
+from registry.design.record.findings import InvalidRecord, Problem
 from registry.errors import Conflict, Invalid
 from registry.models import Comment, Integration, Person, Review, Revision, Thread
-from registry.record import documents, pointers
-from registry.record.findings import InvalidRecord, Problem
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring.revisions import format_subject, parse

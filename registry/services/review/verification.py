@@ -7,8 +7,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from registry import signing
+from registry.design.record import documents
 from registry.models import Description, Release, Review, SignOff
-from registry.record import documents
 
 MAX_SHOWN = 50
 _HASH = re.compile(r"[0-9a-f]{64}")

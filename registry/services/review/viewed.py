@@ -2,10 +2,10 @@
 
 from typing import Any
 
+from registry.design.record import SECTIONS, DesignRecord, documents
+from registry.design.record.findings import Problem
 from registry.errors import Invalid
 from registry.models import Person, Review, ViewedSection
-from registry.record import SECTIONS, DesignRecord, documents
-from registry.record.findings import Problem
 
 
 def get_sections(review: Review, *, by: Person) -> frozenset[str]:

@@ -7,10 +7,10 @@ from typing import get_args
 from django.db import transaction
 
 from registry import names, permissions
+from registry.design.record.findings import Problem
+from registry.design.record.overview import Criticality
 from registry.errors import Conflict, Invalid
 from registry.models import Environment, Integration, Organisation, Person, ReviewMode
-from registry.record.findings import Problem
-from registry.record.overview import Criticality
 from registry.services import locks
 from registry.services.accounts import people
 from registry.services.audit import events

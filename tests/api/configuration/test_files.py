@@ -11,8 +11,8 @@ from integration_registry.__main__ import main
 from integration_registry.records import files
 
 from registry.configuration.resources import RESOURCES
+from registry.design.record import SECTIONS
 from registry.models import Event, OutboxMessage, Person, System, Team, Token
-from registry.record import SECTIONS
 from registry.services.accounts import tokens
 from tests.landscape import build_document, get_group
 

@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from registry import skeletons
+from registry.design import skeletons
+from registry.design.record import SECTIONS
 from registry.models import Integration, Person
-from registry.record import SECTIONS
 from registry.services.authoring import integrations, revisions
 from tests import states
 from tests.console.browsing import browse, form

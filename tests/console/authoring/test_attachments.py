@@ -3,7 +3,8 @@
 import pytest
 from django.core.files.uploadedfile import SimpleUploadedFile
 
-from registry import attached_files, signing
+from registry import signing
+from registry.design import attached_files
 from registry.evidence import check
 from registry.models import AttachedFile, Integration, Membership, Review
 from registry.services.authoring import attachments, integrations, revisions

@@ -11,10 +11,10 @@ from django.test import Client
 from pytest_django import DjangoAssertNumQueries, Settings
 
 from console.authoring import presence
+from registry.design.record import DesignRecord
+from registry.design.record.findings import Finding
+from registry.design.rules import Catalog, check
 from registry.models import Event, Integration, Person, Review, Revision
-from registry.record import DesignRecord
-from registry.record.findings import Finding
-from registry.rules import Catalog, check
 from registry.services.authoring import revisions
 from registry.services.review import submitting
 from tests import landscape

@@ -11,7 +11,7 @@ from django.test import Client
 from registry.models import Integration, Person, Revision
 from registry.services.authoring import revisions
 from tests.console import browsing
-from tests.registry.definitions import test_graphql, test_proto
+from tests.registry.design.definitions import test_graphql, test_proto
 
 DOCUMENT = "/integrations/orders-to-payments/design/"
 CONTRACTS = "/integrations/orders-to-payments/edit/contracts/"

@@ -11,8 +11,8 @@ from model_bakery.utils import seq
 from pytest_django import DjangoAssertNumQueries
 
 from console import fields
+from registry.design.record import SECTIONS
 from registry.models import Integration, Person, Review, Revision
-from registry.record import SECTIONS
 from registry.services.authoring import revisions
 from registry.services.review import submitting
 from tests import landscape

@@ -6,8 +6,8 @@ import pytest
 import yaml
 from django.test import Client
 
+from registry.design.record import documents
 from registry.models import Integration, Person
-from registry.record import documents
 
 PAGE = "/integrations/orders-to-payments/exports/"
 

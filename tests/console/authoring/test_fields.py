@@ -9,8 +9,8 @@ from hypothesis import strategies as st
 from pydantic import TypeAdapter, ValidationError
 
 from console import fields
-from registry.record import SECTIONS, DesignRecord, documents
-from registry.record.findings import Finding, InvalidRecord, Severity
+from registry.design.record import SECTIONS, DesignRecord, documents
+from registry.design.record.findings import Finding, InvalidRecord, Severity
 from tests.strategies import records
 
 WORDS = st.text(st.characters(codec="utf-8", exclude_categories=("C", "Z")), min_size=1, max_size=12)

@@ -8,8 +8,8 @@ from django.test import Client
 from django.urls import reverse
 
 from console.authoring import rule_guides
+from registry.design.rules import CROSS_RULES, RULES
 from registry.models import Integration, Person, Review
-from registry.rules import CROSS_RULES, RULES
 from registry.services.authoring import integrations, lifecycle, surveys
 from registry.services.review import submitting
 from tests import landscape

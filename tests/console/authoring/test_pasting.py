@@ -7,8 +7,8 @@ import pytest
 from django.test import Client
 
 from console import fields
+from registry.design.record import documents
 from registry.models import Integration, Person
-from registry.record import documents
 from tests.console import browsing
 
 EDIT = "/integrations/orders-to-payments/edit"

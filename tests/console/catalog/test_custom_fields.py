@@ -4,11 +4,11 @@ from functools import partial
 
 import pytest
 
-from registry.custom_values import Definition
+from registry.design.custom_values import Definition
+from registry.design.rules import house
 from registry.importers import landscape as sheets
 from registry.importers.record_files import read_house_rules
 from registry.models import CustomField, System
-from registry.rules import house
 from registry.services.authoring import integrations, revisions
 from registry.services.catalog import custom_fields
 from tests.console.browsing import browse, form, text

@@ -5,7 +5,7 @@ import json
 from console.changes import Marker
 from console.changes.alignment import Budget
 from console.changes.lines import build_hunks, format_json_pair
-from registry.diff import Change
+from registry.design.diff import Change
 
 
 def build_schema(**properties: str) -> str:

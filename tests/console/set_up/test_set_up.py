@@ -2,9 +2,9 @@
 
 import pytest
 
-from registry import skeletons
+from registry.design import skeletons
+from registry.design.record.findings import Severity
 from registry.models import Environment, Event, Integration, Organisation, Person, Revision, System, Team, Token
-from registry.record.findings import Severity
 from registry.services.authoring import revisions
 from registry.services.set_up import organisation
 from server import prepare

@@ -9,14 +9,14 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
+from registry.design.record import DesignRecord, documents
+from registry.design.record.findings import Severity
+from registry.design.record.policy import LIVE_PARTS
+from registry.design.rules import check
 from registry.dialects import DIALECTS, Dialect, Rendering, find
 from registry.dialects.base import NOT_FOR_LIBRARIES, WAIT_SETTINGS, Loss
 from registry.live.document import compile_settings
-from registry.record import DesignRecord, documents
-from registry.record.findings import Severity
-from registry.record.policy import LIVE_PARTS
-from registry.rules import check
-from tests.registry.rules.sample import CATALOG, SAMPLE, edit_sample
+from tests.registry.design.rules.sample import CATALOG, SAMPLE, edit_sample
 from tests.strategies import records
 
 NAMES = [dialect.name for dialect in DIALECTS]

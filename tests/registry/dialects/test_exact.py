@@ -5,10 +5,10 @@ from typing import Any
 from hypothesis import example, given
 from hypothesis import strategies as st
 
+from registry.design.record import documents
 from registry.dialects import DIALECTS
 from registry.live.document import compile_settings
-from registry.record import documents
-from tests.registry.rules.sample import edit_sample
+from tests.registry.design.rules.sample import edit_sample
 
 from . import gateway_meanings, meanings, module_meanings
 from .meanings import NAME, Behavior

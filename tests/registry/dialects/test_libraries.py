@@ -13,11 +13,11 @@ import urllib3
 import yaml
 from urllib3.exceptions import HTTPError, MaxRetryError
 
+from registry.design.record import documents
 from registry.dialects import envoy
 from registry.live.document import compile_settings
-from registry.record import documents
 from tests import tools
-from tests.registry.rules.sample import edit_sample
+from tests.registry.design.rules.sample import edit_sample
 
 from . import flaky, proxies
 from .test_dialects import get_losses, parse_yaml, render_sample, retry_changes

@@ -10,9 +10,9 @@ from typing import Any
 import grpc
 import pytest
 
+from registry.design.record import documents
 from registry.live.document import compile_settings
-from registry.record import documents
-from tests.registry.rules.sample import edit_sample
+from tests.registry.design.rules.sample import edit_sample
 
 from . import flaky, proxies
 from .certificates import Authority

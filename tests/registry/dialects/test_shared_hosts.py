@@ -6,10 +6,10 @@ from typing import Any
 import pytest
 import yaml
 
+from registry.design.record import documents
 from registry.dialects import Rendering
 from registry.live.document import compile_settings
-from registry.record import documents
-from tests.registry.rules.sample import SAMPLE
+from tests.registry.design.rules.sample import SAMPLE
 
 from .test_dialects import render
 

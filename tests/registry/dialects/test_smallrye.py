@@ -6,9 +6,9 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
+from registry.design.record import documents
 from registry.live.document import compile_settings
-from registry.record import documents
-from tests.registry.rules.sample import SAMPLE
+from tests.registry.design.rules.sample import SAMPLE
 from tests.tools import jars
 
 from .test_dialects import render

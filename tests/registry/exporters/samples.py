@@ -4,8 +4,8 @@ from functools import cache
 
 from registry import exporters
 from registry.demo import files
+from registry.design.record import documents
 from registry.exporters.markdown import Cover
-from registry.record import documents
 
 COVER = Cover("Orders", "1.0", "2026-01-02", "Ann", "Approved", slug="orders")
 

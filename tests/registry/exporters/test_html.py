@@ -5,9 +5,9 @@ from html.parser import HTMLParser
 
 from hypothesis import given
 
+from registry.design.record import DesignRecord, documents
 from registry.exporters.html_page import build_page_css, write_html
 from registry.exporters.markdown import Cover
-from registry.record import DesignRecord, documents
 from tests.registry.exporters.test_markdown import HEADINGS, SEED
 from tests.strategies import records
 

@@ -11,9 +11,9 @@ import yaml
 from hypothesis import given
 from markdown_it import MarkdownIt
 
+from registry.design.record import DesignRecord, characters, documents
 from registry.exporters.markdown import Cover, HistoryRow, SignatureRow, write_markdown
 from registry.importers import read
-from registry.record import DesignRecord, characters, documents
 from tests.strategies import records
 
 COVER = Cover(

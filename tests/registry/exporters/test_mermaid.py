@@ -7,10 +7,10 @@ import yaml
 from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 
+from registry.design.record import DesignRecord, documents
 from registry.exporters.mermaid import Mermaid
 from registry.exporters.saga import write_saga_mermaid
 from registry.exporters.topology import write_topology_mermaid
-from registry.record import DesignRecord, documents
 from tests import tools
 from tests.strategies import PIECES, records
 

@@ -11,8 +11,8 @@ import pytest
 from pact import Verifier
 from pact.types import Message
 
+from registry.design.record import DesignRecord
 from registry.exporters.pact import build_pacts, list_titles
-from registry.record import DesignRecord
 
 PAYMENT = {"paymentId": "pay_1", "amount": 12.5, "tags": ["new"]}
 EVENT = {"specversion": "1.0", "id": "1", "type": "order.placed", "source": "/orders", "data": {"orderId": "o-1"}}

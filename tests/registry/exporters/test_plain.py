@@ -8,10 +8,10 @@ import yaml
 from hypothesis import given
 from jsonschema import Draft202012Validator
 
+from registry.design.record import DesignRecord, documents
+from registry.design.untrusted import parse_untrusted
 from registry.exporters.yaml_json import write_json, write_yaml
 from registry.importers import read
-from registry.record import DesignRecord, documents
-from registry.untrusted import parse_untrusted
 from tests.strategies import records
 
 DEMO = Path(__file__).parents[3] / "registry" / "demo" / "integrations"

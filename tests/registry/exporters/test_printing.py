@@ -11,9 +11,9 @@ import pytest
 from hypothesis import given, settings
 
 from registry import exporters
+from registry.design.record import documents
 from registry.exporters import CannotExport
 from registry.exporters.markdown import Material
-from registry.record import documents
 from tests.attached_files import PNG, build_png
 from tests.programs import find_program
 from tests.registry.exporters.samples import COVER, export, load_demo

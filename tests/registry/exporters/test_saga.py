@@ -2,8 +2,8 @@
 
 from xml.etree import ElementTree
 
+from registry.design.record import documents
 from registry.exporters.saga import render_saga_svg, write_saga_mermaid
-from registry.record import documents
 
 ORDER = documents.parse(
     {

@@ -9,10 +9,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from registry.design.record import documents
 from registry.exporters.grid import Box
 from registry.exporters.saga import render_saga_svg
 from registry.exporters.topology import list_topology_boxes, render_topology_svg, write_topology_mermaid
-from registry.record import documents
 
 SVG = "{http://www.w3.org/2000/svg}"
 SNAPSHOT = Path(__file__).with_name("topology.svg")

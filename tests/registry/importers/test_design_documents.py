@@ -6,9 +6,9 @@ import zipfile
 import docx
 import pytest
 
+from registry.design.record import documents
+from registry.design.record.findings import InvalidRecord
 from registry.importers import Folder, ImportOptions, archives, read, read_folder
-from registry.record import documents
-from registry.record.findings import InvalidRecord
 from tests.attached_files import PNG, PNG_DIGEST
 from tests.registry.exporters.samples import export
 

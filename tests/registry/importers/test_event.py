@@ -4,8 +4,8 @@ import json
 
 import pytest
 
+from registry.design.record.findings import InvalidRecord
 from registry.importers import ImportOptions, Sides, apply_sides, guess_sides, read
-from registry.record.findings import InvalidRecord
 
 AVRO = {
     "fields": [{"name": "id", "type": "string"}],

@@ -6,8 +6,8 @@ import zipfile
 
 import pytest
 
+from registry.design.record.findings import InvalidRecord
 from registry.importers import MAX_FILE_SIZE, decode_text
-from registry.record.findings import InvalidRecord
 
 
 def build_zip(size: int) -> bytes:

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
+from registry.design.record.findings import InvalidRecord
 from registry.importers import read
-from registry.record.findings import InvalidRecord
 
 API: dict[str, Any] = {
     "openapi": "3.1.0",

@@ -2,8 +2,8 @@
 
 import pytest
 
+from registry.design.record.findings import InvalidRecord
 from registry.importers import read
-from registry.record.findings import InvalidRecord
 
 from .corpus import import_sample, list_left_out, read_sample
 

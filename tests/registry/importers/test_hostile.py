@@ -8,10 +8,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from registry.design.record import documents
+from registry.design.record.findings import InvalidRecord
 from registry.importers import IMPORTERS, Importer, read
 from registry.importers.source import read_source
-from registry.record import documents
-from registry.record.findings import InvalidRecord
 
 from .corpus import read_sample
 

@@ -7,8 +7,8 @@ import json
 import pytest
 import yaml
 
+from registry.design.record.findings import InvalidRecord
 from registry.importers import landscape
-from registry.record.findings import InvalidRecord
 
 from .samples import CATALOG, PAYMENTS, SHEET, build_zip
 

@@ -6,9 +6,9 @@ import zipfile
 
 import pytest
 
-from registry.definitions import proto
+from registry.design.definitions import proto
+from registry.design.record.findings import InvalidRecord
 from registry.importers import MAX_FILE_SIZE, Folder, ImportOptions, archives, read_folder
-from registry.record.findings import InvalidRecord
 
 from .corpus import read_sample
 from .samples import ADDRESS, ORDER, PAYMENTS, build_zip, edit_payments

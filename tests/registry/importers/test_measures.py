@@ -5,11 +5,11 @@ from typing import Any
 
 import pytest
 
+from registry.design.quantities import UnclearQuantity
+from registry.design.record import documents
 from registry.exporters.markdown import Cover, write_markdown
 from registry.importers import ImportResult, read
 from registry.importers.template import PAIRS, ROWS, TABLES
-from registry.quantities import UnclearQuantity
-from registry.record import documents
 
 from .corpus import list_left_out
 

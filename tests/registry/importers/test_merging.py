@@ -2,8 +2,8 @@
 
 from hypothesis import given
 
+from registry.design.record import DesignRecord, documents
 from registry.importers import MergeResult, merge
-from registry.record import DesignRecord, documents
 from tests.strategies import records
 
 DRAFT = {

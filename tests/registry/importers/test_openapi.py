@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
+from registry.design.record.findings import InvalidRecord
 from registry.importers import ImportOptions, read
-from registry.record.findings import InvalidRecord
 
 from .corpus import import_sample, list_left_out, read_sample
 

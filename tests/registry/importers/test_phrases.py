@@ -2,7 +2,7 @@
 
 import pytest
 
-from registry import skeletons
+from registry.design import skeletons
 from registry.importers import read
 
 CONTRACT = "## 3. Service Contracts\n\n### 3.1 Integration: api\n\n"

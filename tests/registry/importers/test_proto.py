@@ -1,9 +1,9 @@
-"""Import of a .proto source as a gRPC contract. The parser is tested in tests/registry/definitions."""
+"""Import of a .proto source as a gRPC contract. The parser is tested in tests/registry/design/definitions."""
 
 import pytest
 
+from registry.design.record.findings import InvalidRecord
 from registry.importers import read
-from registry.record.findings import InvalidRecord
 
 from .corpus import import_sample, list_left_out, read_sample
 

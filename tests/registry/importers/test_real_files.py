@@ -4,8 +4,8 @@ import json
 
 import pytest
 
+from registry.design.record import documents
 from registry.importers import ImportOptions, ImportResult, read
-from registry.record import documents
 
 from .corpus import LARGE_API, PUBLIC, if_public, list_left_out, sample
 

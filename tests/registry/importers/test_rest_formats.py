@@ -5,9 +5,9 @@ import json
 
 import pytest
 
+from registry.design.record.findings import InvalidRecord
 from registry.importers import ImportOptions, Sides, apply_sides, guess_sides, read
 from registry.importers.source import read_source
-from registry.record.findings import InvalidRecord
 
 from .corpus import import_sample, read_sample
 from .test_hostile import list_paths, replace_at

@@ -5,9 +5,9 @@ from typing import Any
 
 import pytest
 
+from registry.design.record import documents
 from registry.exporters.markdown import Cover, write_markdown
 from registry.importers import read
-from registry.record import documents
 
 from .corpus import get_fields, list_left_out, read_sample
 

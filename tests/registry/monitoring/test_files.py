@@ -12,11 +12,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from registry.demo import files
+from registry.design.record import DesignRecord
+from registry.design.record.monitoring import Monitoring
+from registry.design.record.parties import Party
+from registry.design.record.sla import ServiceLevels
 from registry.monitoring import RENDERINGS, Subject
-from registry.record import DesignRecord
-from registry.record.monitoring import Monitoring
-from registry.record.parties import Party
-from registry.record.sla import ServiceLevels
 from tests.registry.monitoring.tools import PLACES, URL, assert_tools_accept, write
 from tests.strategies import LINES, PIECES, parts
 

@@ -5,8 +5,8 @@ import subprocess
 import pytest
 import yaml
 
+from registry.design.record import documents
 from registry.monitoring import Subject
-from registry.record import documents
 from tests import landscape
 from tests.programs import find_program
 from tests.registry.monitoring import tools

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from registry.design.record import DesignRecord
 from registry.monitoring.synthetic_requests import (
     CannotCheck,
     build_synthetic_request,
@@ -13,7 +14,6 @@ from registry.monitoring.synthetic_requests import (
     find_default_path,
     get_trigger,
 )
-from registry.record import DesignRecord
 
 BASE = [{"environment": "production", "url": "https://api.example.com/v1/"}]
 NOON = datetime(2026, 3, 1, 12, 0, 30, tzinfo=UTC)

@@ -4,11 +4,11 @@ import math
 
 import pytest
 
+from registry.design.record import documents
 from registry.observations.estimates import list_estimates
 from registry.observations.names import Matcher
 from registry.observations.readings import SourceReading
 from registry.observations.summary import Summary
-from registry.record import documents
 from tests import landscape
 
 MATCHER = Matcher(

@@ -16,8 +16,8 @@ from urllib.parse import urlsplit
 import pytest
 
 from registry import outgoing_routes, probes
+from registry.design.record import DesignRecord
 from registry.monitoring.synthetic_requests import build_synthetic_request
-from registry.record import DesignRecord
 from server.processes import find_free_port
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dialects.certificates import Authority

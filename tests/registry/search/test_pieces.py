@@ -3,9 +3,9 @@
 import pytest
 
 from registry.demo import files
-from registry.record import DesignRecord, documents
-from registry.record.base import Part
-from registry.record.pointers import resolve, walk
+from registry.design.record import DesignRecord, documents
+from registry.design.record.base import Part
+from registry.design.record.pointers import resolve, walk
 from registry.search import pieces, words
 from tests import landscape
 

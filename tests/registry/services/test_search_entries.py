@@ -7,8 +7,8 @@ import pytest
 from django.apps import apps
 from django.core.management import call_command
 
+from registry.design.record import documents
 from registry.models import Integration, Person, Revision, SearchEntry, SearchWord
-from registry.record import documents
 from registry.services import search_entries
 from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs

@@ -10,10 +10,10 @@ from django.apps import apps
 from hypothesis import given
 from pytest_django import DjangoAssertNumQueries
 
+from registry.design.record import DesignRecord, documents
+from registry.design.record.findings import Finding
+from registry.design.rules import Owner, collect_facts
 from registry.models import IndexedContract, Integration, Person, Review, Revision
-from registry.record import DesignRecord, documents
-from registry.record.findings import Finding
-from registry.rules import Owner, collect_facts
 from registry.services.authoring import across, integrations, lifecycle, revisions
 from registry.services.authoring import across as landscapes
 from registry.services.review import submitting

@@ -7,8 +7,8 @@ from typing import Any
 
 from django.utils import timezone
 
+from registry.design.record.findings import Severity
 from registry.models import IndexedFinding, IndexedTopic, Integration, Person, Revision
-from registry.record.findings import Severity
 from registry.services.authoring import integrations, rechecks, revisions
 from registry.services.catalog import entries as catalogs
 from tests import landscape

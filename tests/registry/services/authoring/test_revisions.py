@@ -2,6 +2,7 @@
 
 import pytest
 
+from registry.design.record.findings import Problem
 from registry.errors import Conflict, Invalid, NotAllowed, Stale
 from registry.models import (
     Contribution,
@@ -16,7 +17,6 @@ from registry.models import (
     Review,
     Revision,
 )
-from registry.record.findings import Problem
 from registry.services.authoring import integrations, lifecycle, revisions
 from registry.services.review import reviews, submitting
 from tests import landscape

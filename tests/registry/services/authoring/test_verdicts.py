@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 
 from registry import permissions
-from registry.diff import judge_records, sources
+from registry.design.diff import judge_records, sources
+from registry.design.record import documents
 from registry.importers import Folder
 from registry.models import Description, Integration, Notice, Review, Revision
-from registry.record import documents
 from registry.services.authoring import consumers, description_updates, integrations, readiness, revisions, verdicts
 from registry.services.review import approvals, evidence, reviews, submitting, verification
 from tests import landscape, states

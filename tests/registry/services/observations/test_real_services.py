@@ -13,8 +13,8 @@ from confluent_kafka.admin import AdminClient
 from confluent_kafka.cimpl import NewTopic
 
 from registry.dead_letters import connections, topic_settings
+from registry.design.record import documents
 from registry.models import Integration, Measurement, Observation, ObservedDay, TelemetryServer
-from registry.record import documents
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
 from registry.services.observations import comparing, drafts

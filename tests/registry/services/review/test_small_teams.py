@@ -5,9 +5,9 @@ import json
 import pytest
 from django.db import IntegrityError, transaction
 
+from registry.design.record.findings import Severity
 from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import Event, Integration, Membership, Notice, Release, Review, Role, SignOff, System
-from registry.record.findings import Severity
 from registry.services.authoring import labels, revisions
 from registry.services.catalog import entries
 from registry.services.review import approvals, coverage, reviews, verification

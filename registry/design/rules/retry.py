@@ -1,0 +1,411 @@
+"""Retries: what is retried, how often, after which waits, and whether that is safe."""
+
+import itertools
+from decimal import Decimal
+
+from registry.design.quantities.plurals import format_count
+
+from ..record import labels
+from ..record.contracts import HTTP, Contract
+from ..record.findings import Severity
+from ..record.operation_policies import list_ordinary_operations
+from ..record.policy import DAY_MS, Retry, RetryBudget
+from .base import Place, RuleResults, rule
+
+FORBID_RETRY = ("fix_request", "alert_and_stop", "check_resource", "skip_as_duplicate", "escalate")
+ASK_FOR_RETRY = ("retry_with_backoff", "back_off_retry_after")
+UNSAFE_METHODS = ("POST", "PATCH")
+MANY_RETRIES = 5
+RETRYABLE_CLIENT_ERRORS = (401, 408, 425, 429)
+
+
+def _format_retry_count(retry: Retry) -> str:
+    return "once" if retry.max_retries == 1 else f"up to {retry.max_retries} times"
+
+
+def join_with_and(values: object) -> str:
+    """`a, b and c`."""
+    *leading, last = map(str, values) if isinstance(values, list | tuple) else [str(values)]
+    return f"{', '.join(leading)} and {last}" if leading else last
+
+
+@rule("retry-delays-count", Severity.ERROR, "Delays and retries disagree", on=Retry)
+def check_delays_count(place: Place[Retry]) -> RuleResults:
+    """With explicit delays, there is one delay before each retry. If the numbers differ, libraries behave differently:
+    some stop early, some don't wait, and some repeat the last delay.
+
+    Bad: max retries 3, delays 200, 400 ms. Good: max retries 3, delays 200, 400, 800 ms.
+
+    List as many delays as there are retries, or choose the exponential strategy, which calculates them.
+    """
+    retry = place.part
+    if retry.strategy == "explicit" and retry.max_retries is not None and len(retry.delays_ms) != retry.max_retries:
+        yield (
+            "delays_ms",
+            f"{format_count(len(retry.delays_ms), 'delay', 'delays')} for "
+            f"{format_count(retry.max_retries, 'retry', 'retries')}.",
+            f"List {retry.max_retries}, or set max retries to {len(retry.delays_ms)}.",
+        )
+
+
+@rule("retry-delays-unused", Severity.WARNING, "Delays that no strategy uses", on=Retry)
+def check_delays_unused(place: Place[Retry]) -> RuleResults:
+    """The listed delays only apply to the explicit strategy. With any other strategy they are ignored and mislead
+    readers.
+
+    Bad: strategy exponential from 200 ms and delays 1000, 1000, 1000. Good: strategy explicit with those delays.
+
+    Remove the delays or choose the explicit strategy.
+    """
+    retry = place.part
+    if retry.delays_ms and retry.strategy in ("exponential", "fixed"):
+        yield (
+            "delays_ms",
+            f"The strategy is {retry.strategy} and does not use the delays {join_with_and(retry.delays_ms)} ms.",
+            "Remove the delays, or choose the explicit strategy.",
+        )
+
+
+@rule("retry-delay-range", Severity.ERROR, "Invalid delay", on=Retry)
+def check_delay_range(place: Place[Retry]) -> RuleResults:
+    """A delay is between 1 ms and one day. With a delay of 0, a provider that has just failed is called again
+    immediately.
+
+    Bad: delays 0, 400, 800 ms. Good: delays 200, 400, 800 ms.
+
+    Write each delay as a whole number of milliseconds from 1 to 86,400,000.
+    """
+    invalid_delays = [delay for delay in place.part.delays_ms if not 1 <= delay <= DAY_MS]
+    if invalid_delays:
+        yield "delays_ms", f"Contains {invalid_delays[0]:,} ms.", "Write delays from 1 to 86,400,000 ms."
+
+
+@rule("retry-delays-shrink", Severity.WARNING, "Decreasing delays", on=Retry)
+def check_delays_shrink(place: Place[Retry]) -> RuleResults:
+    """A provider that has failed twice needs more time, not less. With decreasing delays, it gets the most calls when
+    it can handle the fewest.
+
+    Bad: delays 800, 400, 200 ms. Good: delays 200, 400, 800 ms.
+
+    Put the delays in ascending order.
+    """
+    delays = place.part.delays_ms
+    for before, after in itertools.pairwise(delays):
+        if after < before:
+            yield (
+                "delays_ms",
+                f"The wait of {after:,} ms follows one of {before:,} ms.",
+                "Put the delays in ascending order.",
+            )
+            return
+
+
+@rule("retry-base-delay", Severity.ERROR, "No base delay", on=Retry)
+def check_base_delay(place: Place[Retry]) -> RuleResults:
+    """The exponential and fixed strategies calculate all delays from the first one. Without it, each library uses its
+    own default, from 0 to 2,000 ms.
+
+    Bad: exponential, 3 retries, no base delay. Good: exponential, 3 retries, base delay 200 ms.
+
+    State the base delay.
+    """
+    retry = place.part
+    if retry.strategy in ("exponential", "fixed") and retry.max_retries and retry.base_delay_ms is None:
+        yield (
+            "base_delay_ms",
+            f"{format_count(retry.max_retries, 'retry', 'retries')}, {retry.strategy}, but no base delay.",
+            "State the wait before the first retry, such as 200 ms.",
+        )
+
+
+@rule("retry-multiplier", Severity.WARNING, "Exponential waits that do not grow", on=Retry)
+def check_multiplier(place: Place[Retry]) -> RuleResults:
+    """Exponential delays are multiplied after each retry. With a multiplier of 1 they stay the same, and with less than
+    1 they decrease.
+
+    Bad: base 200 ms, multiplier 1: 200, 200, 200. Good: base 200 ms, multiplier 2: 200, 400, 800.
+
+    Choose a multiplier above 1, or the fixed strategy if you want equal delays.
+    """
+    retry = place.part
+    if retry.strategy == "exponential" and retry.multiplier is not None and Decimal(retry.multiplier) <= 1:
+        yield (
+            "multiplier",
+            f"Waits are multiplied by {retry.multiplier}, so they do not grow.",
+            "Choose a multiplier above 1, such as 2, or the fixed strategy.",
+        )
+
+
+@rule("retry-cap-below-base", Severity.WARNING, "The longest wait is shorter than the first", on=Retry)
+def check_cap_below_base(place: Place[Retry]) -> RuleResults:
+    """No delay is longer than the maximum. If the maximum is below the base delay, all delays are the same.
+
+    Bad: base 500 ms, maximum 200 ms: 200, 200, 200. Good: base 200 ms, maximum 5,000 ms.
+
+    Raise the maximum delay, or lower the base delay.
+    """
+    retry = place.part
+    if retry.max_delay_ms is not None and retry.base_delay_ms is not None and retry.max_delay_ms < retry.base_delay_ms:
+        yield (
+            "max_delay_ms",
+            f"The maximum delay is {retry.max_delay_ms:,} ms, but the first wait is {retry.base_delay_ms:,} ms.",
+            "Raise the maximum delay or lower the base delay.",
+        )
+
+
+@rule("retry-no-jitter", Severity.WARNING, "No jitter", on=Retry)
+def check_no_jitter(place: Place[Retry]) -> RuleResults:
+    """When a provider fails, the calls of all its consumers fail at the same time. Without jitter, they also retry at
+    the same time and can overload it again.
+
+    Bad: 50 instances wait exactly 200 ms. Good: each waits between 0 and 200 ms (full jitter).
+
+    Choose full jitter, or equal jitter if you need a minimum delay.
+    """
+    if place.part.jitter == "none" and place.part.max_retries:
+        yield "jitter", "All callers wait equally long, so they retry at the same time.", "Choose full or equal jitter."
+
+
+@rule("retry-many", Severity.WARNING, "Very many retries", on=Retry)
+def check_many_retries(place: Place[Retry]) -> RuleResults:
+    """Each retry is another call to a provider that is already failing. Call chains multiply them: with three services
+    that make 6 attempts each, one call becomes 216.
+
+    Bad: max retries 9. Good: max retries 2 or 3, then the breaker.
+
+    Lower max retries. For work that must succeed eventually, use a queue.
+    """
+    retries = place.part.max_retries
+    if retries is not None and retries > MANY_RETRIES:
+        yield (
+            "max_retries",
+            f"{retries} retries turn each call into up to {retries + 1} calls while the provider is failing.",
+            f"Use {MANY_RETRIES} or fewer, and a queue for work that must succeed in the end.",
+        )
+
+
+@rule("retry-grpc-attempts", Severity.WARNING, "More attempts than gRPC makes", on=Retry)
+def check_grpc_attempts(place: Place[Retry]) -> RuleResults:
+    """gRPC clients make at most 5 attempts, including the first call. They treat a higher number as 5 without a
+    warning.
+
+    Bad: max retries 5 (6 attempts). Good: max retries 4 (5 attempts).
+
+    Use 4 retries or fewer on a gRPC contract.
+    """
+    retry = place.part
+    if place.contract.protocol == "grpc" and retry.max_retries is not None and retry.max_retries > 4:
+        yield (
+            "max_retries",
+            f"{retry.max_retries} retries are {retry.max_retries + 1} attempts; gRPC makes at most 5.",
+            "Use 4 retries or fewer.",
+        )
+
+
+@rule("retry-unsafe", Severity.ERROR, "Retry of a write that is not idempotent", on=Retry)
+def check_unsafe(place: Place[Retry]) -> RuleResults:
+    """A call that timed out may have succeeded. If it is retried, it is carried out twice, unless the provider
+    recognizes the duplicate.
+
+    Bad: POST /payments, not idempotent, 3 retries: the customer may pay four times. Good: the same with an idempotency
+    key that the provider remembers.
+
+    Make the provider support an idempotency key and state it in the contract, or set max retries to 0. Retrying only on
+    429 is also safe, because such a call was refused before it was processed.
+    """
+    retry, contract = place.part, place.contract
+    if contract.idempotent is not False or not _may_repeat_completed_call(retry):
+        return
+    writes = _list_writes(contract)
+    if writes or contract.protocol in ("grpc", "graphql"):
+        yield (
+            "max_retries",
+            f"{join_with_and(writes or ['The call'])} is retried {_format_retry_count(retry)}, but is not idempotent.",
+            "Make the provider support an idempotency key, or set max retries to 0.",
+        )
+
+
+@rule("retry-without-key", Severity.WARNING, "A write is retried without an idempotency key", on=Retry)
+def check_without_key(place: Place[Retry]) -> RuleResults:
+    """A provider can't recognize a repeated POST or PATCH request by itself. It needs a key that both sides know.
+
+    Bad: idempotent: yes, POST /payments, no header. Good: idempotent: yes, header Idempotency-Key.
+
+    Name the header that contains the key. If a field of the body identifies the request, such as an order number with a
+    unique index, say so when you submit.
+    """
+    retry, contract = place.part, place.contract
+    writes = _list_writes(contract)
+    if contract.idempotent and not contract.idempotency_header and writes and _may_repeat_completed_call(retry):
+        yield (
+            "max_retries",
+            f"{join_with_and(writes)} is retried {_format_retry_count(retry)}, but no idempotency header is named.",
+            "Name the header, such as Idempotency-Key.",
+        )
+
+
+def _may_repeat_completed_call(retry: Retry) -> bool:
+    """Whether a call is repeated that may have been carried out: anything but a plain refusal with 429."""
+    return bool(retry.max_retries) and (
+        retry.retry_on_network_errors is not False or bool(set(retry.retry_on_statuses) - {429})
+    )
+
+
+def _list_writes(contract: Contract) -> list[str]:
+    return [
+        f"{operation.method} {operation.path or operation.name or ''}".strip()
+        for operation in list_ordinary_operations(contract)
+        if operation.method in UNSAFE_METHODS
+    ]
+
+
+@rule("retry-forbidden", Severity.ERROR, "Retried, although the error table forbids it", on=Retry)
+def check_forbidden(place: Place[Retry]) -> RuleResults:
+    """The error table states what the consumer does after each error. If the retry list contradicts it, a library can
+    only follow one of them.
+
+    Bad: 422 escalate in the error table, and 422 among the statuses retried. Good: 422 only in the error table.
+
+    Remove the status from the retry list, or change its action to “retry with back-off”.
+    """
+    for status in dict.fromkeys(place.part.retry_on_statuses):
+        row = place.contract.find_error_row(status)
+        if row is not None and row.action in FORBID_RETRY:
+            yield (
+                "retry_on_statuses",
+                f"{status} is retried, but for {row.status} the error table says “{labels.format_choice(row.action)}”.",
+                f"Remove {status} from the list, or change its action in the error table.",
+            )
+
+
+@rule("retry-credentials", Severity.ERROR, "401 retried more than once", on=Retry)
+def check_credentials(place: Place[Retry]) -> RuleResults:
+    """After a 401, the consumer refreshes its token and tries once more. This doesn't count as a retry. If the new
+    token is refused too, more attempts don't help and may lock the account.
+
+    Bad: 401 among the statuses retried with max retries 3; or with max retries 1 and “refresh credentials, retry once”
+    in the error table, which makes two. Good: 401 only in the error table.
+
+    Remove 401 from the retry list.
+    """
+    retry, row = place.part, place.contract.find_error_row(401)
+    refreshes = row is not None and row.action == "refresh_credentials_and_retry_once"
+    if 401 in retry.retry_on_statuses and retry.max_retries and retry.max_retries + refreshes > 1:
+        once_more = " and once more with new credentials" if refreshes else "; new credentials are tried once"
+        yield (
+            "retry_on_statuses",
+            f"401 is retried {_format_retry_count(retry)}{once_more}.",
+            "Remove 401 and give it the action “refresh credentials, retry once” in the error table.",
+        )
+
+
+@rule("retry-fail-fast", Severity.HINT, "Both retried and failing fast", on=Retry)
+def check_fail_fast(place: Place[Retry]) -> RuleResults:
+    """A status can be retried while the breaker is closed and fail immediately while it is open. If both are stated,
+    readers may wonder which one applies.
+
+    Example: 503 is in the retry list, and “fail fast” in the error table. Services retry while the breaker is closed
+    and fail immediately while it is open.
+
+    If this is intended, no change is needed. Otherwise, remove the status from the retry list.
+    """
+    statuses = [
+        status
+        for status in dict.fromkeys(place.part.retry_on_statuses)
+        if (row := place.contract.find_error_row(status)) and row.action == "fail_fast"
+    ]
+    if statuses:
+        yield (
+            "retry_on_statuses",
+            f"Retried while the breaker is closed, failing at once while it is open: {join_with_and(statuses)}.",
+            "Ignore this if it is intended, or remove them from the list.",
+        )
+
+
+@rule("retry-promised", Severity.WARNING, "The error table promises a retry that never happens", on=Retry)
+def check_promised_retry(place: Place[Retry]) -> RuleResults:
+    """An error is only retried if its status is in the retry list and max retries is above 0.
+
+    Bad: 500 retry with back-off in the error table, retry list 502, 503. Good: retry list 500, 502, 503.
+
+    Add the status to the list, or change the action.
+    """
+    retry = place.part
+    if retry.max_retries is None:
+        return
+    for row in place.contract.errors:
+        if row.action not in ASK_FOR_RETRY or row.status is None or not row.status[0].isdigit():
+            continue
+        if retry.max_retries == 0:
+            yield (
+                "max_retries",
+                f"The error table retries {row.status}, but max retries is 0.",
+                "Allow retries, or change the action.",
+            )
+        elif not any(row.covers(status) for status in retry.retry_on_statuses):
+            yield (
+                "retry_on_statuses",
+                f"The error table retries {row.status}, but the list does not contain it.",
+                f"Add {row.status} to the list, or change its action in the error table.",
+            )
+
+
+@rule("retry-client-error", Severity.WARNING, "Client error is retried", on=Retry)
+def check_client_error(place: Place[Retry]) -> RuleResults:
+    """A 4xx status means that the request is wrong, so repeating it fails again. Exceptions are 408, 425 and 429.
+
+    Bad: retry on 404, 500. Good: retry on 429, 500, 502, 503.
+
+    Remove the status. If the provider returns 404 for a short time after creating something, state this in the error
+    table with the action “retry with back-off”.
+    """
+    for status in dict.fromkeys(place.part.retry_on_statuses):
+        if (
+            400 <= status < 500
+            and status not in RETRYABLE_CLIENT_ERRORS
+            and place.contract.find_error_row(status) is None
+        ):
+            yield (
+                "retry_on_statuses",
+                f"{status} is a client error. Repeating the request doesn't help.",
+                f"Remove {status}, or explain it in the error table.",
+            )
+
+
+@rule("retry-success", Severity.ERROR, "A success is retried", on=Retry)
+def check_success(place: Place[Retry]) -> RuleResults:
+    """A status below 400 is not an error. Retrying it repeats work that has already been done.
+
+    Bad: retry on 202, 500. Good: retry on 500, and poll the resource that the 202 names.
+
+    Remove the status from the list.
+    """
+    for status in dict.fromkeys(place.part.retry_on_statuses):
+        if status < 400:
+            yield "retry_on_statuses", f"{status} is not an error status.", f"Remove {status} from the list."
+
+
+@rule("retry-statuses-without-http", Severity.HINT, "HTTP statuses on a contract without HTTP", on=Retry)
+def check_statuses_without_http(place: Place[Retry]) -> RuleResults:
+    """Contracts for gRPC, AMQP, WebSocket and files have no HTTP statuses, so this list has no effect.
+
+    Bad: gRPC with retry on 503. Good: gRPC with UNAVAILABLE and retry with back-off in the error table.
+
+    Remove the statuses. For gRPC, add codes to the error table instead.
+    """
+    protocol = place.contract.protocol
+    if place.part.retry_on_statuses and protocol is not None and protocol not in HTTP:
+        yield "retry_on_statuses", f"The protocol {protocol} has no HTTP statuses.", "Remove them; use the error table."
+
+
+@rule("retry-budget-incomplete", Severity.ERROR, "A retry budget without a share", on=RetryBudget)
+def check_budget_incomplete(place: Place[RetryBudget]) -> RuleResults:
+    """A retry budget allows a share of calls to be retried. Without the share there is no budget, and the minimum has
+    no effect.
+
+    Bad: minimum retries 3, no share. Good: share 20 percent, minimum retries 3.
+
+    State the share, or remove the minimum.
+    """
+    if place.part.minimum_retries is not None and place.part.share_percent is None:
+        yield "share_percent", "A minimum is stated, but no share.", "State the share, such as 20."

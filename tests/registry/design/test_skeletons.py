@@ -1,0 +1,128 @@
+"""Templates contain common values, have no errors, and leave open what only the author can know."""
+
+from typing import Any
+
+import pytest
+
+from registry.design.record import documents
+from registry.design.record.findings import Severity
+from registry.design.rules import check
+from registry.design.rules.completeness import REQUIREMENTS
+from registry.design.skeletons import TEMPLATES, Template, apply_defaults, find_template
+from registry.importers import read
+from tests.registry.importers.corpus import read_sample
+
+MISSING_FIELD_CODES = {needed.code for needed in REQUIREMENTS}
+FOLLOW_UP_CODES = {"alert-without-route"}
+"""Findings that are caused by fields that were left open."""
+NAMES = [entry.name for entry in TEMPLATES]
+COMMON = {
+    "overview.criticality",
+    "overview.purpose",
+    "parties[#1].system",
+    "parties[#1].team",
+    "parties[#2].system",
+    "parties[#2].team",
+}
+
+
+def test_there_is_a_template_for_each_kind_of_integration() -> None:
+    assert NAMES == ["rest", "grpc", "graphql", "events", "bidirectional", "websocket", "files", "complete"]
+    assert find_template("rest") is TEMPLATES[0]
+    assert find_template("nothing") is None
+
+
+@pytest.mark.parametrize("name", NAMES)
+@pytest.mark.parametrize("criticality", ["critical", "high", "medium", "low"])
+def test_templates_only_have_findings_for_open_fields(name: str, criticality: str) -> None:
+    document = get_template(name).build_document("orders-to-stock")
+    document["overview"]["criticality"] = criticality
+    findings = [finding for finding in check(documents.parse(document)) if finding.severity != Severity.HINT]
+    assert {finding.code for finding in findings} - FOLLOW_UP_CODES <= MISSING_FIELD_CODES
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_templates_leave_the_expected_fields_open(name: str) -> None:
+    document = get_template(name).build_document("orders-to-stock")
+    errors = {finding.path for finding in check(documents.parse(document)) if finding.severity == Severity.ERROR}
+    contracts = {
+        f"contracts[{contract['name']}].{field}"
+        for contract in document.get("contracts", [])
+        for field in ("consumer", "provider")
+    }
+    topics = {f"topics[{topic['name']}].producer" for topic in document.get("topics", [])}
+    routes = document["monitoring"].get("alert_routes", [])
+    rows = {f"monitoring.alert_routes[{route['condition']} by {route['channel']}].target" for route in routes}
+    if name == "complete":
+        rows |= {f"contracts[orders-to-stock-api].operations[#1].{field}" for field in ("name", "path")}
+    assert errors == COMMON | contracts | topics | rows
+
+
+def test_names_in_a_template_follow_the_integration() -> None:
+    document = get_template("bidirectional").build_document("orders.to-stock")
+    assert document["contracts"][0]["name"] == "orders.to-stock-api"
+    assert [topic["name"] for topic in document["topics"]] == ["orders.to-stock.events", "orders.to-stock.events.dlq"]
+    assert document["monitoring"]["metrics"][0]["name"] == "integration_orders_to_stock_requests_total"
+
+
+def test_defaults_fill_open_fields_and_keep_set_values() -> None:
+    document: dict[str, Any] = {
+        "overview": {"type": "asynchronous"},
+        "parties": [
+            {"role": "provider", "system": "a"},
+            {"role": "consumer", "system": "b", "contact": "team-b@example.com, #b"},
+        ],
+        "topics": [
+            {"name": "t", "producer": "a", "retention": "P1D", "kind": "topic", "broker": "kafka"},
+            {"name": "u", "producer": "b", "dead_letter": "u.dead"},
+        ],
+        "ordering": [{"topic": "t", "guarantee": "strict"}],
+        "consistency": {"model": "causal"},
+    }
+    filled = apply_defaults(document, "b-to-a")
+    assert filled["topics"] == [
+        document["topics"][0] | {"dead_letter": "t.dlq"},
+        document["topics"][1] | {"retention": "P7D"},
+        {
+            "name": "t.dlq",
+            "kind": "topic",
+            "broker": "kafka",
+            "partitions": 1,
+            "retention": "P14D",
+            "producer": "b",
+        },
+        {"name": "u.dead", "partitions": 1, "retention": "P14D", "producer": "a"},
+    ]
+    assert filled["ordering"] == [*document["ordering"], {"topic": "u", "guarantee": "best_effort"}]
+    assert filled["consistency"] == {"model": "causal", "max_lag_seconds": 600}
+    assert filled["monitoring"]["alert_routes"][0]["target"] == "team-b@example.com"
+
+
+def test_401_is_not_retried_for_static_credentials() -> None:
+    call = {"name": "a", "protocol": "rest", "authentication": {"type": "api_key"}}
+    [contract] = apply_defaults({"overview": {"type": "synchronous"}, "contracts": [call]}, "a")["contracts"]
+    assert {error["status"]: error["action"] for error in contract["errors"]}["401"] == "alert_and_stop"
+
+
+def test_existing_error_table_only_gets_the_429_row() -> None:
+    call = {"name": "a", "protocol": "rest", "errors": [{"status": "404", "action": "check_resource"}]}
+    [contract] = apply_defaults({"overview": {"type": "synchronous"}, "contracts": [call]}, "a")["contracts"]
+    assert [error["status"] for error in contract["errors"]] == ["404", "429"]
+
+
+def test_completion_respects_the_topic_limit() -> None:
+    topics = [{"name": f"t{n}"} for n in range(150)]
+    filled = apply_defaults({"overview": {"type": "asynchronous"}, "topics": topics}, "a")
+    assert len(filled["topics"]) == 200
+
+
+@pytest.mark.parametrize("name", ["orders.openapi.yaml", "van-positions.asyncapi3.yaml", "stock.proto", "filled.md"])
+def test_completion_is_idempotent(name: str) -> None:
+    once = apply_defaults(read(read_sample(name), name).document, "a")
+    assert apply_defaults(once, "a") == once
+
+
+def get_template(name: str) -> Template:
+    match = find_template(name)
+    assert match is not None
+    return match
