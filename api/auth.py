@@ -12,9 +12,9 @@ from rest_framework.request import Request
 
 from api.bearer import parse_token
 from registry import permissions, scoping
-from registry.errors import NotAllowed
 from registry.models import Person, Token
 from registry.services.accounts import tokens
+from registry.support.errors import NotAllowed
 
 if TYPE_CHECKING:
     from rest_framework.views import APIView

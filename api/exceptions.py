@@ -8,8 +8,8 @@ from rest_framework import exceptions
 from rest_framework.views import set_rollback
 
 from api.problems import BY_STATUS, ApiError, problem_response, token_needed_response
-from registry import errors
 from registry.design.record.findings import InvalidRecord
+from registry.support import errors
 
 DJANGO_PROBLEMS: dict[type[Exception], str] = {
     Http404: "not-found",

@@ -14,7 +14,7 @@ from django.views.defaults import server_error
 
 from console.requests import PageRequest
 from registry.design.record.findings import Problem
-from registry.errors import Conflict, DomainError, Invalid, NotAllowed
+from registry.support.errors import Conflict, DomainError, Invalid, NotAllowed
 
 STATUSES: tuple[tuple[type[DomainError], HTTPStatus], ...] = (
     (NotAllowed, HTTPStatus.FORBIDDEN),

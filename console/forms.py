@@ -4,7 +4,7 @@ from typing import Any
 
 from django import forms
 
-from registry.errors import DomainError, Invalid
+from registry.support.errors import DomainError, Invalid
 
 SLUG_HELP = "Lower-case letters, digits, dots and hyphens. Used in design records and URLs. It can't be changed later."
 MAX_CHOICES = 200

@@ -8,9 +8,9 @@ from django.http.multipartparser import MultiPartParser
 
 from console.requests import PageRequest
 from registry.design.record.findings import Problem
-from registry.errors import Invalid
 from registry.importers import MAX_FILE_SIZE, archives
 from registry.services.authoring import uploads
+from registry.support.errors import Invalid
 
 _EXCEEDED = "console.exceeded_upload_limit"
 

@@ -11,8 +11,8 @@ from django.shortcuts import render
 from rest_framework.permissions import SAFE_METHODS
 
 from registry import permissions, scoping
-from registry.errors import NotAllowed
 from registry.models import Person
+from registry.support.errors import NotAllowed
 from server.middleware import GetResponse
 
 PERSONAL_ROUTES = ("account/", "sign-in/", "sign-out/", "notices/", "lists/<plain:page>/")

@@ -12,7 +12,7 @@ from django.http import HttpRequest
 from django.http.response import HttpResponseBase
 from django.utils.cache import patch_cache_control, patch_vary_headers
 
-from registry import origin
+from registry.support import origin
 
 log = logging.getLogger("server.request")
 

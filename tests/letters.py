@@ -9,7 +9,6 @@ from typing import Any
 from django.db.models import F
 from django.utils import timezone
 
-from registry import sealing
 from registry.dead_letters import leases, ledger, message_store, payloads
 from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.trends import truncate_to_hour
@@ -27,6 +26,7 @@ from registry.models import (
     RedriveJob,
 )
 from registry.services.authoring import integrations
+from registry.support import sealing
 from tests import landscape
 
 _numbers = itertools.count(1)

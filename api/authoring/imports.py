@@ -12,9 +12,9 @@ from api.authoring import shapes
 from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import describe, query_parameter
 from api.problems import ApiError
-from registry.errors import Invalid
 from registry.importers import IMPORTERS, MAX_FILE_SIZE, ImportOptions, Note
 from registry.services.authoring import uploads
+from registry.support.errors import Invalid
 
 FORMATS = tuple(importer.name for importer in IMPORTERS)
 FORM_TYPES = ("multipart/form-data", "application/x-www-form-urlencoded", "")

@@ -20,9 +20,9 @@ from registry.configuration.base import Fields, Resource, Saved, lock_configurat
 from registry.configuration.resources import RESOURCES
 from registry.configuration.tokens import Tokens
 from registry.configuration.validation import parse_entry
-from registry.errors import Conflict
 from registry.models import Page, paginate
 from registry.services.accounts import tokens
+from registry.support.errors import Conflict
 
 UNPAGED = ("environments", "systems", "teams")
 """Lists that release 0.1.0 returned whole."""

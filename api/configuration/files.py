@@ -10,7 +10,7 @@ from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import describe
 from registry.configuration.files import dump_list
 from registry.configuration.resources import RESOURCES
-from registry.errors import NotAllowed
+from registry.support.errors import NotAllowed
 
 
 class Configuration(Endpoint):

@@ -14,12 +14,12 @@ from django.views.decorators.csrf import csrf_exempt
 
 from api.live import protocol_clients, xds_sent
 from registry.dialects import envoy
-from registry.errors import Invalid
 from registry.live import wire
 from registry.live.settings_query import Grant, ServedRelease
 from registry.models import Environment, InstanceReport, System
 from registry.services.live import instances
 from registry.services.live.instances import IntegrationReport, Refusal
+from registry.support.errors import Invalid
 
 TYPES = {"clusters": envoy.CLUSTER, "routes": envoy.ROUTES}
 MAX_LENGTH = 200

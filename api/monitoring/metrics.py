@@ -14,7 +14,7 @@ from api.monitoring.gauges import ContentCollector
 from api.monitoring.request_metrics import render_request_metrics
 from api.monitoring.traffic import TrafficCollector
 from api.problems import problem_response, read_only
-from registry import origin
+from registry.support import origin
 
 PROXY_HEADERS = ("Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP")
 

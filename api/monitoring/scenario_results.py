@@ -17,10 +17,10 @@ from api.permissions import IsPersonOrReportingService
 from api.problems import ApiError
 from api.shapes import Shape, Text
 from registry import permissions
-from registry.errors import NotAllowed
 from registry.models import Integration, Person, System, Version
 from registry.services.monitoring import scenario_results
 from registry.services.monitoring.scenario_results import Reported
+from registry.support.errors import NotAllowed
 
 MAX_RESULTS = 200
 

@@ -11,9 +11,9 @@ from api import shapes
 from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import describe
 from api.problems import ApiError, read_only
-from registry import signing
 from registry.services.review import verification
 from registry.services.review.verification import Check
+from registry.support import signing
 
 
 class Verify(Endpoint):

@@ -76,7 +76,7 @@ def search_bare(source: "DeadLetterSource") -> None:
     """Decrypt each payload, and look for the bytes in its body and headers."""
     from registry.dead_letters import payloads
     from registry.models import Payload
-    from registry.sealing import SourceCipher
+    from registry.support.sealing import SourceCipher
 
     cipher, match_count = SourceCipher(source.sealed_key), 0
     for row in Payload.objects.filter(source=source).iterator(500):

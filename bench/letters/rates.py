@@ -14,11 +14,11 @@ from django.conf import settings
 from django.utils import timezone
 
 from bench.letters.bare import connect
-from registry import sealing
 from registry.dead_letters import collecting
 from registry.dead_letters.brokers import Place
 from registry.dead_letters.redrives import jobs, sending
 from registry.models import Broker, DeadLetterSource, Environment, Integration, Person, RedriveJob
+from registry.support import sealing
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import (
     ClassicWorld,

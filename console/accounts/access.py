@@ -9,9 +9,9 @@ from django.views.decorators.http import require_http_methods
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry import permissions
-from registry.errors import DomainError
 from registry.models import Person, filter_by_permission
 from registry.services.accounts import access as modes
+from registry.support.errors import DomainError
 
 MAX_NAMES = 20
 

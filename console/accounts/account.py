@@ -15,9 +15,9 @@ from console.accounts.forms import OVERLAPS, AwayForm, PersonalTokenForm, Servic
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry import permissions
-from registry.errors import DomainError
 from registry.models import Delegation, Person, Token
 from registry.services.accounts import tokens
+from registry.support.errors import DomainError
 
 MAX_TOKENS = 200
 

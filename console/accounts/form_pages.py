@@ -12,8 +12,8 @@ from django.utils.cache import add_never_cache_headers
 
 from console.forms import add_form_errors
 from console.requests import PageRequest
-from registry.errors import DomainError
 from registry.services.accounts.attempts import TooManyAttempts
+from registry.support.errors import DomainError
 
 FormData = dict[str, Any]
 

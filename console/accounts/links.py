@@ -11,9 +11,9 @@ from console.accounts import form_pages, session, single_sign_on
 from console.accounts.form_pages import FormData
 from console.accounts.sign_in_forms import EmailForm, NewPasswordForm
 from console.requests import PageRequest
-from registry.errors import Conflict, NotAllowed
 from registry.models import SignIn
 from registry.services.accounts import links, passwords
+from registry.support.errors import Conflict, NotAllowed
 
 
 def forgot(request: PageRequest) -> HttpResponse:

@@ -19,9 +19,9 @@ from django.utils import timezone
 from redis.exceptions import RedisError
 
 from console.requests import PageRequest
-from registry.errors import NotAllowed
 from registry.services.accounts import provider_answers
 from registry.services.accounts.identities import Identity
+from registry.support.errors import NotAllowed
 
 log = logging.getLogger(__name__)
 

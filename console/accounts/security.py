@@ -19,10 +19,10 @@ from console.accounts.sign_in_forms import AppForm, ChangePasswordForm, ConfirmF
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry.design.quantities.plurals import format_count
-from registry.errors import NotAllowed
 from registry.models import AuthenticatorApp, Passkey, RecoveryCode, SignIn
 from registry.services.accounts import passkeys, passwords, second_factors, sessions
 from registry.services.accounts import single_sign_on as provider
+from registry.support.errors import NotAllowed
 
 SECRET, CHALLENGE, CONFIRMED_UNTIL = "new_authenticator_app", "new_passkey", "security_confirmed_until"
 MAX_SESSIONS = 100

@@ -16,9 +16,9 @@ from console.accounts import form_pages, session
 from console.accounts.form_pages import FormData
 from console.accounts.sign_in_forms import CodeForm, NewPasswordForm, PasskeyForm, SignInForm
 from console.requests import PageRequest
-from registry.errors import NotAllowed
 from registry.models import Passkey, Person, SignIn
 from registry.services.accounts import attempts, passkeys, passwords, second_factors
+from registry.support.errors import NotAllowed
 
 PENDING, CHALLENGE = "pending_sign_in", "passkey_to_sign_in"
 MAX_PENDING_SECONDS = 10 * 60

@@ -18,10 +18,10 @@ from console.accounts.form_pages import FormData
 from console.accounts.sign_in_forms import CodeForm, PasskeyForm
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry.errors import DomainError, NotAllowed
 from registry.models import Passkey, Person, SignIn
 from registry.services.accounts import attempts, passkeys, second_factors, single_sign_on
 from registry.services.accounts.identities import Identity
+from registry.support.errors import DomainError, NotAllowed
 
 ID_TOKEN, CONFIRMATION, CHALLENGE = "sso_id_token", "sso_confirmation", "passkey_to_confirm"
 

@@ -8,8 +8,9 @@ from console.audit import log_filters
 from console.current_user import get_user
 from console.list_exports import Row, make_writer
 from console.requests import PageRequest
-from registry import permissions, streaming
+from registry import permissions
 from registry.models import Event
+from registry.support import streaming
 
 
 def audit_log(request: PageRequest, format: str) -> HttpResponseBase:  # noqa: A002 - the address's own word

@@ -11,8 +11,8 @@ from console.current_user import get_user
 from console.requests import PageRequest
 from console.uploads import read_files
 from registry.design.attached_files import SVG
-from registry.errors import Invalid
 from registry.services.authoring import attachments, uploads
+from registry.support.errors import Invalid
 
 INERT_POLICY = "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:"
 

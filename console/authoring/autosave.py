@@ -23,7 +23,7 @@ from console.authoring.editor import (
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry.design.record import SECTIONS
-from registry.errors import DomainError
+from registry.support.errors import DomainError
 
 YAML = "yaml"
 

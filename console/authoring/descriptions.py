@@ -14,10 +14,10 @@ from console.comparison import build_comparison
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry import importers
-from registry.errors import Conflict
 from registry.models import Description, Revision, paginate
 from registry.services.authoring import consumers, descriptions, readiness
 from registry.services.validation import truncate
+from registry.support.errors import Conflict
 
 MAX_CHANGES = 30
 MAX_WORDS = 10

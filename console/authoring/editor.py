@@ -19,10 +19,10 @@ from console.requests import PageRequest
 from registry import permissions
 from registry.design.merge import Side
 from registry.design.record import FREE_SECTIONS, SECTIONS, DesignRecord, documents, renames
-from registry.errors import Conflict, DomainError
 from registry.models import CustomField, Integration, Revision
 from registry.services.authoring import revisions
 from registry.services.observations.estimates import load_estimates
+from registry.support.errors import Conflict, DomainError
 
 SETTLED = "settled"
 """Marks the message after which the browser may discard its copy of what the user typed."""

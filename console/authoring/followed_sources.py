@@ -11,10 +11,10 @@ from console.current_user import get_user
 from console.forms import add_form_errors
 from console.requests import PageRequest
 from registry import permissions
-from registry.errors import Conflict, DomainError, Invalid
 from registry.models import FollowedSource, Integration, Person
 from registry.services.authoring import followed_sources, uploads
 from registry.services.authoring.description_updates import Selection
+from registry.support.errors import Conflict, DomainError, Invalid
 
 
 class SourceForm(forms.Form):

@@ -14,9 +14,9 @@ from console.current_user import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.design.record import labels
-from registry.errors import DomainError, Invalid, Stale
 from registry.models import Integration, Review, Revision, Version, paginate
 from registry.services.authoring import revisions
+from registry.support.errors import DomainError, Invalid, Stale
 
 MAX_REVISIONS = 25
 STALE = (

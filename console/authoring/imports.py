@@ -23,10 +23,10 @@ from registry import importers, permissions
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.record.pointers import format_key_step
 from registry.design.rules import check
-from registry.errors import Conflict, DomainError, Invalid
 from registry.models import Integration, Person, Revision, System, Upload
 from registry.services.authoring import attachments, descriptions, integrations, revisions, uploads, verdicts
 from registry.services.catalog import entries
+from registry.support.errors import Conflict, DomainError, Invalid
 
 MAX_SYSTEMS = 500
 MAX_LENGTH_TO_FIX = 200_000

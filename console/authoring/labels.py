@@ -16,10 +16,10 @@ from console.listings import INTEGRATIONS, MAX_CURSOR_LENGTH, ListQuery, clean_p
 from console.requests import PageRequest
 from registry import permissions, scoping
 from registry.design.record.findings import Problem
-from registry.errors import Invalid
 from registry.models import Integration, Person, Tag, Tagging, count_capped, paginate
 from registry.services.authoring import labels
 from registry.services.authoring.labels import MAX_AT_ONCE, BulkOutcome
+from registry.support.errors import Invalid
 
 MAX_NAMES = 10
 MAX_CHOICES = 500

@@ -12,8 +12,8 @@ from console.current_user import get_user
 from console.requests import PageRequest
 from console.uploads import read_upload
 from registry import permissions
-from registry.errors import Invalid
 from registry.services.authoring import landscape_imports, uploads
+from registry.support.errors import Invalid
 
 CHOOSE_TEMPLATE = "console/authoring/import/landscape.html"
 

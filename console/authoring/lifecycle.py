@@ -14,9 +14,9 @@ from console.requests import PageRequest
 from registry import permissions
 from registry.design.custom_values import parse_date
 from registry.design.record.findings import Problem
-from registry.errors import Invalid
 from registry.models import Integration
 from registry.services.authoring import lifecycle, review_dates
+from registry.support.errors import Invalid
 
 
 @require_http_methods(["GET", "HEAD", "POST"])

@@ -10,9 +10,9 @@ from console.current_user import get_user
 from console.listings import LISTINGS, Listing, ListQuery
 from console.numbers import parse_number
 from console.requests import PageRequest
-from registry.errors import Conflict, Invalid
 from registry.models import ListPreference, SavedView
 from registry.services.authoring import lists
+from registry.support.errors import Conflict, Invalid
 
 
 def views(request: PageRequest, page: str) -> HttpResponse:

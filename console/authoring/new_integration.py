@@ -15,9 +15,9 @@ from registry import importers, permissions
 from registry.design import skeletons
 from registry.design.record import documents
 from registry.design.record.findings import Problem
-from registry.errors import Invalid
 from registry.models import Integration, Person, System, Team
 from registry.services.authoring import integrations, starting
+from registry.support.errors import Invalid
 
 MAX_TO_COPY = 200
 """The most integrations offered in a menu to copy from. If there are more, the name is typed."""

@@ -8,9 +8,9 @@ from django.core import signing
 
 from registry.design.merge import MergeResult, Side, merge
 from registry.design.record import documents
-from registry.errors import Conflict, Stale
 from registry.models import Person, Revision
 from registry.services.authoring import revisions
+from registry.support.errors import Conflict, Stale
 
 MAX_MERGES = 5
 """How often a save is merged and retried while others keep saving."""

@@ -24,9 +24,9 @@ from console.requests import PageRequest
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding
-from registry.errors import Conflict, DomainError
 from registry.models import Integration, Revision
 from registry.services.authoring import revisions
+from registry.support.errors import Conflict, DomainError
 
 MAX_NUMBERED_LINES = 5_000
 """The most lines that are shown with line numbers. The longest real record seen has 1,500."""

@@ -9,9 +9,9 @@ from console.current_user import get_user
 from console.forms import add_form_errors
 from console.requests import PageRequest
 from registry import permissions
-from registry.errors import DomainError
 from registry.models import CustomField
 from registry.services.catalog import custom_fields
+from registry.support.errors import DomainError
 
 
 def field_list(request: PageRequest) -> HttpResponse:

@@ -14,9 +14,9 @@ from console.current_user import get_user
 from console.forms import add_form_errors
 from console.requests import PageRequest
 from registry import permissions
-from registry.errors import DomainError, NotAllowed
 from registry.models import Environment, System, Team
 from registry.services.catalog import entries
+from registry.support.errors import DomainError, NotAllowed
 
 
 def edit_system(request: PageRequest, slug: str = "") -> HttpResponse:

@@ -15,8 +15,8 @@ from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import connections
 from registry.dead_letters.connections import ConnectionTest
-from registry.errors import Invalid
 from registry.models import Broker, DeadLetterSource, Person
+from registry.support.errors import Invalid
 
 
 def brokers(request: PageRequest) -> HttpResponse:

@@ -19,8 +19,8 @@ from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.dead_letters import bulk_actions
 from registry.dead_letters.bulk_actions import MAX_AT_ONCE, BulkPreview, Confirmation
-from registry.errors import DomainError, Invalid, NotAllowed
 from registry.models import DeadLetterGroup, DeadLetterSource, Person
+from registry.support.errors import DomainError, Invalid, NotAllowed
 
 
 @dataclass(frozen=True, slots=True)

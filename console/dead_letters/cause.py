@@ -16,11 +16,11 @@ from registry.dead_letters import contents, trends
 from registry.dead_letters.advice import STILL_FAILING, advise
 from registry.dead_letters.masking import MaskedPayload
 from registry.dead_letters.redrives.route import load_route
-from registry.errors import NotAllowed
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Person, count_capped
 from registry.models.letters import UNDECIDED, select_undecided
 from registry.services.monitoring import timeline
 from registry.services.monitoring.timeline import TimelineEntry
+from registry.support.errors import NotAllowed
 
 LOOKBACK = timedelta(days=1)
 MAX_CHANGES = 5

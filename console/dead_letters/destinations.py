@@ -19,8 +19,8 @@ from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import destinations
 from registry.dead_letters.brokers import BROKERS
-from registry.errors import Conflict, Invalid
 from registry.models import Broker, DeadLetterSource, Person
+from registry.support.errors import Conflict, Invalid
 
 
 class DestinationForm(forms.Form):

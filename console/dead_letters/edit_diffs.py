@@ -15,8 +15,8 @@ from console.comparison import SIGNS
 from registry.dead_letters import payloads
 from registry.dead_letters.edits.edit_diff import EditDiff, HeaderChange
 from registry.dead_letters.hidden_values import HiddenValues
-from registry.errors import Conflict
 from registry.models import DeadLetter, PayloadEdit
+from registry.support.errors import Conflict
 
 MAX_MARKED_LENGTH = 2_000
 """The maximum length, in characters, of a header value that is compared word by word."""

@@ -20,8 +20,8 @@ from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import design_drafts, first_look, places
 from registry.dead_letters.brokers import BROKERS, BrokerError
-from registry.errors import Conflict, Invalid
 from registry.models import Broker, DeadLetterSource, Person, Team
+from registry.support.errors import Conflict, Invalid
 
 MAX_LISTED = 50
 

@@ -28,9 +28,9 @@ from registry.dead_letters.edits import EditedMeanwhile, EditStart
 from registry.dead_letters.hidden_values import HiddenValues
 from registry.dead_letters.masking import MAX_SHOWN_LENGTH, MaskedHeader
 from registry.dead_letters.redrives.route import Clause, load_route
-from registry.errors import DomainError
 from registry.models import DeadLetter, Person
 from registry.services.validation import normalize_like_browser
+from registry.support.errors import DomainError
 
 EDIT_TEMPLATE = "console/dead_letters/edit.html"
 MAX_COMPARED = 3

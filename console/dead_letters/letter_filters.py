@@ -15,9 +15,9 @@ from console.numbers import parse_number
 from registry.dead_letters import sources
 from registry.dead_letters.redrives.selector import AGES, Selector, parse_facts
 from registry.design.record.findings import Problem
-from registry.errors import Invalid
 from registry.models import ME, NOBODY, DeadLetter, DeadLetterGroup, DeadLetterSource, Person
 from registry.models.letters import DeadLetterQuerySet
+from registry.support.errors import Invalid
 
 MAX_LENGTH = 300
 MAX_ERROR_CHOICES = 50

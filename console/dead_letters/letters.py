@@ -31,7 +31,6 @@ from registry.dead_letters import actions, content_search, edits, first_look, gu
 from registry.dead_letters.redrives.route import Clause, Route, load_route
 from registry.dead_letters.redrives.selector import MAX_COUNTED
 from registry.design.record.findings import Problem
-from registry.errors import DomainError, Invalid, NotAllowed
 from registry.models import (
     DeadLetter,
     DeadLetterGroup,
@@ -43,6 +42,7 @@ from registry.models import (
     paginate,
 )
 from registry.models.letters import IS_UNDECIDED, select_undecided
+from registry.support.errors import DomainError, Invalid, NotAllowed
 
 MAX_SOURCES = 200
 MAX_COUNT = 1_000

@@ -9,9 +9,9 @@ from django.http.response import HttpResponseBase
 from console.current_user import get_user
 from console.list_exports import Row, make_writer
 from console.requests import PageRequest
-from registry import streaming
 from registry.dead_letters import content_export
 from registry.models import DeadLetter, DeadLetterSource
+from registry.support import streaming
 
 LETTER_COLUMNS = (
     *("id", "state", "wire_id", "ordering_key", "error_class", "reason", "message", "event_type", "schema_problem"),

@@ -27,7 +27,6 @@ from registry.dead_letters.redrives import consumption, jobs, waves
 from registry.dead_letters.redrives.plan import Plan, estimate_seconds, make_plan
 from registry.dead_letters.redrives.selector import Selector
 from registry.design.record.findings import Problem
-from registry.errors import DomainError, Invalid
 from registry.models import (
     DeadLetter,
     DeadLetterGroup,
@@ -38,6 +37,7 @@ from registry.models import (
     RedriveJob,
     paginate,
 )
+from registry.support.errors import DomainError, Invalid
 
 MAX_ACTIVE = 50
 MAX_NAMES = 6

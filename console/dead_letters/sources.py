@@ -22,9 +22,9 @@ from registry.dead_letters import designs, failure_headers, guarantees, reading_
 from registry.dead_letters import sources as keeping
 from registry.dead_letters.designs import SourceProposal
 from registry.dead_letters.redrives.route import load_route
-from registry.errors import Conflict, DomainError, Invalid
 from registry.models import Broker, DeadLetterSource, Environment, Integration, Person, count_capped
 from registry.models.letters import select_undecided
+from registry.support.errors import Conflict, DomainError, Invalid
 
 MAX_COUNT = 10_000
 CONSENT_LABEL = "I confirm this for this source"

@@ -3,7 +3,6 @@
 import re
 from typing import Any, get_args
 
-from registry import names
 from registry.design.record.base import Part, is_slug
 from registry.design.record.contracts import BaseUrl, Contract, Method, Operation
 from registry.design.record.events import Event
@@ -14,6 +13,7 @@ from registry.design.record.policy import EnvironmentPolicy
 from registry.design.record.testing import TestEnvironment
 from registry.design.record.topics import Topic
 from registry.design.record.topology import Topology
+from registry.support import names
 
 CHOICES: dict[tuple[type[Part], str], str] = {
     (Party, "system"): "systems",

@@ -27,10 +27,10 @@ from registry.design.record.contracts import Contract
 from registry.design.record.findings import Problem
 from registry.design.record.operation_policies import narrow_to_operation
 from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS, Policy
-from registry.errors import DomainError
 from registry.live.overrides import FIELDS, narrow_to_environment
 from registry.models import Environment, Integration, Override, Release
 from registry.services.live import overrides, releases
+from registry.support.errors import DomainError
 
 DURATION_CHOICES = (
     (15, "15 minutes"),

@@ -19,10 +19,10 @@ from console.numbers import parse_number
 from console.requests import PageRequest
 from registry import permissions
 from registry.design.record.findings import Problem
-from registry.errors import DomainError, Invalid
 from registry.models import Environment, Integration, Release, Revision, ScheduledRelease, paginate
 from registry.services.live import release_checks, releases, rollouts, schedules
 from registry.services.monitoring import periods
+from registry.support.errors import DomainError, Invalid
 
 MAX_RELEASES = 25
 PLAN_FIELDS = (

@@ -15,9 +15,9 @@ from console.live.release_comparison import compare_releases
 from console.requests import PageRequest
 from registry import permissions
 from registry.design.record.findings import Problem
-from registry.errors import DomainError
 from registry.models import Release, Rollout
 from registry.services.live import rollouts
+from registry.support.errors import DomainError
 
 
 @require_http_methods(["GET", "HEAD", "POST"])

@@ -14,8 +14,8 @@ from console.error_pages import get_status, list_problems
 from console.requests import PageRequest
 from registry import permissions
 from registry.design.record.findings import Problem
-from registry.errors import DomainError
 from registry.services.monitoring import synthetic_checks
+from registry.support.errors import DomainError
 
 TOKEN = "a token, or a client certificate with its key"  # noqa: S105
 HELP = {

@@ -10,9 +10,9 @@ from console.accounts.forms import AwayForm
 from console.current_user import get_user
 from console.forms import add_form_errors
 from console.requests import PageRequest
-from registry.errors import Invalid
 from registry.models import Delegation
 from registry.services.accounts import delegations
+from registry.support.errors import Invalid
 
 
 @require_POST

@@ -11,10 +11,10 @@ from console.forms import add_form_errors
 from console.notifications.forms import WebhookForm
 from console.requests import PageRequest
 from registry import permissions
-from registry.errors import Invalid
 from registry.models import Delivery, Webhook, paginate
 from registry.services.audit.webhook_queue import KINDS
 from registry.services.notifications import webhooks as keeping
+from registry.support.errors import Invalid
 
 
 def webhooks(request: PageRequest) -> HttpResponse:

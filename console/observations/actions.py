@@ -12,9 +12,9 @@ from console.forms import SlugChoiceField
 from console.requests import PageRequest
 from registry import permissions
 from registry.design.quantities.plurals import format_count
-from registry.errors import Conflict
 from registry.models import NameRule, Observation, System, paginate
 from registry.services.observations import drafts, name_rules
+from registry.support.errors import Conflict
 
 MAX_AT_ONCE = 50
 NEXT_COMPARISON = "The lists follow with the next comparison, usually within a minute."

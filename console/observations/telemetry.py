@@ -12,9 +12,9 @@ from console.current_user import get_user
 from console.forms import add_form_errors
 from console.requests import PageRequest
 from registry import permissions
-from registry.errors import Invalid
 from registry.models import Environment, TelemetryServer
 from registry.services.observations import servers
+from registry.support.errors import Invalid
 
 SETTINGS = [setting.name for setting in fields(servers.Connection)]
 CODE = {"autocomplete": "off", "spellcheck": "false"}

@@ -9,9 +9,9 @@ from console.forms import add_form_errors
 from console.requests import PageRequest
 from console.review.forms import ApprovalRuleForm
 from registry import permissions
-from registry.errors import Invalid
 from registry.models import ApprovalRule, Integration, Organisation, Role
 from registry.services.review import approvals, requirements
+from registry.support.errors import Invalid
 
 
 def rules(request: PageRequest) -> HttpResponse:

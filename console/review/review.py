@@ -17,7 +17,6 @@ from console.review.submit import build_diff_context
 from registry import permissions, scoping
 from registry.design.record import DesignRecord, labels
 from registry.design.record.findings import Problem, RelatedPlace, Severity
-from registry.errors import DomainError, Invalid, NotAllowed
 from registry.models import (
     Integration,
     Person,
@@ -35,6 +34,7 @@ from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.observations.estimates import load_estimates
 from registry.services.review import coverage, reviews, viewed
 from registry.services.signers import Signers, get_signed_ids, list_signers
+from registry.support.errors import DomainError, Invalid, NotAllowed
 
 
 @dataclass(frozen=True, slots=True)

@@ -21,7 +21,6 @@ from console.requests import PageRequest
 from registry import permissions
 from registry.design.record import DesignRecord
 from registry.design.record.findings import Finding, Problem, Severity
-from registry.errors import DomainError, Invalid, Stale
 from registry.exporters.topology import render_topology_svg
 from registry.models import (
     Integration,
@@ -33,6 +32,7 @@ from registry.services.authoring import across, consumers, readiness, revisions,
 from registry.services.live.forecasts import forecast_approval
 from registry.services.review import coverage, requirements, submitting
 from registry.services.signers import list_signers
+from registry.support.errors import DomainError, Invalid, Stale
 
 
 @require_http_methods(["GET", "HEAD", "POST"])

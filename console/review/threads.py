@@ -17,9 +17,9 @@ from console.requests import PageRequest
 from console.review import discussion
 from console.review.review import render_with_error
 from registry.design.quantities.plurals import format_count
-from registry.errors import DomainError
 from registry.models import Comment, Thread
 from registry.services.review import pending, proposals, threads, viewed
+from registry.support.errors import DomainError
 
 
 @require_POST

@@ -16,9 +16,9 @@ from console.requests import PageRequest
 from console.set_up.forms import OrganisationForm, ReviewPeriodsForm, SetUpForm
 from console.uploads import read_upload
 from registry import permissions
-from registry.errors import Invalid
 from registry.models import Organisation
 from registry.services.set_up import organisation
+from registry.support.errors import Invalid
 
 
 def set_up(request: PageRequest) -> HttpResponse:

@@ -9,8 +9,8 @@ from pydantic import AfterValidator, BaseModel, ConfigDict, Field
 
 from registry.design.record import DesignRecord
 from registry.design.record.findings import Problem
-from registry.errors import Conflict, Invalid
 from registry.models import Person
+from registry.support.errors import Conflict, Invalid
 
 Row = TypeVar("Row", bound=models.Model)
 Fields = dict[str, Any]

@@ -8,8 +8,8 @@ from registry.configuration.base import Fields, Resource
 from registry.configuration.resources import RESOURCES
 from registry.configuration.validation import parse_entry, suggest
 from registry.design.record.findings import InvalidRecord, Problem
-from registry.errors import Invalid
 from registry.importers.source import Source, read_source
+from registry.support.errors import Invalid
 
 MAX_ENTRIES = 20_000
 Location = tuple[str | int, ...]

@@ -10,13 +10,13 @@ from registry import permissions
 from registry.configuration import plans
 from registry.design.record import DesignRecord
 from registry.design.record.findings import InvalidRecord, Problem
-from registry.errors import Conflict, Invalid
 from registry.importers.folders import get_stem
 from registry.importers.record_files import read_record
 from registry.models import Integration, Person
 from registry.services.audit import events
 from registry.services.authoring import plans as record_plans
 from registry.services.review import applying
+from registry.support.errors import Conflict, Invalid
 
 
 @dataclass(frozen=True, slots=True)

@@ -18,8 +18,8 @@ from registry.configuration.files import FileEntry, FileProblem, Place
 from registry.configuration.resources import RESOURCES
 from registry.configuration.validation import parse_entry
 from registry.design.record.findings import Problem
-from registry.errors import DomainError, Invalid
 from registry.models import Person
+from registry.support.errors import DomainError, Invalid
 
 MAX_CHANGES = 2_000
 MAX_ROUNDS = 10

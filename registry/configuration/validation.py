@@ -9,7 +9,7 @@ from pydantic_core import ErrorDetails
 
 from registry.configuration.base import Entry, Fields
 from registry.design.record.findings import Problem
-from registry.errors import Invalid
+from registry.support.errors import Invalid
 
 MAX_PROBLEMS = 20
 EXPLANATIONS = {

@@ -10,7 +10,6 @@ from django.utils import timezone
 
 from registry import permissions
 from registry.dead_letters import ledger, payloads
-from registry.errors import Conflict
 from registry.models import (
     DeadLetter,
     DeadLetterSource,
@@ -24,6 +23,7 @@ from registry.models import (
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.validation import MAX_REMARK_LENGTH, Validator
+from registry.support.errors import Conflict
 
 SECOND_PERSON_THRESHOLD = 100
 """The number of messages above which a redrive, or the discards of one day, need a second user."""

@@ -10,9 +10,9 @@ from django.db.models import Max, Q, QuerySet
 
 from registry import permissions
 from registry.dead_letters import actions
-from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterSource, Person
 from registry.models.letters import DeadLetterQuerySet
+from registry.support.errors import Conflict
 
 MAX_AT_ONCE = 10_000
 """The maximum number of messages one bulk action changes, which takes a few seconds."""

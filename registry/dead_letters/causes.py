@@ -13,11 +13,11 @@ from django.utils import timezone
 from registry import permissions
 from registry.dead_letters.actions import format_subject
 from registry.dead_letters.trends import truncate_to_hour
-from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, GroupHour, Person, RedriveJob
 from registry.models.sources import READINGS_KEPT_DAYS
 from registry.services import locks
 from registry.services.audit import events
+from registry.support.errors import Conflict
 
 ADD_TO_GROUPS = """
 UPDATE registry_deadlettergroup AS g SET letters = g.letters + seen.letters,

@@ -30,10 +30,10 @@ from registry.dead_letters.broker_logins import AWS_PREFIX
 from registry.dead_letters.broker_networks import BlockedConnectionError
 from registry.dead_letters.brokers import BROKERS, BrokerError, NoSuchPlace, Place, Unreachable
 from registry.dead_letters.brokers.description import InvalidAddress, Login
-from registry.errors import locate_error
 from registry.models import Broker, Environment, Person
 from registry.services.audit import events
 from registry.services.validation import Validator
+from registry.support.errors import locate_error
 
 log = logging.getLogger(__name__)
 

@@ -7,14 +7,15 @@ from typing import Any
 from django.db import transaction
 from django.db.models import Count, Max, QuerySet
 
-from registry import permissions, streaming
+from registry import permissions
 from registry.dead_letters import actions, masking, payloads
 from registry.dead_letters.masking import MaskedPayload
 from registry.dead_letters.source_schemas import SourceSchemas
-from registry.errors import Conflict, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, Payload, Person
-from registry.sealing import SourceCipher
 from registry.services.audit import events
+from registry.support import streaming
+from registry.support.errors import Conflict, NotAllowed
+from registry.support.sealing import SourceCipher
 
 MAX_BATCH = 500
 MAX_BATCH_BYTES = 16_000_000

@@ -16,10 +16,10 @@ from registry.dead_letters.content_matching import ContentMatcher
 from registry.dead_letters.masking import Mask
 from registry.dead_letters.source_schemas import SourceSchemas
 from registry.design.record.findings import Problem
-from registry.errors import Invalid, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, LetterSearch, Payload, Person
-from registry.sealing import DecryptionError, SourceCipher
 from registry.services import outbox
+from registry.support.errors import Invalid, NotAllowed
+from registry.support.sealing import DecryptionError, SourceCipher
 
 TASK = "registry.tasks.continue_searches"
 BATCH = 500

@@ -8,9 +8,9 @@ from registry.dead_letters.actions import record_letter_event
 from registry.dead_letters.decoding import DecodedPayload
 from registry.dead_letters.masking import MaskedPayload
 from registry.dead_letters.source_schemas import SourceSchemas
-from registry.errors import Conflict, NotAllowed
 from registry.models import DeadLetter, Person
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, normalize_like_browser, truncate
+from registry.support.errors import Conflict, NotAllowed
 
 MAX_PATH_LENGTH = 500
 """The maximum length of the path to a hidden value in the audit log. A longer path is cut, and its hash is added."""

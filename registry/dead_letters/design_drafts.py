@@ -4,14 +4,15 @@ from collections.abc import Iterable
 from itertools import count
 from typing import Any
 
-from registry import names, permissions
+from registry import permissions
 from registry.dead_letters import places
 from registry.dead_letters.masking import HIDDEN
 from registry.design.record.characters import describe_hidden
-from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterSource, Integration, Person
 from registry.services.authoring import integrations
 from registry.services.validation import MAX_LINE_LENGTH
+from registry.support import names
+from registry.support.errors import Conflict
 
 MAX_EXAMINED = 10_000
 MAX_NAMES = 50

@@ -12,9 +12,9 @@ from django.utils import timezone
 from registry import permissions
 from registry.dead_letters import refreshing, sources
 from registry.dead_letters.designs import find_designed_topic, to_broker_slug
-from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterSource, Person, SourceDestination
 from registry.services.validation import Validator
+from registry.support.errors import Conflict
 
 FIELDS = ("origin", "consumer", "topic", "topic_kind")
 MAX_DESTINATIONS = 100

@@ -24,8 +24,8 @@ from registry.dead_letters.masking import Mask, MaskedPayload
 from registry.dead_letters.payloads import PlainPayload
 from registry.dead_letters.reading_modes import list_modes
 from registry.dead_letters.source_schemas import SourceSchemas
-from registry.errors import Conflict, NotAllowed
 from registry.models import Broker, DeadLetterSource, Person, Team
+from registry.support.errors import Conflict, NotAllowed
 
 MAX_MESSAGES = 10
 Mode = DeadLetterSource.Mode

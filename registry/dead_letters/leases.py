@@ -10,9 +10,9 @@ from django.utils import timezone
 from registry.dead_letters.masking import Mask
 from registry.dead_letters.parsing import TopicDesign
 from registry.dead_letters.source_schemas import SourceSchemas
-from registry.errors import locate_error
 from registry.models import DeadLetterSource
 from registry.services.validation import truncate
+from registry.support.errors import locate_error
 
 log = logging.getLogger(__name__)
 LEASE = timedelta(minutes=2)

@@ -16,7 +16,7 @@ from registry.dead_letters.hidden_values import HIDDEN as HIDDEN
 from registry.dead_letters.hidden_values import HiddenValues
 from registry.dead_letters.payloads import PlainPayload
 from registry.design.record.findings import InvalidRecord
-from registry.sealing import SourceCipher
+from registry.support.sealing import SourceCipher
 
 DIGEST_LENGTH = 16
 """The length of the digest that replaces a hidden key: long enough to rule out collisions."""

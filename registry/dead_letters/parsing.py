@@ -23,8 +23,8 @@ from registry.design.definitions import schema_traversal, schemas
 from registry.design.record import DesignRecord
 from registry.design.record.findings import InvalidRecord
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, RedriveAttempt
-from registry.sealing import SourceCipher
 from registry.services.validation import truncate
+from registry.support.sealing import SourceCipher
 
 MAX_STEPS = 300_000
 """The maximum number of schema validation steps per batch. Later messages aren't validated."""

@@ -10,9 +10,9 @@ from datetime import UTC, datetime
 from typing import Any
 
 from registry.dead_letters.brokers import BrokerMessage, Headers, Value
-from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterSource, Payload, PayloadEdit, RedriveItem
-from registry.sealing import DecryptionError, SourceCipher
+from registry.support.errors import Conflict
+from registry.support.sealing import DecryptionError, SourceCipher
 
 BYTES, TIME, TABLE = "b64", "at", "table"
 MAX_DEPTH = 32

@@ -16,8 +16,8 @@ from registry.dead_letters.parsing import TopicDesign
 from registry.dead_letters.payloads import PlainPayload
 from registry.dead_letters.source_schemas import SourceSchemas
 from registry.models import Broker, DeadLetter, DeadLetterGroup, DeadLetterSource, LetterSearch, MessageSchema, Payload
-from registry.sealing import DecryptionError, SourceCipher
 from registry.services.validation import truncate
+from registry.support.sealing import DecryptionError, SourceCipher
 
 BATCH = 500
 MAX_BATCH_BYTES = 32_000_000

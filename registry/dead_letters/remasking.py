@@ -7,13 +7,13 @@ from django.contrib.postgres.fields import ArrayField
 from django.db import connection
 from django.db.models import Case, F, Func, TextField, Value, When
 
-from registry import sealing
 from registry.dead_letters import parsing, refreshing
 from registry.dead_letters.designs import get_served_design
 from registry.dead_letters.masking import HIDDEN, Mask, hash_key
 from registry.dead_letters.parsing import TopicDesign
-from registry.errors import Conflict
 from registry.models import DeadLetterSource
+from registry.support import sealing
+from registry.support.errors import Conflict
 
 GROUP_COLUMNS = ("reason", "error_class", "message")
 REDACTED_SCHEMA_PROBLEM = "It does not fit; in what is not kept where something is hidden."

@@ -6,7 +6,7 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions, sealing
+from registry import permissions
 from registry.dead_letters import causes, refreshing
 from registry.dead_letters.brokers import BROKERS
 from registry.dead_letters.designs import find_designed_topic, get_served_design, to_broker_slug
@@ -15,11 +15,12 @@ from registry.dead_letters.parsing import ID
 from registry.dead_letters.personal_fields import list_personal_fields
 from registry.dead_letters.reading_modes import describe_risk, list_modes
 from registry.dead_letters.remasking import REFRESHING_SETTINGS, hide_newly_masked
-from registry.errors import Conflict
 from registry.models import Broker, DeadLetterSource, Integration, Person, RedriveJob, Team
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.validation import Validator
+from registry.support import sealing
+from registry.support.errors import Conflict
 
 Mode = DeadLetterSource.Mode
 Policy = DeadLetterSource.UnknownPolicy

@@ -9,9 +9,9 @@ from django.utils import timezone
 
 from registry.dead_letters import connections
 from registry.dead_letters.brokers import BROKERS, BrokerError, NoSuchPlace, Unreachable
-from registry.errors import locate_error
 from registry.models import Broker, IndexedTopic, ObservedTopic
 from registry.services.validation import truncate
+from registry.support.errors import locate_error
 
 log = logging.getLogger(__name__)
 

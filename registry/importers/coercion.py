@@ -12,7 +12,7 @@ from registry.design import quantities
 from registry.design.quantities import format_iso
 from registry.design.record import contracts
 from registry.design.record.base import Url
-from registry.names import transliterate
+from registry.support.names import transliterate
 
 __all__ = [
     "as_dict",

@@ -7,7 +7,7 @@ from django.core.management.base import CommandError
 from django.db import ProgrammingError
 from psycopg.errors import InsufficientPrivilege
 
-from registry.errors import DomainError
+from registry.support.errors import DomainError
 
 
 @contextmanager

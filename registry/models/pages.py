@@ -15,7 +15,7 @@ from django.db.models import Case, ExpressionWrapper, F, Func, OrderBy, Q, Value
 from django.db.models.lookups import Exact
 
 from registry.design.record.findings import Problem
-from registry.errors import Invalid
+from registry.support.errors import Invalid
 
 Row = TypeVar("Row", bound=models.Model)
 Item = TypeVar("Item")

@@ -4,7 +4,7 @@ import re
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 
-from ..names import slugify
+from registry.support.names import slugify
 
 _PORT = re.compile(r":\d{1,5}$")
 _KUBERNETES_HOST = re.compile(r"([^.]+)\.[^.]+\.svc(?:\..+)?")

@@ -1,6 +1,5 @@
 """Refuses what a user may not do. Each refusal says who may, and whom to ask."""
 
-from registry.errors import NotAllowed
 from registry.models import (
     DeadLetter,
     Integration,
@@ -14,6 +13,7 @@ from registry.models import (
     Thread,
     Token,
 )
+from registry.support.errors import NotAllowed
 
 from . import rights, signing
 

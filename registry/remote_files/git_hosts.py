@@ -4,7 +4,8 @@ import re
 from dataclasses import dataclass
 from urllib.parse import quote, unquote, urlsplit
 
-from ..importers import Folder, archives
+from registry.importers import Folder, archives
+
 from .client import Client
 
 GITHUB_RAW = "application/vnd.github.raw+json"

@@ -7,10 +7,11 @@ from functools import partial
 from typing import Any
 from urllib.parse import quote, unquote
 
-from ..importers import Folder
-from ..importers.archives import clean_path
-from ..importers.coercion import as_dict, as_list, as_text
-from ..importers.files import refuse
+from registry.importers import Folder
+from registry.importers.archives import clean_path
+from registry.importers.coercion import as_dict, as_list, as_text
+from registry.importers.files import refuse
+
 from .client import Client
 
 _CONFLUENT = re.compile(r"(.+)/subjects/([^/]+)(?:/versions(?:/([^/]+)(?:/schema)?)?)?")

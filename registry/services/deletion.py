@@ -4,7 +4,7 @@ from typing import Any
 
 from django.db import models
 
-from registry.errors import Conflict
+from registry.support.errors import Conflict
 
 MAX_NAMES = 3
 

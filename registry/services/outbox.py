@@ -16,9 +16,9 @@ from django.core.mail import send_mail
 from django.db import transaction
 from django.utils import timezone
 
-from registry import sealing
 from registry.live.hints import CHANNEL
 from registry.models import OutboxMessage
+from registry.support import sealing
 
 log = logging.getLogger(__name__)
 

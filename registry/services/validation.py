@@ -5,7 +5,7 @@ import re
 from registry.design.record.base import is_slug
 from registry.design.record.characters import describe_hidden
 from registry.design.record.findings import Problem
-from registry.errors import Invalid
+from registry.support.errors import Invalid
 
 MAX_LINE_LENGTH = 200
 MAX_PROSE_LENGTH = 20_000

@@ -7,9 +7,9 @@ from datetime import timedelta
 from django.db import DatabaseError
 from django.utils import timezone
 
-from registry.errors import DomainError
 from registry.models import Environment, Person, System, Token
 from registry.services.accounts import tokens
+from registry.support.errors import DomainError
 
 VALID_FOR = timedelta(hours=12)
 

@@ -4,10 +4,10 @@ import pytest
 
 from registry import permissions
 from registry.dead_letters import contents
-from registry.errors import NotAllowed
 from registry.models import Event, Membership, RedriveJob
 from registry.services.accounts import access
 from registry.services.authoring import integrations, labels, revisions
+from registry.support.errors import NotAllowed
 from tests import landscape, letters
 
 

@@ -6,9 +6,9 @@ import pytest
 from django.test import Client
 from django.utils import timezone
 
-from registry.errors import Conflict, NotAllowed
 from registry.models import Event, Person, Token
 from registry.services.accounts import delegations, tokens
+from registry.support.errors import Conflict, NotAllowed
 from tests import landscape, states
 
 LIST, SETTINGS = "/api/v1/integrations", "/api/v1/settings/orders-to-payments"

@@ -7,9 +7,9 @@ from django.template.loader import render_to_string
 from django.test import Client
 
 from console.templating import reveal_invisible
-from registry.errors import Invalid
 from registry.models import Integration, Person, Revision
 from registry.services.authoring import integrations
+from registry.support.errors import Invalid
 
 BIDI_TEXT = "up to \u202e0005\u202c euro"
 VISIBLE_TEXT = "up to ⟨U+202E⟩0005⟨U+202C⟩ euro"

@@ -18,7 +18,6 @@ from django.db import connection
 from django.test import Client
 
 from console.authoring import saving
-from registry.errors import Conflict, DomainError, NotAllowed
 from registry.models import (
     FIVE_ROLES,
     Contribution,
@@ -37,6 +36,7 @@ from registry.services.audit import integrity
 from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
 from registry.services.review import reviews, submitting, threads
+from registry.support.errors import Conflict, DomainError, NotAllowed
 from tests import landscape
 from tests.console.browsing import browse
 

@@ -8,7 +8,7 @@ from django.http import HttpRequest, HttpResponse
 from django.test import RequestFactory
 from pytest_django.fixtures import Settings
 
-from registry import origin
+from registry.support import origin
 from server.middleware import STRICT_POLICY, RequestLogMiddleware, SecurityHeadersMiddleware
 
 

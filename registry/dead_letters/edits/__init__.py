@@ -21,11 +21,11 @@ from registry.dead_letters.parsing import TopicDesign
 from registry.dead_letters.payloads import PlainPayload
 from registry.dead_letters.source_schemas import SourceSchemas
 from registry.design.record.findings import Problem
-from registry.errors import Conflict, Invalid
 from registry.models import DeadLetter, PayloadEdit, Person
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, normalize_like_browser, truncate
+from registry.support.errors import Conflict, Invalid
 
 ORIGINAL = 0
 """The base of an edit that starts from the original message."""

@@ -17,9 +17,9 @@ from registry.dead_letters.redrives import messages
 from registry.dead_letters.redrives.leases import Lease, renew
 from registry.dead_letters.redrives.waves import BATCH, count_left_in_wave, select_uncertain_items, select_waiting_items
 from registry.dead_letters.source_schemas import bind_mask
-from registry.errors import Conflict
 from registry.models import DeadLetter, RedriveAttempt, RedriveItem, RedriveJob
-from registry.sealing import SourceCipher
+from registry.support.errors import Conflict
+from registry.support.sealing import SourceCipher
 
 WINDOW = 200
 MAX_CATCH_UP = timedelta(seconds=5)

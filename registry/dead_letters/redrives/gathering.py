@@ -15,8 +15,8 @@ from registry.dead_letters.redrives.plan import explain_second_person
 from registry.dead_letters.redrives.route import Route, load_route
 from registry.dead_letters.redrives.selector import Selector
 from registry.dead_letters.redrives.waves import stop
-from registry.errors import Invalid
 from registry.models import DeadLetter, RedriveItem, RedriveJob
+from registry.support.errors import Invalid
 
 CHUNK = 1_000
 LetterState = DeadLetter.State

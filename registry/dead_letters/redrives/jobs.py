@@ -14,11 +14,11 @@ from registry.dead_letters import actions, ledger
 from registry.dead_letters.redrives.plan import make_plan
 from registry.dead_letters.redrives.route import Route, load_route
 from registry.dead_letters.redrives.selector import Selector
-from registry.errors import Conflict, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob, filter_by_permission
 from registry.services import locks, outbox
 from registry.services.audit import events
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
+from registry.support.errors import Conflict, NotAllowed
 
 TASK = "registry.tasks.drive_redrives"
 MAX_RATE = 60_000

@@ -15,7 +15,6 @@ from psycopg.errors import QueryCanceled
 
 from registry.dead_letters import content_search, sources
 from registry.design.record.findings import Problem
-from registry.errors import Invalid
 from registry.models import (
     ME,
     NOBODY,
@@ -30,6 +29,7 @@ from registry.models import (
 )
 from registry.models.letters import SEARCH_TEXT, DeadLetterQuerySet
 from registry.services.validation import Validator
+from registry.support.errors import Invalid
 
 MAX_NAMED = 1_000
 """The maximum number of messages that can be selected one by one."""

@@ -36,9 +36,9 @@ from registry.dead_letters.redrives.waves import (
     was_read,
 )
 from registry.dead_letters.source_schemas import bind_mask
-from registry.errors import locate_error
 from registry.models import RedriveItem, RedriveJob
 from registry.services.validation import truncate
+from registry.support.errors import locate_error
 
 log = logging.getLogger(__name__)
 SLICE_S = 4.0

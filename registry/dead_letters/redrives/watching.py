@@ -8,8 +8,8 @@ from django.db.models import Q
 from django.utils import timezone
 
 from registry.dead_letters.redrives import consumption, jobs, read_back
-from registry.errors import locate_error
 from registry.models import RedriveJob
+from registry.support.errors import locate_error
 
 log = logging.getLogger(__name__)
 MAX_RUN_S = 10

@@ -10,9 +10,9 @@ from registry import permissions
 from registry.dead_letters.redrives import consumption, jobs
 from registry.dead_letters.redrives.leases import Lease, renew
 from registry.design.quantities.plurals import format_count
-from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob
 from registry.services.validation import truncate
+from registry.support.errors import Conflict
 
 BATCH = 50
 WAVES = (1, 11)

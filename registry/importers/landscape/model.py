@@ -5,10 +5,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
-from registry import names
 from registry.design.custom_values import Definition
 from registry.design.record import characters
 from registry.design.record.base import is_slug
+from registry.support import names
 
 from ..base import Description
 from ..coercion import to_line

@@ -5,8 +5,8 @@ from typing import Any
 from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError, CommandParser
 
-from registry.errors import Invalid
 from registry.services.accounts import links, people
+from registry.support.errors import Invalid
 
 
 class Command(BaseCommand):

@@ -10,9 +10,9 @@ from django.utils import timezone
 
 from registry.dead_letters.redrives import recovery
 from registry.design.quantities.plurals import format_count
-from registry.errors import DomainError
 from registry.models import Person
 from registry.services.live import releases
+from registry.support.errors import DomainError
 
 
 class Command(BaseCommand):

@@ -4,10 +4,10 @@ from django.db import transaction
 
 from registry import permissions
 from registry.design.record.findings import Problem
-from registry.errors import Invalid
 from registry.models import AccessPolicy, Person
 from registry.models.access import DEFAULT_TOKEN_DAYS
 from registry.services.audit import events
+from registry.support.errors import Invalid
 
 MAX_TOKEN_DAYS = 3_650
 

@@ -6,10 +6,10 @@ from dataclasses import dataclass
 from django.db import transaction
 from prometheus_client import Counter
 
-from registry.errors import NotAllowed
 from registry.models import Person
 from registry.services.accounts.counters import RateCounter
 from registry.services.audit import events
+from registry.support.errors import NotAllowed
 
 WINDOW_SECONDS = 15 * 60
 FAILURES = Counter("registry_sign_in_failures_total", "Sign-ins that were refused, by reason.", ("reason",))

@@ -7,12 +7,12 @@ from django.utils import timezone
 
 from registry import permissions
 from registry.design.record.findings import Problem
-from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import Delegation, Person
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.notifications import notices
 from registry.services.validation import Validator
+from registry.support.errors import Conflict, Invalid, NotAllowed
 
 MAX_DURATION = timedelta(days=92)
 

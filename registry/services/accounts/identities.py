@@ -11,7 +11,7 @@ from django.conf import settings
 from django.core.exceptions import ValidationError
 from django.core.validators import validate_email
 
-from registry.errors import NotAllowed
+from registry.support.errors import NotAllowed
 
 EVERYONE = "*"
 GOOGLE = "accounts.google.com"

@@ -7,9 +7,9 @@ from django.conf import settings
 from django.core import signing
 from django.utils.crypto import constant_time_compare, salted_hmac
 
-from registry.errors import NotAllowed
 from registry.models import Person
 from registry.services import locks
+from registry.support.errors import NotAllowed
 
 
 @dataclass(frozen=True, slots=True)

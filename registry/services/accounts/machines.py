@@ -4,11 +4,11 @@ from django.db import transaction
 
 from registry import permissions
 from registry.design.record.findings import Problem
-from registry.errors import Invalid
 from registry.models import Integration, Person
 from registry.services import locks
 from registry.services.accounts import people
 from registry.services.audit import events
+from registry.support.errors import Invalid
 
 
 @transaction.atomic

@@ -8,11 +8,11 @@ from urllib.parse import urlsplit
 from django.db import transaction
 from django.utils import timezone
 
-from registry.errors import NotAllowed
 from registry.models import Passkey, Person
 from registry.services import locks
 from registry.services.accounts import attempts, passwords, second_factors
 from registry.services.validation import Validator
+from registry.support.errors import NotAllowed
 
 if TYPE_CHECKING:
     from fido2.server import Fido2Server

@@ -9,14 +9,14 @@ from django.core.exceptions import ValidationError
 from django.db import transaction
 from django.db.models import Q
 
-from registry import origin
 from registry.design.record.findings import Problem
-from registry.errors import Invalid, NotAllowed
 from registry.models import Person
 from registry.services import locks
 from registry.services.accounts import attempts, links, mails, sessions
 from registry.services.accounts.attempts import Limit
 from registry.services.audit import events
+from registry.support import origin
+from registry.support.errors import Invalid, NotAllowed
 
 MAX_TRIES = 5
 """Wrong passwords of a user who is signed in."""

@@ -13,13 +13,13 @@ from django.db.models import Q
 
 from registry import permissions
 from registry.design.record.findings import Problem
-from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import Membership, Person, Team
 from registry.services import locks
 from registry.services.accounts import links, mails, second_factors, sessions
 from registry.services.audit import events
 from registry.services.notifications import notices
 from registry.services.validation import Validator
+from registry.support.errors import Conflict, Invalid, NotAllowed
 
 ADMINISTRATORS, AUDITORS = "administrators", "auditors"
 

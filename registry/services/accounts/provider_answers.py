@@ -11,9 +11,9 @@ from django.conf import settings
 from django.contrib.auth.models import Group
 
 from registry import scoping
-from registry.errors import DomainError
 from registry.models import ProviderAnswer, Team
 from registry.services.accounts.identities import Identity
+from registry.support.errors import DomainError
 
 log = logging.getLogger(__name__)
 

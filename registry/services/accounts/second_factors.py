@@ -12,14 +12,14 @@ from cryptography.hazmat.primitives.twofactor.totp import TOTP
 from django.db import transaction
 from django.utils import timezone
 
-from registry import sealing
 from registry.design.record.documents import to_canonical_bytes
 from registry.design.record.findings import Problem
-from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import AuthenticatorApp, Event, Passkey, Person, RecoveryCode
 from registry.services import locks
 from registry.services.accounts import attempts, mails
 from registry.services.audit import events
+from registry.support import sealing
+from registry.support.errors import Conflict, Invalid, NotAllowed
 
 STEP_SECONDS = 30
 RECOVERY_CODES = 10

@@ -5,10 +5,10 @@ from django.db import transaction
 from django.db.models import Exists, OuterRef, QuerySet
 from django.utils import timezone
 
-from registry import origin
 from registry.models import Person, SignIn
 from registry.services.audit import events
 from registry.services.validation import truncate
+from registry.support import origin
 
 
 def select_active(person: Person) -> QuerySet[SignIn]:

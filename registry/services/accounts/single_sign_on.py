@@ -10,13 +10,13 @@ from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
-from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import Person
 from registry.services import locks
 from registry.services.accounts import links, mails, people, provider_answers
 from registry.services.accounts.identities import Identity
 from registry.services.accounts.people import ADMINISTRATORS, Access
 from registry.services.audit import events
+from registry.support.errors import Conflict, Invalid, NotAllowed
 
 MAX_CLOCK_DIFFERENCE = timedelta(seconds=10)
 MAX_PROOF_AGE = timedelta(minutes=5)

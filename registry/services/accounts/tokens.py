@@ -10,11 +10,11 @@ from django.db.models import Q
 from django.utils import timezone
 
 from registry import permissions
-from registry.errors import Conflict, NotAllowed
 from registry.models import Environment, Person, System, Token
 from registry.services.accounts import access
 from registry.services.audit import events
 from registry.services.validation import Validator
+from registry.support.errors import Conflict, NotAllowed
 
 USED_PRECISION = timedelta(minutes=1)
 _TOKEN_PATTERN = re.compile(r"reg_[0-9a-z]{8}_[A-Za-z0-9_-]{43}")

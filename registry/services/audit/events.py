@@ -7,10 +7,10 @@ from contextvars import ContextVar
 from datetime import UTC, datetime
 from typing import Any
 
-from registry import origin
 from registry.design.record.documents import to_canonical_bytes
 from registry.models import Event, Integration, Person, System
 from registry.services.audit import webhook_queue
+from registry.support import origin
 
 REGISTRY = "registry"
 """The chain of events that belong to no integration."""

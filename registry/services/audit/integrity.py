@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from registry import signing, streaming
 from registry.models import ChainCheckpoint, ChainHead, Event
 from registry.services.audit.events import compute_event_hash
+from registry.support import signing, streaming
 
 
 @dataclass(frozen=True, slots=True)

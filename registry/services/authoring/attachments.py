@@ -10,10 +10,10 @@ from registry import permissions
 from registry.design import attached_files
 from registry.design.record import DesignRecord, characters, documents
 from registry.design.record.findings import Problem
-from registry.errors import Invalid
 from registry.models import AttachedFile, Person, Review, Revision
 from registry.services import locks
 from registry.services.authoring import revisions, uploads
+from registry.support.errors import Invalid
 
 
 @transaction.atomic

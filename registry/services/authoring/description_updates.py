@@ -8,12 +8,12 @@ from registry import importers, permissions
 from registry.design.diff import compare
 from registry.design.record import documents, pointers
 from registry.design.record.findings import Problem
-from registry.errors import Conflict, Invalid
 from registry.importers import Folder, ImportOptions, ImportResult, Sides, updates
 from registry.models import Description, Integration, Person, Revision
 from registry.services import locks
 from registry.services.authoring import comparisons, description_matching, descriptions, revisions, uploads
 from registry.services.validation import Validator
+from registry.support.errors import Conflict, Invalid
 
 
 @dataclass(frozen=True, slots=True)

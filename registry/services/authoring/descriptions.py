@@ -9,13 +9,13 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import importers, permissions
-from registry.errors import Conflict
 from registry.importers import Note, archives
 from registry.importers.reference.entries import Entry, limit_entries
 from registry.models import Description, Person, ReferenceEntry, Revision
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import comparisons, revisions, uploads
+from registry.support.errors import Conflict
 
 MAX_NOTES = 100
 BATCH_SIZE = 500

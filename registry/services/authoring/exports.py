@@ -4,7 +4,6 @@ from dataclasses import dataclass
 from datetime import UTC
 
 from registry.design.record import DesignRecord
-from registry.errors import Conflict
 from registry.exporters import CannotExport, Exporter, File
 from registry.exporters.markdown import Cover, HistoryRow, Material, SignatureRow
 from registry.models import (
@@ -20,6 +19,7 @@ from registry.models import (
     Version,
 )
 from registry.models.reviews import list_document_roles
+from registry.support.errors import Conflict
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,9 +10,8 @@ from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
-from registry import importers, outgoing_http, permissions, remote_files, sealing
+from registry import importers, outgoing_http, permissions, remote_files
 from registry.design.record.findings import Problem
-from registry.errors import Conflict, DomainError, Invalid, NotAllowed, locate_error
 from registry.models import FollowedSource, Integration, Person
 from registry.services import locks
 from registry.services.audit import events
@@ -20,6 +19,8 @@ from registry.services.authoring import description_updates, uploads
 from registry.services.authoring.description_updates import Selection
 from registry.services.notifications import notices
 from registry.services.validation import Validator, truncate
+from registry.support import sealing
+from registry.support.errors import Conflict, DomainError, Invalid, NotAllowed, locate_error
 
 log = logging.getLogger(__name__)
 Outcome = FollowedSource.Outcome

@@ -8,9 +8,9 @@ from django.db import transaction
 from registry import permissions
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.rules import house
-from registry.errors import Conflict, Invalid
 from registry.models import HouseRule, Person
 from registry.services.audit import events
+from registry.support.errors import Conflict, Invalid
 
 MAX_ID_LENGTH = 50
 

@@ -8,12 +8,12 @@ from django.utils import timezone
 
 from registry import permissions
 from registry.design.record.findings import Problem
-from registry.errors import Invalid
 from registry.models import Integration, Person, Revision
 from registry.services.audit import events
 from registry.services.authoring import revisions
 from registry.services.authoring.uploads import Source
 from registry.services.validation import Validator
+from registry.support.errors import Invalid
 
 RESERVED = frozenset({"new", "stream", events.REGISTRY})
 """Slugs that are used in URLs, or as the name of an audit chain."""

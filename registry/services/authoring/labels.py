@@ -9,10 +9,10 @@ from django.db import transaction
 
 from registry import permissions
 from registry.design.record.findings import Problem
-from registry.errors import Invalid
 from registry.models import Integration, Person, Tag, Tagging
 from registry.services.audit import events
 from registry.services.validation import Validator
+from registry.support.errors import Invalid
 
 MAX_AT_ONCE = 5_000
 MAX_TAGS = 20

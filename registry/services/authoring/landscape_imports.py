@@ -6,12 +6,12 @@ from typing import Literal
 
 from registry import permissions
 from registry.design.record.findings import Problem
-from registry.errors import Invalid
 from registry.importers import landscape
 from registry.importers.landscape import Landscape, NewIntegration
 from registry.models import CustomField, Integration, Person, System, Team
 from registry.services.authoring import descriptions, integrations, uploads
 from registry.services.catalog import entries
+from registry.support.errors import Invalid
 
 FORMAT = "landscape"
 MAX_PLACES = 3

@@ -10,13 +10,13 @@ from django.utils import timezone
 
 from registry import permissions
 from registry.design.record.findings import Problem
-from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import InstanceReport, Integration, Person
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import indexing, review_dates
 from registry.services.notifications import notices
 from registry.services.validation import Validator
+from registry.support.errors import Conflict, Invalid, NotAllowed
 
 RECENT_USE_WINDOW = timedelta(hours=1)
 MAX_DEPRECATION = timedelta(days=3_653)

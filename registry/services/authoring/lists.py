@@ -4,11 +4,11 @@ from django.db import IntegrityError, transaction
 
 from registry import permissions
 from registry.design.record.findings import Problem
-from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import ListPreference, Person, SavedView
 from registry.models.lists import LISTS, MAX_QUERY_LENGTH
 from registry.services.audit import events
 from registry.services.validation import Validator
+from registry.support.errors import Conflict, Invalid, NotAllowed
 
 MAX_VIEWS = 100
 MAX_NAME_LENGTH = 60

@@ -8,7 +8,6 @@ from registry import permissions
 from registry.design.record import documents
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.rules import house
-from registry.errors import Invalid
 from registry.importers.folders import get_stem
 from registry.importers.record_files import RecordFile, read_house_rules, read_record
 from registry.models import Event, Integration, Person, Revision
@@ -16,6 +15,7 @@ from registry.models.audit import IMPORTED, SAVED
 from registry.services.accounts import machines
 from registry.services.authoring import descriptions, integrations, readiness, revisions, uploads
 from registry.services.validation import Validator
+from registry.support.errors import Invalid
 
 INVALID = "invalid-file"
 FORMAT = "record file"

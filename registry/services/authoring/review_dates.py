@@ -7,13 +7,13 @@ from django.db.models import F
 from django.utils import timezone
 
 from registry import permissions
-from registry.errors import Conflict, NotAllowed
 from registry.models import Integration, Person
 from registry.models.integrations import REVIEW_NOTICE
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.notifications import notices
 from registry.services.validation import clean_remark
+from registry.support.errors import Conflict, NotAllowed
 
 MAX_PER_RUN = 200
 _SET_DUE_DATES = """

@@ -12,7 +12,6 @@ from registry.design.diff import compare
 from registry.design.record import SECTIONS, DesignRecord, documents
 from registry.design.record.findings import Finding, InvalidRecord, Problem
 from registry.design.rules import check, privacy, sort_findings
-from registry.errors import Conflict, Invalid, Stale
 from registry.models import Contribution, Event, Integration, Person, Review, Revision, Version
 from registry.models.audit import IMPORTED, SAVED
 from registry.services import locks
@@ -21,6 +20,7 @@ from registry.services.authoring import across, indexing
 from registry.services.authoring.uploads import Source
 from registry.services.catalog import entries
 from registry.services.validation import Validator
+from registry.support.errors import Conflict, Invalid, Stale
 
 MAX_LOGGED_CHANGES = 50
 MAX_LOGGED_VALUE_LENGTH = 200

@@ -5,15 +5,16 @@ from typing import Any, TypeVar
 
 from django.db import transaction
 
-from registry import names, permissions
+from registry import permissions
 from registry.design import skeletons
 from registry.design.record.base import is_slug
 from registry.design.record.findings import Problem
-from registry.errors import Invalid, NotAllowed
 from registry.models import Environment, Integration, Person, System, Team
 from registry.services.authoring import integrations
 from registry.services.catalog import entries
 from registry.services.validation import MAX_LINE_LENGTH, Validator, is_storable
+from registry.support import names
+from registry.support.errors import Invalid, NotAllowed
 
 Entry = TypeVar("Entry", System, Team)
 

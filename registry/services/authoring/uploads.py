@@ -15,10 +15,10 @@ from django.utils import timezone
 
 from registry import importers, permissions
 from registry.design.record.findings import InvalidRecord
-from registry.errors import Invalid
 from registry.importers import Folder, ImportOptions, ImportResult
 from registry.importers.folders import in_file
 from registry.models import Person, Upload
+from registry.support.errors import Invalid
 
 RETENTION = timedelta(days=1)
 MAX_UPLOADS = 20

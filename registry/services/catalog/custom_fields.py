@@ -8,11 +8,11 @@ from django.db.models import Count, JSONField, TextField, Value
 
 from registry import permissions
 from registry.design import custom_values
-from registry.errors import Conflict
 from registry.models import CustomField, Integration, Person, System
 from registry.models.sql import Sql
 from registry.services.audit import events
 from registry.services.validation import Validator
+from registry.support.errors import Conflict
 
 MAX_FIELDS = 40
 MAX_CHOICES = 200

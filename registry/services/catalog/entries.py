@@ -14,7 +14,6 @@ from django.db.models.functions import JSONArray
 from registry import permissions, scoping
 from registry.design.record import DesignRecord
 from registry.design.rules import Catalog
-from registry.errors import NotAllowed
 from registry.models import (
     AttachedFile,
     CustomField,
@@ -33,6 +32,7 @@ from registry.services.audit import events
 from registry.services.catalog.custom_fields import clean_system_values
 from registry.services.notifications import notices
 from registry.services.validation import Validator
+from registry.support.errors import NotAllowed
 
 Row = TypeVar("Row", Team, System, Environment)
 

@@ -11,7 +11,6 @@ from django.utils import timezone
 
 from registry import permissions
 from registry.design.record.findings import InvalidRecord
-from registry.errors import Conflict, Invalid
 from registry.live.overrides import OverriddenRecord, apply_override
 from registry.models import Environment, Integration, Override, Person, Release
 from registry.models.overrides import MAX_OVERRIDE
@@ -19,6 +18,7 @@ from registry.services import locks
 from registry.services.audit import events
 from registry.services.live import releases
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
+from registry.support.errors import Conflict, Invalid
 
 DEFAULT_MINUTES = 60
 """The default duration."""

@@ -8,7 +8,6 @@ from typing import Literal
 from django.db.models import Q, QuerySet, Sum
 from django.utils import timezone
 
-from registry.errors import Conflict
 from registry.models import (
     Alert,
     DeadLetterSource,
@@ -27,6 +26,7 @@ from registry.models import (
 from registry.models.versions import Version
 from registry.monitoring.telemetry import LABELS
 from registry.services.live import board, releases
+from registry.support.errors import Conflict
 
 State = Literal["passed", "failed", "not_checked"]
 HOUR = timedelta(hours=1)

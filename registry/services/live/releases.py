@@ -8,10 +8,9 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions, signing
+from registry import permissions
 from registry.design.record.documents import to_canonical_bytes
 from registry.design.record.findings import InvalidRecord
-from registry.errors import Conflict
 from registry.live.document import compile_settings
 from registry.live.overrides import OverriddenRecord, apply_override
 from registry.models import Environment, Integration, Override, Person, Release, ReleaseCounter, Revision
@@ -19,6 +18,8 @@ from registry.services import locks, outbox
 from registry.services.audit import events
 from registry.services.notifications import notices
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
+from registry.support import signing
+from registry.support.errors import Conflict
 
 
 @transaction.atomic

@@ -10,7 +10,6 @@ from django.db.models import QuerySet
 from django.utils import timezone
 
 from registry import permissions
-from registry.errors import Conflict, DomainError
 from registry.live.document import compile_settings
 from registry.live.rollouts import compute_share, find_objection, hash_instance_name
 from registry.models import (
@@ -33,6 +32,7 @@ from registry.services.live import releases
 from registry.services.live.safeguard import CRITICAL, had_trouble_before
 from registry.services.notifications import notices
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
+from registry.support.errors import Conflict, DomainError
 
 RANGES = {"percent": (1, 50), "minutes": (2, 1_440), "tolerance_percent": (0, 50)}
 OBSERVED_WITHIN = timedelta(minutes=3)

@@ -7,7 +7,6 @@ from django.db import transaction
 from django.db.models import Q
 from django.utils import timezone
 
-from registry.errors import DomainError
 from registry.models import Alert, Release, TrafficMinute
 from registry.models.alerts import REPEATED_WITHIN
 from registry.monitoring import Subject
@@ -15,6 +14,7 @@ from registry.monitoring.routes import build_plan
 from registry.monitoring.signals import SIGNALS, SYNTHETIC_CHECK
 from registry.services import locks
 from registry.services.live import releases
+from registry.support.errors import DomainError
 
 SUSPICION_WINDOW = timedelta(minutes=30)
 CRITICAL = "critical"

@@ -7,12 +7,12 @@ from django.db.models import QuerySet
 from django.utils import timezone
 
 from registry import permissions
-from registry.errors import Conflict, DomainError
 from registry.models import Environment, Integration, Person, Release, Revision, ScheduledRelease
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.live import releases, roll_backs
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
+from registry.support.errors import Conflict, DomainError
 
 MAX_LEAD_TIME = timedelta(days=92)
 

@@ -13,7 +13,6 @@ from django.utils import timezone
 
 from registry import permissions
 from registry.design.record import DesignRecord
-from registry.errors import Conflict
 from registry.models import (
     Broker,
     Environment,
@@ -34,6 +33,7 @@ from registry.monitoring.synthetic_requests import (
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.validation import Validator
+from registry.support.errors import Conflict
 
 DAY, MONTH = timedelta(days=1), timedelta(days=30)
 _PATH = re.compile(r"/?[^\s<>\"`\\^{}|#]*")

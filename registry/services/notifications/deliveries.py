@@ -13,11 +13,11 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import outgoing_http, retry_after
-from registry.errors import Conflict
 from registry.models import Delivery, DeliveryAttempt, Webhook
-from registry.sealing import WEBHOOKS, get_cipher
 from registry.services.audit import events
 from registry.services.notifications import notices
+from registry.support.errors import Conflict
+from registry.support.sealing import WEBHOOKS, get_cipher
 
 HEADERS = {"Content-Type": "application/cloudevents+json; charset=utf-8", "User-Agent": "integration-registry"}
 MAX_ATTEMPTS = 14

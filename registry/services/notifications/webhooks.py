@@ -12,12 +12,12 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import outgoing_http, permissions
-from registry.errors import Conflict
 from registry.models import Delivery, Person, Team, Webhook
-from registry.sealing import WEBHOOKS, get_cipher
 from registry.services.audit import events, webhook_queue
 from registry.services.audit.webhook_queue import KINDS
 from registry.services.validation import Validator
+from registry.support.errors import Conflict
+from registry.support.sealing import WEBHOOKS, get_cipher
 
 OVERLAP = timedelta(days=1)
 HIDDEN = "…"

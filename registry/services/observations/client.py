@@ -11,9 +11,10 @@ from urllib.parse import urlencode
 from cryptography.fernet import InvalidToken
 from django.conf import settings
 
-from registry import outgoing_http, outgoing_routes, sealing
+from registry import outgoing_http, outgoing_routes
 from registry.models import TelemetryServer
 from registry.observations.readings import Series
+from registry.support import sealing
 
 QUERY_TIMEOUT_S = 20.0
 READING_TIMEOUT_S = 100.0

@@ -8,10 +8,9 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry import names, permissions
+from registry import permissions
 from registry.design import skeletons
 from registry.design.record import documents, pointers
-from registry.errors import Conflict
 from registry.models import IndexedContract, Integration, Measurement, Observation, Person, Revision, System
 from registry.observations import proposals
 from registry.observations.names import strip_decoration
@@ -23,6 +22,8 @@ from registry.services.observations.designs import OTHER_THAN_HTTP
 from registry.services.observations.traffic import Names
 from registry.services.review import threads
 from registry.services.validation import MAX_LINE_LENGTH
+from registry.support import names
+from registry.support.errors import Conflict
 
 
 @transaction.atomic

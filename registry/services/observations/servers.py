@@ -7,11 +7,12 @@ from dataclasses import asdict, dataclass
 from django.db import transaction
 from django.utils import timezone
 
-from registry import outgoing_http, permissions, sealing
+from registry import outgoing_http, permissions
 from registry.models import Environment, Measurement, Person, TelemetryServer
 from registry.monitoring.telemetry import LABEL_FILTER, WINDOW_VARIABLE
 from registry.services.audit import events
 from registry.services.validation import Validator
+from registry.support import sealing
 
 WEEK_MINUTES = 7 * 24 * 60
 SILENCE_CHOICES = {

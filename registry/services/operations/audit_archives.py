@@ -10,12 +10,12 @@ from typing import Any
 from django.db import connection, transaction
 from django.db.models import Max
 
-from registry import signing, streaming
-from registry.errors import Conflict
 from registry.evidence.check import EVENT_FIELDS
 from registry.models import ChainCheckpoint, Event
 from registry.services.audit import events, integrity
 from registry.services.operations import folders
+from registry.support import signing, streaming
+from registry.support.errors import Conflict
 
 KIND, FILE = "audit archive", "events.jsonl.gz"
 Ends = dict[str, tuple[int, str]]

@@ -14,8 +14,8 @@ from django.utils.crypto import salted_hmac
 from psycopg import pq, sql
 from psycopg.conninfo import make_conninfo
 
-from registry.errors import Conflict
 from registry.services.operations import folders
+from registry.support.errors import Conflict
 
 KIND, DUMP = "backup", "pg-database.dump"
 

@@ -11,8 +11,8 @@ from typing import Any
 
 from django.utils import timezone
 
-from registry import signing
-from registry.errors import Conflict
+from registry.support import signing
+from registry.support.errors import Conflict
 
 MANIFEST, SIGNATURE = "manifest.json", "manifest.signature.json"
 

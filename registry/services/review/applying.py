@@ -7,12 +7,12 @@ from django.db import transaction
 from registry import permissions
 from registry.design.record import documents
 from registry.design.record.findings import Problem
-from registry.errors import Conflict, Invalid
 from registry.importers.folders import get_stem
 from registry.models import Integration, Person, Revision
 from registry.services import locks
 from registry.services.authoring import integrations, plans, revisions, uploads
 from registry.services.review import submitting
+from registry.support.errors import Conflict, Invalid
 
 
 @transaction.atomic

@@ -9,13 +9,13 @@ import zipfile
 from collections.abc import Iterator
 from typing import Any
 
-from registry import signing, streaming
 from registry.design.attached_files import compute_digest, to_file_name
 from registry.evidence import SCRIPT
 from registry.exporters import EVIDENCE
 from registry.models import ChainCheckpoint, Description, Event, Release, Review
 from registry.services.audit import events, integrity
 from registry.services.authoring import exports
+from registry.support import signing, streaming
 
 README = """\
 # Evidence: {name} {version}

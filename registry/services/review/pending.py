@@ -6,11 +6,11 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry.errors import Conflict, Invalid
 from registry.models import Comment, PendingComment, Person, Revision, Thread
 from registry.services import locks
 from registry.services.notifications import notices
 from registry.services.review import threads
+from registry.support.errors import Conflict, Invalid
 
 MAX_PENDING = 100
 

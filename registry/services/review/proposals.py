@@ -6,10 +6,10 @@ from django.utils import timezone
 from registry import permissions
 from registry.design.record import documents
 from registry.design.record.findings import InvalidRecord
-from registry.errors import Conflict, Invalid
 from registry.models import Comment, Integration, Person, Review, Revision, Thread
 from registry.services.authoring.revisions import replace
 from registry.services.review import pending, reviews, threads
+from registry.support.errors import Conflict, Invalid
 
 
 @transaction.atomic

@@ -6,12 +6,11 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions, signing
+from registry import permissions
 from registry.design.diff import compare
 from registry.design.quantities.plurals import format_count
 from registry.design.record import SECTIONS, DesignRecord
 from registry.design.record.findings import Problem
-from registry.errors import Conflict, Invalid, NotAllowed, Stale
 from registry.models import (
     Delegation,
     Integration,
@@ -38,6 +37,8 @@ from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.notifications import notices
 from registry.services.review import pending, requirements, submitting
 from registry.services.validation import Validator
+from registry.support import signing
+from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 
 MAX_PATHS_SEEN = 500
 RESTARTED_FIELDS = (

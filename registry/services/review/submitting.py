@@ -12,7 +12,6 @@ from registry import permissions, scoping
 from registry.design.diff import compare
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding, Problem, Severity
-from registry.errors import Invalid
 from registry.live.document import compile_settings
 from registry.models import Environment, Integration, Person, Review, Revision
 from registry.models.releases import MAX_BODY_SIZE
@@ -24,6 +23,7 @@ from registry.services.authoring.revisions import check_record_unredacted, forma
 from registry.services.notifications import notices
 from registry.services.review import pending, requirements
 from registry.services.validation import Validator
+from registry.support.errors import Invalid
 
 REVIEW_TIME = timedelta(days=7)
 

@@ -9,13 +9,13 @@ from django.utils import timezone
 from registry import permissions
 from registry.design.record import documents, pointers
 from registry.design.record.findings import InvalidRecord, Problem
-from registry.errors import Conflict, Invalid
 from registry.models import Comment, Integration, Person, Review, Revision, Thread
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring.revisions import format_subject, parse
 from registry.services.notifications import notices
 from registry.services.validation import Validator
+from registry.support.errors import Conflict, Invalid
 
 MISSING = object()
 """Means "no suggested value", because None suggests to clear the field."""

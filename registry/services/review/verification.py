@@ -6,9 +6,9 @@ from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from registry import signing
 from registry.design.record import documents
 from registry.models import Description, Release, Review, SignOff
+from registry.support import signing
 
 MAX_SHOWN = 50
 _HASH = re.compile(r"[0-9a-f]{64}")

@@ -4,8 +4,8 @@ from typing import Any
 
 from registry.design.record import SECTIONS, DesignRecord, documents
 from registry.design.record.findings import Problem
-from registry.errors import Invalid
 from registry.models import Person, Review, ViewedSection
+from registry.support.errors import Invalid
 
 
 def get_sections(review: Review, *, by: Person) -> frozenset[str]:

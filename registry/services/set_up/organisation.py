@@ -6,10 +6,9 @@ from typing import get_args
 
 from django.db import transaction
 
-from registry import names, permissions
+from registry import permissions
 from registry.design.record.findings import Problem
 from registry.design.record.overview import Criticality
-from registry.errors import Conflict, Invalid
 from registry.models import Environment, Integration, Organisation, Person, ReviewMode
 from registry.services import locks
 from registry.services.accounts import people
@@ -17,6 +16,8 @@ from registry.services.audit import events
 from registry.services.authoring import attachments, review_dates
 from registry.services.catalog import entries
 from registry.services.validation import Validator
+from registry.support import names
+from registry.support.errors import Conflict, Invalid
 
 FIRST_USERNAME = "admin"
 FIRST_ROLES = frozenset({"lead-architects", "approvers"})

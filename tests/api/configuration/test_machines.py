@@ -6,12 +6,12 @@ import pytest
 from django.utils import timezone
 
 from registry import permissions
-from registry.errors import NotAllowed
 from registry.models import FIVE_ROLES, Membership, Notice, Review, Role, Token
 from registry.services.accounts import machines, people, tokens
 from registry.services.notifications import token_expiry
 from registry.services.review import reviews
 from registry.services.signers import list_signers
+from registry.support.errors import NotAllowed
 from tests.api.conftest import make_token_client
 from tests.console import browsing
 

@@ -11,13 +11,13 @@ from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
 from model_bakery import baker
 
-from registry import signing
 from registry.models import Environment, Integration, Person, Release, Revision, Token
 from registry.services.accounts import tokens
 from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
 from registry.services.live import releases
 from registry.services.review import submitting
+from registry.support import signing
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory, TokenFactory, make_token_client
 

@@ -1,7 +1,7 @@
 """Verification of signatures in the API, and the public keys."""
 
-from registry import signing
 from registry.models import Integration, Person, Release, Review
+from registry.support import signing
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory
 

@@ -11,12 +11,12 @@ from django.core import mail
 from django.core.management import call_command
 from django.test import Client
 
-from registry.errors import NotAllowed
 from registry.models import OutboxMessage, Person
 from registry.services import outbox
 from registry.services.accounts import links
 from registry.services.audit import events
 from registry.services.review import reviews
+from registry.support.errors import NotAllowed
 from tests.console.accounts.steps import (
     NEW_PASSWORD,
     NEW_PASSWORD_FORM,

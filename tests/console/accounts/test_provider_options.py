@@ -9,11 +9,11 @@ from django.test import Client
 from django.utils import timezone
 
 from console.accounts import openid_connect
-from registry.errors import Conflict
 from registry.models import Event, Person, ProviderAnswer, SignOff
 from registry.services.accounts import access, links, people, tokens
 from registry.services.accounts.people import Access
 from registry.services.operations import deploy_checks
+from registry.support.errors import Conflict
 from tests import landscape
 from tests.console.accounts.steps import NEW_PASSWORD_FORM, add_app, generate_app_code, is_signed_in, sign_in
 from tests.console.accounts.test_single_sign_on import (

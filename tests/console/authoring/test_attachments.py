@@ -3,11 +3,11 @@
 import pytest
 from django.core.files.uploadedfile import SimpleUploadedFile
 
-from registry import signing
 from registry.design import attached_files
 from registry.evidence import check
 from registry.models import AttachedFile, Integration, Membership, Review
 from registry.services.authoring import attachments, integrations, revisions
+from registry.support import signing
 from tests import landscape, states
 from tests.attached_files import PNG, PNG_DIGEST, SVG_WITH_SCRIPT, build_png
 from tests.console.authoring.test_imports import get_current_draft, resubmit, upload_file

@@ -2,10 +2,10 @@
 
 import pytest
 
-from registry.errors import Invalid
 from registry.models import Integration
 from registry.services.authoring import house_rules, rechecks
 from registry.services.review import submitting
+from registry.support.errors import Invalid
 from tests.console.browsing import markup, text
 
 PAGE = "/rules/house/few-retries/"

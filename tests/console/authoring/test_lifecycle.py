@@ -7,10 +7,10 @@ from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
 
-from registry.errors import Conflict, NotAllowed
 from registry.models import Event, Integration, Notice, Person
 from registry.services.authoring import lifecycle
 from registry.services.live import instances
+from registry.support.errors import Conflict, NotAllowed
 
 RETIRE_URL = "/integrations/orders-to-payments/retire/"
 

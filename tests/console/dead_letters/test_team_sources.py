@@ -18,8 +18,8 @@ from registry.dead_letters import actions, collecting, destinations, first_look,
 from registry.dead_letters.redrives import consumption, jobs, sending
 from registry.dead_letters.redrives.plan import OtherDestination, make_plan
 from registry.dead_letters.redrives.selector import Selector
-from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import AccessPolicy, DeadLetterSource, Event, RedriveAttempt, Revision, Team
+from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import letters
 from tests.console.browsing import browse, form, text
 from tests.on_call import ops_on_call as ops_on_call

@@ -6,12 +6,12 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
-from registry.errors import NotAllowed
 from registry.models import Event, Notice, Review, System
 from registry.services.authoring import lifecycle, review_dates
 from registry.services.catalog import entries
 from registry.services.review import approvals, reviews
 from registry.services.set_up import organisation
+from registry.support.errors import NotAllowed
 from tests import landscape, states
 from tests.console.browsing import browse, form, text
 

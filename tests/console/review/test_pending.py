@@ -7,10 +7,10 @@ import pytest
 from django.contrib.auth.models import Group
 from django.test import Client
 
-from registry.errors import Conflict, NotAllowed
 from registry.models import Comment, Notice, PendingComment, Person, Review, Revision, Role, Thread
 from registry.services.authoring import integrations, revisions
 from registry.services.review import proposals, reviews, submitting, threads
+from registry.support.errors import Conflict, NotAllowed
 from tests import landscape
 from tests.console.browsing import markup, read_fragment_form, text
 

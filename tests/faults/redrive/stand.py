@@ -125,8 +125,8 @@ def create_source(world: World, policy: str, name: str) -> int:
     from django.conf import settings
     from django.utils import timezone
 
-    from registry import sealing
     from registry.models import Broker, DeadLetterSource, Environment, Integration, Person
+    from registry.support import sealing
 
     now, secret = timezone.now(), Path(settings.BROKER_SECRETS) / name
     if world.login:

@@ -16,8 +16,8 @@ from django.db.models import QuerySet
 
 from registry.dead_letters import actions
 from registry.dead_letters.redrives import jobs
-from registry.errors import DomainError
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveAttempt, RedriveJob
+from registry.support.errors import DomainError
 from tests.faults.crew import Crew
 from tests.faults.redrive import world
 from tests.faults.redrive.stand import Sampler, Stand

@@ -9,8 +9,8 @@ import pytest
 from django.db import connection
 
 from registry.dead_letters import actions, ledger
-from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, Payload, Person
+from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
 from tests import letters as factories
 from tests.on_call import ops_on_call as ops_on_call

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from registry.dead_letters import actions, bulk_actions, ledger
-from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, Payload, Person
+from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
 from tests import letters as letters
 from tests.on_call import ops_on_call as ops_on_call

@@ -13,8 +13,8 @@ from registry.dead_letters import actions, causes, refreshing, sources
 from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.failure_headers import Failure, compute_group_key, find_root_error
 from registry.dead_letters.redrives.selector import Selector
-from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import DeadLetterGroup, Environment, RedriveJob
+from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import letters
 from tests.console.browsing import browse, text
 from tests.states import shared_fixture

@@ -12,8 +12,8 @@ from django.conf import settings
 from registry.dead_letters import connections
 from registry.dead_letters.broker_networks import BlockedConnectionError
 from registry.dead_letters.brokers import BROKERS, BrokerError, Unreachable
-from registry.errors import Invalid, NotAllowed
 from registry.models import Broker, Environment, Event, Person
+from registry.support.errors import Invalid, NotAllowed
 from tests import landscape, letters
 
 PASSWORD = "correct/horse:battery@staple"

@@ -9,9 +9,9 @@ from django.urls import reverse
 from registry.dead_letters import content_search, payloads, sources
 from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.redrives.selector import Selector
-from registry.errors import Invalid
 from registry.models import Environment, LetterSearch
 from registry.services.accounts import tokens
+from registry.support.errors import Invalid
 from tests import letters
 from tests.api.conftest import make_token_client
 from tests.console.browsing import browse, text

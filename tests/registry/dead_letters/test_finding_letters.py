@@ -15,8 +15,8 @@ from django.utils import timezone
 from bench.letters import fill
 from registry.dead_letters import ledger, sources
 from registry.dead_letters.redrives.selector import Selector
-from registry.errors import Invalid
 from registry.models import NOBODY, DeadLetter, DeadLetterSource, Environment, Integration, LetterWords, Person, pages
+from registry.support.errors import Invalid
 from tests import database, letters
 from tests.states import shared_fixture
 

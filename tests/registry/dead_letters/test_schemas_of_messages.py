@@ -13,8 +13,8 @@ from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.masking import HIDDEN
 from registry.dead_letters.personal_fields import list_personal_fields
 from registry.design.record import DesignRecord
-from registry.errors import Invalid
 from registry.models import Broker, Environment, Event, MessageSchema
+from registry.support.errors import Invalid
 from tests import landscape, letters
 from tests.console.browsing import browse, text
 from tests.on_call import ops_on_call  # noqa: F401

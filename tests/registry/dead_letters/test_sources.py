@@ -13,8 +13,8 @@ from registry.dead_letters.masking import HIDDEN
 from registry.dead_letters.redrives.plan import explain_second_person
 from registry.dead_letters.redrives.route import Route, load_route
 from registry.dead_letters.sources import Mode
-from registry.errors import Invalid, NotAllowed
 from registry.models import Broker, DeadLetterGroup, DeadLetterSource, Environment, Event, Integration, Person
+from registry.support.errors import Invalid, NotAllowed
 from tests import landscape, letters
 from tests.registry.services.live.test_overrides import approve_next
 

@@ -9,10 +9,10 @@ import pytest
 from django.db import connection
 from django.utils import timezone
 
-from registry.errors import Invalid
 from registry.models import Contribution, Event, Integration, Page, Person, inbox, paginate
 from registry.services.authoring import integrations, revisions
 from registry.services.review import submitting
+from registry.support.errors import Invalid
 from tests import landscape
 
 

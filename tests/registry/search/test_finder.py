@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 from django.db import connection
 
-from registry import origin
 from registry.models import Event, Integration, Person, Release, Revision
 from registry.search import finder, question
 from registry.services.authoring import integrations, lifecycle, revisions
+from registry.support import origin
 from tests import landscape
 from tests.states import shared_fixture
 

@@ -8,8 +8,8 @@ import pytest
 
 from registry.dead_letters import connections, first_look, places
 from registry.dead_letters.brokers import BrokerError, ListedPlace, Place, delivery_limits
-from registry.errors import Conflict, NotAllowed
 from registry.models import Event, Team
+from registry.support.errors import Conflict, NotAllowed
 from tests import letters
 from tests.file_host import file_host as file_host
 from tests.registry.dead_letters.brokers.test_contract import QUEUES, WORLDS

@@ -23,8 +23,8 @@ from registry import outgoing_routes
 from registry.dead_letters import connections
 from registry.dead_letters.brokers import OutgoingMessage, Place, SendStatus
 from registry.dead_letters.brokers.kafka_login import sign_msk_token
-from registry.errors import Invalid
 from registry.models import Broker, Environment, Person
+from registry.support.errors import Invalid
 from server.embedded import find_valkey_server
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import KafkaWorld

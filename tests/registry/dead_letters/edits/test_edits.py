@@ -8,8 +8,8 @@ import pytest
 
 from registry.dead_letters import actions, contents, edits, ledger, payloads
 from registry.dead_letters.masking import HIDDEN
-from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, PayloadEdit, Person
+from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import letters as factories
 from tests.on_call import ops_on_call as ops_on_call
 from tests.states import shared_fixture

@@ -11,8 +11,8 @@ from registry.dead_letters import masking
 from registry.dead_letters.edits import validation
 from registry.dead_letters.masking import HIDDEN, Mask
 from registry.dead_letters.payloads import PlainPayload
-from registry.errors import Invalid
 from registry.services.validation import Validator, normalize_like_browser
+from registry.support.errors import Invalid
 
 HOSTILE = st.text(st.sampled_from("ab \t\r\n\x00\x07\x0c\x1b\x7f\x85\u2028\u202e\ufeff\ufffd\U0001f600"), max_size=30)
 VALUES = (

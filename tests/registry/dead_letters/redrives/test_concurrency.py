@@ -17,9 +17,9 @@ from registry.dead_letters.redrives import jobs, recovery, returns, sending, set
 from registry.dead_letters.redrives.claiming import Claim
 from registry.dead_letters.redrives.leases import Lease
 from registry.dead_letters.redrives.settling import SendResult
-from registry.errors import DomainError
 from registry.models import DeadLetter, DeadLetterSource, Event, Person, RedriveAttempt, RedriveItem, RedriveJob
 from registry.services.audit import events
+from registry.support.errors import DomainError
 from tests import database
 from tests import letters as factories
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream, get_future_time, list_states

@@ -10,8 +10,8 @@ from registry.dead_letters import actions, bulk_actions, edits, payloads, refres
 from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.redrives import jobs, plan, returns
 from registry.dead_letters.redrives.selector import Selector
-from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterSource, Person
+from registry.support.errors import Conflict
 from tests import letters
 from tests.console.browsing import browse, text
 from tests.registry.dead_letters.redrives import redriving

@@ -13,9 +13,9 @@ from registry.dead_letters import payloads
 from registry.dead_letters.redrives.plan import Forbidden, Overtaken, explain_second_person, make_plan
 from registry.dead_letters.redrives.route import load_route
 from registry.dead_letters.redrives.selector import Selector
-from registry.errors import Invalid, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, Integration, PayloadEdit, Person, Release
 from registry.services.live import overrides
+from registry.support.errors import Invalid, NotAllowed
 from tests import letters as factories
 from tests.registry.dead_letters.redrives.redriving import create_breaker_report, execute_without_triggers
 

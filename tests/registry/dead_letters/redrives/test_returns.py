@@ -13,8 +13,8 @@ from registry.dead_letters import actions, collecting, ledger
 from registry.dead_letters.brokers import BrokerMessage, Headers
 from registry.dead_letters.redrives import gathering, jobs, leases, recovery, returns, sending, settling, waves
 from registry.dead_letters.redrives.returns import NO_LINEAGE, Lineage
-from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveAttempt, RedriveItem, RedriveJob
+from registry.support.errors import Conflict
 from tests import letters as factories
 from tests.registry.dead_letters.redrives.redriving import (
     StartRedrive,

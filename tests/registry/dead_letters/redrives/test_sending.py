@@ -11,7 +11,6 @@ from registry.dead_letters import actions, connections, edits
 from registry.dead_letters.brokers import ELSEWHERE
 from registry.dead_letters.redrives import claiming, gathering, jobs, leases, recovery, sending
 from registry.dead_letters.redrives.selector import Selector
-from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import (
     DeadLetterSource,
     Event,
@@ -23,6 +22,7 @@ from registry.models import (
     RedriveItem,
     RedriveJob,
 )
+from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
 from tests import letters as factories
 from tests.registry.dead_letters.redrives.redriving import (

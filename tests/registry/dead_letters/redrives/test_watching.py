@@ -10,7 +10,6 @@ from django.utils import timezone
 from registry.dead_letters import actions, retention
 from registry.dead_letters.redrives import claiming, jobs, leases, read_back, recovery, sending, waves
 from registry.dead_letters.redrives.plan import estimate_seconds
-from registry.errors import Conflict, NotAllowed
 from registry.models import (
     Broker,
     DeadLetter,
@@ -22,6 +21,7 @@ from registry.models import (
     RedriveItem,
     RedriveJob,
 )
+from registry.support.errors import Conflict, NotAllowed
 from tests import letters
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream, get_future_time, list_states

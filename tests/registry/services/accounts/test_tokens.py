@@ -6,9 +6,9 @@ from typing import Any
 import pytest
 from django.utils import timezone
 
-from registry.errors import Invalid, NotAllowed
 from registry.models import Event, Person, Token
 from registry.services.accounts import tokens
+from registry.support.errors import Invalid, NotAllowed
 from tests import landscape
 
 

@@ -7,10 +7,10 @@ from collections.abc import Callable
 import pytest
 from django.core.management import CommandError, call_command
 
-from registry import origin
 from registry.models import ChainHead, Event, Integration, Person
 from registry.services.audit import events, integrity
 from registry.services.authoring import integrations
+from registry.support import origin
 
 SECOND = "chain = 'orders-to-payments' AND sequence = 2"
 

@@ -5,10 +5,10 @@ from django.db import IntegrityError
 from django.utils import timezone
 
 from registry import tasks
-from registry.errors import Invalid, NotAllowed
 from registry.models import Description, Event, FollowedSource, Integration, Notice, Revision
 from registry.services.authoring import descriptions, followed_sources, readiness
 from registry.services.authoring.description_updates import Selection
+from registry.support.errors import Invalid, NotAllowed
 from tests import landscape, states
 from tests.registry.importers.samples import ADDRESS, PAYMENTS, build_zip, edit_payments
 

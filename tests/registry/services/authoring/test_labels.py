@@ -4,10 +4,10 @@ import pytest
 from django.db import connection
 from django.test.utils import CaptureQueriesContext
 
-from registry.errors import Invalid, NotAllowed
 from registry.models import Event, Integration, Person, Tag
 from registry.services.audit import integrity
 from registry.services.authoring import integrations, labels, lifecycle
+from registry.support.errors import Invalid, NotAllowed
 
 
 @pytest.fixture

@@ -20,7 +20,6 @@ from hypothesis.stateful import (
     run_state_machine_as_test,
 )
 
-from registry.errors import DomainError
 from registry.models import (
     FIVE_ROLES,
     Delegation,
@@ -38,6 +37,7 @@ from registry.services.accounts import delegations
 from registry.services.audit import integrity
 from registry.services.authoring import integrations, revisions
 from registry.services.review import reviews, submitting, threads
+from registry.support.errors import DomainError
 from tests import landscape
 
 ARCHITECTS = ("ann", "ben")

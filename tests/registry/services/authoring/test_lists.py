@@ -2,9 +2,9 @@
 
 import pytest
 
-from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import Event, ListPreference, Person, SavedView
 from registry.services.authoring import lists
+from registry.support.errors import Conflict, Invalid, NotAllowed
 
 
 def save_view(by: Person, name: str = "Mine", *, is_shared: bool = False, query: str = "state=active") -> SavedView:

@@ -7,10 +7,10 @@ from typing import Any
 import pytest
 
 from registry.design.record import documents, upgrades
-from registry.errors import Conflict, Invalid, NotAllowed, Stale
 from registry.models import Contribution, Event, Integration, Person, Review, Revision, Version, find_version
 from registry.services.authoring import lifecycle, revisions
 from registry.services.review import reviews, submitting
+from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import landscape
 from tests.states import shared_fixture
 

@@ -3,7 +3,6 @@
 import pytest
 
 from registry.design.record.findings import Problem
-from registry.errors import Conflict, Invalid, NotAllowed, Stale
 from registry.models import (
     Contribution,
     Event,
@@ -19,6 +18,7 @@ from registry.models import (
 )
 from registry.services.authoring import integrations, lifecycle, revisions
 from registry.services.review import reviews, submitting
+from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import landscape
 
 YEARS_LONG = {"authentication": {"type": "api_key", "header": "X-API-Key", "rotation_period": "P730D"}}

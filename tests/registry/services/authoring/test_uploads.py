@@ -11,9 +11,9 @@ import pytest
 from django.db import IntegrityError, connection
 from django.utils import timezone
 
-from registry.errors import Invalid, NotAllowed
 from registry.models import Event, Person, Revision, Upload
 from registry.services.authoring import integrations, revisions, uploads
+from registry.support.errors import Invalid, NotAllowed
 
 TEXT = b"openapi: 3.1.0\r\ninfo: {title: Shop}\r\npaths: {/a: {get: {responses: {}}}}\r\n"
 

@@ -3,10 +3,10 @@
 import pytest
 
 from registry.design.record import documents
-from registry.errors import Invalid, NotAllowed
 from registry.models import Event, IndexedParty, Integration, Membership, Person, ReleaseCounter, System, Team
 from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
+from registry.support.errors import Invalid, NotAllowed
 from tests import landscape
 
 

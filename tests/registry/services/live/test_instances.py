@@ -5,13 +5,13 @@ from typing import Any
 
 import pytest
 
-from registry.errors import Invalid
 from registry.live.report_store import Allotments
 from registry.live.reports import LATENCY_BUCKETS_MS, ShareRequest
 from registry.models import Event, Instance, InstanceReport, Integration, TrafficMinute, TrafficTotal
 from registry.services.catalog import entries as catalogs
 from registry.services.live import instances
 from registry.services.live.instances import Breaker, Counters, IntegrationReport, Refusal
+from registry.support.errors import Invalid
 from tests.landscape import Catalog
 
 NOW = datetime(2026, 11, 24, 12, 0, 10, tzinfo=UTC)

@@ -8,12 +8,12 @@ import pytest
 from django.db import IntegrityError, connection, transaction
 from django.utils import timezone
 
-from registry.errors import Conflict, Invalid, NotAllowed
 from registry.live.document import compile_settings
 from registry.models import Environment, Event, Integration, Override, Person, Release
 from registry.services.authoring import revisions
 from registry.services.live import overrides, releases
 from registry.services.review import submitting
+from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
 
 PATCH: dict[str, Any] = {

@@ -8,13 +8,13 @@ import pytest
 from django.core.management import CommandError, call_command
 from django.utils import timezone
 
-from registry import signing
-from registry.errors import Conflict, NotAllowed
 from registry.live.document import compile_settings
 from registry.models import Environment, Event, Integration, Notice, OutboxMessage, Person, Release, Revision
 from registry.services.authoring import lifecycle, revisions
 from registry.services.live import releases
 from registry.services.review import submitting
+from registry.support import signing
+from registry.support.errors import Conflict, NotAllowed
 from tests import landscape
 
 

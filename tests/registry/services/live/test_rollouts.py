@@ -7,12 +7,12 @@ import pytest
 from django.urls import reverse
 
 from api.live import shapes
-from registry.errors import Conflict
 from registry.live.rollouts import Calls, hash_instance_name
 from registry.models import Event, IndexedParty, Instance, Integration, Notice, Person, Rollout, System
 from registry.services.accounts import tokens
 from registry.services.live import board, overrides, rollouts
 from registry.services.live.instances import IntegrationReport, Refusal
+from registry.support.errors import Conflict
 from tests.api.conftest import make_token_client
 from tests.console.browsing import browse, text
 from tests.fleet import SLUG, Fleet

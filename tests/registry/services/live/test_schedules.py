@@ -8,11 +8,11 @@ import pytest
 from django.db import IntegrityError, transaction
 from django.utils import timezone
 
-from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import Environment, Event, Integration, Person, Release, Revision, ScheduledRelease
 from registry.services.authoring import lifecycle
 from registry.services.catalog import entries as catalogs
 from registry.services.live import releases, schedules
+from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests.registry.services.live.test_overrides import approve_next
 
 SOON = timedelta(hours=2)

@@ -6,12 +6,12 @@ from typing import Any
 import pytest
 from django.utils import timezone
 
-from registry.errors import Invalid, NotAllowed
 from registry.models import Event, Integration, Person, Review, Revision, ScenarioResult, find_version, to_version
 from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
 from registry.services.monitoring import scenario_results
 from registry.services.monitoring.scenario_results import Reported
+from registry.support.errors import Invalid, NotAllowed
 from tests import landscape
 from tests.landscape import Catalog
 

@@ -15,11 +15,11 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
-from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import Delivery, DeliveryAttempt, Event, Integration, Notice, Person, Review, Webhook
 from registry.services.audit import chat_messages, webhook_queue
 from registry.services.notifications import deliveries, webhooks
 from registry.services.review import reviews
+from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import states
 
 

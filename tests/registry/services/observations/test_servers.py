@@ -7,9 +7,9 @@ import pytest
 from django.db import connection
 from django.test.utils import CaptureQueriesContext
 
-from registry.errors import Invalid
 from registry.models import Event, ObservedPair, TelemetryServer
 from registry.services.observations import client, reading
+from registry.support.errors import Invalid
 from server.processes import find_free_port
 from tests import telemetry
 from tests.registry.dialects.certificates import Authority

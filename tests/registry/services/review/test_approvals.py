@@ -8,8 +8,7 @@ import pytest
 from django.core.cache import cache
 from django.utils import timezone
 
-from registry import permissions, signing
-from registry.errors import Conflict, Invalid, NotAllowed
+from registry import permissions
 from registry.models import (
     ApprovalRule,
     Delegation,
@@ -25,6 +24,8 @@ from registry.models import (
 from registry.services.accounts import delegations
 from registry.services.authoring import revisions
 from registry.services.review import approvals, reviews, submitting
+from registry.support import signing
+from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
 
 Sign = Callable[..., None]

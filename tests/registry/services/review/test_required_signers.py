@@ -5,11 +5,11 @@ from django.test import Client
 
 from registry import permissions
 from registry.dead_letters import actions
-from registry.errors import NotAllowed
 from registry.models import FIVE_ROLES, Integration, Membership, Notice, Review, Role, System, Team
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
 from registry.services.review import approvals, requirements, reviews, submitting
+from registry.support.errors import NotAllowed
 from tests import landscape, letters
 
 ALL_FIVE = dict.fromkeys(FIVE_ROLES, 1)

@@ -6,8 +6,7 @@ from typing import Any
 import pytest
 from django.core.cache import cache
 
-from registry import permissions, signing
-from registry.errors import Conflict, DomainError, Invalid, NotAllowed, Stale
+from registry import permissions
 from registry.models import (
     ROLE_SECTIONS,
     Event,
@@ -24,6 +23,8 @@ from registry.models import (
 from registry.services.accounts import attempts, passwords
 from registry.services.authoring import lifecycle, revisions
 from registry.services.review import proposals, reviews, submitting, threads
+from registry.support import signing
+from registry.support.errors import Conflict, DomainError, Invalid, NotAllowed, Stale
 from tests import landscape
 
 Sign = Callable[..., None]

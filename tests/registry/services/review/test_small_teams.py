@@ -6,13 +6,13 @@ import pytest
 from django.db import IntegrityError, transaction
 
 from registry.design.record.findings import Severity
-from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import Event, Integration, Membership, Notice, Release, Review, Role, SignOff, System
 from registry.services.authoring import labels, revisions
 from registry.services.catalog import entries
 from registry.services.review import approvals, coverage, reviews, verification
 from registry.services.set_up import organisation
 from registry.services.signers import list_signers
+from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
 from tests.registry.services.review.test_required_signers import (
     ALL_FIVE,

@@ -6,9 +6,9 @@ from typing import Any
 import pytest
 from django.core.cache import cache
 
-from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import Comment, Event, Integration, OutboxMessage, Person, Review, Revision, SignOff, Thread
 from registry.services.review import proposals, reviews, threads
+from registry.support.errors import Conflict, Invalid, NotAllowed
 
 RETRIES = "contracts[payments-api].policy.retry.max_retries"
 

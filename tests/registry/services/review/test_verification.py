@@ -18,12 +18,12 @@ from django.utils import timezone
 from hypothesis import given
 from hypothesis import strategies as st
 
-from registry import signing
 from registry.evidence import check
 from registry.models import Integration, Person, Release, Review, SignOff
 from registry.services.accounts import delegations
 from registry.services.authoring import exports
 from registry.services.review import evidence, reviews, verification
+from registry.support import signing
 
 Break = Callable[[str], None]
 

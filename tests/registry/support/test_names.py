@@ -5,9 +5,9 @@ import unicodedata
 import pytest
 
 from console.authoring.import_preview import suggest_slug
-from registry import names
 from registry.importers import read
 from registry.importers.coercion import to_kebab_case, to_slug
+from registry.support import names
 
 
 @pytest.mark.parametrize(

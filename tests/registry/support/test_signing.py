@@ -7,9 +7,9 @@ import pytest
 from django.core.management import CommandError, call_command
 from django.test import Client
 
-from registry import signing
 from registry.models import Release, Review, SignOff
 from registry.services.review import verification
+from registry.support import signing
 
 NEW = "5a" * 32
 

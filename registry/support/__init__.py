@@ -1,0 +1,1 @@
+"""Small tools that several packages need: errors, names, encryption and signatures."""
