@@ -8,7 +8,7 @@ from registry.exporters.landscape import Graph, Link, Place
 from registry.models import Observation
 from registry.models import landscape as rows
 from registry.models.landscape import MapFilters
-from registry.observations.wording import format_rough
+from registry.telemetry.wording import format_rough
 
 MAX_LINES = 25
 

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from console.policy_picture import Picture
 from registry.design.record.findings import Finding, Problem, Severity
-from registry.observations.estimates import Estimate
+from registry.telemetry.estimates import Estimate
 
 from .specs import Kind, Spec, get_section_spec, get_specs
 

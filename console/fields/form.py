@@ -10,7 +10,7 @@ from registry.design.record import pointers
 from registry.design.record.base import Part
 from registry.design.record.contracts import Contract
 from registry.design.record.findings import Finding, Problem
-from registry.observations.estimates import Estimate
+from registry.telemetry.estimates import Estimate
 
 from .controls import Control, Field, Group, Items, ListMessage
 from .specs import Spec, get_section_spec, get_specs

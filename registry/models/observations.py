@@ -24,7 +24,7 @@ class Measurement(models.Model):
     selectors = models.JSONField()
     """The client's label and name and the server's label and name, for each pair of the source that is included."""
     summary = models.JSONField()
-    """A `registry.observations.summary.Summary`."""
+    """A `registry.telemetry.summary.Summary`."""
     settled_per_minute = models.PositiveBigIntegerField(null=True)
     """The usual load, once it was measured long enough for rules to use it."""
     called_at = models.DateTimeField(null=True)

@@ -95,7 +95,7 @@ class ObservedDay(models.Model):
     pair = models.ForeignKey(ObservedPair, on_delete=models.CASCADE, related_name="days", db_index=False)
     day = models.DateField()
     summary = models.JSONField()
-    """A `registry.observations.summary.Summary`."""
+    """A `registry.telemetry.summary.Summary`."""
 
     class Meta:
         constraints = (models.UniqueConstraint(fields=("pair", "day"), name="observed_day_once"),)

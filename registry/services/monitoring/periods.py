@@ -8,9 +8,9 @@ from django.utils import timezone
 
 from registry.models import HealthPoint, Integration, Release
 from registry.models.health_points import RETENTION_BY_STEP
-from registry.observations.wording import format_period
 from registry.services.monitoring.health_history import SDK, compute_traffic
 from registry.services.monitoring.service_levels import Performance
+from registry.telemetry.wording import format_period
 
 LENGTH_BY_STEP = {60: timedelta(minutes=30), 900: timedelta(hours=6), 7_200: timedelta(days=1)}
 """How long before and after a release the calls are compared."""

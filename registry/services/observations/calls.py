@@ -8,14 +8,14 @@ from typing import Any
 from registry.design.rules.completeness import CALL_PROTOCOLS
 from registry.models import InstanceReport, Measurement, TelemetryServer
 from registry.monitoring.telemetry import LABELS
-from registry.observations import differences
-from registry.observations.proposals import MIN_CALLS
-from registry.observations.wording import describe_basis, format_p99, format_percent, format_period, format_rough
 from registry.services.observations.designs import OTHER_THAN_HTTP, Design, Designs
 from registry.services.observations.entries import Entry, State
 from registry.services.observations.rows import upsert
 from registry.services.observations.silence import Silence
 from registry.services.observations.traffic import SAME_TIME, Names, Traffic, load_traffic
+from registry.telemetry import differences
+from registry.telemetry.proposals import MIN_CALLS
+from registry.telemetry.wording import describe_basis, format_p99, format_percent, format_period, format_rough
 
 SETTLED_AFTER_S = 3_600
 STILL_IN_USE = timedelta(days=1)

@@ -14,8 +14,8 @@ from registry.live.reports import LATENCY_BUCKETS_MS
 from registry.models import HealthPoint, InstanceReport, Measurement
 from registry.models.health_points import RETENTION_BY_STEP
 from registry.monitoring.telemetry import LABELS
-from registry.observations.summary import Summary
 from registry.services.monitoring.service_levels import WINDOW
+from registry.telemetry.summary import Summary
 
 _CONTINUE = """
     INSERT INTO registry_healthpoint AS point (

@@ -13,8 +13,8 @@ from django.conf import settings
 
 from registry import outgoing_http, outgoing_routes
 from registry.models import TelemetryServer
-from registry.observations.readings import Series
 from registry.support import sealing
+from registry.telemetry.readings import Series
 
 QUERY_TIMEOUT_S = 20.0
 READING_TIMEOUT_S = 100.0

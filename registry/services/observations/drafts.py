@@ -12,9 +12,6 @@ from registry import permissions
 from registry.design import skeletons
 from registry.design.record import documents, pointers
 from registry.models import IndexedContract, Integration, Measurement, Observation, Person, Revision, System
-from registry.observations import proposals
-from registry.observations.names import strip_decoration
-from registry.observations.summary import Summary
 from registry.services import locks
 from registry.services.authoring import integrations, revisions, starting
 from registry.services.catalog import entries
@@ -24,6 +21,9 @@ from registry.services.review import threads
 from registry.services.validation import MAX_LINE_LENGTH
 from registry.support import names
 from registry.support.errors import Conflict
+from registry.telemetry import proposals
+from registry.telemetry.names import strip_decoration
+from registry.telemetry.summary import Summary
 
 
 @transaction.atomic

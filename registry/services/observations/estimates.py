@@ -6,9 +6,9 @@ from registry.design.record import DesignRecord
 from registry.design.rules.completeness import CALL_PROTOCOLS
 from registry.models import Measurement
 from registry.monitoring.telemetry import LABELS
-from registry.observations.estimates import Estimate, list_estimates
-from registry.observations.summary import Summary
-from registry.observations.wording import describe_basis
+from registry.telemetry.estimates import Estimate, list_estimates
+from registry.telemetry.summary import Summary
+from registry.telemetry.wording import describe_basis
 
 
 @dataclass(frozen=True, slots=True)

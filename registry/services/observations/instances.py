@@ -11,8 +11,8 @@ from django.db.models import F
 from registry.models import InstanceReport, Measurement, Rollout, TelemetryServer
 from registry.models.instances import SILENT_AFTER
 from registry.monitoring.telemetry import INSTANCE_LABELS, Measure, Source
-from registry.observations.readings import SourceReading
 from registry.services.observations.client import Client, QueryError
+from registry.telemetry.readings import SourceReading
 
 WINDOW = "2m"
 """Shorter than that of summaries, because calls from before the rollout hide a difference."""

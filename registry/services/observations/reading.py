@@ -13,13 +13,13 @@ from django.utils import timezone
 
 from registry.models import ObservedDay, ObservedPair, TelemetryServer
 from registry.monitoring.telemetry import Source
-from registry.observations.readings import PairReading, SourceReading
-from registry.observations.summary import Summary
 from registry.services.monitoring.sources import list_sources
 from registry.services.observations import charts, instances
 from registry.services.observations.client import Client, QueryError, ServerError
 from registry.services.observations.rows import upsert
 from registry.services.validation import truncate
+from registry.telemetry.readings import PairReading, SourceReading
+from registry.telemetry.summary import Summary
 
 WINDOW_S = 300
 """Rates are averages over this time, which has enough samples for any usual scrape interval."""

@@ -6,9 +6,9 @@ from datetime import datetime, timedelta
 
 from registry.design.record.topics import Topic
 from registry.models import Broker, Environment, IndexedTopic, ObservedTopic
-from registry.observations import differences
-from registry.observations.differences import BrokerTopic
 from registry.services.observations.entries import Entry, State
+from registry.telemetry import differences
+from registry.telemetry.differences import BrokerTopic
 
 MAX_AGE = timedelta(days=1)
 _FIELDS = ("name", "partitions", "retention", "consumer_groups", "dead_letter")

@@ -8,9 +8,9 @@ from functools import cache
 
 from registry.models import NameRule, ObservedDay, ObservedPair, System, TelemetryServer
 from registry.monitoring.telemetry import LABELS, Selector
-from registry.observations.names import Matcher, to_host
-from registry.observations.summary import Summary, combine_simultaneous
 from registry.services.observations.designs import Designs
+from registry.telemetry.names import Matcher, to_host
+from registry.telemetry.summary import Summary, combine_simultaneous
 
 DAYS = 7
 SAME_TIME = timedelta(minutes=10)

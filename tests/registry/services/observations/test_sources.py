@@ -10,9 +10,9 @@ import yaml
 
 from registry.models import Measurement, ObservedPair
 from registry.monitoring.prometheus_rules import render_prometheus_rules
-from registry.observations.summary import Summary
 from registry.services.monitoring import designs
 from registry.services.observations import name_rules
+from registry.telemetry.summary import Summary
 from tests import telemetry
 
 NOW_S = int(time.time()) - 60

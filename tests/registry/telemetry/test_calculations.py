@@ -5,10 +5,10 @@ import math
 import pytest
 
 from registry.design.record import documents
-from registry.observations.estimates import list_estimates
-from registry.observations.names import Matcher
-from registry.observations.readings import SourceReading
-from registry.observations.summary import Summary
+from registry.telemetry.estimates import list_estimates
+from registry.telemetry.names import Matcher
+from registry.telemetry.readings import SourceReading
+from registry.telemetry.summary import Summary
 from tests import landscape
 
 MATCHER = Matcher(
