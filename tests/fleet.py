@@ -7,7 +7,7 @@ from typing import Any
 
 from django.utils import timezone
 
-from registry.live.rollouts import hash_instance_name
+from registry.delivery.rollouts import hash_instance_name
 from registry.models import Environment, Integration, Person, Release, Rollout, System
 from registry.services.live import instances, releases, rollouts
 from registry.services.live.instances import Counters, IntegrationReport

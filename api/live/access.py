@@ -8,8 +8,8 @@ from urllib.parse import parse_qsl
 from api.bearer import parse_token
 from api.converters import SlugConverter
 from api.problems import KINDS, MEDIA_TYPE, build_body
-from registry.live.snapshot import Grant, Snapshot
-from registry.live.wire import encode_headers
+from registry.delivery.snapshot import Grant, Snapshot
+from registry.delivery.wire import encode_headers
 
 SETTINGS_PATH = b"/api/v1/settings"
 SETTINGS_PREFIX = SETTINGS_PATH + b"/"

@@ -10,7 +10,7 @@ from api.auth import ServiceCaller
 from api.live import report_bodies, report_shapes
 from api.openapi_decorators import describe
 from api.permissions import IsService
-from registry.live.features import parse_features
+from registry.delivery.features import parse_features
 from registry.models.instances import REPORT_EVERY_SECONDS
 from registry.services.live import instances
 

@@ -11,8 +11,8 @@ from django.views import View
 from django.views.decorators.csrf import csrf_exempt
 
 from api.live import protocol_clients
-from registry.live import wire
-from registry.live.settings_query import Grant, ServedRelease
+from registry.delivery import wire
+from registry.delivery.settings_query import Grant, ServedRelease
 
 
 class Evaluation(View):

@@ -13,8 +13,8 @@ from django.http import HttpRequest, HttpResponse
 from api.bearer import parse_token
 from api.etags import is_unchanged
 from api.live import access, signed_settings
-from registry.live import settings_query, wire
-from registry.live.settings_query import Grant, ServedRelease
+from registry.delivery import settings_query, wire
+from registry.delivery.settings_query import Grant, ServedRelease
 
 NOT_A_SERVICE_MESSAGE = "A personal token can't read live settings. Ask an administrator for a service token."
 MAX_BODY_SIZE = 200_000

@@ -7,9 +7,9 @@ from api.live import protocol_clients
 from api.live.signed_settings import settings_view
 from api.problems import problem_response, token_needed_response
 from registry import dialects
+from registry.delivery import wire
+from registry.delivery.settings_query import Grant, ServedRelease
 from registry.dialects import Dialect, Rendering
-from registry.live import wire
-from registry.live.settings_query import Grant, ServedRelease
 
 
 @settings_view

@@ -3,8 +3,8 @@
 from typing import Any
 
 from api.live import report_shapes
-from registry.live.report_store import Allotments
-from registry.live.reports import LATENCY_BUCKETS_MS, Breaker, Counters, IntegrationReport, Refusal, ShareRequest
+from registry.delivery.report_store import Allotments
+from registry.delivery.reports import LATENCY_BUCKETS_MS, Breaker, Counters, IntegrationReport, Refusal, ShareRequest
 
 
 def convert_integrations(report: report_shapes.InstanceReport) -> dict[str, IntegrationReport]:

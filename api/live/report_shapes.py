@@ -5,7 +5,7 @@ from typing import Literal
 from pydantic import Field
 
 from api.shapes import ReleaseNumber, Shape, Timestamp, Total
-from registry.live.reports import LATENCY_BUCKETS_MS
+from registry.delivery.reports import LATENCY_BUCKETS_MS
 
 
 class RefusedRelease(Shape):

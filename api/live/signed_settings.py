@@ -17,9 +17,9 @@ from api.bearer import parse_token
 from api.etags import is_unchanged
 from api.live import access
 from api.problems import problem_response, token_needed_response
+from registry.delivery import settings_query, wire
+from registry.delivery.settings_query import Grant
 from registry.design.record.findings import Problem
-from registry.live import settings_query, wire
-from registry.live.settings_query import Grant
 
 View = Callable[..., HttpResponseBase]
 

@@ -14,9 +14,9 @@ from django.http.response import HttpResponseBase
 from django.views.decorators.csrf import csrf_exempt
 
 from api.live import protocol_clients
+from registry.delivery import wire
+from registry.delivery.settings_query import Grant, ServedRelease
 from registry.dialects import resilience4j
-from registry.live import wire
-from registry.live.settings_query import Grant, ServedRelease
 
 WITH_ORIGINS = "application/vnd.spring-cloud.config-server.v2+json"
 PREFIX = "registry"

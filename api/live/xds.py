@@ -13,9 +13,9 @@ from django.views import View
 from django.views.decorators.csrf import csrf_exempt
 
 from api.live import protocol_clients, xds_sent
+from registry.delivery import wire
+from registry.delivery.settings_query import Grant, ServedRelease
 from registry.dialects import envoy
-from registry.live import wire
-from registry.live.settings_query import Grant, ServedRelease
 from registry.models import Environment, InstanceReport, System
 from registry.services.live import instances
 from registry.services.live.instances import IntegrationReport, Refusal

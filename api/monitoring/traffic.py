@@ -42,7 +42,7 @@ class TrafficCollector(Collector):
 
     def collect(self) -> Iterator[Metric]:
         # Models can only be imported after Django has started, but this module is also needed before.
-        from registry.live.reports import LATENCY_BUCKETS_MS
+        from registry.delivery.reports import LATENCY_BUCKETS_MS
 
         with connection.cursor() as cursor:
             cursor.execute(_TOTALS)

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from bench.live.reads import LOAD_CORE, SERVER_CORE, pin_to_core
-from registry.live.wire import encode_chunk
+from registry.delivery.wire import encode_chunk
 from server.front.shared_state import build_bookmark
 from server.places import PROJECT
 from server.processes import find_free_port

@@ -14,8 +14,8 @@ from pathlib import Path
 
 import uvicorn
 
-from registry.live.snapshot import Change, TokenRow
-from registry.live.wire import Release, prepare_release
+from registry.delivery.snapshot import Change, TokenRow
+from registry.delivery.wire import Release, prepare_release
 from server.front.protocol import bind_protocol
 from server.front.shared_state import FrontState
 

@@ -19,9 +19,9 @@ from django.db import connection, transaction
 from django.db.models import Model
 
 from bench.pages import records, tables
+from registry.delivery.document import compile_settings
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding, Severity
-from registry.live.document import compile_settings
 from registry.models import (
     FIVE_ROLES,
     Contribution,

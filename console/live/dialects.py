@@ -11,8 +11,8 @@ from console import subject
 from console.current_user import get_user
 from console.live import library_settings
 from console.requests import PageRequest
+from registry.delivery.document import compile_settings
 from registry.dialects import DIALECTS, Dialect, find
-from registry.live.document import compile_settings
 from registry.models import Environment, Integration, Release
 
 

@@ -23,11 +23,11 @@ from console.live.release_comparison import compare_releases
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry import permissions
+from registry.delivery.overrides import FIELDS, narrow_to_environment
 from registry.design.record.contracts import Contract
 from registry.design.record.findings import Problem
 from registry.design.record.operation_policies import narrow_to_operation
 from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS, Policy
-from registry.live.overrides import FIELDS, narrow_to_environment
 from registry.models import Environment, Integration, Override, Release
 from registry.services.live import overrides, releases
 from registry.support.errors import DomainError

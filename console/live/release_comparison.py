@@ -3,9 +3,9 @@
 from dataclasses import dataclass
 
 from console.comparison import Comparison, build_comparison
+from registry.delivery.document import extract_served_part
+from registry.delivery.overrides import apply_patch
 from registry.design.record import DesignRecord
-from registry.live.document import extract_served_part
-from registry.live.overrides import apply_patch
 from registry.models import Release
 
 

@@ -12,9 +12,9 @@ from statistics import NormalDist
 from django.db import transaction
 from django.utils import timezone
 
+from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.demo import letters, services
 from registry.demo.services import LATENCY_SIGMA, Deployment, Incident, Traffic
-from registry.live.reports import LATENCY_BUCKETS_MS
 from registry.management.demo_letters import INTEGRATION as LOYALTY
 from registry.models import HealthPoint, Person, Release, TrafficMinute, TrafficSnapshot, TrafficTotal
 from registry.models.health_points import RETENTION_BY_STEP

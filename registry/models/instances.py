@@ -38,7 +38,7 @@ class Instance(models.Model):
     sdk = models.CharField(max_length=200)
     follows_rollouts = models.BooleanField(default=False, db_default=False)
     features = ArrayField(models.TextField(), default=list, db_default=[])
-    """The features of `registry.live.features.SETTINGS` that it obeys."""
+    """The features of `registry.delivery.features.SETTINGS` that it obeys."""
     started_at = models.DateTimeField()
     seen_at = models.DateTimeField()
     """Up to ten minutes before its last report."""
@@ -105,7 +105,7 @@ class InstanceReport(models.Model):
 
 
 class SharedLimit(models.Model):
-    """The ledger of one contract's limits, which the instances of a system share. See `registry.live.shares`."""
+    """The ledger of one contract's limits, which the instances of a system share. See `registry.delivery.shares`."""
 
     system = models.ForeignKey(System, on_delete=models.CASCADE, related_name="+")
     environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+")

@@ -5,7 +5,7 @@ from typing import Self
 from django.db import models
 from django.db.models import F, Q
 
-from registry.live.rollouts import Calls
+from registry.delivery.rollouts import Calls
 
 from .catalog import Environment
 from .checks import set_exactly_when

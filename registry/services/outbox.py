@@ -16,7 +16,7 @@ from django.core.mail import send_mail
 from django.db import transaction
 from django.utils import timezone
 
-from registry.live.hints import CHANNEL
+from registry.delivery.hints import CHANNEL
 from registry.models import OutboxMessage
 from registry.support import sealing
 

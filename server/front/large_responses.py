@@ -6,7 +6,7 @@ import tempfile
 from asyncio import WriteTransport
 from collections import Counter
 
-from registry.live.wire import PreparedResponse
+from registry.delivery.wire import PreparedResponse
 
 MIN_SIZE = 16 * 1024
 MIN_READS = 16

@@ -11,8 +11,8 @@ from uvicorn.protocols.http.httptools_impl import STATUS_LINE, HttpToolsProtocol
 
 from api.etags import is_unchanged
 from api.live import access
-from registry.live.snapshot import Grant, Scope
-from registry.live.wire import PreparedResponse, encode_headers
+from registry.delivery.snapshot import Grant, Scope
+from registry.delivery.wire import PreparedResponse, encode_headers
 from server.front.large_responses import MIN_SIZE
 from server.front.shared_state import FrontState, build_bookmark, build_retry
 

@@ -5,10 +5,10 @@ import logging
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
 
-from registry.live.feed import connect
-from registry.live.release_loading import Database
-from registry.live.report_store import Allotments, store_reports
-from registry.live.reports import Report
+from registry.delivery.feed import connect
+from registry.delivery.release_loading import Database
+from registry.delivery.report_store import Allotments, store_reports
+from registry.delivery.reports import Report
 
 log = logging.getLogger(__name__)
 

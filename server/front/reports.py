@@ -5,12 +5,12 @@ from pydantic_core import to_json
 from uvicorn._types import HTTPScope
 
 from api.live import access, report_bodies, report_shapes
+from registry.delivery.features import parse_features
+from registry.delivery.reports import MAX_CONTRACT_NAME_LENGTH, MAX_CONTRACTS, IntegrationReport, Report, shorten_reason
+from registry.delivery.snapshot import Scope
 from registry.design.record.characters import is_plain
 from registry.design.record.findings import InvalidRecord
 from registry.design.untrusted import parse_untrusted
-from registry.live.features import parse_features
-from registry.live.reports import MAX_CONTRACT_NAME_LENGTH, MAX_CONTRACTS, IntegrationReport, Report, shorten_reason
-from registry.live.snapshot import Scope
 from server.front.shared_state import FrontState
 
 PATH = b"/api/v1/instances"

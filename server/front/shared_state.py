@@ -10,10 +10,10 @@ from email.utils import formatdate
 from pathlib import Path
 from typing import Any
 
-from registry.live.feed import Feed
-from registry.live.hints import HintListener
-from registry.live.snapshot import Change, Scope, Snapshot
-from registry.live.wire import NOT_MODIFIED, OK, PreparedResponse, encode_chunk
+from registry.delivery.feed import Feed
+from registry.delivery.hints import HintListener
+from registry.delivery.snapshot import Change, Scope, Snapshot
+from registry.delivery.wire import NOT_MODIFIED, OK, PreparedResponse, encode_chunk
 from server.front.large_responses import LargeResponses
 from server.front.report_writer import ReportWriter
 

@@ -121,7 +121,7 @@ def list_commands() -> Iterator[str]:
 
 def list_metrics() -> Iterator[str]:
     """Yield the names in the source and in the reference, which also has those that the code puts together."""
-    yield from find_in_sources(METRIC, ("api/monitoring", "server/front", "registry/live"))
+    yield from find_in_sources(METRIC, ("api/monitoring", "server/front", "registry/delivery"))
     yield from find_in_sources(DOCUMENTED_METRIC, ("docs/reference/metrics.md",))
 
 

@@ -6,8 +6,8 @@ import pytest
 from integration_registry import bounds
 from integration_registry.settings import ErrorRow, parse_defaults
 
+from registry.delivery.document import compile_settings
 from registry.design.record import contracts, documents, policy
-from registry.live.document import compile_settings
 from registry.models import releases
 from tests.landscape import build_document
 

@@ -25,9 +25,9 @@ from django.db.models import (
 )
 from django.utils import timezone
 
-from registry.live import features, uptake
-from registry.live.reports import COUNTERS
-from registry.live.uptake import LastReport, ServedRelease, State
+from registry.delivery import features, uptake
+from registry.delivery.reports import COUNTERS
+from registry.delivery.uptake import LastReport, ServedRelease, State
 from registry.models import (
     Alert,
     Environment,

@@ -4,12 +4,12 @@ import hashlib
 from dataclasses import dataclass, field
 from typing import Any
 
+from registry.delivery.differences import SettingChange, compare_settings
+from registry.delivery.document import compile_settings
+from registry.delivery.overrides import apply_override, apply_patch
 from registry.design.record import DesignRecord
 from registry.design.record.documents import to_canonical_bytes
 from registry.design.record.findings import InvalidRecord
-from registry.live.differences import SettingChange, compare_settings
-from registry.live.document import compile_settings
-from registry.live.overrides import apply_override, apply_patch
 from registry.models import Environment, Integration, Override, Release, ScheduledRelease
 from registry.services.live.roll_backs import RollBack, list_roll_backs
 

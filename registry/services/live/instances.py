@@ -7,8 +7,8 @@ from django.db import connection, transaction
 from django.db.models import Exists, OuterRef
 from django.utils import timezone
 
-from registry.live.report_store import Allotments, store_reports
-from registry.live.reports import (
+from registry.delivery.report_store import Allotments, store_reports
+from registry.delivery.reports import (
     MAX_CONTRACT_NAME_LENGTH,
     MAX_CONTRACTS,
     MAX_INTEGRATIONS,

@@ -10,8 +10,8 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import permissions
+from registry.delivery.overrides import OverriddenRecord, apply_override
 from registry.design.record.findings import InvalidRecord
-from registry.live.overrides import OverriddenRecord, apply_override
 from registry.models import Environment, Integration, Override, Person, Release
 from registry.models.overrides import MAX_OVERRIDE
 from registry.services import locks

@@ -9,10 +9,10 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import permissions
+from registry.delivery.document import compile_settings
+from registry.delivery.overrides import OverriddenRecord, apply_override
 from registry.design.record.documents import to_canonical_bytes
 from registry.design.record.findings import InvalidRecord
-from registry.live.document import compile_settings
-from registry.live.overrides import OverriddenRecord, apply_override
 from registry.models import Environment, Integration, Override, Person, Release, ReleaseCounter, Revision
 from registry.services import locks, outbox
 from registry.services.audit import events

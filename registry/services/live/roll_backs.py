@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import pairwise
 
+from registry.delivery.differences import SettingChange, find_repeated
 from registry.design.record import DesignRecord
-from registry.live.differences import SettingChange, find_repeated
 from registry.models import Release, Revision
 
 

@@ -10,8 +10,8 @@ from django.db.models import QuerySet
 from django.utils import timezone
 
 from registry import permissions
-from registry.live.document import compile_settings
-from registry.live.rollouts import compute_share, find_objection, hash_instance_name
+from registry.delivery.document import compile_settings
+from registry.delivery.rollouts import compute_share, find_objection, hash_instance_name
 from registry.models import (
     Alert,
     Environment,

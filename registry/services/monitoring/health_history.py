@@ -8,7 +8,7 @@ from decimal import Decimal
 from django.db import connection
 from django.utils import timezone
 
-from registry.live.reports import LATENCY_BUCKETS_MS
+from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.models import Environment, HealthPoint, Integration
 from registry.models.health_points import RETENTION_BY_STEP
 from registry.models.instances import SILENT_AFTER

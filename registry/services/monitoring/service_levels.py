@@ -9,7 +9,7 @@ from typing import Any
 from django.db import connection
 from django.utils import timezone
 
-from registry.live.reports import LATENCY_BUCKETS_MS
+from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.models import Integration
 
 WINDOW = timedelta(days=30)

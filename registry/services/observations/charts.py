@@ -10,7 +10,7 @@ from typing import Any
 from django.db import connection
 from django.db.models import Exists, OuterRef, Q
 
-from registry.live.reports import LATENCY_BUCKETS_MS
+from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.models import HealthPoint, InstanceReport, Measurement
 from registry.models.health_points import RETENTION_BY_STEP
 from registry.monitoring.telemetry import LABELS

@@ -9,10 +9,10 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import permissions, scoping
+from registry.delivery.document import compile_settings
 from registry.design.diff import compare
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding, Problem, Severity
-from registry.live.document import compile_settings
 from registry.models import Environment, Integration, Person, Review, Revision
 from registry.models.releases import MAX_BODY_SIZE
 from registry.services import locks

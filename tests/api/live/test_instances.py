@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from registry.live.reports import LATENCY_BUCKETS_MS
+from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.models import InstanceReport, Integration
 from tests.api.checked import CheckedClient
 from tests.api.conftest import TokenFactory, make_token_client

@@ -6,7 +6,7 @@ import pytest
 from django.test import Client
 from django.utils import timezone
 
-from registry.live.reports import LATENCY_BUCKETS_MS
+from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.models import Integration
 from registry.services.live import instances
 from registry.services.live.instances import Breaker, BreakerState, Counters, IntegrationReport

@@ -9,8 +9,8 @@ from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
 
-from registry.live.features import parse_features
-from registry.live.reports import ShareRequest
+from registry.delivery.features import parse_features
+from registry.delivery.reports import ShareRequest
 from registry.models import Environment, Integration, Override, Person, Release, Revision, ScheduledRelease
 from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs

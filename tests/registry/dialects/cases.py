@@ -3,8 +3,8 @@
 from contextlib import ExitStack, contextmanager
 from typing import Any, NamedTuple
 
+from registry.delivery.document import compile_settings
 from registry.design.record import documents
-from registry.live.document import compile_settings
 
 from . import flaky
 from .test_dialects import render

@@ -9,13 +9,13 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
+from registry.delivery.document import compile_settings
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Severity
 from registry.design.record.policy import LIVE_PARTS
 from registry.design.rules import check
 from registry.dialects import DIALECTS, Dialect, Rendering, find
 from registry.dialects.base import NOT_FOR_LIBRARIES, WAIT_SETTINGS, Loss
-from registry.live.document import compile_settings
 from tests.registry.design.rules.sample import CATALOG, SAMPLE, edit_sample
 from tests.strategies import records
 

@@ -5,9 +5,9 @@ from typing import Any
 from hypothesis import example, given
 from hypothesis import strategies as st
 
+from registry.delivery.document import compile_settings
 from registry.design.record import documents
 from registry.dialects import DIALECTS
-from registry.live.document import compile_settings
 from tests.registry.design.rules.sample import edit_sample
 
 from . import gateway_meanings, meanings, module_meanings

@@ -10,9 +10,9 @@ import grpc
 import pytest
 import yaml
 
+from registry.delivery.document import compile_settings
 from registry.design.record import documents
 from registry.dialects import DIALECTS, Dialect
-from registry.live.document import compile_settings
 
 from . import flaky, proxies
 from .cases import RETRY

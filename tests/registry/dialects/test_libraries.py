@@ -13,9 +13,9 @@ import urllib3
 import yaml
 from urllib3.exceptions import HTTPError, MaxRetryError
 
+from registry.delivery.document import compile_settings
 from registry.design.record import documents
 from registry.dialects import envoy
-from registry.live.document import compile_settings
 from tests import tools
 from tests.registry.design.rules.sample import edit_sample
 

@@ -10,8 +10,8 @@ from typing import Any
 import grpc
 import pytest
 
+from registry.delivery.document import compile_settings
 from registry.design.record import documents
-from registry.live.document import compile_settings
 from tests.registry.design.rules.sample import edit_sample
 
 from . import flaky, proxies

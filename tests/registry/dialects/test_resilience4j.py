@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
+from registry.delivery.document import compile_settings
 from registry.design.record import documents
-from registry.live.document import compile_settings
 from tests.registry.design.rules.sample import edit_sample
 from tests.tools import jars
 

@@ -6,9 +6,9 @@ from typing import Any
 import pytest
 import yaml
 
+from registry.delivery.document import compile_settings
 from registry.design.record import documents
 from registry.dialects import Rendering
-from registry.live.document import compile_settings
 from tests.registry.design.rules.sample import SAMPLE
 
 from .test_dialects import render

@@ -6,8 +6,8 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
+from registry.delivery.document import compile_settings
 from registry.design.record import documents
-from registry.live.document import compile_settings
 from tests.registry.design.rules.sample import SAMPLE
 from tests.tools import jars
 

@@ -12,7 +12,7 @@ from django.core import mail
 from django.db import transaction
 from django.utils import timezone
 
-from registry.live.hints import CHANNEL
+from registry.delivery.hints import CHANNEL
 from registry.models import OutboxMessage
 from registry.services import outbox
 from registry.tasks import deliver_outbox, prune_outbox

@@ -18,7 +18,7 @@ import uvicorn
 from django.conf import settings
 from redis import Redis
 
-from registry.live.hints import CHANNEL
+from registry.delivery.hints import CHANNEL
 from registry.models import Token
 from server.front.__main__ import build_config
 from server.front.protocol import SettingsProtocol

@@ -7,7 +7,7 @@ import socket
 import pytest
 import uvloop
 
-from registry.live.wire import prepare_document
+from registry.delivery.wire import prepare_document
 from registry.models import Integration, Token
 from server.front.large_responses import FOLDER, MIN_READS, LargeResponses
 from tests.server.front.conftest import Front, Reader, build_request

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from registry.live.report_store import Allotments
-from registry.live.reports import LATENCY_BUCKETS_MS, ShareRequest
+from registry.delivery.report_store import Allotments
+from registry.delivery.reports import LATENCY_BUCKETS_MS, ShareRequest
 from registry.models import Event, Instance, InstanceReport, Integration, TrafficMinute, TrafficTotal
 from registry.services.catalog import entries as catalogs
 from registry.services.live import instances

@@ -8,7 +8,7 @@ import pytest
 from django.db import IntegrityError, connection, transaction
 from django.utils import timezone
 
-from registry.live.document import compile_settings
+from registry.delivery.document import compile_settings
 from registry.models import Environment, Event, Integration, Override, Person, Release
 from registry.services.authoring import revisions
 from registry.services.live import overrides, releases

@@ -8,7 +8,7 @@ import pytest
 from django.core.management import CommandError, call_command
 from django.utils import timezone
 
-from registry.live.document import compile_settings
+from registry.delivery.document import compile_settings
 from registry.models import Environment, Event, Integration, Notice, OutboxMessage, Person, Release, Revision
 from registry.services.authoring import lifecycle, revisions
 from registry.services.live import releases

@@ -7,7 +7,7 @@ import pytest
 from django.urls import reverse
 
 from api.live import shapes
-from registry.live.rollouts import Calls, hash_instance_name
+from registry.delivery.rollouts import Calls, hash_instance_name
 from registry.models import Event, IndexedParty, Instance, Integration, Notice, Person, Rollout, System
 from registry.services.accounts import tokens
 from registry.services.live import board, overrides, rollouts

@@ -6,7 +6,7 @@ from decimal import Decimal
 import pytest
 from django.utils import timezone
 
-from registry.live.reports import LATENCY_BUCKETS_MS
+from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.models import Integration, TrafficSnapshot, TrafficTotal
 from registry.services.monitoring import service_levels
 from tests.landscape import Catalog

@@ -6,12 +6,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from registry.delivery.document import compile_settings, extract_served_part
+from registry.delivery.overrides import FIELDS, PROVIDER_FIELDS, OverriddenRecord, apply_override, narrow_to_environment
 from registry.design.record.documents import parse, to_canonical_bytes
 from registry.design.record.findings import InvalidRecord, Severity
 from registry.design.record.policy import LIVE_PARTS, Policy
 from registry.design.rules import check
-from registry.live.document import compile_settings, extract_served_part
-from registry.live.overrides import FIELDS, PROVIDER_FIELDS, OverriddenRecord, apply_override, narrow_to_environment
 from tests import landscape
 
 RECORD = parse(landscape.build_document())

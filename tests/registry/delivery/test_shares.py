@@ -10,8 +10,8 @@ import pytest
 from integration_registry.limits import Limiter
 from integration_registry.settings import Limit
 
-from registry.live.reports import ShareRequest
-from registry.live.shares import Claim, Ledger
+from registry.delivery.reports import ShareRequest
+from registry.delivery.shares import Claim, Ledger
 
 INSTANCES = 20
 UNEVEN = [1 / rank for rank in range(1, INSTANCES + 1)]

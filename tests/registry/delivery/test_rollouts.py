@@ -2,7 +2,7 @@
 
 import pytest
 
-from registry.live.rollouts import Calls, compute_share, find_objection
+from registry.delivery.rollouts import Calls, compute_share, find_objection
 
 
 def test_a_share_is_rounded_up_and_leaves_an_instance_to_compare_with() -> None:

@@ -4,10 +4,10 @@ from pathlib import Path
 
 import pytest
 
-from registry.live import snapshot_file
-from registry.live.release_loading import FeedState, Mark, Marks
-from registry.live.snapshot import TokenRow
-from tests.registry.live.test_snapshot import build_release
+from registry.delivery import snapshot_file
+from registry.delivery.release_loading import FeedState, Mark, Marks
+from registry.delivery.snapshot import TokenRow
+from tests.registry.delivery.test_snapshot import build_release
 
 RELEASES = [
     build_release("orders", 4, "shop", "bank"),

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from registry.live.snapshot import Change, Snapshot, TokenRow
-from registry.live.wire import Release, prepare_release
+from registry.delivery.snapshot import Change, Snapshot, TokenRow
+from registry.delivery.wire import Release, prepare_release
 
 ALL = b"/api/v1/settings"
 

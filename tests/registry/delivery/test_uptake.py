@@ -2,7 +2,7 @@
 
 import pytest
 
-from registry.live.uptake import ORDER, LastReport, ServedRelease, State, classify
+from registry.delivery.uptake import ORDER, LastReport, ServedRelease, State, classify
 
 SERVED = ServedRelease(17, ("aa", "bb"))
 

@@ -1,7 +1,7 @@
 """The live settings that are generated from a design record."""
 
+from registry.delivery.document import compile_settings
 from registry.design.record import documents
-from registry.live.document import compile_settings
 
 RECORD = documents.parse(
     {

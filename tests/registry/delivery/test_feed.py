@@ -7,10 +7,10 @@ import psycopg
 import pytest
 from django.db import transaction
 
-from registry.live import feed as feeds
-from registry.live import release_loading, snapshot_file
-from registry.live.feed import Feed
-from registry.live.snapshot import Change, Snapshot
+from registry.delivery import feed as feeds
+from registry.delivery import release_loading, snapshot_file
+from registry.delivery.feed import Feed
+from registry.delivery.snapshot import Change, Snapshot
 from registry.models import Integration, Person, Release, ReleaseCounter, Token
 from registry.services.accounts import tokens
 from registry.services.live import releases
