@@ -13,7 +13,7 @@ from api.converters import PATH_TYPES
 from api.live import shapes as live_shapes
 from api.openapi_decorators import ETAG, IF_NONE_MATCH
 from api.problems import KINDS, MEDIA_TYPE
-from registry.dialects import DIALECTS
+from registry.formats.dialects import DIALECTS
 
 Endpoints = list[tuple[str, str, type[APIView]]]
 OBJECT = {"type": "object"}

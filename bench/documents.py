@@ -8,10 +8,10 @@ from functools import partial
 
 import docx
 
-from registry import exporters
 from registry.design.record import DesignRecord, documents
-from registry.exporters.markdown import Cover
-from registry.importers import Folder, read_folder
+from registry.formats import exporters
+from registry.formats.exporters.markdown import Cover
+from registry.formats.importers import Folder, read_folder
 
 CHAPTER_COUNTS = (15, 150)
 MAX_RATIO = 15

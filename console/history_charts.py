@@ -12,8 +12,8 @@ from console import subject
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry.design.record.sla import ServiceLevels
+from registry.formats.monitoring.alerts import compute_allowed_share
 from registry.models import Alert, Environment, Integration, Release
-from registry.monitoring.alerts import compute_allowed_share
 from registry.services.monitoring import health_history
 from registry.services.monitoring.health_history import MEASURES, PERIODS
 

@@ -12,7 +12,7 @@ from django.utils import timezone
 from console.current_user import get_user
 from console.listings import CUSTOM_PREFIX, INTEGRATIONS, ListQuery
 from console.requests import PageRequest
-from registry.exporters import csv_rows
+from registry.formats.exporters import csv_rows
 from registry.models import Integration
 from registry.support import streaming
 

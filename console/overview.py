@@ -14,7 +14,7 @@ from console.authoring import document
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry.design.quantities.plurals import format_count
-from registry.exporters.topology import LiveState, render_topology_svg
+from registry.formats.exporters.topology import LiveState, render_topology_svg
 from registry.models import Alert, DeadLetterSource, Environment, Integration, Revision
 from registry.services.live import board
 from registry.services.live.board import Breaker

@@ -21,7 +21,7 @@ from api.endpoints import Endpoint, build_integration_url, build_json_response, 
 from api.openapi_decorators import describe, query_parameter
 from api.shapes import Shape
 from registry import permissions
-from registry.importers import Folder
+from registry.formats.importers import Folder
 from registry.models import Description, Revision
 from registry.services.authoring import consumers, description_updates, descriptions, uploads, verdicts
 

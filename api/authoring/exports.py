@@ -16,7 +16,7 @@ from api import etags, query_params
 from api.endpoints import Endpoint, get_integration, get_version
 from api.openapi_decorators import ETAG, IF_NONE_MATCH, describe, query_parameter
 from api.problems import ApiError
-from registry import exporters
+from registry.formats import exporters
 from registry.services.authoring import exports
 
 NAMES = [exporter.name for exporter in exporters.EXPORTERS]

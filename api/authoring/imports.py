@@ -12,7 +12,7 @@ from api.authoring import shapes
 from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import describe, query_parameter
 from api.problems import ApiError
-from registry.importers import IMPORTERS, MAX_FILE_SIZE, ImportOptions, Note
+from registry.formats.importers import IMPORTERS, MAX_FILE_SIZE, ImportOptions, Note
 from registry.services.authoring import uploads
 from registry.support.errors import Invalid
 

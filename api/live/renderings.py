@@ -6,10 +6,10 @@ from django.http.response import HttpResponseBase
 from api.live import protocol_clients
 from api.live.signed_settings import settings_view
 from api.problems import problem_response, token_needed_response
-from registry import dialects
 from registry.delivery import wire
 from registry.delivery.settings_query import Grant, ServedRelease
-from registry.dialects import Dialect, Rendering
+from registry.formats import dialects
+from registry.formats.dialects import Dialect, Rendering
 
 
 @settings_view

@@ -16,7 +16,7 @@ from django.views.decorators.csrf import csrf_exempt
 from api.live import protocol_clients
 from registry.delivery import wire
 from registry.delivery.settings_query import Grant, ServedRelease
-from registry.dialects import resilience4j
+from registry.formats.dialects import resilience4j
 
 WITH_ORIGINS = "application/vnd.spring-cloud.config-server.v2+json"
 PREFIX = "registry"

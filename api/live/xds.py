@@ -15,7 +15,7 @@ from django.views.decorators.csrf import csrf_exempt
 from api.live import protocol_clients, xds_sent
 from registry.delivery import wire
 from registry.delivery.settings_query import Grant, ServedRelease
-from registry.dialects import envoy
+from registry.formats.dialects import envoy
 from registry.models import Environment, InstanceReport, System
 from registry.services.live import instances
 from registry.services.live.instances import IntegrationReport, Refusal

@@ -12,8 +12,8 @@ from api import bodies, etags
 from api.endpoints import Endpoint
 from api.openapi_decorators import ETAG, IF_NONE_MATCH, describe
 from api.problems import ApiError
-from registry import monitoring
 from registry.design.record.base import is_slug
+from registry.formats import monitoring
 from registry.models import Environment
 from registry.services.monitoring import designs
 from registry.services.validation import Validator

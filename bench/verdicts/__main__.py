@@ -6,9 +6,9 @@ import time
 from collections import Counter
 from pathlib import Path
 
-from registry import importers
 from registry.design import compatibility
 from registry.design.record.findings import InvalidRecord
+from registry.formats import importers
 
 from .peers import PEERS, Pair
 from .policies import find_policy

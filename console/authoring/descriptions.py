@@ -13,7 +13,7 @@ from console import subject
 from console.comparison import build_comparison
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry import importers
+from registry.formats import importers
 from registry.models import Description, Revision, paginate
 from registry.services.authoring import consumers, descriptions, readiness
 from registry.services.validation import truncate

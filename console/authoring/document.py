@@ -12,10 +12,10 @@ from console.authoring import outline
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry.design.record import DesignRecord
-from registry.exporters.html_page import build_page_css
-from registry.exporters.pact import build_pacts
-from registry.exporters.saga import render_saga_svg
-from registry.exporters.topology import render_topology_svg
+from registry.formats.exporters.html_page import build_page_css
+from registry.formats.exporters.pact import build_pacts
+from registry.formats.exporters.saga import render_saga_svg
+from registry.formats.exporters.topology import render_topology_svg
 from registry.models import Review, Revision, SignOff, Version
 from registry.models.reviews import list_document_roles
 from registry.services.authoring import revisions

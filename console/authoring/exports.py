@@ -9,9 +9,9 @@ from django.shortcuts import render
 from console import subject
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry import exporters
 from registry.design.record import DesignRecord
-from registry.exporters.markdown import Cover
+from registry.formats import exporters
+from registry.formats.exporters.markdown import Cover
 from registry.models.versions import to_version
 from registry.services.authoring.exports import build_cover, build_download
 

@@ -11,13 +11,13 @@ from typing import Any
 from django.http import QueryDict
 
 from console.authoring import progress
-from registry import importers
 from registry.design import diff, skeletons
 from registry.design.merge import Conflict, Side
 from registry.design.record import SECTIONS, DesignRecord, documents, labels
 from registry.design.record.base import is_slug
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
-from registry.importers import Description, Folder, ImportOptions, ImportResult, Note, Role, Sides, updates
+from registry.formats import importers
+from registry.formats.importers import Description, Folder, ImportOptions, ImportResult, Note, Role, Sides, updates
 from registry.models import Revision, System, Upload
 from registry.services.authoring import starting, uploads
 from registry.support import names

@@ -19,10 +19,11 @@ from console.comparison import build_comparison
 from console.current_user import get_user
 from console.requests import PageRequest
 from console.uploads import read_upload
-from registry import importers, permissions
+from registry import permissions
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.record.pointers import format_key_step
 from registry.design.rules import check
+from registry.formats import importers
 from registry.models import Integration, Person, Revision, System, Upload
 from registry.services.authoring import attachments, descriptions, integrations, revisions, uploads, verdicts
 from registry.services.catalog import entries

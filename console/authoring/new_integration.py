@@ -11,10 +11,11 @@ from console.authoring import import_preview
 from console.authoring import imports as bringing
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry import importers, permissions
+from registry import permissions
 from registry.design import skeletons
 from registry.design.record import documents
 from registry.design.record.findings import Problem
+from registry.formats import importers
 from registry.models import Integration, Person, System, Team
 from registry.services.authoring import integrations, starting
 from registry.support.errors import Invalid

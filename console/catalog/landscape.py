@@ -14,7 +14,7 @@ from console.catalog.landscape_observed import add_observed_lines
 from console.requests import PageRequest
 from registry.design.record import labels
 from registry.design.record.overview import Criticality, IntegrationType
-from registry.exporters.landscape import LayoutError, LayoutTimeout, LineStatus, write_landscape_mermaid
+from registry.formats.exporters.landscape import LayoutError, LayoutTimeout, LineStatus, write_landscape_mermaid
 from registry.models import Environment, Integration, System, Team
 from registry.models.landscape import MapFilters
 

@@ -7,7 +7,7 @@ from datetime import timedelta
 
 from django.utils import timezone
 
-from registry.exporters.landscape import Graph, LineStatus, Link
+from registry.formats.exporters.landscape import Graph, LineStatus, Link
 from registry.models import HealthPoint
 
 STEP_SECONDS = 60

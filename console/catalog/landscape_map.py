@@ -10,7 +10,7 @@ from django.core.cache import cache
 from django.urls import reverse
 
 from registry import scoping
-from registry.exporters.landscape import (
+from registry.formats.exporters.landscape import (
     Graph,
     Layout,
     LayoutError,

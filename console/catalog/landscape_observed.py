@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from django.db.models import Max, Q
 
-from registry.exporters.landscape import Graph, Link, Place
+from registry.formats.exporters.landscape import Graph, Link, Place
 from registry.models import Observation
 from registry.models import landscape as rows
 from registry.models.landscape import MapFilters

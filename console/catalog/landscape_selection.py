@@ -6,7 +6,7 @@ from django.urls import reverse
 
 from console.catalog.landscape_health import NO_REPORTS, Health
 from console.catalog.landscape_map import build_url
-from registry.exporters.landscape import Agreement, Graph, LineStatus, Link, Place
+from registry.formats.exporters.landscape import Agreement, Graph, LineStatus, Link, Place
 
 LEVELS_BY_URGENCY = ("bad", "warn", "good", "unknown")
 

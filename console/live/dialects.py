@@ -12,7 +12,7 @@ from console.current_user import get_user
 from console.live import library_settings
 from console.requests import PageRequest
 from registry.delivery.document import compile_settings
-from registry.dialects import DIALECTS, Dialect, find
+from registry.formats.dialects import DIALECTS, Dialect, find
 from registry.models import Environment, Integration, Release
 
 

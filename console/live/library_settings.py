@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from registry.design.record.findings import Severity
-from registry.dialects import DIALECTS, Dialect, Loss, Rendering
+from registry.formats.dialects import DIALECTS, Dialect, Loss, Rendering
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,11 +11,11 @@ from console.current_user import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.design.record.monitoring import Metric
+from registry.formats.monitoring import RENDERINGS, Subject
+from registry.formats.monitoring.alerts import compute_budget
+from registry.formats.monitoring.observed_rules import describe_sources
+from registry.formats.monitoring.routes import build_plan
 from registry.models import Environment, Integration
-from registry.monitoring import RENDERINGS, Subject
-from registry.monitoring.alerts import compute_budget
-from registry.monitoring.observed_rules import describe_sources
-from registry.monitoring.routes import build_plan
 from registry.services.monitoring import (
     badges,
     current,

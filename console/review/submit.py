@@ -21,7 +21,7 @@ from console.requests import PageRequest
 from registry import permissions
 from registry.design.record import DesignRecord
 from registry.design.record.findings import Finding, Problem, Severity
-from registry.exporters.topology import render_topology_svg
+from registry.formats.exporters.topology import render_topology_svg
 from registry.models import (
     Integration,
     Review,

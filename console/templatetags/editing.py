@@ -9,7 +9,7 @@ from django.urls import reverse
 from django.utils.safestring import SafeString
 
 from console.fields import Control, html
-from registry.importers.base import Note
+from registry.formats.importers.base import Note
 from registry.models import Integration, Upload
 
 register = template.Library()

@@ -10,7 +10,7 @@ from django.utils.safestring import SafeString
 from registry.design.attached_files import PICTURE_ENDINGS
 from registry.design.record import DesignRecord
 from registry.design.record.notes import Attachment, Note
-from registry.exporters.note_html import render_note
+from registry.formats.exporters.note_html import render_note
 
 register = template.Library()
 

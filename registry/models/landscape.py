@@ -12,7 +12,7 @@ from django.db import connection
 from django.db.models import Exists, Func, OuterRef, QuerySet
 from django.db.models.functions import Coalesce
 
-from registry.exporters.landscape import Agreement, Contract, Event, Party, System, Topic
+from registry.formats.exporters.landscape import Agreement, Contract, Event, Party, System, Topic
 
 from . import catalog
 from .index import IndexedContract, IndexedEvent, IndexedParty, IndexedTopic

@@ -4,7 +4,7 @@ import time
 from dataclasses import dataclass
 from importlib import import_module
 
-from registry.monitoring.synthetic_requests import SyntheticRequest
+from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing_http import BlockedAddressError, RequestError
 from registry.probes.access import Access
 

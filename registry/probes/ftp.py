@@ -11,7 +11,7 @@ from functools import partial
 from urllib.parse import unquote, urlsplit
 
 from registry import outgoing_routes
-from registry.monitoring.synthetic_requests import SyntheticRequest
+from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.probes import folders
 from registry.probes.access import Access
 

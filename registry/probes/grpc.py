@@ -8,7 +8,7 @@ from grpc_health.v1.health_pb2 import HealthCheckRequest, HealthCheckResponse
 from grpc_health.v1.health_pb2_grpc import HealthStub
 
 from registry import outgoing_routes
-from registry.monitoring.synthetic_requests import SyntheticRequest
+from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing_http import RequestError
 from registry.outgoing_routes import format_authority
 from registry.probes.access import Access

@@ -4,7 +4,7 @@ import json
 
 from registry import outgoing_http
 from registry.design.definitions import schemas
-from registry.monitoring.synthetic_requests import SyntheticRequest
+from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing_http import RequestError
 from registry.probes.access import Access
 

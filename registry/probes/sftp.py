@@ -8,7 +8,7 @@ from urllib.parse import unquote, urlsplit
 import asyncssh
 
 from registry import outgoing_routes
-from registry.monitoring.synthetic_requests import SyntheticRequest
+from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing_http import RequestError
 from registry.probes import folders
 from registry.probes.access import Access

@@ -10,7 +10,7 @@ import socket
 from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import InvalidStatus
 
-from registry.monitoring.synthetic_requests import SyntheticRequest
+from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing_http import RequestError
 from registry.probes.access import Access
 from registry.probes.http import find_difference

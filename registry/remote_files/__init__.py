@@ -2,8 +2,9 @@
 
 from collections.abc import Iterable
 
-from ..importers import Folder
-from ..outgoing_http import Network
+from registry.formats.importers import Folder
+from registry.outgoing_http import Network
+
 from . import git_hosts, schema_registries
 from .client import Client
 

@@ -7,8 +7,8 @@ from typing import Any
 
 from registry import outgoing_http
 from registry.design.untrusted import parse_untrusted
-from registry.importers.files import MAX_FILE_SIZE, refuse
-from registry.importers.folders import in_file
+from registry.formats.importers.files import MAX_FILE_SIZE, refuse
+from registry.formats.importers.folders import in_file
 
 MAX_REQUESTS = 500
 MAX_SECONDS = 90

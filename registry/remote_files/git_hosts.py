@@ -4,7 +4,7 @@ import re
 from dataclasses import dataclass
 from urllib.parse import quote, unquote, urlsplit
 
-from registry.importers import Folder, archives
+from registry.formats.importers import Folder, archives
 
 from .client import Client
 

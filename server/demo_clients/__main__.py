@@ -124,7 +124,7 @@ def run_alerting(options: argparse.Namespace, folder: Path, output: OutputQueue)
     if options.token or not alerting.find_programs():
         yield
         return
-    from registry.monitoring import RENDERINGS
+    from registry.formats.monitoring import RENDERINGS
     from registry.services.monitoring import designs
     from server.demo_clients.tokens import temporary_admin_token
 

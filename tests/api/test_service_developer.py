@@ -8,7 +8,7 @@ import pytest
 
 from api.live.shapes import ContractSettings
 from registry.design.record.policy import LIVE_PARTS
-from registry.dialects.base import WAIT_SETTINGS
+from registry.formats.dialects.base import WAIT_SETTINGS
 from registry.models import Integration, Release
 from tests.api.conftest import TokenFactory
 

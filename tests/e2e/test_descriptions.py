@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.registry.importers.samples import PAYMENTS, SHEET
+from tests.registry.formats.importers.samples import PAYMENTS, SHEET
 
 pytestmark = pytest.mark.browser
 

@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.e2e.conftest import NARROW
-from tests.registry.importers.corpus import PUBLIC, SAMPLES_DIR, if_public
+from tests.registry.formats.importers.corpus import PUBLIC, SAMPLES_DIR, if_public
 
 pytestmark = pytest.mark.browser
 Visit = Callable[..., Page]

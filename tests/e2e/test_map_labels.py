@@ -7,8 +7,8 @@ import pytest
 from playwright.sync_api import Browser
 
 from console.catalog.landscape_map import MAX_AGREEMENTS, MAX_AROUND
-from registry.exporters import landscape
-from registry.exporters.landscape import Agreement, Contract, Event, Graph, Layout, LineStatus, System, Topic
+from registry.formats.exporters import landscape
+from registry.formats.exporters.landscape import Agreement, Contract, Event, Graph, Layout, LineStatus, System, Topic
 from registry.models.landscape import MAX_USES
 
 pytestmark = pytest.mark.browser

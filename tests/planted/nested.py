@@ -34,7 +34,13 @@ PRELOADED_MODULES = (
 EXTRA_MODULES = (
     *("amqp", "boto3", "confluent_kafka", "cryptography.hazmat.primitives.asymmetric.ed25519", "django.contrib.admin"),
     *("django.db.migrations", "httpx", "hypothesis.strategies", "nats", "pika", "pydantic.main", "requests"),
-    *("registry.dialects", "registry.design.diff", "registry.exporters", "registry.importers", "registry.design.rules"),
+    *(
+        "registry.formats.dialects",
+        "registry.design.diff",
+        "registry.formats.exporters",
+        "registry.formats.importers",
+        "registry.design.rules",
+    ),
 )
 
 

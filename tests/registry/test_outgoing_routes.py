@@ -19,7 +19,7 @@ from registry.services.monitoring import prometheus
 from server import outgoing
 from server.connection_urls import parse_mail_url
 from server.environment import BadEnvironment
-from tests.registry.dialects.certificates import Authority
+from tests.registry.formats.dialects.certificates import Authority
 from tests.tools.forward_proxy import run_proxy
 
 LOOPBACK = [ipaddress.ip_network("127.0.0.0/8"), ipaddress.ip_network("::1")]

@@ -8,9 +8,9 @@ from django.conf import settings
 
 from registry import remote_files
 from registry.design.record.findings import InvalidRecord
-from registry.importers import MAX_FILE_SIZE, read_folder
+from registry.formats.importers import MAX_FILE_SIZE, read_folder
 from registry.remote_files.git_hosts import locate
-from tests.registry.importers.samples import ADDRESS, ORDER, PAYMENTS, build_zip, edit_payments
+from tests.registry.formats.importers.samples import ADDRESS, ORDER, PAYMENTS, build_zip, edit_payments
 
 
 def read(url, credential=""):

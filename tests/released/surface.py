@@ -139,8 +139,8 @@ def collect_value_names() -> dict[str, Iterable[str]]:
     from django.apps import apps
 
     from api.problems import KINDS as problems
-    from registry.dialects import DIALECTS
-    from registry.exporters import EXPORTERS
+    from registry.formats.dialects import DIALECTS
+    from registry.formats.exporters import EXPORTERS
 
     events = importlib.import_module("registry.services.audit.webhook_queue").KINDS
     for module in pkgutil.walk_packages([str(PROJECT / "registry")], "registry."):

@@ -5,11 +5,11 @@ from typing import Any
 
 from django.core.cache import cache
 
-from registry import importers
 from registry.design import compatibility
 from registry.design.compatibility import Effect
 from registry.design.record.findings import InvalidRecord
-from registry.importers import Folder, ImportOptions, Sides, archives
+from registry.formats import importers
+from registry.formats.importers import Folder, ImportOptions, Sides, archives
 from registry.models import Description
 
 CACHE_SECONDS = 86_400

@@ -4,8 +4,8 @@ import posixpath
 from collections.abc import Sequence
 from typing import Any
 
-from registry import importers
-from registry.importers import updates
+from registry.formats import importers
+from registry.formats.importers import updates
 from registry.models import Description, Revision
 
 StoredByName = dict[str, Description]

@@ -4,11 +4,12 @@ from dataclasses import dataclass, replace
 
 from django.db import transaction
 
-from registry import importers, permissions
+from registry import permissions
 from registry.design.diff import compare
 from registry.design.record import documents, pointers
 from registry.design.record.findings import Problem
-from registry.importers import Folder, ImportOptions, ImportResult, Sides, updates
+from registry.formats import importers
+from registry.formats.importers import Folder, ImportOptions, ImportResult, Sides, updates
 from registry.models import Description, Integration, Person, Revision
 from registry.services import locks
 from registry.services.authoring import comparisons, description_matching, descriptions, revisions, uploads

@@ -8,9 +8,10 @@ from dataclasses import asdict
 from django.db import transaction
 from django.utils import timezone
 
-from registry import importers, permissions
-from registry.importers import Note, archives
-from registry.importers.reference.entries import Entry, limit_entries
+from registry import permissions
+from registry.formats import importers
+from registry.formats.importers import Note, archives
+from registry.formats.importers.reference.entries import Entry, limit_entries
 from registry.models import Description, Person, ReferenceEntry, Revision
 from registry.services import locks
 from registry.services.audit import events

@@ -4,8 +4,8 @@ from dataclasses import dataclass
 from datetime import UTC
 
 from registry.design.record import DesignRecord
-from registry.exporters import CannotExport, Exporter, File
-from registry.exporters.markdown import Cover, HistoryRow, Material, SignatureRow
+from registry.formats.exporters import CannotExport, Exporter, File
+from registry.formats.exporters.markdown import Cover, HistoryRow, Material, SignatureRow
 from registry.models import (
     AttachedFile,
     CustomField,

@@ -10,8 +10,9 @@ from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
-from registry import importers, outgoing_http, permissions, remote_files
+from registry import outgoing_http, permissions, remote_files
 from registry.design.record.findings import Problem
+from registry.formats import importers
 from registry.models import FollowedSource, Integration, Person
 from registry.services import locks
 from registry.services.audit import events

@@ -6,8 +6,8 @@ from typing import Literal
 
 from registry import permissions
 from registry.design.record.findings import Problem
-from registry.importers import landscape
-from registry.importers.landscape import Landscape, NewIntegration
+from registry.formats.importers import landscape
+from registry.formats.importers.landscape import Landscape, NewIntegration
 from registry.models import CustomField, Integration, Person, System, Team
 from registry.services.authoring import descriptions, integrations, uploads
 from registry.services.catalog import entries

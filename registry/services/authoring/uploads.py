@@ -13,10 +13,11 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry import importers, permissions
+from registry import permissions
 from registry.design.record.findings import InvalidRecord
-from registry.importers import Folder, ImportOptions, ImportResult
-from registry.importers.folders import in_file
+from registry.formats import importers
+from registry.formats.importers import Folder, ImportOptions, ImportResult
+from registry.formats.importers.folders import in_file
 from registry.models import Person, Upload
 from registry.support.errors import Invalid
 

@@ -3,7 +3,6 @@
 from collections.abc import Iterable
 from dataclasses import replace
 
-from registry import importers
 from registry.design import diff
 from registry.design.compatibility import Effect, to_key
 from registry.design.compatibility.effects import merge
@@ -11,7 +10,8 @@ from registry.design.diff import Verdict
 from registry.design.diff.breaking import apply_modes, format_operation
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import InvalidRecord
-from registry.importers import updates
+from registry.formats import importers
+from registry.formats.importers import updates
 from registry.models import Description, Review, Revision, Version, to_version
 from registry.services.authoring import comparisons
 

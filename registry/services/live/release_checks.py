@@ -8,6 +8,7 @@ from typing import Literal
 from django.db.models import Q, QuerySet, Sum
 from django.utils import timezone
 
+from registry.formats.monitoring.telemetry import LABELS
 from registry.models import (
     Alert,
     DeadLetterSource,
@@ -24,7 +25,6 @@ from registry.models import (
     SyntheticCheck,
 )
 from registry.models.versions import Version
-from registry.monitoring.telemetry import LABELS
 from registry.services.live import board, releases
 from registry.support.errors import Conflict
 

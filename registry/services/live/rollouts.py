@@ -12,6 +12,7 @@ from django.utils import timezone
 from registry import permissions
 from registry.delivery.document import compile_settings
 from registry.delivery.rollouts import compute_share, find_objection, hash_instance_name
+from registry.formats.monitoring.telemetry import LABELS
 from registry.models import (
     Alert,
     Environment,
@@ -25,7 +26,6 @@ from registry.models import (
 )
 from registry.models.instances import SILENT_AFTER
 from registry.models.releases import MAX_BODY_SIZE
-from registry.monitoring.telemetry import LABELS
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.live import releases

@@ -11,12 +11,12 @@ from django.contrib.postgres.fields import ArrayField
 from django.db.models import Func, JSONField, TextField, Value
 from django.db.models.functions import Cast
 
-from registry import monitoring
 from registry.design.record import SECTIONS, DesignRecord
 from registry.design.record.upgrades import upgrade
+from registry.formats import monitoring
+from registry.formats.monitoring import MonitoredEnvironment, Subject
+from registry.formats.monitoring.subject import ObservedCalls
 from registry.models import Environment, Integration, Measurement, TelemetryServer
-from registry.monitoring import MonitoredEnvironment, Subject
-from registry.monitoring.subject import ObservedCalls
 from registry.services.monitoring.sources import list_sources
 
 UNUSED = [name for name in SECTIONS if name not in ("overview", "sla", "parties", "monitoring")]

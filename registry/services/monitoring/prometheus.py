@@ -14,8 +14,8 @@ from django.core.cache import cache
 from redis.exceptions import RedisError
 
 from registry import outgoing_http
-from registry.monitoring.alerts import NAME
-from registry.monitoring.subject import match_service_metrics
+from registry.formats.monitoring.alerts import NAME
+from registry.formats.monitoring.subject import match_service_metrics
 
 log = logging.getLogger(__name__)
 

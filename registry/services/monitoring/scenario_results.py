@@ -10,7 +10,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import permissions
-from registry.exporters import pact
+from registry.formats.exporters import pact
 from registry.models import Integration, Person, ScenarioResult, System, Version
 from registry.services.audit import events
 from registry.services.validation import Validator

@@ -2,8 +2,8 @@
 
 from dataclasses import replace
 
+from registry.formats.monitoring.telemetry import SOURCES, Source, build_own_source
 from registry.models import TelemetryServer
-from registry.monitoring.telemetry import SOURCES, Source, build_own_source
 
 
 def list_sources(server: TelemetryServer) -> dict[str, Source]:

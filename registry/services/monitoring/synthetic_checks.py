@@ -13,6 +13,14 @@ from django.utils import timezone
 
 from registry import permissions
 from registry.design.record import DesignRecord
+from registry.formats.monitoring.synthetic_requests import (
+    Brokers,
+    CannotCheck,
+    SyntheticRequest,
+    build_synthetic_request,
+    find_default_path,
+    list_environments,
+)
 from registry.models import (
     Broker,
     Environment,
@@ -21,14 +29,6 @@ from registry.models import (
     SyntheticCheck,
     SyntheticCheckHour,
     SyntheticCheckOutage,
-)
-from registry.monitoring.synthetic_requests import (
-    Brokers,
-    CannotCheck,
-    SyntheticRequest,
-    build_synthetic_request,
-    find_default_path,
-    list_environments,
 )
 from registry.services import locks
 from registry.services.audit import events

@@ -12,8 +12,7 @@ from django.db import connection, transaction
 from django.utils import timezone
 
 from registry import probes
-from registry.models import Revision, SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
-from registry.monitoring.synthetic_requests import (
+from registry.formats.monitoring.synthetic_requests import (
     Brokers,
     CannotCheck,
     SyntheticRequest,
@@ -21,6 +20,7 @@ from registry.monitoring.synthetic_requests import (
     compute_next_run,
     get_trigger,
 )
+from registry.models import Revision, SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
 from registry.probes import Access, Result
 from registry.services.monitoring import synthetic_checks
 

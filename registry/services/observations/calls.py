@@ -6,8 +6,8 @@ from functools import partial
 from typing import Any
 
 from registry.design.rules.completeness import CALL_PROTOCOLS
+from registry.formats.monitoring.telemetry import LABELS
 from registry.models import InstanceReport, Measurement, TelemetryServer
-from registry.monitoring.telemetry import LABELS
 from registry.services.observations.designs import OTHER_THAN_HTTP, Design, Designs
 from registry.services.observations.entries import Entry, State
 from registry.services.observations.rows import upsert

@@ -4,8 +4,8 @@ from dataclasses import dataclass
 
 from registry.design.record import DesignRecord
 from registry.design.rules.completeness import CALL_PROTOCOLS
+from registry.formats.monitoring.telemetry import LABELS
 from registry.models import Measurement
-from registry.monitoring.telemetry import LABELS
 from registry.telemetry.estimates import Estimate, list_estimates
 from registry.telemetry.summary import Summary
 from registry.telemetry.wording import describe_basis

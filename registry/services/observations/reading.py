@@ -11,8 +11,8 @@ from django.db import transaction
 from django.db.models import F
 from django.utils import timezone
 
+from registry.formats.monitoring.telemetry import Source
 from registry.models import ObservedDay, ObservedPair, TelemetryServer
-from registry.monitoring.telemetry import Source
 from registry.services.monitoring.sources import list_sources
 from registry.services.observations import charts, instances
 from registry.services.observations.client import Client, QueryError, ServerError

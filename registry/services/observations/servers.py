@@ -8,8 +8,8 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import outgoing_http, permissions
+from registry.formats.monitoring.telemetry import LABEL_FILTER, WINDOW_VARIABLE
 from registry.models import Environment, Measurement, Person, TelemetryServer
-from registry.monitoring.telemetry import LABEL_FILTER, WINDOW_VARIABLE
 from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.support import sealing

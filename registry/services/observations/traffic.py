@@ -6,8 +6,8 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from functools import cache
 
+from registry.formats.monitoring.telemetry import LABELS, Selector
 from registry.models import NameRule, ObservedDay, ObservedPair, System, TelemetryServer
-from registry.monitoring.telemetry import LABELS, Selector
 from registry.services.observations.designs import Designs
 from registry.telemetry.names import Matcher, to_host
 from registry.telemetry.summary import Summary, combine_simultaneous

@@ -10,7 +10,7 @@ from typing import Any
 from django.db import connection, transaction
 from django.db.models import Max
 
-from registry.evidence.check import EVENT_FIELDS
+from registry.formats.evidence.check import EVENT_FIELDS
 from registry.models import ChainCheckpoint, Event
 from registry.services.audit import events, integrity
 from registry.services.operations import folders

@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from registry.design.attached_files import compute_digest, to_file_name
-from registry.evidence import SCRIPT
-from registry.exporters import EVIDENCE
+from registry.formats.evidence import SCRIPT
+from registry.formats.exporters import EVIDENCE
 from registry.models import ChainCheckpoint, Description, Event, Release, Review
 from registry.services.audit import events, integrity
 from registry.services.authoring import exports

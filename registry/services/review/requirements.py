@@ -9,7 +9,7 @@ from registry import permissions
 from registry.design.diff import compare
 from registry.design.record import DesignRecord
 from registry.design.record.classification import UNCLASSIFIED
-from registry.importers import updates
+from registry.formats.importers import updates
 from registry.models import (
     FIVE_ROLES,
     ApprovalRule,

@@ -16,7 +16,7 @@ from registry.services.accounts import tokens
 from registry.services.authoring import followed_sources, revisions
 from registry.services.authoring.description_updates import Selection
 from tests import landscape
-from tests.registry.importers.samples import PAYMENTS, edit_payments
+from tests.registry.formats.importers.samples import PAYMENTS, edit_payments
 
 EXAMPLES = Path(__file__).parents[3] / "docs/examples"
 FILE = Path("integrations/orders-to-payments.yaml")

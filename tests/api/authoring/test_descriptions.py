@@ -6,7 +6,7 @@ from django.test import Client
 
 from registry.models import Description, Event, Integration, System
 from tests import landscape
-from tests.registry.importers.samples import CATALOG, PAYMENTS, build_zip
+from tests.registry.formats.importers.samples import CATALOG, PAYMENTS, build_zip
 
 HOME = "/api/v1/integrations/orders-to-payments"
 BINARY, JSON = "application/octet-stream", "application/json"

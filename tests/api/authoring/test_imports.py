@@ -9,8 +9,8 @@ import pytest
 from registry.models import Integration, Person, Upload
 from tests.api.conftest import ClientFactory
 from tests.api.test_hostile import TEXTS
-from tests.registry.importers.corpus import read_sample
-from tests.registry.importers.test_hostile import HOSTILE
+from tests.registry.formats.importers.corpus import read_sample
+from tests.registry.formats.importers.test_hostile import HOSTILE
 
 IMPORT = "/api/v1/import"
 BINARY = "application/octet-stream"

@@ -7,7 +7,7 @@ import pytest
 from django.db import connection
 from django.test.utils import CaptureQueriesContext
 
-from registry.dialects import DIALECTS, Dialect, find
+from registry.formats.dialects import DIALECTS, Dialect, find
 from registry.models import Integration, Release
 from tests.api.checked import CheckedClient
 from tests.api.conftest import TokenFactory, make_token_client

@@ -16,13 +16,13 @@ from django.test import Client
 from redis.exceptions import RedisError
 
 from api.live import xds_sent
-from registry.dialects import envoy
-from registry.dialects.base import CA_BUNDLE
+from registry.formats.dialects import envoy
+from registry.formats.dialects.base import CA_BUNDLE
 from registry.models import InstanceReport, Integration, Person, Release
 from registry.services.live import releases
 from server.places import PROJECT
 from tests.api.conftest import TokenFactory
-from tests.registry.dialects import proxies
+from tests.registry.formats.dialects import proxies
 
 CLUSTERS, ROUTES = "/v3/discovery:clusters", "/v3/discovery:routes"
 NAME = "orders-to-payments/payments-api"

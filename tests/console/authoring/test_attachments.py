@@ -4,7 +4,7 @@ import pytest
 from django.core.files.uploadedfile import SimpleUploadedFile
 
 from registry.design import attached_files
-from registry.evidence import check
+from registry.formats.evidence import check
 from registry.models import AttachedFile, Integration, Membership, Review
 from registry.services.authoring import attachments, integrations, revisions
 from registry.support import signing
@@ -12,7 +12,7 @@ from tests import landscape, states
 from tests.attached_files import PNG, PNG_DIGEST, SVG_WITH_SCRIPT, build_png
 from tests.console.authoring.test_imports import get_current_draft, resubmit, upload_file
 from tests.console.browsing import browse, markup, text
-from tests.registry.importers.test_design_documents import AGREEMENT, build_word
+from tests.registry.formats.importers.test_design_documents import AGREEMENT, build_word
 from tests.registry.services.review.test_verification import rewrite_checksums, unpack_bundle
 
 PAGE = "/integrations/orders-to-payments/"

@@ -4,7 +4,7 @@ import pytest
 
 from registry.models import Description, FollowedSource, Integration, Review, System, Upload
 from tests.console.browsing import browse, form, text
-from tests.registry.importers.samples import PAYMENTS, SHEET, edit_payments
+from tests.registry.formats.importers.samples import PAYMENTS, SHEET, edit_payments
 
 HOME = "/integrations/orders-to-payments"
 API = f"{HOME}/descriptions/payments-api/"

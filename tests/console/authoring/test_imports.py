@@ -11,14 +11,14 @@ from django.test import Client
 from django.urls import reverse
 from pytest_django import DjangoAssertNumQueries
 
-from registry.importers import MAX_FILE_SIZE
+from registry.formats.importers import MAX_FILE_SIZE
 from registry.models import Event, Integration, Person, Revision, Upload
 from registry.services.authoring import revisions
 from registry.services.review import submitting
 from tests import landscape
 from tests.api.authoring.test_imports import BODIES
 from tests.console.browsing import form, text
-from tests.registry.importers.corpus import LARGE_API, if_public, read_sample, sample
+from tests.registry.formats.importers.corpus import LARGE_API, if_public, read_sample, sample
 
 NEW = "/integrations/new/"
 IMPORT_INTO_DRAFT = "/integrations/orders-to-payments/import/"

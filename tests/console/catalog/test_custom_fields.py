@@ -6,8 +6,8 @@ import pytest
 
 from registry.design.custom_values import Definition
 from registry.design.rules import house
-from registry.importers import landscape as sheets
-from registry.importers.record_files import read_house_rules
+from registry.formats.importers import landscape as sheets
+from registry.formats.importers.record_files import read_house_rules
 from registry.models import CustomField, System
 from registry.services.authoring import integrations, revisions
 from registry.services.catalog import custom_fields

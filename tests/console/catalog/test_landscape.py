@@ -13,7 +13,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from console.catalog import landscape_map as maps
-from registry.exporters.landscape import build_layout_request
+from registry.formats.exporters.landscape import build_layout_request
 from registry.models import Environment, HealthPoint, Integration, Person
 from registry.models.landscape import MapFilters
 from registry.services.authoring import integrations
@@ -184,7 +184,7 @@ def test_map_layout_is_cached_across_users(mapped_integration: Integration) -> N
 def test_layout_timeout_still_shows_the_list(
     mapped_integration: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    from registry.exporters.landscape import graphviz
+    from registry.formats.exporters.landscape import graphviz
 
     monkeypatch.setattr(graphviz.arrange, "__kwdefaults__", {"timeout": 0.001})
     page_text = text(by_ann.get(PAGE))

@@ -7,7 +7,7 @@ import pytest
 from django.test import Client
 from django.urls import reverse
 
-from registry.dialects import DIALECTS, find
+from registry.formats.dialects import DIALECTS, find
 from registry.models import Environment, Integration, Person, Review, Revision
 from registry.services.authoring import integrations, revisions
 from tests.console.browsing import text

@@ -6,8 +6,8 @@ from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
 
+from registry.formats.monitoring import RENDERINGS
 from registry.models import Integration, Person, TrafficMinute
-from registry.monitoring import RENDERINGS
 from registry.services.monitoring import current
 from tests.landscape import Catalog
 

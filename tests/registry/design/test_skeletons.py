@@ -9,8 +9,8 @@ from registry.design.record.findings import Severity
 from registry.design.rules import check
 from registry.design.rules.completeness import REQUIREMENTS
 from registry.design.skeletons import TEMPLATES, Template, apply_defaults, find_template
-from registry.importers import read
-from tests.registry.importers.corpus import read_sample
+from registry.formats.importers import read
+from tests.registry.formats.importers.corpus import read_sample
 
 MISSING_FIELD_CODES = {needed.code for needed in REQUIREMENTS}
 FOLLOW_UP_CODES = {"alert-without-route"}

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from registry.exporters.landscape import System
+from registry.formats.exporters.landscape import System
 from registry.models import Integration, Person
 from registry.models.landscape import (
     MAX_NEAR,

@@ -17,10 +17,10 @@ import pytest
 
 from registry import outgoing_routes, probes
 from registry.design.record import DesignRecord
-from registry.monitoring.synthetic_requests import build_synthetic_request
+from registry.formats.monitoring.synthetic_requests import build_synthetic_request
 from server.processes import find_free_port
 from tests.registry.dead_letters.brokers import servers
-from tests.registry.dialects.certificates import Authority
+from tests.registry.formats.dialects.certificates import Authority
 from tests.tools.forward_proxy import run_proxy
 
 Check = Callable[..., str]

@@ -28,7 +28,7 @@ from registry.support.errors import Invalid
 from server.embedded import find_valkey_server
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import KafkaWorld
-from tests.registry.dialects.certificates import Authority
+from tests.registry.formats.dialects.certificates import Authority
 
 pytestmark = pytest.mark.brokers
 

@@ -2,12 +2,12 @@
 
 import yaml
 
-from registry import importers
 from registry.design.record import documents
 from registry.design.rules import check
-from registry.exporters.asyncapi import write_asyncapi
-from registry.exporters.markdown import Cover
-from registry.exporters.openapi import write_openapi
+from registry.formats import importers
+from registry.formats.exporters.asyncapi import write_asyncapi
+from registry.formats.exporters.markdown import Cover
+from registry.formats.exporters.openapi import write_openapi
 from tests.registry.design.compatibility.comparing import compare_texts
 
 PROTO = """syntax = "proto3"; package shop;

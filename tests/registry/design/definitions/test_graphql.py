@@ -3,7 +3,7 @@
 import pytest
 
 from registry.design.definitions import graphql
-from tests.registry.importers.corpus import if_public, sample
+from tests.registry.formats.importers.corpus import if_public, sample
 
 SHOP = """
 type Query {

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from registry.design.definitions import proto
 from registry.design.definitions.proto import Field, Message, Method, wellknown
 from registry.design.definitions.syntax_problems import ParseError
-from tests.registry.importers.corpus import if_public, read_sample, sample
+from tests.registry.formats.importers.corpus import if_public, read_sample, sample
 
 from . import protoc
 

@@ -5,7 +5,7 @@ import pytest
 from registry.design.record import documents
 from registry.design.record.findings import InvalidRecord
 from registry.design.rules import house
-from registry.importers.record_files import read_house_rules
+from registry.formats.importers.record_files import read_house_rules
 from tests import landscape
 
 RECORD = documents.parse(landscape.build_document(sla={"rto": "PT1H"}))

@@ -10,7 +10,7 @@ from registry.services.authoring import descriptions, followed_sources, readines
 from registry.services.authoring.description_updates import Selection
 from registry.support.errors import Invalid, NotAllowed
 from tests import landscape, states
-from tests.registry.importers.samples import ADDRESS, PAYMENTS, build_zip, edit_payments
+from tests.registry.formats.importers.samples import ADDRESS, PAYMENTS, build_zip, edit_payments
 
 
 def follow(host, by, path="api/openapi.yaml", **options):

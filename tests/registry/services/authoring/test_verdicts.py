@@ -13,7 +13,7 @@ import pytest
 from registry import permissions
 from registry.design.diff import judge_records, sources
 from registry.design.record import documents
-from registry.importers import Folder
+from registry.formats.importers import Folder
 from registry.models import Description, Integration, Notice, Review, Revision
 from registry.services.authoring import consumers, description_updates, integrations, readiness, revisions, verdicts
 from registry.services.review import approvals, evidence, reviews, submitting, verification

@@ -7,15 +7,15 @@ import pytest
 import yaml
 from django.utils import timezone
 
+from registry.formats.monitoring.prometheus_rules import render_prometheus_rules
 from registry.models import Comment, NameRule, Notice, Observation, Release, Revision, System
-from registry.monitoring.prometheus_rules import render_prometheus_rules
 from registry.services.authoring import integrations, lifecycle, revisions
 from registry.services.live import instances, release_checks, rollouts
 from registry.services.monitoring import designs, health_history, periods
 from registry.services.observations import comparing, drafts, name_rules
 from registry.support.errors import Conflict
 from tests import landscape, states
-from tests.registry.monitoring import tools
+from tests.registry.formats.monitoring import tools
 from tests.registry.services.live.test_overrides import approve_next
 from tests.telemetry import SLOW, Calls, list_entries, observe
 

@@ -8,8 +8,8 @@ import httpx
 import pytest
 import yaml
 
+from registry.formats.monitoring.prometheus_rules import render_prometheus_rules
 from registry.models import Measurement, ObservedPair
-from registry.monitoring.prometheus_rules import render_prometheus_rules
 from registry.services.monitoring import designs
 from registry.services.observations import name_rules
 from registry.telemetry.summary import Summary

@@ -8,7 +8,7 @@ import pytest
 from django.core.management import CommandError, call_command
 from django.db import IntegrityError, transaction
 
-from registry.evidence.check import BundleCheck
+from registry.formats.evidence.check import BundleCheck
 from registry.models import ChainCheckpoint, Event, Review
 from registry.services.audit import events, integrity
 from registry.services.operations import audit_archives

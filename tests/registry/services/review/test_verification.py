@@ -18,7 +18,7 @@ from django.utils import timezone
 from hypothesis import given
 from hypothesis import strategies as st
 
-from registry.evidence import check
+from registry.formats.evidence import check
 from registry.models import Integration, Person, Release, Review, SignOff
 from registry.services.accounts import delegations
 from registry.services.authoring import exports

@@ -1,0 +1,84 @@
+"""Diagrams as Mermaid text, checked with Mermaid's own parser."""
+
+from pathlib import Path
+from typing import Any
+
+import yaml
+from hypothesis import Phase, given, settings
+from hypothesis import strategies as st
+
+from registry.design.record import DesignRecord, documents
+from registry.formats.exporters.mermaid import Mermaid
+from registry.formats.exporters.saga import write_saga_mermaid
+from registry.formats.exporters.topology import write_topology_mermaid
+from tests import tools
+from tests.strategies import PIECES, records
+
+DEMO = Path(__file__).parents[3] / "registry" / "demo" / "integrations"
+MANY = settings(database=None, phases=[Phase.explicit, Phase.generate])
+
+
+def list_problems(texts: dict[str, str]) -> dict[str, str]:
+    return {texts[name]: parsed.problem for name, parsed in tools.parse_mermaid(texts).items() if parsed.problem}
+
+
+def draw_diagrams(record: DesignRecord) -> list[str]:
+    return [text for text in (write_topology_mermaid(record), write_saga_mermaid(record)) if text]
+
+
+def collect_examples(strategy: st.SearchStrategy[Any], run_settings: settings = MANY) -> list[Any]:
+    """Return all values that a strategy generates, so that one Node.js process can parse all of them."""
+    values: list[Any] = []
+
+    @run_settings
+    @given(strategy)
+    def collect(value: Any) -> None:
+        values.append(value)
+
+    collect()
+    return values
+
+
+def test_every_demo_record_is_accepted() -> None:
+    texts: dict[str, str] = {}
+    for path in sorted(DEMO.glob("*.yaml")):
+        record = documents.parse(yaml.safe_load(path.read_text())["document"])
+        texts |= {f"{path.stem} {place}": text for place, text in enumerate(draw_diagrams(record))}
+    assert len(texts) > 11
+    assert list_problems(texts) == {}
+
+
+def test_any_record_is_accepted() -> None:
+    texts = [text for record in collect_examples(records()) for text in draw_diagrams(record)]
+    assert list_problems({str(place): text for place, text in enumerate(texts)}) == {}
+
+
+NAMES = st.lists(st.sampled_from(PIECES), min_size=1, max_size=4).map("".join) | st.text(
+    st.characters(exclude_categories=["Cs", "Cc"]), min_size=1, max_size=12
+)
+NAMES = NAMES.map(str.strip).filter(str.strip)
+
+
+def test_hostile_names_are_parsed_unchanged() -> None:
+    names = ["end", "%%{init: {}}%%", "style a:b #x;", "1. x", "a\nb", *collect_examples(NAMES)]
+    charts, sequences = {}, {}
+    for place, name in enumerate(names):
+        words = Mermaid.escape_text(name)
+        charts[str(place)] = f'flowchart LR\n    S["{words}"]\n    A["{words}"] -->|"{words}"| B["b"]\n    end'
+        charts[str(place)] = charts[str(place)].replace("    S[", "    subgraph S[", 1)
+        sequences[str(place)] = f"sequenceDiagram\n    participant O as {words}\n    O->>O: {words}"
+    for texts, times in ((charts, 3), (sequences, 2)):
+        read = tools.parse_mermaid(texts)
+        assert {texts[key]: parsed.problem for key, parsed in read.items() if parsed.problem} == {}
+        lost = {
+            name: read[str(place)].texts
+            for place, name in enumerate(names)
+            if times != _count_occurrences(name, read, place)
+        }
+        assert lost == {}
+
+
+def _count_occurrences(name: str, read: dict[str, tools.MermaidResult], place: int) -> int:
+    """Return how often Mermaid read this name. Line breaks count as spaces, as in the diagram."""
+    expected = " ".join(name.split())
+    return sum(" ".join(text.split()) == expected for text in read[str(place)].texts)

@@ -1,0 +1,101 @@
+"""PDF and Word files contain the document, and users' text as text."""
+
+import io
+import re
+import subprocess
+import zipfile
+from dataclasses import replace
+
+import docx
+import pytest
+from hypothesis import given, settings
+
+from registry.design.record import documents
+from registry.formats import exporters
+from registry.formats.exporters import CannotExport
+from registry.formats.exporters.markdown import Material
+from tests.attached_files import PNG, build_png
+from tests.programs import find_program
+from tests.registry.formats.exporters.samples import COVER, export, load_demo
+from tests.strategies import records
+
+MARKUP = '#read("x") *a* $b$ <w:p> @c Заказ'
+
+
+def extract_text(name, content):
+    if name == "pdf":
+        return subprocess.check_output([find_program("pdftotext"), "-raw", "-", "-"], input=content).decode()
+    document = docx.Document(io.BytesIO(content))
+    cells = [cell for table in document.tables for row in table.rows for cell in row.cells]
+    return "\n".join(block.text for block in (*document.paragraphs, *cells, *document.sections[0].footer.paragraphs))
+
+
+@pytest.mark.parametrize("name", ["pdf", "docx"])
+def test_the_document_is_complete(name):
+    record = load_demo()["orders-to-payments"]
+    text = extract_text(name, export(name, record))
+    expected = (
+        "Orders",
+        "Contents",
+        "payments-api",
+        "orderId",
+        "Provider times out",
+        "No one has signed this version.",
+        documents.hash_content(record),
+    )
+    assert [phrase for phrase in expected if phrase not in text] == []
+    assert [form for form in ("$schema", "PT15M", "retry_with_backoff", "Not stated") if form in text] == []
+
+
+@pytest.mark.parametrize("name", ["pdf", "docx"])
+def test_chapters_without_content_are_left_out(name):
+    text = extract_text(name, export(name, {"overview": {"purpose": "To pay."}}))
+    assert [title for title in ("Overview", "Parties", "Events", "Testing") if title in text] == ["Overview"]
+
+
+@pytest.mark.parametrize("name", ["pdf", "docx"])
+def test_notes_are_printed_with_their_tables_pictures_and_diagrams(name):
+    note = "**Bold**\n\n| Ours |\n| - |\n| A1 |\n\n![Flow](flow.png)\n\n```mermaid\ngraph LR\n  Ward --> Lab\n```"
+    record = documents.parse({"notes": [{"title": "Mapping", "text": note}]})
+    cover = replace(COVER, load_material=lambda _: Material(logo=build_png("red"), files={"flow.png": PNG}))
+    exporter = exporters.find(name)
+    assert exporter
+    content = exporters.File(exporter).write(record, cover)
+    assert isinstance(content, bytes)
+    text = extract_text(name, content)
+    assert [phrase for phrase in ("Mapping", "Bold", "A1", "**", "-->") if phrase in text] == ["Mapping", "Bold", "A1"]
+    if name == "pdf":
+        pictures = subprocess.check_output([find_program("pdfimages"), "-list", "-"], input=content).decode()
+        assert (len(re.findall(r"image +120 +40 ", pictures)), "Ward" in text) == (2, True)
+    else:
+        assert len(docx.Document(io.BytesIO(content)).inline_shapes) == 3
+
+
+@pytest.mark.parametrize("name", ["pdf", "docx"])
+def test_markup_stays_text_and_invisible_characters_are_shown(name):
+    text = extract_text(name, export(name, {"overview": {"project": f"{MARKUP} \u202e1"}}))
+    assert MARKUP in text
+    assert "U+202E" in text
+
+
+def test_the_files_do_not_depend_on_the_clock():
+    assert b"(D:20260102" in export("pdf", {}) == export("pdf", {})
+    with zipfile.ZipFile(io.BytesIO(export("docx", {}))) as parts:
+        assert {entry.date_time[0] for entry in parts.infolist()} == {1980}
+        assert parts.read("docProps/core.xml").count(b"2026-01-02") == 2
+
+
+def test_a_character_without_a_font_is_refused_instead_of_lost():
+    with pytest.raises(CannotExport, match="font"):
+        export("pdf", {"overview": {"project": "\U00030edd\U00018cd5"}})
+
+
+def test_a_huge_document_is_refused():
+    with pytest.raises(CannotExport, match="20,000 lines"):
+        export("pdf", {"notes": [{"title": "a", "text": "```" + "\na" * 20_001 + "\n```"}]})
+
+
+@settings(max_examples=3)
+@given(records())
+def test_any_record_opens_in_word(record):
+    assert "History and approval" in extract_text("docx", export("docx", record))

@@ -1,0 +1,39 @@
+"""Changes of a description are applied to a record that people have edited."""
+
+from registry.formats.importers.updates import apply_update
+
+GET = {"name": "get", "method": "GET", "path": "/a/{id}", "summary": "Old"}
+PUT = {"name": "put", "method": "PUT", "path": "/a"}
+MANUAL = {"name": "own", "method": "GET", "path": "/own"}
+
+
+def build_record(*operations, **fields):
+    return {"contracts": [{"name": "api", "operations": list(operations), **fields}], "events": None, "topics": None}
+
+
+def test_changes_arrive_and_edits_stay():
+    edited = build_record(GET | {"name": "read"}, PUT, MANUAL, idempotent=True)
+    result = apply_update(edited, build_record(GET, PUT), build_record(GET | {"summary": "New", "path": "/a/{key}"}))
+    assert result.document == build_record(
+        GET | {"name": "read", "summary": "New", "path": "/a/{key}"}, MANUAL, idempotent=True
+    )
+    assert result.conflicts == []
+
+
+def test_an_operation_that_someone_removed_stays_removed():
+    result = apply_update(build_record(PUT), build_record(GET, PUT), build_record(GET | {"summary": "New"}, PUT))
+    assert (result.document, len(result.conflicts)) == (build_record(PUT), 1)
+
+
+def test_conflicts_favor_imported_operations_and_recorded_settings():
+    edited_policy, imported_policy = {"retry": {"max_retries": 1}}, {"retry": {"max_retries": 9}}
+    result = apply_update(
+        build_record(GET | {"summary": "Mine"}, MANUAL, policy=edited_policy),
+        {},
+        build_record(GET, policy=imported_policy),
+    )
+    assert result.document == build_record(GET, MANUAL, policy=edited_policy)
+    assert [conflict.partition(":")[0] for conflict in result.conflicts] == [
+        "contracts[api].operations[get].summary",
+        "contracts[api].policy.retry.max_retries",
+    ]

@@ -1,0 +1,60 @@
+"""The rules and routes for the Prometheus Operator, and as a part of an existing file."""
+
+import subprocess
+
+import pytest
+import yaml
+
+from registry.design.record import documents
+from registry.formats.monitoring import Subject
+from tests import landscape
+from tests.programs import find_program
+from tests.registry.formats.monitoring import tools
+
+MONITORING = {
+    "metrics": [{"name": "integration_pay_error_rate", "condition": "above", "threshold": "5", "severity": "high"}],
+    "alert_routes": [
+        {"condition": "Errors", "channel": "pagerduty", "target": "checkout"},
+        {"condition": "Errors", "channel": "slack", "target": "#checkout"},
+    ],
+}
+
+
+@pytest.fixture
+def texts(tmp_path):
+    record = documents.parse(landscape.build_document(monitoring=MONITORING))
+    return tools.write(
+        [Subject(slug, slug, "1.0", record, tools.PLACES, tools.URL) for slug in ("pay", "pay.v2")], tmp_path
+    )
+
+
+def test_rule_resources_have_the_groups_of_the_rule_file(texts):
+    resources = list(yaml.safe_load_all(texts["prometheus-rule-resources"]))
+    assert [resource["metadata"]["name"][:19] for resource in resources] == ["integration-pay", "integration-pay-v2-"]
+    assert [resource["spec"]["groups"][0] for resource in resources] == yaml.safe_load(texts["prometheus-rules"])[
+        "groups"
+    ]
+
+
+def test_alertmanager_resources_use_the_names_of_the_operator(texts):
+    spec = next(yaml.safe_load_all(texts["alertmanager-config-resources"]))["spec"]
+    assert spec["route"]["matchers"] == [{"name": "integration", "matchType": "=", "value": "pay"}]
+    assert spec["route"]["routes"][0]["matchers"][-1] == {
+        "name": "environment",
+        "matchType": "!~",
+        "value": "local|staging",
+    }
+    pagerduty, slack, _ = spec["receivers"]
+    assert pagerduty["pagerdutyConfigs"][0]["routingKey"] == {"name": "integration-alerts", "key": "pagerduty-checkout"}
+    assert [config["apiURL"]["key"] for config in slack["slackConfigs"]] == ["slack-checkout"]
+
+
+def test_merged_routes_reach_the_registry_the_record_and_the_existing_routes(texts, tmp_path):
+    merged = yaml.safe_load(texts["alertmanager-routes"])
+    merged["route"] = {"receiver": "ours", "routes": [*merged["route"]["routes"], {"receiver": "ours"}]}
+    merged["receivers"].append({"name": "ours"})
+    (tmp_path / "merged.yml").write_text(yaml.safe_dump(merged))
+    labels = ["integration=pay", "environment=production", "severity=high", "metric=integration_pay_error_rate"]
+    command = [find_program("amtool"), "config", "routes", "test", f"--config.file={tmp_path / 'merged.yml'}", *labels]
+    receivers = subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip().split(",")
+    assert receivers == ["integration registry", "pagerduty: checkout", "slack: #checkout", "ours"]
