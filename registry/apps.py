@@ -2,7 +2,7 @@ from django.apps import AppConfig
 from django.conf import settings
 from django.core import checks
 
-from registry import outgoing_routes
+from registry.outgoing import outgoing_routes
 
 
 class RegistryConfig(AppConfig):

@@ -4,7 +4,7 @@ from typing import Any
 
 from allauth.socialaccount.adapter import DefaultSocialAccountAdapter
 
-from registry import outgoing_routes
+from registry.outgoing import outgoing_routes
 
 
 class Adapter(DefaultSocialAccountAdapter):  # type: ignore[misc]

@@ -8,11 +8,11 @@ from http import HTTPStatus
 from typing import Any
 from urllib.parse import quote_plus, urlencode
 
-from registry import outgoing_http
 from registry.dead_letters import broker_networks, broker_secrets
 from registry.dead_letters.brokers import Unreachable
 from registry.dead_letters.brokers.description import Login
 from registry.models import Broker
+from registry.outgoing import outgoing_http
 from registry.services.validation import truncate
 
 AWS_PREFIX = "aws:"

@@ -7,11 +7,11 @@ from urllib.parse import urlsplit
 
 from django.conf import settings
 
-from registry import outgoing_http
 from registry.dead_letters import broker_secrets
 from registry.dead_letters.addresses import Address, Endpoint
 from registry.dead_letters.brokers import BrokerError, Unreachable
 from registry.models import Broker
+from registry.outgoing import outgoing_http
 
 
 class BlockedConnectionError(BrokerError):

@@ -11,10 +11,10 @@ from cryptography import x509
 from django.conf import settings
 from django.utils import timezone
 
-from registry import outgoing_routes
 from registry.dead_letters.brokers import Unreachable
 from registry.dead_letters.brokers.base import Tls
 from registry.models import Broker
+from registry.outgoing import outgoing_routes
 from registry.services.validation import Validator
 
 VARIABLE_PREFIX = "BROKER_"

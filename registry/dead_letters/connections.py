@@ -15,7 +15,7 @@ from django.db import transaction
 from django.db.models import F
 from django.utils import timezone
 
-from registry import outgoing_http, permissions
+from registry import permissions
 from registry.dead_letters import (
     addresses,
     broker_logins,
@@ -31,6 +31,7 @@ from registry.dead_letters.broker_networks import BlockedConnectionError
 from registry.dead_letters.brokers import BROKERS, BrokerError, NoSuchPlace, Place, Unreachable
 from registry.dead_letters.brokers.description import InvalidAddress, Login
 from registry.models import Broker, Environment, Person
+from registry.outgoing import outgoing_http
 from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.support.errors import locate_error

@@ -54,7 +54,7 @@ class SyntheticRequest:
     body_schema: str = ""
     body: bytes = b""
     probe: str = "http"
-    """The module of `registry.probes` that sends it."""
+    """The module of `registry.outgoing.probes` that sends it."""
     subject: str = ""
     """The gRPC service, the exchange, or the pattern of file names."""
     frame_schemas: tuple[str, ...] = ()

@@ -10,10 +10,11 @@ from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
-from registry import outgoing_http, permissions, remote_files
+from registry import permissions
 from registry.design.record.findings import Problem
 from registry.formats import importers
 from registry.models import FollowedSource, Integration, Person
+from registry.outgoing import outgoing_http, remote_files
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import description_updates, uploads

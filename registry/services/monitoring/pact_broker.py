@@ -12,9 +12,9 @@ from django.conf import settings
 from django.core.cache import cache
 from redis.exceptions import RedisError
 
-from registry import outgoing_http
 from registry.formats.exporters.pact import PactFile, build_pacts
 from registry.models import Integration, System, to_version
+from registry.outgoing import outgoing_http
 from registry.services.monitoring import scenario_results
 from registry.services.monitoring.scenario_results import Reported
 from registry.support.errors import DomainError

@@ -13,9 +13,9 @@ from django.conf import settings
 from django.core.cache import cache
 from redis.exceptions import RedisError
 
-from registry import outgoing_http
 from registry.formats.monitoring.alerts import NAME
 from registry.formats.monitoring.subject import match_service_metrics
+from registry.outgoing import outgoing_http
 
 log = logging.getLogger(__name__)
 

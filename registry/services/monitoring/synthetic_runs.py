@@ -11,7 +11,6 @@ from django.conf import settings
 from django.db import connection, transaction
 from django.utils import timezone
 
-from registry import probes
 from registry.formats.monitoring.synthetic_requests import (
     Brokers,
     CannotCheck,
@@ -21,7 +20,8 @@ from registry.formats.monitoring.synthetic_requests import (
     get_trigger,
 )
 from registry.models import Revision, SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
-from registry.probes import Access, Result
+from registry.outgoing import probes
+from registry.outgoing.probes import Access, Result
 from registry.services.monitoring import synthetic_checks
 
 BATCH, THREADS = 100, 25

@@ -12,8 +12,8 @@ from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
-from registry import outgoing_http, retry_after
 from registry.models import Delivery, DeliveryAttempt, Webhook
+from registry.outgoing import outgoing_http, retry_after
 from registry.services.audit import events
 from registry.services.notifications import notices
 from registry.support.errors import Conflict

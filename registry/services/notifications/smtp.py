@@ -5,7 +5,7 @@ from functools import cached_property
 
 from django.core.mail.backends import smtp
 
-from registry import outgoing_routes
+from registry.outgoing import outgoing_routes
 
 
 class EmailBackend(smtp.EmailBackend):

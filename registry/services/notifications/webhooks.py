@@ -11,8 +11,9 @@ from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
-from registry import outgoing_http, permissions
+from registry import permissions
 from registry.models import Delivery, Person, Team, Webhook
+from registry.outgoing import outgoing_http
 from registry.services.audit import events, webhook_queue
 from registry.services.audit.webhook_queue import KINDS
 from registry.services.validation import Validator

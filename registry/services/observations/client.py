@@ -11,8 +11,8 @@ from urllib.parse import urlencode
 from cryptography.fernet import InvalidToken
 from django.conf import settings
 
-from registry import outgoing_http, outgoing_routes
 from registry.models import TelemetryServer
+from registry.outgoing import outgoing_http, outgoing_routes
 from registry.support import sealing
 from registry.telemetry.readings import Series
 

@@ -7,9 +7,10 @@ from dataclasses import asdict, dataclass
 from django.db import transaction
 from django.utils import timezone
 
-from registry import outgoing_http, permissions
+from registry import permissions
 from registry.formats.monitoring.telemetry import LABEL_FILTER, WINDOW_VARIABLE
 from registry.models import Environment, Measurement, Person, TelemetryServer
+from registry.outgoing import outgoing_http
 from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.support import sealing

@@ -19,11 +19,11 @@ import pika
 import pytest
 from cryptography.hazmat.primitives import serialization
 
-from registry import outgoing_routes
 from registry.dead_letters import connections
 from registry.dead_letters.brokers import OutgoingMessage, Place, SendStatus
 from registry.dead_letters.brokers.kafka_login import sign_msk_token
 from registry.models import Broker, Environment, Person
+from registry.outgoing import outgoing_routes
 from registry.support.errors import Invalid
 from server.embedded import find_valkey_server
 from tests.registry.dead_letters.brokers import servers

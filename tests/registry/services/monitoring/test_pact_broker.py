@@ -8,8 +8,8 @@ from urllib.parse import unquote
 import pytest
 from django.urls import reverse
 
-from registry import outgoing_http
 from registry.models import Integration, Person, to_version
+from registry.outgoing import outgoing_http
 from registry.services.monitoring import pact_broker, scenario_results
 from tests import landscape
 from tests.console.browsing import browse, text

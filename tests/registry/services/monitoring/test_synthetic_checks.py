@@ -13,12 +13,12 @@ from typing import Any
 import pytest
 from django.utils import timezone
 
-from registry import probes
 from registry.design.record import DesignRecord
 from registry.formats.monitoring.alerts import Alert, list_alerts
 from registry.formats.monitoring.subject import Subject
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.models import Event, Integration, Person, SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
+from registry.outgoing import probes
 from registry.services.live import release_checks
 from registry.services.monitoring import synthetic_checks, synthetic_runs
 from registry.support.errors import Conflict, Invalid, NotAllowed

@@ -10,10 +10,10 @@ from datetime import UTC, datetime
 from functools import partial
 from urllib.parse import unquote, urlsplit
 
-from registry import outgoing_routes
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
-from registry.probes import folders
-from registry.probes.access import Access
+from registry.outgoing import outgoing_routes
+from registry.outgoing.probes import folders
+from registry.outgoing.probes.access import Access
 
 UNKNOWN_COMMAND = ("500", "502")
 

@@ -5,8 +5,8 @@ from dataclasses import dataclass
 from importlib import import_module
 
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
-from registry.outgoing_http import BlockedAddressError, RequestError
-from registry.probes.access import Access
+from registry.outgoing.outgoing_http import BlockedAddressError, RequestError
+from registry.outgoing.probes.access import Access
 
 __all__ = ["Access", "Result", "run"]
 

@@ -6,7 +6,7 @@ from fnmatch import fnmatchcase
 
 from registry.design.definitions import files, schedules
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
-from registry.outgoing_http import RequestError
+from registry.outgoing.outgoing_http import RequestError
 
 MAX_FILES = 10_000
 """Larger folders are only listed in part, so their newest file is unknown."""

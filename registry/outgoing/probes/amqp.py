@@ -6,11 +6,11 @@ from urllib.parse import unquote, urlsplit
 
 import amqp
 
-from registry import outgoing_routes
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
-from registry.outgoing_http import RequestError, list_allowed_addresses
-from registry.outgoing_routes import format_authority
-from registry.probes.access import Access, get_port
+from registry.outgoing import outgoing_routes
+from registry.outgoing.outgoing_http import RequestError, list_allowed_addresses
+from registry.outgoing.outgoing_routes import format_authority
+from registry.outgoing.probes.access import Access, get_port
 
 
 def probe(request: SyntheticRequest, access: Access) -> None:

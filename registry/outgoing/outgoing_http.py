@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 
 import httpcore
 
-from registry import outgoing_routes
+from registry.outgoing import outgoing_routes
 
 TIMEOUT_S = 15.0
 MAX_RESPONSE_SIZE = 64_000

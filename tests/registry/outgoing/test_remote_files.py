@@ -6,10 +6,10 @@ from urllib.parse import quote
 import pytest
 from django.conf import settings
 
-from registry import remote_files
 from registry.design.record.findings import InvalidRecord
 from registry.formats.importers import MAX_FILE_SIZE, read_folder
-from registry.remote_files.git_hosts import locate
+from registry.outgoing import remote_files
+from registry.outgoing.remote_files.git_hosts import locate
 from tests.registry.formats.importers.samples import ADDRESS, ORDER, PAYMENTS, build_zip, edit_payments
 
 

@@ -6,11 +6,11 @@ from urllib.parse import unquote, urlsplit
 import boto3
 from botocore.config import Config
 
-from registry import outgoing_routes
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
-from registry.outgoing_http import RequestError
-from registry.probes import folders
-from registry.probes.access import Access
+from registry.outgoing import outgoing_routes
+from registry.outgoing.outgoing_http import RequestError
+from registry.outgoing.probes import folders
+from registry.outgoing.probes.access import Access
 
 
 def probe(request: SyntheticRequest, access: Access) -> None:

@@ -2,11 +2,11 @@
 
 import json
 
-from registry import outgoing_http
 from registry.design.definitions import schemas
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
-from registry.outgoing_http import RequestError
-from registry.probes.access import Access
+from registry.outgoing import outgoing_http
+from registry.outgoing.outgoing_http import RequestError
+from registry.outgoing.probes.access import Access
 
 
 def probe(request: SyntheticRequest, access: Access) -> None:

@@ -15,9 +15,9 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from registry import outgoing_routes, probes
 from registry.design.record import DesignRecord
 from registry.formats.monitoring.synthetic_requests import build_synthetic_request
+from registry.outgoing import outgoing_routes, probes
 from server.processes import find_free_port
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.formats.dialects.certificates import Authority

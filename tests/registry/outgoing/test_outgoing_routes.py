@@ -12,9 +12,9 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 import pytest
 from django.core.mail import get_connection
 
-from registry import outgoing_http, outgoing_routes
 from registry.models import ProviderAnswer
-from registry.outgoing_routes import Routes
+from registry.outgoing import outgoing_http, outgoing_routes
+from registry.outgoing.outgoing_routes import Routes
 from registry.services.monitoring import prometheus
 from server import outgoing
 from server.connection_urls import parse_mail_url

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from registry import outgoing_http
+from registry.outgoing import outgoing_http
 
 LOOPBACK = [ipaddress.ip_network("127.0.0.0/8")]
 

@@ -5,10 +5,10 @@ import re
 import time
 from typing import Any
 
-from registry import outgoing_http
 from registry.design.untrusted import parse_untrusted
 from registry.formats.importers.files import MAX_FILE_SIZE, refuse
 from registry.formats.importers.folders import in_file
+from registry.outgoing import outgoing_http
 
 MAX_REQUESTS = 500
 MAX_SECONDS = 90

@@ -6,9 +6,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from registry import outgoing_routes
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
-from registry.outgoing_http import Network, RequestError, resolve_allowed_address
+from registry.outgoing import outgoing_routes
+from registry.outgoing.outgoing_http import Network, RequestError, resolve_allowed_address
 
 PORTS = {"http": 80, "https": 443, "amqp": 5672, "amqps": 5671, "sftp": 22, "ftp": 21, "ftps": 21}
 

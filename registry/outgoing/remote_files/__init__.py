@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 
 from registry.formats.importers import Folder
-from registry.outgoing_http import Network
+from registry.outgoing.outgoing_http import Network
 
 from . import git_hosts, schema_registries
 from .client import Client

@@ -7,11 +7,11 @@ import grpc
 from grpc_health.v1.health_pb2 import HealthCheckRequest, HealthCheckResponse
 from grpc_health.v1.health_pb2_grpc import HealthStub
 
-from registry import outgoing_routes
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
-from registry.outgoing_http import RequestError
-from registry.outgoing_routes import format_authority
-from registry.probes.access import Access
+from registry.outgoing import outgoing_routes
+from registry.outgoing.outgoing_http import RequestError
+from registry.outgoing.outgoing_routes import format_authority
+from registry.outgoing.probes.access import Access
 
 CAUSES = {
     "UNIMPLEMENTED": "The server has no health service (grpc.health.v1.Health).",

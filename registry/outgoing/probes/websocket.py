@@ -11,9 +11,9 @@ from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import InvalidStatus
 
 from registry.formats.monitoring.synthetic_requests import SyntheticRequest
-from registry.outgoing_http import RequestError
-from registry.probes.access import Access
-from registry.probes.http import find_difference
+from registry.outgoing.outgoing_http import RequestError
+from registry.outgoing.probes.access import Access
+from registry.outgoing.probes.http import find_difference
 
 
 class WithoutRedirects(connect):

@@ -1,0 +1,1 @@
+"""Requests to other servers, within the networks that the operator allows."""
