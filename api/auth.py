@@ -11,7 +11,7 @@ from rest_framework.permissions import SAFE_METHODS, BasePermission
 from rest_framework.request import Request
 
 from api.bearer import parse_token
-from registry import permissions, scoping
+from registry.access import permissions, scoping
 from registry.models import Person, Token
 from registry.services.accounts import tokens
 from registry.support.errors import NotAllowed

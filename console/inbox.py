@@ -17,7 +17,7 @@ from console.requests import PageRequest
 from console.review import discussion
 from console.set_up import steps
 from console.templatetags.editing import as_text
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import waiting_sources
 from registry.design.quantities.plurals import format_count
 from registry.models import Comment, Integration, Override, Person, RedriveJob, Review, Thread, Visit

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from django.urls import reverse
 
-from registry import permissions
+from registry.access import permissions
 from registry.models import Person
 
 

@@ -7,7 +7,7 @@ from django.http import Http404
 from django.shortcuts import get_object_or_404
 from django.urls import reverse
 
-from registry import permissions
+from registry.access import permissions
 from registry.models import Integration, Person, Revision, Version, find_version, to_version
 
 TABS = {

@@ -10,7 +10,7 @@ from django.http.response import HttpResponseBase
 from django.shortcuts import render
 from rest_framework.permissions import SAFE_METHODS
 
-from registry import permissions, scoping
+from registry.access import permissions, scoping
 from registry.models import Person
 from registry.support.errors import NotAllowed
 from server.middleware import GetResponse

@@ -20,7 +20,7 @@ from api.authoring.shapes import Effect
 from api.endpoints import Endpoint, build_integration_url, build_json_response, get_integration, get_version
 from api.openapi_decorators import describe, query_parameter
 from api.shapes import Shape
-from registry import permissions
+from registry.access import permissions
 from registry.formats.importers import Folder
 from registry.models import Description, Revision
 from registry.services.authoring import consumers, description_updates, descriptions, uploads, verdicts

@@ -13,7 +13,8 @@ from api.auth import get_person
 from api.endpoints import Endpoint, build_json_response, get_integration
 from api.openapi_decorators import describe
 from api.shapes import Shape, Text
-from registry import models, permissions
+from registry import models
+from registry.access import permissions
 from registry.services.authoring import followed_sources
 from registry.services.authoring.description_updates import Selection
 

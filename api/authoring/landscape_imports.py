@@ -12,7 +12,7 @@ from api.authoring import imports
 from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import describe, query_parameter
 from api.shapes import Shape
-from registry import permissions
+from registry.access import permissions
 from registry.services.authoring import landscape_imports
 
 BOOLEANS = ("true", "false")

@@ -14,7 +14,7 @@ from api.authoring.shapes import Difference
 from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import describe
 from api.shapes import Shape, Text
-from registry import permissions
+from registry.access import permissions
 from registry.configuration import folders
 from registry.configuration import plans as configuration_plans
 from registry.design.diff import judge_records

@@ -3,7 +3,7 @@
 from api import shapes
 from api.authoring import shapes as record_shapes
 from api.endpoints import build_integration_url
-from registry import scoping
+from registry.access import scoping
 from registry.design.compatibility import Effect
 from registry.design.diff import assess, compare
 from registry.design.record import DesignRecord

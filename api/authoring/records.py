@@ -29,7 +29,7 @@ from api.endpoints import (
 from api.openapi_decorators import ETAG, IF_MATCH, IF_NONE_MATCH, PAGING_HELP, describe, query_parameter
 from api.problems import ApiError
 from api.query_params import Choices
-from registry import permissions
+from registry.access import permissions
 from registry.design.record import DesignRecord
 from registry.design.record.upgrades import upgrade
 from registry.models import NOBODY, Integration, Revision, find_version, paginate

@@ -19,7 +19,7 @@ from api.dead_letters import shapes
 from api.endpoints import Endpoint, build_json_response
 from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
 from api.permissions import IsService
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import content_search, contents
 from registry.dead_letters.redrives import jobs, returns
 from registry.dead_letters.redrives.jobs import Progress

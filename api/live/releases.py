@@ -12,7 +12,7 @@ from api.endpoints import Endpoint, build_json_response, get_integration
 from api.live import shapes
 from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
 from api.problems import ApiError
-from registry import permissions
+from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Environment, Integration, Override, Release, ScheduledRelease, paginate
 from registry.services.live import board, overrides, releases

@@ -11,7 +11,7 @@ from api.live import shapes
 from api.live.releases import PROBLEMS, get_environment
 from api.openapi_decorators import describe
 from api.problems import ApiError
-from registry import permissions
+from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Rollout
 from registry.services.live import rollouts

@@ -12,7 +12,7 @@ from api.auth import get_person
 from api.endpoints import Endpoint, build_json_response, get_integration
 from api.openapi_decorators import describe
 from api.shapes import Shape, Text, Total
-from registry import permissions
+from registry.access import permissions
 from registry.models import Alert
 from registry.services.monitoring import alerts
 

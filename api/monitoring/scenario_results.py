@@ -16,7 +16,7 @@ from api.openapi_decorators import describe, query_parameter
 from api.permissions import IsPersonOrReportingService
 from api.problems import ApiError
 from api.shapes import Shape, Text
-from registry import permissions
+from registry.access import permissions
 from registry.models import Integration, Person, System, Version
 from registry.services.monitoring import scenario_results
 from registry.services.monitoring.scenario_results import Reported

@@ -13,7 +13,7 @@ from api.auth import get_person
 from api.endpoints import Endpoint, build_json_response, get_integration
 from api.openapi_decorators import describe
 from api.shapes import Shape, Text
-from registry import permissions
+from registry.access import permissions
 from registry.design.record import DesignRecord
 from registry.models import Environment, Integration, SyntheticCheck, SyntheticCheckOutage
 from registry.services.monitoring import synthetic_checks

@@ -14,7 +14,7 @@ from api.auth import get_person
 from api.endpoints import Endpoint, build_json_response, get_revision
 from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
 from api.shapes import Shape, Text
-from registry import permissions
+from registry.access import permissions
 from registry.models import Comment, Thread, paginate
 from registry.services.review import threads
 

@@ -8,7 +8,7 @@ from django.views.decorators.http import require_http_methods
 
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.models import Person, filter_by_permission
 from registry.services.accounts import access as modes
 from registry.support.errors import DomainError

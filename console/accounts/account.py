@@ -14,7 +14,7 @@ from django.views.decorators.http import require_POST
 from console.accounts.forms import OVERLAPS, AwayForm, PersonalTokenForm, ServiceTokenForm
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.models import Delegation, Person, Token
 from registry.services.accounts import tokens
 from registry.support.errors import DomainError

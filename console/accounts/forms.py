@@ -7,7 +7,7 @@ from django import forms
 from django.utils import timezone
 
 from console.forms import SlugChoiceField
-from registry import permissions
+from registry.access import permissions
 from registry.models import Environment, Person, System
 
 DAYS = [(30, "30 days"), (90, "90 days"), (365, "1 year"), (0, "Never")]

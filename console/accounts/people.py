@@ -15,7 +15,7 @@ from console.accounts import form_pages, people_forms
 from console.accounts.form_pages import FormData
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.models import AuthenticatorApp, Membership, Passkey, Person, paginate
 from registry.services.accounts import people
 

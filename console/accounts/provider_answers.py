@@ -13,7 +13,7 @@ from console.accounts import form_pages
 from console.accounts.form_pages import FormData
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.models import ProviderAnswer
 from registry.services.accounts import access, provider_answers
 

@@ -8,7 +8,7 @@ from console.audit import log_filters
 from console.current_user import get_user
 from console.list_exports import Row, make_writer
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.models import Event
 from registry.support import streaming
 

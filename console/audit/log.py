@@ -6,7 +6,7 @@ from django.shortcuts import render
 from console.audit import log_filters
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.models import Integration, Person, paginate
 from registry.services.audit import event_names, integrity
 

@@ -16,7 +16,7 @@ from console.authoring import choices, presence, progress, saving
 from console.comparison import build_comparison
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.design.merge import Side
 from registry.design.record import FREE_SECTIONS, SECTIONS, DesignRecord, documents, renames
 from registry.models import CustomField, Integration, Revision

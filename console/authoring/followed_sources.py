@@ -10,7 +10,7 @@ from console import subject
 from console.current_user import get_user
 from console.forms import add_form_errors
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.models import FollowedSource, Integration, Person
 from registry.services.authoring import followed_sources, uploads
 from registry.services.authoring.description_updates import Selection

@@ -12,7 +12,7 @@ from console.authoring.editor import render_no_draft
 from console.comparison import build_comparison
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.design.record import labels
 from registry.models import Integration, Review, Revision, Version, paginate
 from registry.services.authoring import revisions

@@ -19,7 +19,7 @@ from console.comparison import build_comparison
 from console.current_user import get_user
 from console.requests import PageRequest
 from console.uploads import read_upload
-from registry import permissions
+from registry.access import permissions
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.record.pointers import format_key_step
 from registry.design.rules import check

@@ -11,7 +11,7 @@ from console.current_user import get_user
 from console.list_pages import MAX_CHOICES, Choice
 from console.listings import INTEGRATIONS, ListQuery
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.design.record import labels
 from registry.design.record.overview import Criticality, IntegrationType
 from registry.models import ME, NOBODY, Integration, Revision, choices, paginate

@@ -14,7 +14,7 @@ from console.authoring.integrations import MAX_COUNT
 from console.current_user import get_user
 from console.listings import INTEGRATIONS, MAX_CURSOR_LENGTH, ListQuery, clean_param
 from console.requests import PageRequest
-from registry import permissions, scoping
+from registry.access import permissions, scoping
 from registry.design.record.findings import Problem
 from registry.models import Integration, Person, Tag, Tagging, count_capped, paginate
 from registry.services.authoring import labels

@@ -11,7 +11,7 @@ from django.views.decorators.http import require_http_methods
 from console.current_user import get_user
 from console.requests import PageRequest
 from console.uploads import read_upload
-from registry import permissions
+from registry.access import permissions
 from registry.services.authoring import landscape_imports, uploads
 from registry.support.errors import Invalid
 

@@ -11,7 +11,7 @@ from django.views.decorators.http import require_http_methods
 from console import subject
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.design.custom_values import parse_date
 from registry.design.record.findings import Problem
 from registry.models import Integration

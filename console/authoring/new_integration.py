@@ -11,7 +11,7 @@ from console.authoring import import_preview
 from console.authoring import imports as bringing
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.design import skeletons
 from registry.design.record import documents
 from registry.design.record.findings import Problem

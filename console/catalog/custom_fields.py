@@ -8,7 +8,7 @@ from console.catalog.forms import CustomFieldForm
 from console.current_user import get_user
 from console.forms import add_form_errors
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.models import CustomField
 from registry.services.catalog import custom_fields
 from registry.support.errors import DomainError

@@ -13,7 +13,7 @@ from console.catalog.forms import EnvironmentForm, SystemForm, TeamForm
 from console.current_user import get_user
 from console.forms import add_form_errors
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.models import Environment, System, Team
 from registry.services.catalog import entries
 from registry.support.errors import DomainError, NotAllowed

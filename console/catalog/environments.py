@@ -10,7 +10,7 @@ from django.shortcuts import get_object_or_404, render
 from console.current_user import get_user
 from console.listings import MAX_CURSOR_LENGTH, clean_param
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.models import Environment, Integration, Page, Release, count_capped, paginate
 
 MAX_COUNT = 1_000

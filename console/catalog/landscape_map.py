@@ -9,7 +9,7 @@ from typing import Any
 from django.core.cache import cache
 from django.urls import reverse
 
-from registry import scoping
+from registry.access import scoping
 from registry.formats.exporters.landscape import (
     Graph,
     Layout,

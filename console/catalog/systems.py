@@ -11,7 +11,7 @@ from console import list_pages
 from console.current_user import get_user
 from console.listings import SYSTEMS, ListQuery
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.models import (
     IndexedContract,
     IndexedEvent,

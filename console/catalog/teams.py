@@ -10,7 +10,7 @@ from console import list_pages
 from console.current_user import get_user
 from console.listings import TEAMS, ListQuery
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.models import IndexedParty, Integration, Page, Review, System, Team, count_capped, paginate
 
 MAX_COUNT = 1_000

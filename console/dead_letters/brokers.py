@@ -12,7 +12,7 @@ from console.current_user import get_user
 from console.dead_letters.forms import BrokerForm
 from console.forms import add_form_errors
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import connections
 from registry.dead_letters.connections import ConnectionTest
 from registry.models import Broker, DeadLetterSource, Person

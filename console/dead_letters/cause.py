@@ -11,7 +11,7 @@ from console import charts, visible_text
 from console.current_user import get_user
 from console.dead_letters.letters import MAX_COUNT, select_sources
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import contents, trends
 from registry.dead_letters.advice import STILL_FAILING, advise
 from registry.dead_letters.masking import MaskedPayload

@@ -16,7 +16,7 @@ from console.dead_letters.letters import select_sources
 from console.forms import add_form_errors
 from console.numbers import parse_number
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import destinations
 from registry.dead_letters.brokers import BROKERS
 from registry.models import Broker, DeadLetterSource, Person

@@ -17,7 +17,7 @@ from console.error_pages import get_status, list_problems
 from console.forms import add_form_errors
 from console.listings import clean_param
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import design_drafts, first_look, places
 from registry.dead_letters.brokers import BROKERS, BrokerError
 from registry.models import Broker, DeadLetterSource, Person, Team

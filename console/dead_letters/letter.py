@@ -21,7 +21,7 @@ from console.dead_letters.letters import ACTIONS
 from console.error_pages import get_status, list_problems
 from console.numbers import parse_number
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import actions, contents, edits, sources
 from registry.dead_letters.brokers import BROKERS
 from registry.dead_letters.edits import EditedMeanwhile, EditStart

@@ -26,7 +26,7 @@ from console.error_pages import get_status, list_problems
 from console.listings import MAX_CURSOR_LENGTH, clean_param
 from console.numbers import parse_number
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import actions, content_search, edits, first_look, guarantees, reading_modes, trends
 from registry.dead_letters.redrives.route import Clause, Route, load_route
 from registry.dead_letters.redrives.selector import MAX_COUNTED

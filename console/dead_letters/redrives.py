@@ -21,7 +21,7 @@ from console.error_pages import describe_error, get_status, list_problems
 from console.listings import MAX_CURSOR_LENGTH, clean_param
 from console.numbers import parse_number
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import actions, edits
 from registry.dead_letters.redrives import consumption, jobs, waves
 from registry.dead_letters.redrives.plan import Plan, estimate_seconds, make_plan

@@ -17,7 +17,7 @@ from console.error_pages import describe_error, get_status
 from console.forms import add_form_errors
 from console.numbers import parse_number
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import designs, failure_headers, guarantees, reading_modes
 from registry.dead_letters import sources as keeping
 from registry.dead_letters.designs import SourceProposal

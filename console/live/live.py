@@ -11,7 +11,7 @@ from console.current_user import get_user
 from console.live import settings_table
 from console.live.release_comparison import build_served_record
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.models import Alert, Integration, Override, Person, Release
 from registry.services.live import board, safeguard
 from registry.services.live.board import EnvironmentStatus

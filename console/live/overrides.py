@@ -22,7 +22,7 @@ from console.listings import clean_param
 from console.live.release_comparison import compare_releases
 from console.numbers import parse_number
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.delivery.overrides import FIELDS, narrow_to_environment
 from registry.design.record.contracts import Contract
 from registry.design.record.findings import Problem

@@ -17,7 +17,7 @@ from console.listings import MAX_CURSOR_LENGTH, clean_param
 from console.live.release_comparison import Difference, compare_releases
 from console.numbers import parse_number
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Environment, Integration, Release, Revision, ScheduledRelease, paginate
 from registry.services.live import release_checks, releases, rollouts, schedules

@@ -13,7 +13,7 @@ from console.current_user import get_user
 from console.error_pages import get_status, list_problems
 from console.live.release_comparison import compare_releases
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Release, Rollout
 from registry.services.live import rollouts

@@ -9,7 +9,7 @@ from django.shortcuts import render
 from console import history_charts, subject
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.design.record.monitoring import Metric
 from registry.formats.monitoring import RENDERINGS, Subject
 from registry.formats.monitoring.alerts import compute_budget

@@ -12,7 +12,7 @@ from console import subject
 from console.current_user import get_user
 from console.error_pages import get_status, list_problems
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.services.monitoring import synthetic_checks
 from registry.support.errors import DomainError

@@ -10,7 +10,7 @@ from console.current_user import get_user
 from console.forms import add_form_errors
 from console.notifications.forms import WebhookForm
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.models import Delivery, Webhook, paginate
 from registry.services.audit.webhook_queue import KINDS
 from registry.services.notifications import webhooks as keeping

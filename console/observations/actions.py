@@ -10,7 +10,7 @@ from django.views.decorators.http import require_POST
 from console.current_user import get_user
 from console.forms import SlugChoiceField
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.design.quantities.plurals import format_count
 from registry.models import NameRule, Observation, System, paginate
 from registry.services.observations import drafts, name_rules

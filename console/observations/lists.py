@@ -10,7 +10,7 @@ from django.shortcuts import render
 from console import subject
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.demo import switchboard
 from registry.management.demo_letters import build_url
 from registry.models import Environment, Observation, paginate

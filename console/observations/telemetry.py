@@ -11,7 +11,7 @@ from django.views.decorators.cache import never_cache
 from console.current_user import get_user
 from console.forms import add_form_errors
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.models import Environment, TelemetryServer
 from registry.services.observations import servers
 from registry.support.errors import Invalid

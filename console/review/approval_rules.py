@@ -8,7 +8,7 @@ from console.current_user import get_user
 from console.forms import add_form_errors
 from console.requests import PageRequest
 from console.review.forms import ApprovalRuleForm
-from registry import permissions
+from registry.access import permissions
 from registry.models import ApprovalRule, Integration, Organisation, Role
 from registry.services.review import approvals, requirements
 from registry.support.errors import Invalid

@@ -8,7 +8,7 @@ from typing import Any, TypeVar
 from django.db.models import Prefetch
 
 from console import fields
-from registry import permissions
+from registry.access import permissions
 from registry.design.diff import Change
 from registry.design.record import SECTIONS, DesignRecord, documents, labels, pointers
 from registry.models import Comment, PendingComment, Person, Revision, Thread, Visit

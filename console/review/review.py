@@ -14,7 +14,8 @@ from console.current_user import get_user
 from console.requests import PageRequest
 from console.review import discussion
 from console.review.submit import build_diff_context
-from registry import permissions, scoping
+from registry.access import permissions, scoping
+from registry.access.permissions import RoleOffer
 from registry.design.record import DesignRecord, labels
 from registry.design.record.findings import Problem, RelatedPlace, Severity
 from registry.models import (
@@ -28,7 +29,6 @@ from registry.models import (
     Visit,
     to_version,
 )
-from registry.permissions import RoleOffer
 from registry.services.authoring import across, consumers, verdicts
 from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.observations.estimates import load_estimates

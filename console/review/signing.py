@@ -15,9 +15,9 @@ from console.comparison import build_comparison
 from console.current_user import get_user
 from console.requests import PageRequest
 from console.review.review import describe_last_signature, judge_review, select_rounds
-from registry import permissions
+from registry.access import permissions
+from registry.access.permissions import RoleOffer
 from registry.models import Environment, Integration, Person, Review, Role, SignOff
-from registry.permissions import RoleOffer
 from registry.services.accounts.identities import Identity
 from registry.services.authoring import consumers
 from registry.services.live.forecasts import forecast_approval

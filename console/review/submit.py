@@ -18,7 +18,7 @@ from console.authoring.editor import load_draft, render_no_draft
 from console.comparison import build_comparison
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.design.record import DesignRecord
 from registry.design.record.findings import Finding, Problem, Severity
 from registry.formats.exporters.topology import render_topology_svg

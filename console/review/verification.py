@@ -7,7 +7,7 @@ from console import subject
 from console.current_user import get_user
 from console.numbers import parse_number
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.models import Review
 from registry.services.review import evidence as bundles
 from registry.services.review import verification

@@ -16,7 +16,7 @@ from console import subject
 from console.accounts.forms import DAYS
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry import permissions
+from registry.access import permissions
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import HTTP
 from registry.models import Environment, Integration, Release, System

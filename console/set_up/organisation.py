@@ -15,7 +15,7 @@ from console.current_user import get_user
 from console.requests import PageRequest
 from console.set_up.forms import OrganisationForm, ReviewPeriodsForm, SetUpForm
 from console.uploads import read_upload
-from registry import permissions
+from registry.access import permissions
 from registry.models import Organisation
 from registry.services.set_up import organisation
 from registry.support.errors import Invalid

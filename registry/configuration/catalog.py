@@ -6,7 +6,7 @@ from django.contrib.postgres.expressions import ArraySubquery
 from django.db.models import OuterRef, QuerySet
 from pydantic import BeforeValidator, model_validator
 
-from registry import permissions
+from registry.access import permissions
 from registry.configuration.base import Entry, Fields, Names, Reference, Resource, Saved
 from registry.models import Environment, Membership, Person, System, Team
 from registry.services.catalog import entries, removal

@@ -6,7 +6,7 @@ from typing import Annotated
 from django.db.models import QuerySet
 from pydantic import AfterValidator
 
-from registry import permissions
+from registry.access import permissions
 from registry.configuration.base import (
     Entry,
     Fields,

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from django.db import transaction
 
-from registry import permissions
+from registry.access import permissions
 from registry.configuration import plans
 from registry.design.record import DesignRecord
 from registry.design.record.findings import InvalidRecord, Problem

@@ -6,7 +6,7 @@ from typing import Annotated
 from django.contrib.auth.models import Group
 from django.db.models import QuerySet
 
-from registry import permissions
+from registry.access import permissions
 from registry.configuration.base import Entry, Fields, Names, Reference, Resource, Saved, refuse
 from registry.configuration.validation import suggest
 from registry.models import Person

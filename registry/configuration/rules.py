@@ -5,7 +5,7 @@ from typing import Annotated, Any, get_args
 from django.db.models import QuerySet
 from pydantic import AfterValidator, Field
 
-from registry import permissions
+from registry.access import permissions
 from registry.configuration.base import Entry, Fields, Names, Numbered, Resource, Saved, list_of, one_of
 from registry.design.custom_values import KINDS
 from registry.design.record import SECTIONS

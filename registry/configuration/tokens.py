@@ -7,7 +7,7 @@ from django.db.models import QuerySet
 from django.utils import timezone
 from pydantic import Field
 
-from registry import permissions
+from registry.access import permissions
 from registry.configuration.base import Entry, Fields, Numbered, Reference, Resource, Saved, refuse
 from registry.models import Environment, Person, System, Token
 from registry.services.accounts import tokens

@@ -4,7 +4,7 @@ from typing import Annotated
 
 from django.db.models import QuerySet
 
-from registry import permissions
+from registry.access import permissions
 from registry.configuration.base import Entry, Fields, Names, Numbered, Reference, Resource, Saved, list_of, one_of
 from registry.models import Person, Team, Webhook
 from registry.services.audit.webhook_queue import KINDS

@@ -8,7 +8,7 @@ from django.db import transaction
 from django.db.models import Exists, OuterRef
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import ledger, payloads
 from registry.models import (
     DeadLetter,

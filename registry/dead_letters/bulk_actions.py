@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from django.db.models import Max, Q, QuerySet
 
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import actions
 from registry.models import DeadLetter, DeadLetterSource, Person
 from registry.models.letters import DeadLetterQuerySet

@@ -7,7 +7,7 @@ from typing import Any
 from django.db import transaction
 from django.db.models import Count, Max, QuerySet
 
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import actions, masking, payloads
 from registry.dead_letters.masking import MaskedPayload
 from registry.dead_letters.source_schemas import SourceSchemas

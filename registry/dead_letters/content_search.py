@@ -10,7 +10,7 @@ from django.db import transaction
 from django.db.models import Count, Max
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import payloads, refreshing
 from registry.dead_letters.content_matching import ContentMatcher
 from registry.dead_letters.masking import Mask

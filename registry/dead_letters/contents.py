@@ -2,7 +2,7 @@
 
 from django.db import transaction
 
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import masking, payloads
 from registry.dead_letters.actions import record_letter_event
 from registry.dead_letters.decoding import DecodedPayload

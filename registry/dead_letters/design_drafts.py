@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from itertools import count
 from typing import Any
 
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import places
 from registry.dead_letters.masking import HIDDEN
 from registry.design.record.characters import describe_hidden

@@ -9,7 +9,7 @@ from django.db import transaction
 from django.db.models import Count
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import refreshing, sources
 from registry.dead_letters.designs import find_designed_topic, to_broker_slug
 from registry.models import DeadLetter, DeadLetterSource, Person, SourceDestination

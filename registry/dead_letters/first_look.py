@@ -7,7 +7,7 @@ from typing import Any
 
 from django.db import transaction
 
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import (
     collecting,
     connections,

@@ -2,7 +2,7 @@
 
 from django.db import transaction
 
-from registry import permissions
+from registry.access import permissions
 from registry.models import Broker, DeadLetterSource, Person
 from registry.services import locks
 from registry.services.audit import events

@@ -6,7 +6,7 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import causes, refreshing
 from registry.dead_letters.brokers import BROKERS
 from registry.dead_letters.designs import find_designed_topic, get_served_design, to_broker_slug

@@ -14,11 +14,11 @@ from django.db import OperationalError, connection, transaction
 from django.db.models import CharField, Value
 from django.db.models.functions import Concat
 
-from registry import permissions, scoping
+from registry.access import permissions, scoping
+from registry.access.scoping.statements import get_restricted_user
 from registry.design.record import labels, pointers
 from registry.models import Event, Person, Release, Revision, Tag
 from registry.models.search import SAMPLE_STEP
-from registry.scoping.statements import get_restricted_user
 from registry.search import fragments, words
 from registry.search.fragments import Marked
 from registry.search.question import KINDS, SearchQuery, Term

@@ -7,7 +7,7 @@ from typing import Any
 from django.db.models import Q
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.models import (
     ROLE_SECTIONS,
     SIDES,

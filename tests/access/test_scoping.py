@@ -7,10 +7,10 @@ import pytest
 from django.db import connection, transaction
 from django.db.models import Count
 
-from registry import scoping
+from registry.access import scoping
+from registry.access.scoping import findings, tables
 from registry.design.record.findings import Finding, RelatedPlace, Severity
 from registry.models import Integration, Membership, Notice, Person, Revision
-from registry.scoping import findings, tables
 from registry.services.authoring import integrations, labels
 from registry.services.review import threads
 from tests import landscape
@@ -44,7 +44,7 @@ def list_slugs():
 
 
 def test_every_table_has_a_rule():
-    """Give a new table a foreign key that leads to an integration, or a line in registry/scoping/tables.py."""
+    """Give a new table a foreign key that leads to an integration, or a line in registry/access/scoping/tables.py."""
     ruled = tables.CONDITIONS | tables.QUERIES
     assert [
         model

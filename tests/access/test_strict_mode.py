@@ -2,7 +2,7 @@
 
 import pytest
 
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import contents
 from registry.models import Event, Membership, RedriveJob
 from registry.services.accounts import access

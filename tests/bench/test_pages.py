@@ -7,9 +7,9 @@ from django.db import connection, connections
 
 from bench import machine, performance
 from bench.pages import bare, load, measure, records, report, tables, visits
+from registry.access.permissions import GROUPS
 from registry.design.record import documents
 from registry.models import Event, Integration, Release, SearchEntry
-from registry.permissions import GROUPS
 from registry.services.audit import integrity
 from tests import landscape
 

@@ -10,9 +10,9 @@ from django.contrib.sessions.models import Session
 from playwright.sync_api import Browser, Locator, Page, Route, expect
 from pytest_django.live_server_helper import LiveServer
 
+from registry.access.permissions import GROUPS
 from registry.design.record import SECTIONS
 from registry.models import Event, Integration, Revision
-from registry.permissions import GROUPS
 from registry.services.audit import integrity
 from registry.services.authoring import integrations
 from tests import landscape

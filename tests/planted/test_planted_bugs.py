@@ -59,7 +59,7 @@ BUGS = {
         ("tests/faults/test_races.py::test_concurrent_final_signatures_approve_once",),
     ),
     "separation of duties by the submitter alone": Bug(
-        "registry/permissions/signing.py",
+        "registry/access/permissions/signing.py",
         "if contributions.filter(person=self.person).exists():",
         "if False:",
         ("tests/registry/services/review/test_reviews.py::test_contributor_since_the_last_approval_cannot_approve",),

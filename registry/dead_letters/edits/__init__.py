@@ -9,7 +9,7 @@ from django.db import transaction
 from django.db.models import QuerySet
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import actions, masking, parsing, payloads
 from registry.dead_letters.brokers import BrokerMessage, Headers
 from registry.dead_letters.decoding import DecodedPayload, EncodeError

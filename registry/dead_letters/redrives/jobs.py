@@ -9,7 +9,7 @@ from django.db import transaction
 from django.db.models import Count, F, Max, Q, QuerySet
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import actions, ledger
 from registry.dead_letters.redrives.plan import make_plan
 from registry.dead_letters.redrives.route import Route, load_route

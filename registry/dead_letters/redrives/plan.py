@@ -12,7 +12,7 @@ from django.db import connection
 from django.db.models import Case, Count, Exists, F, Max, Min, OuterRef, Q, QuerySet, Subquery, Value, When
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import actions, guarantees, payloads, readers, refreshing
 from registry.dead_letters.readers import Audience
 from registry.dead_letters.redrives import differences, messages

@@ -7,7 +7,7 @@ from django.db import connection, transaction
 from django.db.models import Exists, OuterRef, QuerySet, Subquery
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import ledger
 from registry.dead_letters.redrives import jobs
 from registry.dead_letters.redrives.gathering import CHUNK

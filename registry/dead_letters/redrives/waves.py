@@ -6,7 +6,7 @@ from django.db import transaction
 from django.db.models import Count, Max, Q, QuerySet
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters.redrives import consumption, jobs
 from registry.dead_letters.redrives.leases import Lease, renew
 from registry.design.quantities.plurals import format_count

@@ -7,7 +7,7 @@ from typing import Any
 from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError
 
-from registry import permissions
+from registry.access import permissions
 from registry.models import Environment, Person, TelemetryServer
 from registry.services.observations import servers
 

@@ -5,7 +5,7 @@ from datetime import datetime, timedelta
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Delegation, Person
 from registry.services import locks

@@ -2,7 +2,7 @@
 
 from django.db import transaction
 
-from registry import permissions
+from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Integration, Person
 from registry.services import locks

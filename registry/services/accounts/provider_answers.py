@@ -10,7 +10,7 @@ from typing import Any
 from django.conf import settings
 from django.contrib.auth.models import Group
 
-from registry import scoping
+from registry.access import scoping
 from registry.models import ProviderAnswer, Team
 from registry.services.accounts.identities import Identity
 from registry.support.errors import DomainError

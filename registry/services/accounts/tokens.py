@@ -9,7 +9,7 @@ from django.db import transaction
 from django.db.models import Q
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.models import Environment, Person, System, Token
 from registry.services.accounts import access
 from registry.services.audit import events

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.design import attached_files
 from registry.design.record import DesignRecord, characters, documents
 from registry.design.record.findings import Problem

@@ -3,14 +3,14 @@
 import re
 from dataclasses import dataclass, field, replace
 
-from registry import scoping
+from registry.access import scoping
+from registry.access.scoping.statements import get_restricted_user
 from registry.design.compatibility.effects import VERDICTS, Effect, VerdictName, find_worst, to_key
 from registry.design.diff import Verdict
 from registry.design.diff.breaking import apply_modes, format_operation
 from registry.design.record import DesignRecord, documents
 from registry.design.record.contracts import Contract
 from registry.models import IndexedParty, Integration, Revision
-from registry.scoping.statements import get_restricted_user
 
 MAX_INTEGRATIONS = 500
 _SECTIONS = ("parties", "contracts", "events", "topics")

@@ -4,7 +4,7 @@ from dataclasses import dataclass, replace
 
 from django.db import transaction
 
-from registry import permissions
+from registry.access import permissions
 from registry.design.diff import compare
 from registry.design.record import documents, pointers
 from registry.design.record.findings import Problem

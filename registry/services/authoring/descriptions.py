@@ -8,7 +8,7 @@ from dataclasses import asdict
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.formats import importers
 from registry.formats.importers import Note, archives
 from registry.formats.importers.reference.entries import Entry, limit_entries

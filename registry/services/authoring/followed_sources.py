@@ -10,7 +10,7 @@ from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.formats import importers
 from registry.models import FollowedSource, Integration, Person

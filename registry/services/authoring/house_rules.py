@@ -5,7 +5,7 @@ from typing import Any
 
 from django.db import transaction
 
-from registry import permissions
+from registry.access import permissions
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.rules import house
 from registry.models import HouseRule, Person

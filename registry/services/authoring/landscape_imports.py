@@ -4,7 +4,7 @@ from collections.abc import Container, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Literal
 
-from registry import permissions
+from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.formats.importers import landscape
 from registry.formats.importers.landscape import Landscape, NewIntegration

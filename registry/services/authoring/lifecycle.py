@@ -8,7 +8,7 @@ from django.db import transaction
 from django.db.models import Count, Max
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import InstanceReport, Integration, Person
 from registry.services import locks

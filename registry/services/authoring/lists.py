@@ -2,7 +2,7 @@
 
 from django.db import IntegrityError, transaction
 
-from registry import permissions
+from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import ListPreference, Person, SavedView
 from registry.models.lists import LISTS, MAX_QUERY_LENGTH

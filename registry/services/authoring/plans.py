@@ -4,7 +4,7 @@ from collections import Counter
 from dataclasses import dataclass, field
 from typing import Literal
 
-from registry import permissions
+from registry.access import permissions
 from registry.design.record import documents
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.rules import house

@@ -6,7 +6,7 @@ from django.db import connection, transaction
 from django.db.models import F
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.models import Integration, Person
 from registry.models.integrations import REVIEW_NOTICE
 from registry.services import locks

@@ -5,7 +5,7 @@ from typing import Any, TypeVar
 
 from django.db import transaction
 
-from registry import permissions
+from registry.access import permissions
 from registry.design import skeletons
 from registry.design.record.base import is_slug
 from registry.design.record.findings import Problem

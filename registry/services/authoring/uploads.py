@@ -13,7 +13,7 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.design.record.findings import InvalidRecord
 from registry.formats import importers
 from registry.formats.importers import Folder, ImportOptions, ImportResult

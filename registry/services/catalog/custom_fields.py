@@ -6,7 +6,7 @@ from typing import Any
 from django.db import transaction
 from django.db.models import Count, JSONField, TextField, Value
 
-from registry import permissions
+from registry.access import permissions
 from registry.design import custom_values
 from registry.models import CustomField, Integration, Person, System
 from registry.models.sql import Sql

@@ -11,7 +11,7 @@ from django.db import models, transaction
 from django.db.models import OuterRef, Value
 from django.db.models.functions import JSONArray
 
-from registry import permissions, scoping
+from registry.access import permissions, scoping
 from registry.design.record import DesignRecord
 from registry.design.rules import Catalog
 from registry.models import (

@@ -3,7 +3,7 @@
 from django.db import transaction
 from django.db.models import QuerySet
 
-from registry import permissions
+from registry.access import permissions
 from registry.models import (
     ApprovalRule,
     Environment,

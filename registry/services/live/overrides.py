@@ -9,7 +9,7 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.delivery.overrides import OverriddenRecord, apply_override
 from registry.design.record.findings import InvalidRecord
 from registry.models import Environment, Integration, Override, Person, Release

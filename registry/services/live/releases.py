@@ -8,7 +8,7 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.delivery.document import compile_settings
 from registry.delivery.overrides import OverriddenRecord, apply_override
 from registry.design.record.documents import to_canonical_bytes

@@ -9,7 +9,7 @@ from django.db import transaction
 from django.db.models import QuerySet
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.delivery.document import compile_settings
 from registry.delivery.rollouts import compute_share, find_objection, hash_instance_name
 from registry.formats.monitoring.telemetry import LABELS

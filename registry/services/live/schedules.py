@@ -6,7 +6,7 @@ from django.db import transaction
 from django.db.models import QuerySet
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.models import Environment, Integration, Person, Release, Revision, ScheduledRelease
 from registry.services import locks
 from registry.services.audit import events

@@ -8,7 +8,7 @@ from django.db import transaction
 from django.db.models import Exists, OuterRef, Subquery
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.models import Alert, Environment, Integration, Person
 from registry.services.live import safeguard
 

@@ -9,7 +9,7 @@ from typing import Literal
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.formats.exporters import pact
 from registry.models import Integration, Person, ScenarioResult, System, Version
 from registry.services.audit import events

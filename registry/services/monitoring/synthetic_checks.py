@@ -11,7 +11,7 @@ from django.db.models import F, Q, Sum
 from django.db.models.functions import Round
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.design.record import DesignRecord
 from registry.formats.monitoring.synthetic_requests import (
     Brokers,

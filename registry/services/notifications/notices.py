@@ -9,7 +9,7 @@ from django.db.models import Q, QuerySet
 from django.urls import resolve, reverse
 from django.utils import timezone
 
-from registry import scoping
+from registry.access import scoping
 from registry.models import (
     Comment,
     Contribution,

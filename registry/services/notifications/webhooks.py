@@ -11,7 +11,7 @@ from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.models import Delivery, Person, Team, Webhook
 from registry.outgoing import outgoing_http
 from registry.services.audit import events, webhook_queue

@@ -8,7 +8,7 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.design import skeletons
 from registry.design.record import documents, pointers
 from registry.models import IndexedContract, Integration, Measurement, Observation, Person, Revision, System

@@ -4,7 +4,7 @@ from django.db import transaction
 from django.db.models import Q
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.models import NameRule, Observation, Person, System
 from registry.models.telemetry import MAX_NAME_LENGTH
 from registry.services.audit import events

@@ -7,7 +7,7 @@ from dataclasses import asdict, dataclass
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.formats.monitoring.telemetry import LABEL_FILTER, WINDOW_VARIABLE
 from registry.models import Environment, Measurement, Person, TelemetryServer
 from registry.outgoing import outgoing_http

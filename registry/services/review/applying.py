@@ -4,7 +4,7 @@ from collections.abc import Mapping
 
 from django.db import transaction
 
-from registry import permissions
+from registry.access import permissions
 from registry.design.record import documents
 from registry.design.record.findings import Problem
 from registry.formats.importers.folders import get_stem

@@ -5,7 +5,7 @@ from typing import get_args
 
 from django.db import transaction
 
-from registry import permissions
+from registry.access import permissions
 from registry.design.record import SECTIONS
 from registry.design.record.base import is_slug
 from registry.design.record.classification import FILTER_VALUES

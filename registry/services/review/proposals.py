@@ -3,7 +3,7 @@
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.design.record import documents
 from registry.design.record.findings import InvalidRecord
 from registry.models import Comment, Integration, Person, Review, Revision, Thread

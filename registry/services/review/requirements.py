@@ -5,7 +5,7 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import Any
 
-from registry import permissions
+from registry.access import permissions
 from registry.design.diff import compare
 from registry.design.record import DesignRecord
 from registry.design.record.classification import UNCLASSIFIED

@@ -6,7 +6,8 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
+from registry.access.permissions import RoleOffer
 from registry.design.diff import compare
 from registry.design.quantities.plurals import format_count
 from registry.design.record import SECTIONS, DesignRecord
@@ -25,7 +26,6 @@ from registry.models import (
     Visit,
     to_version,
 )
-from registry.permissions import RoleOffer
 from registry.services import locks
 from registry.services.accounts import passwords, single_sign_on
 from registry.services.accounts.identities import Identity

@@ -8,7 +8,7 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions, scoping
+from registry.access import permissions, scoping
 from registry.delivery.document import compile_settings
 from registry.design.diff import compare
 from registry.design.record import DesignRecord, documents

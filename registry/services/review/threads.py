@@ -6,7 +6,7 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.design.record import documents, pointers
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.models import Comment, Integration, Person, Review, Revision, Thread

@@ -6,7 +6,7 @@ from typing import get_args
 
 from django.db import transaction
 
-from registry import permissions
+from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.design.record.overview import Criticality
 from registry.models import Environment, Integration, Organisation, Person, ReviewMode

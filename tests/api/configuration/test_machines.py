@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.models import FIVE_ROLES, Membership, Notice, Review, Role, Token
 from registry.services.accounts import machines, people, tokens
 from registry.services.notifications import token_expiry

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from registry import permissions
+from registry.access import permissions
 from registry.design.diff import judge_records, sources
 from registry.design.record import documents
 from registry.formats.importers import Folder

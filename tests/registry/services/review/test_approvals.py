@@ -8,7 +8,7 @@ import pytest
 from django.core.cache import cache
 from django.utils import timezone
 
-from registry import permissions
+from registry.access import permissions
 from registry.models import (
     ApprovalRule,
     Delegation,

@@ -3,7 +3,7 @@
 import pytest
 from django.test import Client
 
-from registry import permissions
+from registry.access import permissions
 from registry.dead_letters import actions
 from registry.models import FIVE_ROLES, Integration, Membership, Notice, Review, Role, System, Team
 from registry.services.authoring import revisions

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 from django.core.cache import cache
 
-from registry import permissions
+from registry.access import permissions
 from registry.models import (
     ROLE_SECTIONS,
     Event,

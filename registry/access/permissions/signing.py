@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 from django.db.models import Exists, Q, QuerySet
 from django.utils import timezone
 
-from registry import scoping
+from registry.access import scoping
 from registry.models import (
     SIDES,
     TEAM_ROLES,

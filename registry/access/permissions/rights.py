@@ -2,7 +2,7 @@
 
 from django.db.models import Exists, OuterRef, Q, QuerySet, Value
 
-from registry import scoping
+from registry.access import scoping
 from registry.models import (
     AccessPolicy,
     Contribution,
