@@ -21,7 +21,7 @@ import yaml
 
 from bench import machine, performance
 from bench.servers import run_servers
-from registry.formats.importers import archives
+from registry.formats.importers.reading import archives
 
 MAX_SECONDS, MAX_MEGABYTES = 60, 1_000
 FIELDS = {

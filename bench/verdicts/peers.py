@@ -21,7 +21,7 @@ from registry.design.definitions import proto
 from registry.design.diff import judge_records
 from registry.design.record import documents
 from registry.formats import importers
-from registry.formats.importers.source import read_source
+from registry.formats.importers.reading.source import read_source
 
 
 @dataclass(frozen=True)

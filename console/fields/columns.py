@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from registry.design.quantities import UnclearQuantity
-from registry.formats.importers.parsed_values import FieldParser
-from registry.formats.importers.synonyms import to_template_columns
-from registry.formats.importers.template import TABLES, find_table_for_list, split_row
+from registry.formats.importers.documents.parsed_values import FieldParser
+from registry.formats.importers.documents.synonyms import to_template_columns
+from registry.formats.importers.documents.template import TABLES, find_table_for_list, split_row
 
 from .specs import Spec, format_for_control, get_specs
 

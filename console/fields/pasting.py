@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from registry.design.quantities.plurals import format_count
 from registry.design.record.base import MAX_LIST_LENGTH
-from registry.formats.importers.phrases import find_choice
+from registry.formats.importers.documents.phrases import find_choice
 
 from .clipboard import PastedTable, parse_table
 from .columns import Column, parse_cell

@@ -10,7 +10,7 @@ from registry.access import permissions
 from registry.configuration import plans
 from registry.design.record import DesignRecord
 from registry.design.record.findings import InvalidRecord, Problem
-from registry.formats.importers.folders import get_stem
+from registry.formats.importers.reading.folders import get_stem
 from registry.formats.importers.record_files import read_record
 from registry.models import Integration, Person
 from registry.services.audit import events

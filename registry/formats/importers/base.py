@@ -6,7 +6,7 @@ from typing import Any, Literal
 
 from registry.design.compatibility import Interface
 
-from .folders import MainFile
+from .reading.folders import MainFile
 from .reference.entries import Entry
 
 Kind = Literal["taken", "guessed", "left", "passed"]

@@ -6,8 +6,8 @@ from registry.design.record import SECTIONS
 from registry.design.record.findings import InvalidRecord, Problem
 
 from .base import Importer, ImportOptions, ImportResult, accept_nothing
+from .reading.source import read_source
 from .report import ImportReport
-from .source import read_source
 
 __all__ = ["DESIGN_RECORD"]
 

@@ -10,7 +10,7 @@ from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.untrusted.json_text import has_too_many_brackets
 
 from .base import Importer
-from .source import is_json, strip_comments
+from .reading.source import is_json, strip_comments
 
 __all__ = ["detect_importer", "strip_code_fence"]
 

@@ -12,12 +12,12 @@ from registry.design.record.findings import InvalidRecord
 
 from .base import Description, ImportOptions, ImportResult, Note
 from .coercion import make_unique, to_slug, to_system_name
-from .conversion import PAGE_ENDINGS
-from .design_document import MARKDOWN
-from .files import MAX_FILE_SIZE, refuse
-from .folders import Folder, MainFile, get_stem, in_file
+from .documents.design_document import MARKDOWN
 from .formats import detect_importer
 from .one_file import IMPORTERS, read, report_hidden_characters
+from .reading.conversion import PAGE_ENDINGS
+from .reading.files import MAX_FILE_SIZE, refuse
+from .reading.folders import Folder, MainFile, get_stem, in_file
 from .report import MAX_GROUPS, MAX_NOTES
 from .system_guesses import guess_sides
 

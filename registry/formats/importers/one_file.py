@@ -9,18 +9,18 @@ from registry.design.definitions.schemas import limit_validation
 from registry.design.record import characters
 from registry.design.record.findings import InvalidRecord, Problem
 
-from .asyncapi import ASYNCAPI
 from .base import Importer, ImportOptions, ImportResult, Note
-from .design_document import MARKDOWN
+from .descriptions.asyncapi import ASYNCAPI
+from .descriptions.event import EVENT
+from .descriptions.graphql import GRAPHQL
+from .descriptions.openapi import OPENAPI
+from .descriptions.postman import POSTMAN
+from .descriptions.proto import PROTO
 from .design_record import DESIGN_RECORD
-from .event import EVENT
+from .documents.design_document import MARKDOWN
 from .examples import drop_wrong_examples
-from .files import refuse
 from .formats import detect_importer, strip_code_fence
-from .graphql import GRAPHQL
-from .openapi import OPENAPI
-from .postman import POSTMAN
-from .proto import PROTO
+from .reading.files import refuse
 
 __all__ = ["IMPORTERS", "get_label", "read", "report_hidden_characters"]
 

@@ -7,7 +7,7 @@ from registry.design.record import DesignRecord, documents, pointers
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.rules import house
 
-from .source import Source, read_source
+from .reading.source import Source, read_source
 
 __all__ = ["RecordFile", "read_house_rules", "read_record"]
 

@@ -4,7 +4,8 @@ import re
 from dataclasses import dataclass
 from urllib.parse import quote, unquote, urlsplit
 
-from registry.formats.importers import Folder, archives
+from registry.formats.importers import Folder
+from registry.formats.importers.reading import archives
 
 from .client import Client
 

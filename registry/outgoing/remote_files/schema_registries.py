@@ -8,9 +8,9 @@ from typing import Any
 from urllib.parse import quote, unquote
 
 from registry.formats.importers import Folder
-from registry.formats.importers.archives import clean_path
 from registry.formats.importers.coercion import as_dict, as_list, as_text
-from registry.formats.importers.files import refuse
+from registry.formats.importers.reading.archives import clean_path
+from registry.formats.importers.reading.files import refuse
 
 from .client import Client
 

@@ -9,7 +9,8 @@ from registry.design import compatibility
 from registry.design.compatibility import Effect
 from registry.design.record.findings import InvalidRecord
 from registry.formats import importers
-from registry.formats.importers import Folder, ImportOptions, Sides, archives
+from registry.formats.importers import Folder, ImportOptions, Sides
+from registry.formats.importers.reading import archives
 from registry.models import Description
 
 CACHE_SECONDS = 86_400

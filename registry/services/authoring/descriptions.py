@@ -10,7 +10,8 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.formats import importers
-from registry.formats.importers import Note, archives
+from registry.formats.importers import Note
+from registry.formats.importers.reading import archives
 from registry.formats.importers.reference.entries import Entry, limit_entries
 from registry.models import Description, Person, ReferenceEntry, Revision
 from registry.services import locks

@@ -8,7 +8,7 @@ from registry.access import permissions
 from registry.design.record import documents
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.rules import house
-from registry.formats.importers.folders import get_stem
+from registry.formats.importers.reading.folders import get_stem
 from registry.formats.importers.record_files import RecordFile, read_house_rules, read_record
 from registry.models import Event, Integration, Person, Revision
 from registry.models.audit import IMPORTED, SAVED

@@ -17,7 +17,7 @@ from registry.access import permissions
 from registry.design.record.findings import InvalidRecord
 from registry.formats import importers
 from registry.formats.importers import Folder, ImportOptions, ImportResult
-from registry.formats.importers.folders import in_file
+from registry.formats.importers.reading.folders import in_file
 from registry.models import Person, Upload
 from registry.support.errors import Invalid
 

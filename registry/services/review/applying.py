@@ -7,7 +7,7 @@ from django.db import transaction
 from registry.access import permissions
 from registry.design.record import documents
 from registry.design.record.findings import Problem
-from registry.formats.importers.folders import get_stem
+from registry.formats.importers.reading.folders import get_stem
 from registry.models import Integration, Person, Revision
 from registry.services import locks
 from registry.services.authoring import integrations, plans, revisions, uploads

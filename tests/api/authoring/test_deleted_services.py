@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from registry.formats.importers import archives
+from registry.formats.importers.reading import archives
 from registry.models import Integration
 from registry.services.accounts import tokens
 from registry.services.review import submitting

@@ -4,9 +4,9 @@ from collections.abc import Mapping, Sequence
 
 from registry.design.custom_values import Definition
 
-from .. import archives
-from ..files import refuse
-from ..folders import Folder, in_file
+from ..reading import archives
+from ..reading.files import refuse
+from ..reading.folders import Folder, in_file
 from . import backstage, sheets, tables
 from .model import Landscape, Names, NewIntegration
 

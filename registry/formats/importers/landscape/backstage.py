@@ -12,10 +12,10 @@ from registry.design.record.findings import InvalidRecord
 
 from ..base import Description, ImportOptions, Sides
 from ..coercion import as_dict, as_list, as_text, to_prose
-from ..files import refuse
-from ..folders import Folder, MainFile
 from ..many_files import read_main_file
-from ..source import Source, is_json, read_source
+from ..reading.files import refuse
+from ..reading.folders import Folder, MainFile
+from ..reading.source import Source, is_json, read_source
 from ..system_guesses import guess_sides
 from ..updates import SECTIONS, adapt_description
 from .model import Landscape, NewIntegration, Place, require_slug, to_title

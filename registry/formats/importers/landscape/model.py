@@ -12,7 +12,7 @@ from registry.support import names
 
 from ..base import Description
 from ..coercion import to_line
-from ..files import refuse
+from ..reading.files import refuse
 
 MAX_INTEGRATIONS = 1_000
 MAX_NAMES = 2_000

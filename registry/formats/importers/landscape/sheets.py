@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from registry.design.record.base import MAX_LIST_LENGTH
 
 from ..coercion import make_unique, to_line
-from ..files import refuse
+from ..reading.files import refuse
 from . import spellings
 from .model import Landscape, NewIntegration, Place, normalize_name, to_title
 from .spellings import identify_column, match_choice, score_header

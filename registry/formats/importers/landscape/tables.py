@@ -13,9 +13,9 @@ from typing import Any
 from registry.design.record import characters
 from registry.design.record.findings import InvalidRecord
 
-from .. import archives
 from ..coercion import to_prose
-from ..files import decode_text, refuse
+from ..reading import archives
+from ..reading.files import decode_text, refuse
 from .model import Landscape, Place
 from .spellings import score_header
 

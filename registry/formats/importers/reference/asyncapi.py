@@ -3,11 +3,11 @@
 from collections.abc import Iterator
 from typing import Any
 
-from ..avro import to_json_schema
 from ..base import Path
 from ..coercion import as_dict, to_line, to_prose
-from ..messages import Use
-from ..source import Source
+from ..descriptions.avro import to_json_schema
+from ..descriptions.messages import Use
+from ..reading.source import Source
 from .entries import Entry, Row
 from .schemas import SchemaTables, build_overview_entry
 

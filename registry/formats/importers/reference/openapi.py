@@ -4,9 +4,9 @@ from collections.abc import Iterator
 from typing import Any
 
 from ..coercion import as_dict, as_list, as_text, to_line, to_prose
-from ..paths import Operation, get_tags
-from ..source import Source
-from ..swagger import upgrade_operation
+from ..descriptions.paths import Operation, get_tags
+from ..descriptions.swagger import upgrade_operation
+from ..reading.source import Source
 from .entries import Entry, Row
 from .schemas import SchemaTables, build_overview_entry
 

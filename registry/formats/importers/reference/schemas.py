@@ -8,7 +8,7 @@ from typing import Any
 
 from ..base import Path
 from ..coercion import as_dict, as_list, as_text, to_line, to_prose
-from ..source import Source, format_reference
+from ..reading.source import Source, format_reference
 from .entries import Entry, Row
 
 __all__ = ["SchemaTables", "build_overview_entry", "iter_event_entries"]

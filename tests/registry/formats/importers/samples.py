@@ -2,7 +2,7 @@
 
 import json
 
-from registry.formats.importers import archives
+from registry.formats.importers.reading import archives
 
 PAYMENTS = {
     "api/openapi.yaml": """\

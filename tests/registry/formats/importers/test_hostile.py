@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from registry.design.record import documents
 from registry.design.record.findings import InvalidRecord
 from registry.formats.importers import IMPORTERS, Importer, read
-from registry.formats.importers.source import read_source
+from registry.formats.importers.reading.source import read_source
 
 from .corpus import read_sample
 

@@ -8,7 +8,8 @@ import pytest
 
 from registry.design.definitions import proto
 from registry.design.record.findings import InvalidRecord
-from registry.formats.importers import MAX_FILE_SIZE, Folder, ImportOptions, archives, read_folder
+from registry.formats.importers import MAX_FILE_SIZE, Folder, ImportOptions, read_folder
+from registry.formats.importers.reading import archives
 
 from .corpus import read_sample
 from .samples import ADDRESS, ORDER, PAYMENTS, build_zip, edit_payments

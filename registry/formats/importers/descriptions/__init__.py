@@ -1,0 +1,1 @@
+"""Imports API descriptions and event schemas, with a module for each format."""

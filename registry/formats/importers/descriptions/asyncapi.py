@@ -1,0 +1,470 @@
+"""Imports AsyncAPI 2 and 3: topics, events and frames with their senders and receivers, and AMQP and WebSocket
+contracts.
+"""
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from typing import Any
+
+from registry.design.record.base import MAX_LIST_LENGTH
+from registry.design.record.contracts import ExchangeType
+from registry.design.record.findings import InvalidRecord, Problem
+
+from ..base import DescribedApi, Group, Importer, ImportOptions, ImportResult, Path, Role, accept_nothing
+from ..coercion import (
+    as_dict,
+    as_list,
+    as_text,
+    make_unique,
+    to_choice,
+    to_line,
+    to_prose,
+    to_slug,
+    to_system_name,
+    to_url,
+)
+from ..reading.files import MAX_FILE_SIZE
+from ..reading.linking import read_linked_source
+from ..reading.source import Source
+from ..reference.asyncapi import iter_entries
+from .bindings import get_consumer_group, read_channel_facts
+from .environments import guess_environment
+from .interfaces import MessageApiBuilder
+from .messages import Messages, Use
+from .schemas import Schemas
+
+__all__ = ["ASYNCAPI"]
+
+SOCKET_PROTOCOLS = ("ws", "wss", "http", "https")
+AUTHENTICATIONS = {
+    "userPassword": "basic",
+    "plain": "basic",
+    "scramSha256": "basic",
+    "scramSha512": "basic",
+    "apiKey": "api_key",
+    "httpApiKey": "api_key",
+    "X509": "mtls",
+    "mutualTLS": "mtls",
+    "openIdConnect": "bearer_jwt",
+}
+HEADERS = {"basic": "Authorization: Basic <credentials>", "bearer_jwt": "Authorization: Bearer <token>"}
+
+
+@dataclass(slots=True)
+class Channel:
+    """A channel with its operations, in the same form for both versions of the format."""
+
+    address: str
+    value: dict[str, Any]
+    path: Path
+    uses: list[Use] = field(default_factory=list)
+
+
+def read(text: str, options: ImportOptions) -> ImportResult:
+    """Read an AsyncAPI 2 or 3 document. Raises InvalidRecord for anything else."""
+    source = read_linked_source(text, options.file)
+    version = as_text(as_dict(source.value).get("asyncapi"))
+    if version[:2] not in ("2.", "3."):
+        line_number = source.get_line(("asyncapi",)) or 1
+        message = f"line {line_number}, column 1: names no AsyncAPI version 2 or 3"
+        raise InvalidRecord([Problem("", message, "Write asyncapi: 3.0.0; convert version 1 first.")])
+    return _AsyncApiReader(source, options, is_v2=version[0] == "2").read()
+
+
+class _AsyncApiReader:
+    def __init__(self, source: Source, options: ImportOptions, *, is_v2: bool) -> None:
+        self.value: dict[str, Any] = source.value
+        self.options = options
+        self.is_v2 = is_v2
+        self.report = source.create_report()
+        self.source = source
+        self.schemas = Schemas(source, self.report)
+        self.info = as_dict(self.value.get("info"))
+        self.app = options.sides.own or to_system_name(self.info.get("title")) or "application"
+        self.topics: dict[str, dict[str, Any]] = {}
+        self.frames: dict[str, dict[str, Any]] = {}
+        self.amqp: list[dict[str, Any]] = []
+        self.messages = Messages(self.value, self.app, options, self.schemas, self.report)
+
+    def read(self) -> ImportResult:
+        channels = self.read_channels()
+        selected = self.select_channels(channels)
+        for channel in channels:
+            if channel.path not in selected:
+                self.report.note_skipped(channel.path, "Not selected.")
+            elif len(self.topics) == MAX_LIST_LENGTH:
+                self.report.note_left_out(
+                    channel.path,
+                    f"{channel.address[:200]}: not imported, a record has at most {MAX_LIST_LENGTH} topics.",
+                )
+            elif self.is_socket(channel):
+                self.add_socket_frames(channel)
+            else:
+                self.read_topic(channel)
+        contracts = [*self.read_socket_contract(), *self.amqp]
+        document = {
+            "overview": self.read_overview(),
+            "parties": list(self.iter_parties()),
+            "contracts": contracts,
+            "events": self.messages.finish([_get_host(server) for server in self.get_servers().values()]),
+            "topics": list(self.topics.values()),
+        }
+        self.leave_rest()
+        groups = [
+            Group(channel.address, max(1, sum(len(use.messages) for use in channel.uses))) for channel in channels
+        ]
+        title = to_line(self.info.get("title"), 100) or ""
+        return self.report.finish(
+            "asyncapi",
+            document,
+            title=title,
+            groups=groups if len(groups) > 1 else (),
+            reference=lambda: iter_entries(
+                self.source, [(channel.address, channel.value, channel.uses) for channel in channels]
+            ),
+            build_api=lambda: self.build_api(channels, selected),
+        )
+
+    def build_api(self, channels: list[Channel], selected: set[Path]) -> DescribedApi:
+        builder = MessageApiBuilder(self.source, self.messages)
+        for channel in channels:
+            messages = [
+                (raw, (*channel.path, "messages", key)) for key, raw in as_dict(channel.value.get("messages")).items()
+            ]
+            for use in channel.uses or [Use(True, {}, channel.path, messages)]:
+                servers = list(self.get_channel_servers(channel).values())
+                builder.add(channel.address, channel.value, use, servers, is_socket=self.is_socket(channel))
+        return builder.finish({channel.address for channel in channels if channel.path in selected})
+
+    def select_channels(self, channels: list[Channel]) -> set[Path]:
+        """Return the paths of the requested channels, selected by their addresses or, if none matches, by prefixes of
+        them.
+        """
+        only = self.options.only
+        exact = {channel.address for channel in channels if channel.address in only}
+        prefixes = tuple(selector for selector in only if selector not in exact)
+        return {
+            channel.path
+            for channel in channels
+            if not only or channel.address in exact or channel.address.startswith(prefixes)
+        }
+
+    # Overview, parties, and everything outside the channels
+
+    def read_overview(self) -> dict[str, Any]:
+        kind = "asynchronous" if self.topics else "bidirectional"
+        self.report.note_taken(("asyncapi",), "overview.type", f"AsyncAPI describes messages: {kind}.")
+        purpose = to_prose(self.info.get("description"))
+        if purpose:
+            self.report.note_guessed(
+                ("info", "description"), "overview.purpose", "Taken from the file's description. Check the wording."
+            )
+        return {"type": kind, "purpose": purpose}
+
+    def iter_parties(self) -> Iterator[dict[str, Any]]:
+        sends = any(event.get("published_by") for event in self.messages.events.values())
+        sends = sends or any(frame["sent_by"] == "provider" for frame in self.frames.values())
+        contact = as_dict(self.info.get("contact"))
+        contact_text = to_line(contact.get("email")) or to_line(contact.get("url")) or to_line(contact.get("name"))
+        guess: Role = "provider" if sends else "consumer"
+        role = self.options.sides.described or guess
+        reason = (
+            "This system sends, so it is the provider." if sends else "This system only reads, so it is the consumer."
+        )
+        note = reason if role == guess else "From your answer."
+        self.report.note_guessed(("info", "title"), f"parties[{self.app}]", f"{self.app}: {note}")
+        yield {"role": role, "system": self.app, "contact": contact_text}
+
+    def leave_rest(self) -> None:
+        for name in ("version", "license", "termsOfService"):
+            if name in self.info:
+                self.report.note_skipped(("info", name), f"The {name} of an API is not part of a design record.")
+        for name, server in self.get_servers().items():
+            if as_text(server.get("protocol")) not in SOCKET_PROTOCOLS:
+                self.report.note_skipped(
+                    ("servers", name),
+                    f"A topic only states the broker's name, not its address {_get_host(server)[:100]}.",
+                )
+                if server.get("security") and not self.amqp:
+                    path: Path = ("servers", name, "security")
+                    self.report.note_skipped(
+                        path, "Broker credentials are not part of a design record: a topic only names its broker."
+                    )
+
+    # Channels, in the same form for both versions
+
+    def read_channels(self) -> list[Channel]:
+        channels = {}
+        for key, raw in as_dict(self.schemas.follow(self.value.get("channels"), ("channels",))[0]).items():
+            value, path = self.schemas.follow(raw, ("channels", key))
+            value = as_dict(value)
+            address = to_line(value.get("address")) if not self.is_v2 else to_line(key)
+            if not self.is_v2 and address is None:
+                self.report.note_left_out(
+                    path, f"{key[:100]} has no address: its name is used instead.", f"topics[{to_line(key)}]"
+                )
+            channels[key] = Channel(address or to_line(key) or "channel", value, path)
+        if self.is_v2:
+            for channel in channels.values():
+                self._add_v2_uses(channel)
+        else:
+            by_path = {channel.path: channel for channel in channels.values()}
+            for name, raw in as_dict(self.value.get("operations")).items():
+                self._add_v3_use(by_path, raw, ("operations", name))
+        return list(channels.values())
+
+    def _add_v2_uses(self, channel: Channel) -> None:
+        # In version 2, "publish" is what other applications do, so the described application receives the messages.
+        for verb, sends in (("publish", False), ("subscribe", True)):
+            operation, path = self.schemas.follow(channel.value.get(verb), (*channel.path, verb))
+            if isinstance(operation, dict):
+                message, message_path = self.schemas.follow(operation.get("message"), (*path, "message"))
+                choices = as_dict(message).get("oneOf")
+                messages = (
+                    [(choice, (*message_path, "oneOf", i)) for i, choice in enumerate(choices)]
+                    if isinstance(choices, list)
+                    else []
+                )
+                if not messages and isinstance(message, dict):
+                    messages = [(message, message_path)]
+                channel.uses.append(Use(sends, operation, path, messages))
+
+    def _add_v3_use(self, channels: dict[Path, Channel], raw: Any, path: Path) -> None:
+        operation, path = self.schemas.follow(raw, path)
+        operation = as_dict(operation)
+        sends = operation.get("action") == "send"
+        self._add_use(channels, operation, operation, path, sends)
+        reply = operation.get("reply")
+        if reply is not None:
+            value, reply_path = self.schemas.follow(reply, (*path, "reply"))
+            self._add_use(channels, as_dict(value), operation, reply_path, not sends)
+            if location := as_text(as_dict(as_dict(value).get("address")).get("location")):
+                self.report.note_left_out(
+                    (*reply_path, "address"),
+                    f"The reply address is set at run time, in {location[:100]}: add it to the notes.",
+                )
+
+    def _add_use(
+        self, channels: dict[Path, Channel], holder: dict[str, Any], operation: dict[str, Any], path: Path, sends: bool
+    ) -> None:
+        _, channel_path = self.schemas.follow(holder.get("channel"), (*path, "channel"))
+        channel = channels.get(channel_path)
+        if channel is None:
+            self.report.note_left_out(path, "Refers to a channel that is not in this file.")
+            return
+        message_refs = holder.get("messages")
+        if isinstance(message_refs, list):
+            messages = [(message, (*path, "messages", index)) for index, message in enumerate(message_refs)]
+        else:
+            messages = [
+                (message, (*channel_path, "messages", name))
+                for name, message in as_dict(channel.value.get("messages")).items()
+            ]
+        channel.uses.append(Use(sends, operation, path, messages))
+
+    def get_servers(self) -> dict[str, dict[str, Any]]:
+        servers = as_dict(self.value.get("servers"))
+        return {name: as_dict(self.schemas.follow(raw, ("servers", name))[0]) for name, raw in servers.items()}
+
+    def get_channel_servers(self, channel: Channel) -> dict[str, dict[str, Any]]:
+        servers = self.get_servers()
+        server_refs = channel.value.get("servers")
+        if not isinstance(server_refs, list) or not server_refs:
+            return servers
+        names = {as_text(ref) or as_text(as_dict(ref).get("$ref")).split("/")[-1] for ref in server_refs}
+        return {name: server for name, server in servers.items() if name in names}
+
+    def is_socket(self, channel: Channel) -> bool:
+        bindings = as_dict(channel.value.get("bindings"))
+        protocols = {as_text(server.get("protocol")) for server in self.get_channel_servers(channel).values()}
+        return "ws" in bindings or bool(protocols and protocols <= set(SOCKET_PROTOCOLS))
+
+    # Topics and events
+
+    def read_topic(self, channel: Channel) -> None:
+        bindings = as_dict(self.schemas.follow(channel.value.get("bindings"), (*channel.path, "bindings"))[0])
+        facts = list(read_channel_facts(bindings, channel.value))
+        name = next((fact.value for fact in facts if fact.field == "name" and fact.value), channel.address)
+        topic = self.topics.setdefault(name, {"name": name, "kind": "topic", "consumer_groups": []})
+        self.report.note_taken(channel.path, f"topics[{name}]", f"Channel {channel.address[:200]}")
+        for fact in facts:
+            if fact.field and fact.value is not None:
+                topic[fact.field] = fact.value
+                if fact.field not in ("name", "kind"):
+                    note = f"{fact.field.replace('_', ' ').capitalize()}: {fact.value}"
+                    self.report.note_taken((*channel.path, *fact.place), f"topics[{name}].{fact.field}", note)
+            elif not fact.field:
+                self.report.note_skipped((*channel.path, *fact.place), fact.value)
+        if "broker" not in topic:
+            topic["broker"] = self._guess_broker(channel, name)
+        for parameter in as_dict(channel.value.get("parameters")):
+            text = f"{{{parameter[:60]}}} stays in the topic's name."
+            self.report.note_skipped((*channel.path, "parameters", parameter), text)
+        for use in channel.uses:
+            self._apply_use(topic, use)
+        if not channel.uses:
+            self.report.note_left_out(
+                channel.path, "No operation states who writes and who reads here.", f"topics[{name}]"
+            )
+        if "amqp" in bindings and isinstance(bindings["amqp"], dict):
+            self._add_amqp_contract(channel, bindings["amqp"], name)
+
+    def _guess_broker(self, channel: Channel, topic: str) -> str | None:
+        """Return the only server, or the host that several servers share."""
+        servers, target = self.get_channel_servers(channel), f"topics[{topic}].broker"
+        if len(servers) == 1:
+            return to_line(next(iter(servers)))
+        path: Path = (*channel.path, "servers") if "servers" in channel.value else ("servers",)
+        hosts = {_get_host(server).partition(":")[0] for server in servers.values()}
+        if len(hosts) == 1 and (host := to_line(hosts.pop())) and "{" not in host:
+            self.report.note_guessed(
+                path, target, f"{len(servers)} servers share the host {host}: check the broker's name."
+            )
+            return host
+        if servers:
+            self.report.note_left_out(path, f"On {len(servers)} servers: enter the broker's name yourself.", target)
+        return None
+
+    def _apply_use(self, topic: dict[str, Any], use: Use) -> None:
+        if use.sends:
+            topic["producer"] = self.app
+        traits = as_list(use.operation.get("traits"))
+        holders = [use.operation, *(as_dict(self.schemas.follow(trait, (*use.path, "traits"))[0]) for trait in traits)]
+        group = next(
+            (group_name for holder in holders if (group_name := get_consumer_group(as_dict(holder.get("bindings"))))),
+            None,
+        )
+        if not use.sends and (group or self.app) not in topic["consumer_groups"]:
+            topic["consumer_groups"].append(group or self.app)
+            target = f"topics[{topic['name']}].consumer_groups"
+            if group is None:
+                self.report.note_guessed(use.path, target, f"The group that reads is called {self.app}, as the system.")
+            else:
+                self.report.note_taken(use.path, target, f"Consumer group {group}")
+        for raw, path in use.messages:
+            message, message_path = self.messages.resolve_message(raw, path)
+            if message is not None:
+                self.messages.add(message, message_path, use, topic)
+
+    # Contracts
+
+    def _add_amqp_contract(self, channel: Channel, amqp: dict[str, Any], queue: str) -> None:
+        binding = as_dict(amqp.get("exchange"))
+        exchange, kind = to_line(binding.get("name")), to_choice(ExchangeType, binding.get("type"))
+        used_names = {existing["name"] for existing in self.amqp}
+        name = make_unique(to_slug(channel.address) or to_slug(queue) or "queue", used_names)
+        sends = any(use.sends for use in channel.uses)
+        side = "provider" if sends else "consumer"
+        key = channel.address if amqp.get("is") != "queue" else None
+        definition = {"exchange": exchange, "exchange_type": kind, "routing_key": key}
+        target = f"contracts[{name}]"
+        self.report.note_taken(
+            (*channel.path, "bindings", "amqp"), target, f"AMQP by {exchange or 'the default exchange'}"
+        )
+        contract = {"name": name, "protocol": "amqp", side: self.app, "definition": definition}
+        self.amqp.append({**contract, "authentication": self.read_authentication(self.get_channel_servers(channel))})
+
+    def add_socket_frames(self, channel: Channel) -> None:
+        target = f"contracts[{self.app}]"
+        self.report.note_taken(
+            channel.path, target, f"{channel.address[:200]}: messages are frames of a WebSocket contract."
+        )
+        for use in channel.uses:
+            for raw, path in use.messages:
+                message, message_path = self.messages.resolve_message(raw, path)
+                if message is not None:
+                    self._add_frame(message, message_path, use)
+
+    def _add_frame(self, message: dict[str, Any], path: Path, use: Use) -> None:
+        last = next((as_text(step) for step in reversed(path) if isinstance(step, str) and step != "message"), "")
+        base_name = to_slug(message.get("name")) or to_slug(message.get("messageId")) or to_slug(last) or "frame"
+        name = make_unique(base_name, set(self.frames))
+        schema = self.messages.dump_json_schema(*self.messages.find_payload(message, path))
+        example = next((as_dict(entry).get("payload") for entry in as_list(message.get("examples"))), None)
+        self.frames[name] = {
+            "name": name,
+            # A guess: the file describes the side that answers.
+            "sent_by": "provider" if use.sends else "consumer",
+            "body_schema": schema,
+            "example": None if example is None else self.schemas.dump_value(example, (*path, "examples"), "example"),
+        }
+        self.report.note_taken(path, f"contracts[{self.app}].definition.frames[{name}]", f"Frame {name[:100]}")
+
+    def read_socket_contract(self) -> Iterator[dict[str, Any]]:
+        servers = {
+            name: as_dict(self.schemas.follow(raw, ("servers", name))[0])
+            for name, raw in as_dict(self.value.get("servers")).items()
+        }
+        used = {name: server for name, server in servers.items() if as_text(server.get("protocol")) in SOCKET_PROTOCOLS}
+        if not self.frames:
+            return
+        yield {
+            "name": self.app,
+            "protocol": "websocket",
+            "provider": self.app,
+            "authentication": self.read_authentication(used),
+            "base_urls": list(self._read_base_urls(used)),
+            "definition": {"frames": list(self.frames.values())},
+        }
+
+    def _read_base_urls(self, servers: dict[str, dict[str, Any]]) -> Iterator[dict[str, Any]]:
+        used_names: set[str] = set()
+        for name, server in servers.items():
+            host = as_text(server.get("host")) + as_text(server.get("pathname"))
+            address = as_text(server.get("url")) or f"https://{host}"
+            base_url = to_url(re.sub("^ws", "http", address))
+            if base_url is None:
+                self.report.note_left_out(
+                    ("servers", name), "This server has no complete URL: enter the base URLs yourself."
+                )
+                continue
+            description = " ".join(as_text(server.get(field)) for field in ("title", "summary", "description"))
+            base_name, is_named = guess_environment(address, description, name)
+            environment = make_unique(base_name, used_names)
+            target = f"contracts[{self.app}].base_urls[{environment}]"
+            reason = "by description, name and address" if is_named else "as nothing names another environment"
+            self.report.note_guessed(("servers", name), target, f"{environment} is {to_line(base_url)}, {reason}.")
+            yield {"environment": environment, "url": base_url}
+
+    def read_authentication(self, servers: dict[str, dict[str, Any]]) -> dict[str, Any]:
+        for name, server in servers.items():
+            for index, raw in enumerate(as_list(server.get("security"))):
+                if self.is_v2:
+                    scheme_name = next(iter(as_dict(raw)), "")
+                    raw = as_dict(as_dict(self.value.get("components")).get("securitySchemes")).get(scheme_name)
+                scheme, path = self.schemas.follow(raw, ("servers", name, "security", index))
+                if authentication := _convert_security_scheme(as_dict(scheme)):
+                    self.report.note_taken(path, "contracts", f"Authentication: {authentication['type']}.")
+                    return authentication
+        return {}
+
+
+def _convert_security_scheme(scheme: dict[str, Any]) -> dict[str, Any]:
+    kind = as_text(scheme.get("type"))
+    if kind == "http":
+        kind = {"basic": "userPassword"}.get(as_text(scheme.get("scheme")).lower(), "openIdConnect")
+    flow = as_dict(as_dict(scheme.get("flows")).get("clientCredentials"))
+    if flow:
+        scopes = as_dict(flow.get("scopes") or flow.get("availableScopes"))
+        endpoint = to_url(flow.get("tokenUrl"))
+        return {
+            "type": "oauth2_client_credentials",
+            "scopes": [to_line(scope) for scope in scopes],
+            "token_endpoint": endpoint,
+        }
+    if kind not in AUTHENTICATIONS:
+        return {}
+    auth_type = AUTHENTICATIONS[kind]
+    header = to_line(scheme.get("name")) if auth_type == "api_key" else HEADERS.get(auth_type)
+    return {"type": auth_type, "header": header}
+
+
+def _get_host(server: dict[str, Any]) -> str:
+    address = as_text(server.get("host")) or as_text(server.get("url"))
+    for name, variable in as_dict(server.get("variables")).items():
+        address = address.replace("{" + name + "}", as_text(as_dict(variable).get("default")))[:500]
+    return re.sub("^[a-z+]{1,20}://", "", address)
+
+
+ASYNCAPI = Importer("asyncapi", "AsyncAPI 2 or 3", accept_nothing, read, (("asyncapi",),), MAX_FILE_SIZE)

@@ -1,0 +1,110 @@
+"""Converts the error responses of OpenAPI to the error table: the code, the action, and the provider's description."""
+
+import re
+from collections import Counter
+from collections.abc import Iterator
+from typing import Any
+
+from ..base import Path
+from ..coercion import as_dict, as_list, as_text, to_line
+from ..report import ImportReport
+from .schemas import Schemas
+
+__all__ = ["ErrorResponses"]
+
+ACTIONS = {
+    "401": "refresh_credentials_and_retry_once",
+    "403": "alert_and_stop",
+    "404": "check_resource",
+    "409": "skip_as_duplicate",
+    "410": "check_resource",
+    "422": "escalate",
+    "429": "back_off_retry_after",
+    "501": "alert_and_stop",
+    "502": "fail_fast",
+    "503": "fail_fast",
+}
+CODE_FIELDS = ("code", "errorCode", "error_code", "error")
+
+
+class ErrorResponses:
+    """The error responses of one file by status."""
+
+    def __init__(self, pointer: str, credential: dict[str, Any], schemas: Schemas, report: ImportReport) -> None:
+        self.at = pointer
+        self.credential = credential
+        self.schemas = schemas
+        self.report = report
+        self.failures: Counter[tuple[str, str]] = Counter()
+        self.paths: dict[str, Path] = {}
+        self.codes: dict[str, set[str]] = {}
+        self.with_retry_after: set[str] = set()
+        self.default_path: Path = ()
+
+    def add(self, status: str, response: dict[str, Any], path: Path) -> None:
+        """Add an error response."""
+        self.paths.setdefault(status, path)
+        self.failures[status, to_line(response.get("description")) or ""] += 1
+        if any(as_text(header).lower() == "retry-after" for header in as_dict(response.get("headers"))):
+            self.with_retry_after.add(status)
+        for media in list(as_dict(response.get("content")).values())[:1]:
+            self.codes.setdefault(status, set()).update(self._find_codes(as_dict(media)))
+
+    def _find_codes(self, media: dict[str, Any]) -> Iterator[str]:
+        """Yield the provider's own error codes, from examples and from the values that the schema allows."""
+        examples = [
+            media.get("example"),
+            *(as_dict(entry).get("value") for entry in as_dict(media.get("examples")).values()),
+        ]
+        schema = as_dict(self.schemas.follow(media.get("schema"), ())[0]) if media.get("schema") else {}
+        examples += [schema.get("example"), *as_list(schema.get("examples"))]
+        for example in examples:
+            inner = as_dict(as_dict(example).get("error")) or as_dict(example)
+            yield from (text for name in CODE_FIELDS if (text := _to_error_code(inner.get(name))))
+        properties = as_dict(schema.get("properties"))
+        for name in CODE_FIELDS:
+            allowed = as_dict(properties.get(name))
+            choices = [allowed.get("const"), *as_list(allowed.get("enum")), allowed.get("example")]
+            yield from (text for choice in choices if (text := _to_error_code(choice)))
+
+    def iter_rows(self) -> Iterator[dict[str, Any]]:
+        """Yield the rows of the error table, with the usual action for each status."""
+        for status in sorted(self.paths):
+            meanings = [(count, text) for (code_status, text), count in self.failures.items() if code_status == status]
+            target = f"{self.at}.errors[{status}]"
+            action = (
+                "back_off_retry_after"
+                if status in self.with_retry_after and status[0] == "5"
+                else self._choose_action(status)
+            )
+            self.report.note_guessed(self.paths[status], target, f"{status}: the usual action for this status.")
+            codes = self.codes.get(status, set())
+            code = codes.pop() if len(codes) == 1 else None
+            yield {
+                "status": status,
+                "code": code,
+                "action": action,
+                "notes": self._build_notes(status, max(meanings)[1]),
+            }
+        for status in ("4xx", "5xx"):
+            if self.default_path and status not in self.paths:
+                text = f"“default” covers every other failure: {status}, with the usual action."
+                self.report.note_guessed(self.default_path, f"{self.at}.errors[{status}]", text)
+                yield {"status": status, "action": self._choose_action(status)}
+
+    def _choose_action(self, status: str) -> str:
+        """Return the usual action. After a 401, only a token can be refreshed."""
+        if status == "401" and self.credential.get("type") in ("api_key", "basic", "mtls", "none"):
+            return "alert_and_stop"
+        return ACTIONS.get(status) or ("fix_request" if status.startswith("4") else "retry_with_backoff")
+
+    def _build_notes(self, status: str, meaning: str) -> str | None:
+        retry_note = "Retry-After says how long to wait." if status in self.with_retry_after else ""
+        if meaning and retry_note:
+            return to_line(f"{meaning.rstrip('.')}. {retry_note}")
+        return to_line(meaning or retry_note)
+
+
+def _to_error_code(value: Any) -> str | None:
+    text = to_line(value, 100)
+    return text if text and re.fullmatch(r"[A-Z][A-Z0-9]+(?:_[A-Z0-9]+)*|[a-z]+(?:[_-][a-z0-9]+)+", text) else None

@@ -1,0 +1,239 @@
+"""Converts the messages of AsyncAPI to CloudEvents: their content, their publisher and their consumers."""
+
+import re
+from dataclasses import dataclass
+from typing import Any
+
+from registry.design.compatibility.messages import Payload
+
+from ..base import ImportOptions, Path
+from ..coercion import as_dict, as_list, as_text, make_unique, pick_value, to_line
+from ..report import ImportReport
+from .avro import inline_types, to_json_schema
+from .cloudevents import (
+    build_envelope,
+    build_event_source,
+    build_event_type,
+    extract_payload,
+    generate_example,
+    guess_domain,
+)
+from .schemas import Schemas, find_example_problem
+
+__all__ = ["Messages", "Use", "choose_name"]
+
+MAX_EXAMPLES = 60
+"""The maximum number of events with a generated example, because validating the examples takes time."""
+
+
+@dataclass(slots=True)
+class Use:
+    """How the application uses a channel."""
+
+    sends: bool
+    operation: dict[str, Any]
+    path: Path
+    messages: list[tuple[Any, Path]]
+
+
+def choose_name(message: dict[str, Any], path: Path, use: Use) -> str:
+    names = [message.get(field) for field in ("name", "messageId", "title")]
+    last = use.operation.get("operationId") if path[-1:] == ("message",) else "".join(map(str, path[-1:]))
+    return next((text for candidate in [*names, last] if (text := to_line(candidate))), "event")
+
+
+class Messages:
+    """The messages of one file. Each is read once, even if several channels use it."""
+
+    def __init__(
+        self, value: dict[str, Any], app: str, options: ImportOptions, schemas: Schemas, report: ImportReport
+    ) -> None:
+        self.value = value
+        self.app = app
+        self.options = options
+        self.schemas = schemas
+        self.report = report
+        self.events: dict[Path, dict[str, Any]] = {}
+        self.names: set[str] = set()
+        self.payloads: dict[str, Any] = {}
+
+    def resolve_message(self, raw: Any, path: Path) -> tuple[dict[str, Any] | None, Path]:
+        """Return a message, including the content of its traits."""
+        message, message_path = self.schemas.follow(raw, path)
+        if not isinstance(message, dict):
+            return None, message_path
+        for trait in as_list(message.get("traits")):
+            added = as_dict(self.schemas.follow(trait, (*message_path, "traits"))[0])
+            headers = (
+                as_dict(self.schemas.follow(added.get("headers"), message_path)[0]) if added.get("headers") else {}
+            )
+            message_headers = as_dict(message.get("headers"))
+            merged_headers = {
+                **headers,
+                **message_headers,
+                "properties": {**as_dict(headers.get("properties")), **as_dict(message_headers.get("properties"))},
+            }
+            message = {**added, **message, "headers": merged_headers}
+        return message, message_path
+
+    def add(self, message: dict[str, Any], path: Path, use: Use, topic: dict[str, Any]) -> None:
+        """Add the message as an event that the application sends or receives on a topic."""
+        if path not in self.events:
+            self.events[path] = self._build_event(message, path, use) | {"topic": topic["name"]}
+        event = self.events[path]
+        if event["topic"] != topic["name"]:
+            # An event can't name several topics.
+            event["topic"] = None
+        if use.sends:
+            event["published_by"] = self.app
+        else:
+            event["consumed_by"] = [self.app]
+        key = as_dict(as_dict(as_dict(message.get("bindings")).get("kafka")).get("key"))
+        if key and not topic.get("key"):
+            topic["key"] = pick_value(key)
+            key_path, target = (*path, "bindings", "kafka", "key"), f"topics[{topic['name']}].key"
+            if topic["key"]:
+                self.report.note_taken(key_path, target, f"Message key: {topic['key'][:100]}")
+            elif description := to_line(key.get("description"), 150):
+                self.report.note_left_out(
+                    key_path, f"The file describes the key as “{description}”. Enter the field's name.", target
+                )
+
+    def _build_event(self, message: dict[str, Any], path: Path, use: Use) -> dict[str, Any]:
+        name = make_unique(choose_name(message, path, use), self.names)
+        event: dict[str, Any] = {"name": name}
+        self.report.note_taken(path, f"events[{name}]", f"Message {name[:100]}")
+        payload, payload_path = self.find_payload(message, path)
+        is_json = payload is not None and payload.language == "JSON Schema"
+        headers = as_dict(self.schemas.follow(message.get("headers"), (*path, "headers"))[0])
+        attributes = as_dict(as_dict(payload.schema).get("properties")) if payload and is_json else {}
+        is_structured = "specversion" in attributes and "type" in attributes
+        if is_structured:
+            event |= self._read_envelope(attributes, (*payload_path, "properties"), message, path)
+        elif payload is not None:
+            event |= self._read_payload(payload, payload_path)
+        media_type = to_line(message.get("contentType") or self.value.get("defaultContentType")) or ""
+        if media_type != "application/json" and "cloudevents" not in media_type:
+            event["media_type"] = media_type
+        header_schemas = {
+            re.sub("^ce[-_]", "", header): value for header, value in as_dict(headers.get("properties")).items()
+        }
+        if "specversion" in header_schemas:
+            event |= self._read_attributes(header_schemas)
+        elif header_schemas:
+            self.report.note_skipped(
+                (*path, "headers"), f"Headers are not part of an event: {to_line(', '.join(header_schemas))}."
+            )
+        if not (is_structured or "specversion" in header_schemas or "cloudevents" in media_type):
+            event["envelope"] = "none"
+        if payload is None or is_json or event.get("data_schema"):
+            examples = map(extract_payload, as_list(message.get("examples")))
+            self.payloads[name] = next((example for example in examples if example is not None), None)
+        return event
+
+    def find_payload(self, message: dict[str, Any], path: Path) -> tuple[Payload | None, Path]:
+        """Return the schema of the payload with its language, and its location."""
+        schema, schema_path = message.get("payload"), (*path, "payload")
+        kind = as_text(message.get("schemaFormat"))
+        if "schemaFormat" in as_dict(self.schemas.follow(schema, schema_path)[0]):
+            holder, holder_path = self.schemas.follow(schema, schema_path)
+            kind, schema, schema_path = as_text(holder["schemaFormat"]), holder.get("schema"), (*holder_path, "schema")
+        target, target_path = self.schemas.follow(schema, schema_path)
+        if target is None:
+            return None, target_path
+        kind = kind.lower()
+        content_type = as_text(message.get("contentType") or self.value.get("defaultContentType")).lower()
+        if "avro" in kind or ("avro" in content_type and as_dict(target).get("type") == "record"):
+            return Payload("Avro", inline_types(target, self._find_avro_type)), target_path
+        if "protobuf" in kind or ("protobuf" in content_type and isinstance(target, str)):
+            return Payload("Protobuf", target), target_path
+        if "xml" in kind or "raml" in kind or isinstance(target, str):
+            return Payload("another language", target), target_path
+        return Payload("JSON Schema", target, original=schema), target_path
+
+    def _find_avro_type(self, reference: str) -> Any:
+        return self.schemas.follow({"$ref": reference}, ())[0] if reference.startswith("#") else None
+
+    def dump_json_schema(self, payload: Payload | None, path: Path) -> str | None:
+        """Return a payload as JSON Schema, or report that it has none."""
+        if payload is None:
+            return None
+        if payload.language == "JSON Schema":
+            return self.schemas.dump_schema(payload.schema, path)
+        if payload.language == "Avro" and (converted := to_json_schema(payload.schema)):
+            self.report.note_guessed(path, "events", "Converted from Avro to JSON Schema.")
+            return self.schemas.dump_schema(converted, path)
+        self.report.note_left_out(path, f"The payload is written in {payload.language}, and has no JSON Schema.")
+        return None
+
+    def _read_payload(self, payload: Payload, path: Path) -> dict[str, Any]:
+        if payload.language == "Protobuf" and isinstance(payload.schema, str):
+            return {"proto_schema": payload.schema}
+        fields = {"data_schema": self.dump_json_schema(payload, path)}
+        if payload.language == "Avro" and fields["data_schema"]:
+            fields["avro_schema"] = self.schemas.dump_value(payload.schema, path, "Avro schema")
+        return fields
+
+    def _read_envelope(
+        self, attributes: dict[str, Any], attributes_path: Path, message: dict[str, Any], path: Path
+    ) -> dict[str, Any]:
+        """Read a message whose payload is a CloudEvents envelope."""
+        event = self._read_attributes(attributes)
+        if "data" in attributes:
+            event["data_schema"] = self.schemas.dump_schema(attributes["data"], (*attributes_path, "data"))
+        self.report.note_taken(
+            attributes_path, "events", "A CloudEvents envelope: its attributes and data were separated."
+        )
+        for index, example in enumerate(as_list(message.get("examples"))[:1]):
+            payload = as_dict(example).get("payload")
+            if "specversion" in as_dict(payload):
+                event["example"] = self.schemas.dump_value(payload, (*path, "examples", index), "example")
+        return event
+
+    def _read_attributes(self, attributes: dict[str, Any]) -> dict[str, Any]:
+        return {name: pick_value(attributes.get(name)) for name in ("type", "source", "subject")}
+
+    def finish(self, hosts: list[str]) -> list[dict[str, Any]]:
+        """Return the events, with the type, source and example that CloudEvents require."""
+        mail = as_dict(as_dict(self.value.get("info")).get("contact")).get("email")
+        identifier = as_text(self.value.get("id")).removeprefix("urn:")
+        domain = self.options.domain or guess_domain(mail, [identifier, *hosts])
+        for count, (path, event) in enumerate(self.events.items()):
+            is_publisher = "published_by" in event
+            publisher, pointer = self.app if is_publisher else self.options.sides.other, f"events[{event['name']}]"
+            if not event.get("type") and (guessed_type := build_event_type(domain, publisher, event["name"])):
+                event["type"] = guessed_type
+                self.report.note_guessed(
+                    path,
+                    f"{pointer}.type",
+                    f"CloudEvents type {guessed_type[:200]}: derived from the domain and names.",
+                )
+            source = build_event_source(self.value.get("id") if is_publisher else None, publisher)
+            if not event.get("source") and source:
+                event["source"] = source
+                self.report.note_guessed(path, f"{pointer}.source", f"CloudEvents source {source[:200]}.")
+            if event.get("type") and event.get("source") and not event.get("example") and count < MAX_EXAMPLES:
+                event["example"] = self._build_example(event, path, f"{pointer}.example")
+        return list(self.events.values())
+
+    def _build_example(self, event: dict[str, Any], path: Path, target: str) -> str | None:
+        """Return the file's example in an envelope if that is valid, or else one generated from the schema."""
+        kind = as_text(self.value.get("defaultContentType")) or "application/json"
+        schema, payload = event.get("data_schema"), self.payloads.get(event["name"])
+        if payload is not None:
+            text = self.schemas.dump_value(build_envelope(event, payload, kind), (*path, "examples"), "example")
+            mismatch = find_example_problem(schema, text, "data") if text else ""
+            if text and not mismatch:
+                self.report.note_taken((*path, "examples"), target, "The file's example, in a CloudEvents envelope.")
+                return text
+            if mismatch:
+                self.report.note_left_out(
+                    (*path, "examples"), f"Example does not match its schema: {mismatch[:200]}.", target
+                )
+        generated = generate_example(event)
+        if generated is None:
+            return None
+        self.report.note_guessed(
+            path, target, "Example generated from the schema: replace its values with realistic ones."
+        )
+        return generated

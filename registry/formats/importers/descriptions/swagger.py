@@ -1,0 +1,86 @@
+"""Converts the parts of Swagger 2.0 that differ from OpenAPI 3."""
+
+from dataclasses import replace
+from typing import Any
+
+from ..coercion import as_dict, as_list, as_text
+from ..reading.source import Source
+from .paths import Operation
+
+__all__ = ["upgrade", "upgrade_operation"]
+
+FLOWS = {"application": "clientCredentials", "accessCode": "authorizationCode"}
+NON_SCHEMA_KEYS = ("name", "in", "required", "collectionFormat", "allowEmptyValue")
+
+
+def upgrade(source: Source) -> None:
+    """Add `servers` and `components`."""
+    value = source.value
+    schemes = as_list(value.get("schemes")) or ["https"]
+    scheme = "https" if "https" in schemes else as_text(schemes[0])
+    host, base = as_text(value.get("host")), as_text(value.get("basePath")).rstrip("/")
+    if host or base:
+        value["servers"] = [{"url": f"{scheme}://{host}{base}" if host else base}]
+    security = {
+        name: _convert_scheme(as_dict(definition))
+        for name, definition in as_dict(value.get("securityDefinitions")).items()
+    }
+    value["components"] = {"securitySchemes": security}
+    source.moved[("servers", 0)] = ("host",) if host else ("basePath",)
+    source.moved[("components", "securitySchemes")] = ("securityDefinitions",)
+
+
+def _convert_scheme(scheme: dict[str, Any]) -> dict[str, Any]:
+    if scheme.get("type") == "basic":
+        return {"type": "http", "scheme": "basic"}
+    flow = as_text(scheme.get("flow"))
+    return scheme | {"flows": {FLOWS.get(flow, flow): scheme}} if flow else scheme
+
+
+def upgrade_operation(operation: Operation, source: Source) -> Operation:
+    """Move body and form parameters to `requestBody`, and schemas of responses to `content`."""
+    if "swagger" not in source.value:
+        return operation
+    value = dict(operation.value)
+    parameters = operation.list_parameters(source)
+    value["parameters"] = [
+        parameter if "$ref" in parameter else parameter | {"schema": _extract_schema(parameter)}
+        for parameter in parameters
+        if parameter.get("in") not in ("body", "formData")
+    ]
+    consumes, produces = (as_list(value.get(name, source.value.get(name))) for name in ("consumes", "produces"))
+    if form := [parameter for parameter in parameters if parameter.get("in") == "formData"]:
+        value["requestBody"] = {
+            "content": _build_content(consumes or ["application/x-www-form-urlencoded"], _build_form_body(form))
+        }
+    for body in (parameter for parameter in parameters if parameter.get("in") == "body"):
+        value["requestBody"] = body | {"content": _build_content(consumes, body)}
+    responses = as_dict(source.follow_with_path(value.get("responses"), ())[0])
+    value["responses"] = {
+        status: _convert_response(response, produces, source) for status, response in responses.items()
+    }
+    return replace(operation, value=value, shared=())
+
+
+def _convert_response(raw: Any, media_types: list[Any], source: Source) -> Any:
+    response = source.follow_with_path(raw, ())[0]
+    if isinstance(response, dict) and ("schema" in response or "examples" in response):
+        return response | {"content": _build_content(media_types, response)}
+    return response
+
+
+def _extract_schema(parameter: dict[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in parameter.items() if name not in NON_SCHEMA_KEYS}
+
+
+def _build_form_body(fields: list[dict[str, Any]]) -> dict[str, Any]:
+    schema = {"type": "object", "properties": {as_text(field.get("name")): _extract_schema(field) for field in fields}}
+    required = [as_text(field.get("name")) for field in fields if field.get("required") is True]
+    return {"schema": schema | ({"required": required} if required else {})}
+
+
+def _build_content(media_types: list[Any], holder: dict[str, Any]) -> dict[str, Any]:
+    examples = as_dict(holder.get("examples"))
+    schema = {"schema": holder["schema"]} if "schema" in holder else {}
+    kinds = [*map(as_text, media_types[:20]), *examples] or ["application/json"]
+    return {kind: schema | ({"example": examples[kind]} if kind in examples else {}) for kind in kinds}

@@ -1,0 +1,1 @@
+"""Imports design documents that people wrote: headings, tables and phrases."""

@@ -1,0 +1,127 @@
+"""Imports a design document. What is understood fills fields, and all other text becomes notes."""
+
+import itertools
+import re
+from collections.abc import Collection, Sequence
+from dataclasses import replace
+
+from registry.design.record.findings import InvalidRecord, Problem
+
+from ..base import Importer, ImportOptions, ImportResult
+from ..reading.files import MAX_FILE_SIZE, refuse
+from . import chapters, leftovers, pictures
+from .blocks import Block, Heading, Pair, Text, split_blocks, strip_markdown
+from .continued_values import join_continued_values
+from .copied_text import find_copied_blocks
+from .document_builder import NOTHING
+from .headings import parse_bare_heading, place_by_number
+from .markdown import MarkdownReader
+from .parsed_values import ExplicitItem
+from .template import Values
+
+__all__ = ["MARKDOWN"]
+
+MAX_LENGTH = 2_000_000
+MAX_LINES = 60_000
+MAX_BLOCKS = 60_000
+MAX_HEADINGS_OF_PLAIN_TEXT = 2
+ENDINGS = (".md", ".markdown")
+_EXPORT_START = re.compile(
+    r"# Integration Design Document\n\n\*\*Project:\*\* .*  \n\*\*Integration:\*\* .*  \n\*\*Version:\*\* \d+\.\d+  \n"
+    r"\*\*Date:\*\* \d{4}-\d\d-\d\d  \n"
+)
+_TEMPLATE_HEADING = re.compile(
+    r"^[#*\s]{0,12}(?:Integration Design\b"
+    r"|(?:\d{1,2}\\?[.)]\s+)?(?:Integration\s+Overview|Service\s+Contracts|Event-Driven\s+Integrations)\b)",
+    re.MULTILINE,
+)
+
+
+def read(source: str, options: ImportOptions) -> ImportResult:
+    """Raises InvalidRecord if the document is too long, or has no text."""
+    text, embedded = pictures.take_embedded_pictures(re.sub("\r\n?", "\n", source))
+    if len(text) > MAX_LENGTH or text.count("\n") > MAX_LINES:
+        message = f"line 1, column 1: is longer than {MAX_LENGTH:,} characters or {MAX_LINES:,} lines"
+        raise InvalidRecord([Problem("", message, "Import the document of one integration.")])
+    if not text.strip():
+        refuse("contains no text", "Choose a document with content.")
+    lines = text.split("\n")
+    exported_notes = sorted(leftovers.take_exported_notes(lines), key=lambda note: note[0])
+    blocks = _split(lines)
+    is_template = chapters.follows_template(_list_headings(blocks, with_bare=True), _list_headings(blocks))
+    is_plain = not _list_headings(blocks) and not re.search(r"^\s*(?:```|\|)", text, re.MULTILINE)
+    if not is_template and len(_list_headings(blocks)) <= MAX_HEADINGS_OF_PLAIN_TEXT:
+        text_lines = {block.line for block in blocks if isinstance(block, Text | Pair)}
+        lines = list(chapters.mark_bare_headings(lines, text_lines))
+        blocks = _split(lines)
+    headings = _list_headings(blocks, with_bare=is_template)
+    parts = chapters.list_chapters(headings, len(lines))
+    excluded = chapters.find_excluded_lines(parts, len(lines), only=options.only, without=options.without)
+    selected = [block for block in blocks if block.line not in excluded]
+    reader = _read_fields(selected, is_template=is_template, is_export=bool(_EXPORT_START.match(text)))
+    for _, line, section, heading, note_text in exported_notes:
+        if line not in excluded:
+            reader.add_note(line, ExplicitItem(title=_parse_title(heading), section=section, text=note_text))
+    # Without Markdown's sign for a line break, the lines of plain text would run together.
+    _add_notes(reader, [f"{line}  " if is_plain and line.strip() else line for line in lines], excluded)
+    files = pictures.attach_files(reader.document, embedded, options.file, reader.report)
+    if options.only:
+        reader.report.note_skipped((), "The text outside the selected headings is not imported.")
+    imported = reader.finish(chapters.count_words(parts, lines))
+    return replace(imported, attachments=files, title=options.only[0] if len(options.only) == 1 else imported.title)
+
+
+def _split(lines: Sequence[str]) -> list[Block]:
+    blocks = list(itertools.islice(split_blocks("\n".join(lines), find_copied_blocks), MAX_BLOCKS + 1))
+    if len(blocks) > MAX_BLOCKS:
+        message = f"line {blocks[-1].line}, column 1: more than {MAX_BLOCKS:,} headings, values and paragraphs"
+        raise InvalidRecord([Problem("", message, "Import the document of one integration.")])
+    return blocks
+
+
+def _list_headings(blocks: Sequence[Block], *, with_bare: bool = False) -> list[Heading]:
+    headings = []
+    for block in blocks:
+        if isinstance(block, Heading):
+            headings.append(block)
+        elif with_bare and isinstance(block, Text):
+            headings += filter(None, [parse_bare_heading(block.line, strip_markdown(block.text))])
+    return headings
+
+
+def _read_fields(blocks: Sequence[Block], *, is_template: bool, is_export: bool) -> MarkdownReader:
+    """Read the document again without what proved doubtful, so that it only ends up in notes."""
+
+    def read_without(doubtful_lines: Collection[int]) -> MarkdownReader:
+        reworded = place_by_number(headings) if is_template else {}
+        reader = MarkdownReader(reworded, chapters.find_title(headings), is_template=is_template, is_export=is_export)
+        reader.doubtful_lines.update(doubtful_lines)
+        for block in joined_blocks:
+            reader.read_block(block)
+        return reader
+
+    headings, joined_blocks = _list_headings(blocks), list(join_continued_values(blocks))
+    first_reader = read_without(())
+    return read_without(first_reader.doubtful_lines) if first_reader.doubtful_lines else first_reader
+
+
+def _parse_title(heading: str) -> str | None:
+    title = heading.lstrip("#")
+    return None if NOTHING.fullmatch(title) else strip_markdown(title)
+
+
+def _add_notes(reader: MarkdownReader, lines: Sequence[str], excluded: set[int]) -> None:
+    remaining = leftovers.collect_leftovers(lines, reader.places, reader.list_used_lines() | excluded)
+    notes: list[Values] = reader.document.get("notes", [])
+    for line, note in leftovers.build_notes(remaining, [note["title"] for note in notes]):
+        reader.add_note(line, note)
+
+
+def _accepts(filename: str, head: str) -> bool:
+    return filename.lower().endswith(ENDINGS) or _TEMPLATE_HEADING.search(head) is not None
+
+
+# Embedded pictures are a third larger than their files.
+MARKDOWN = Importer(
+    "markdown", "Design document (Markdown, Word, HTML or text)", _accepts, read, max_length=2 * MAX_FILE_SIZE
+)

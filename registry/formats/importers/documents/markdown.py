@@ -1,0 +1,526 @@
+"""Fills fields from the blocks of a design document, and remembers which lines they came from."""
+
+import itertools
+import re
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import replace
+
+from registry.design.quantities import UnclearQuantity
+from registry.design.record import pointers
+from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS
+
+from ..base import Group, ImportResult
+from .blocks import Block, Fence, Heading, Pair, Table, Text, parse_pairs, split_list, strip_markdown
+from .chapters import format_title
+from .document_builder import NOTHING, PLACEHOLDER, DocumentBuilder, Frame, drop_empty
+from .headings import find_place, get_section, parse_bare_heading
+from .leftovers import Place
+from .measures import append_unit, build_window_parser
+from .parsed_values import ExplicitItem
+from .phrases import CHOICES, parse_name
+from .settings import parse_setting
+from .synonyms import to_template_columns, to_template_label
+from .template import (
+    LIMIT_ACTIONS,
+    LIMIT_COLUMNS,
+    LIMIT_WINDOWS,
+    PAIRS,
+    REQUIRED,
+    ROWS,
+    TABLES,
+    ValueParser,
+    Values,
+    build_choice_parser,
+    ignore_value,
+    split_row,
+)
+
+__all__ = ["MarkdownReader"]
+
+SCENARIOS = {"happy path": "happy", "error scenarios": "error", "other scenarios": None}
+NODES = {
+    "c_svc": "consumer_service",
+    "p_svc": "provider_service",
+    "gw": "gateway",
+    "q": "queue",
+    "dlq": "dead_letter_queue",
+    "p_db": "provider_store",
+    "p_worker": "worker",
+    "alertsystem": "alert_system",
+}
+EVENT_SCHEMAS = {"data schema": "data_schema", "avro schema": "avro_schema", "protobuf schema": "proto_schema"}
+TABLES_BY_FIRST_COLUMN = {"message header": "message headers", "column": "columns"}
+_GENERIC_TITLE = re.compile(r"^Integration Design(?: Document)?(?:$|\s*[:—–-]\s*)", re.IGNORECASE)
+SETTING_LANGUAGES = ("", "text", "txt", "plain", "plaintext", "none", "yaml", "yml")
+
+
+class MarkdownReader(DocumentBuilder):
+    """`reworded` has the meaning of headings that are only known by their number, and `title` is the document's."""
+
+    def __init__(
+        self, reworded: Mapping[int, str], title: Heading | None, *, is_template: bool, is_export: bool
+    ) -> None:
+        super().__init__(is_template=is_template, is_export=is_export)
+        self.reworded = reworded
+        self.title = title
+        self.name = _GENERIC_TITLE.sub("", format_title(title)) if title else ""
+        self.places: list[Place] = []
+        self.enclosing_places: list[Place] = []
+        self.frame: Values = {}
+        self.scenario: str | None = None
+        self.caption = ""
+        self.caption_line = 0
+
+    def finish(self, groups: Iterable[Group]) -> ImportResult:
+        for contract in self.document.get("contracts", []):
+            _resolve_delays(contract.get("policy", {}).get("retry", {}))
+        imported = self.report.finish("markdown", drop_empty(self.document), title=self.name[:200], groups=groups)
+        return replace(imported, questions=tuple(dict.fromkeys(self.questions)))
+
+    def read_block(self, block: Block) -> None:
+        caption_line, self.caption_line = self.caption_line, 0
+        match block:
+            case Heading():
+                self.read_heading(block)
+            case Pair():
+                self.read_pair(block)
+            case Table():
+                self.read_table(block)
+            case Fence():
+                self.read_fence(block)
+            case Text():
+                self.read_text(block)
+        if caption_line and isinstance(block, Table | Fence):
+            self.frames.append(Frame((caption_line,), (block.line,)))
+
+    # Headings
+
+    def read_heading(self, block: Heading) -> None:
+        self._enter_place(block)
+        is_known = self.is_template and self.place != "other"
+        while self.enclosing_places and self.enclosing_places[-1].level >= block.level:
+            self.enclosing_places.pop()
+        outer_section = self.enclosing_places[-1].section if self.enclosing_places else None
+        section = get_section(self.place) if is_known else outer_section
+        title = format_title(block)
+        if is_known and section == "contracts" and block.level > 3 and self.contract.get("name"):
+            title = f"{self.contract['name']}: {title}"
+        self.places.append(Place(block.line, block.level, title, section, is_known or block == self.title))
+        self.enclosing_places.append(self.places[-1])
+        if not is_known:
+            self.left_lines.add(block.line)
+
+    def _enter_place(self, block: Heading) -> None:
+        title, self.heading = block.title, f"{block.number} {block.title}".strip()
+        self.caption, place = "", find_place(block.title)
+        if not self.is_template:
+            self.place = "cover" if block == self.title else place or "other"
+            return
+        if match := re.fullmatch(
+            r"(Integration|Request Contract|Event|Different in|Different for)(?:\s*:\s*|\s+|$)(.*)",
+            title,
+            re.DOTALL | re.IGNORECASE,
+        ):
+            if self._read_named_heading(block, match[1].capitalize().replace("contract", "Contract"), match[2]):
+                return
+        if (
+            place is None
+            and re.fullmatch(r"3\.\d+", block.number)
+            and self._read_named_heading(block, "Integration", title)
+        ):
+            return
+        if place is None and (place := self.reworded.get(block.line)):
+            self.report.note_guessed(
+                (block.line, self.heading),
+                "",
+                f"{strip_markdown(title)[:100]} is section {block.number} of the template.",
+            )
+        if place is None:
+            self.place = "other"
+            return
+        self.place = place
+        self.note_taken(block.line, "", f"Section {title[:100]}")
+
+    def _read_named_heading(self, block: Heading, kind: str, raw: str) -> bool:
+        """Handle headings that contain the name of the item they start."""
+        text = None if NOTHING.fullmatch(raw) or PLACEHOLDER.search(raw) else strip_markdown(raw)
+        item: Values = ExplicitItem() if raw and NOTHING.fullmatch(raw) else {}
+        match kind:
+            case "Integration" if block.number.startswith("3.") or self.place == "contracts":
+                self.contract = self.add("contracts", item, parse_name(text))
+                self.policy = self.contract.setdefault("policy", {})
+                self.operation, self.place = {}, "contract"
+            case "Request Contract" if self.contract:
+                self.begin_operation(item, parse_name(text))
+            case "Different in" if self.contract:
+                item["environment"] = parse_name(text)
+                self.contract.setdefault("policy", {}).setdefault("environments", []).append(item)
+                self.policy, self.place = item, "different"
+            case "Different for" if self.contract:
+                item["operation"] = parse_name(text)
+                self.contract.setdefault("policy", {}).setdefault("operations", []).append(item)
+                self.policy, self.place = item, "different"
+            case "Event" if ":" in block.title:
+                self.event = self.add("events", item, text)
+                self.place = "event"
+            case _:
+                return False
+        if PLACEHOLDER.search(raw):
+            self.note_left_out(block.line, f"{kind} still has a placeholder: {strip_markdown(raw)}")
+        else:
+            self.note_taken(block.line, self.get_target(), block.title[:200])
+        return True
+
+    # Values
+
+    def read_pair(self, block: Pair) -> None:
+        label = to_template_label(block.label)
+        place = (
+            "operation"
+            if self.place in ("contract", "authentication", "base urls") and label == "endpoint"
+            else self.place
+        )
+        if place == "operation" and self.place != "operation" and self.contract:
+            self.begin_operation({})
+        rule = PAIRS.get(place, {}).get(label)
+        if rule and rule[0] == "response" and self.response is None:
+            rule = PAIRS[place]["request media type"]
+        if not block.value and self._begins_response(block.line, block.label):
+            return
+        if self._read_scenarios_pair(block, label) or self._read_headers_pair(block, label):
+            return
+        if self.is_template and self.place == "events" and label == "event" and block.value:
+            self.read_heading(Heading(block.line, 4, "", f"Event: {block.value}"))
+            return
+        if self.caption == "headers" and not rule and block.value and self.operation:
+            self._read_header_lines(self.operation, f"{block.label}: {block.value}", block.line)
+            return
+        self._read_value(block, label, rule)
+
+    def _read_value(self, block: Pair, label: str, rule: tuple[str, ValueParser] | None) -> None:
+        if rule is None and block.value and self.contract and label in ROWS.get(self.place, {}):
+            self._read_labeled_row(block.line, (), (block.label, block.value), self.place)
+        elif rule and rule[1] is ignore_value and block.value:
+            self._read_pair_without_field(block, label)
+        elif rule and block.value:
+            self.fill(block.line, block.label, block.value, *rule)
+            for line in block.more:
+                self.note_taken(line, self.resolve_pointer(rule[0]), f"It belongs to {block.label}.")
+            self.frames.append(Frame(block.more, (block.line,)))
+        elif not block.value:
+            self.caption, self.caption_line = label, block.line
+            if rule or self.is_export or (label == "headers" and self.operation):
+                self.note_taken(block.line, self.get_target(), f"{block.label}:")
+        else:
+            self.note_left_out(block.line, f"Unknown label: {block.label}: {strip_markdown(block.value)}")
+
+    def _read_pair_without_field(self, block: Pair, label: str) -> None:
+        if label not in ("integration", "integration name") or PLACEHOLDER.search(block.value):
+            self.pass_over(block.line, "", f"{block.label}: {strip_markdown(block.value)[:200]}")
+            return
+        self.name = strip_markdown(block.value)
+        self.note_taken(block.line, "", f"The name of the integration: {self.name[:200]}")
+
+    def _read_scenarios_pair(self, block: Pair, label: str) -> bool:
+        """Read a labelled line among the scenarios.
+
+        `Happy path:` starts a list, and `Verified: …` belongs to the scenario above. Other lines are scenarios
+        themselves.
+        """
+        if self.place != "scenarios":
+            return False
+        scenarios = self.resolve_part("testing").setdefault("scenarios", [])
+        if label in SCENARIOS and not block.value:
+            self.scenario = SCENARIOS[label]
+        elif label == "verified" and scenarios:
+            scenarios[-1]["how_verified"] = strip_markdown(block.value)
+        else:
+            self.read_text(Text(block.line, block.text or f"{block.label}: {block.value}"))
+            return True
+        self.note_taken(block.line, "testing.scenarios", f"{block.label}: {strip_markdown(block.value)}")
+        return True
+
+    def _read_headers_pair(self, block: Pair, label: str) -> bool:
+        if label not in REQUIRED or self.place != "operation":
+            return False
+        names = split_list(block.value)
+        for header in self.operation.get("headers", []):
+            if header.get("name") in names:
+                header["required"] = REQUIRED[label]
+        self.note_taken(block.line, self.get_target(), f"{block.label}: {', '.join(names)}")
+        return True
+
+    # Tables
+
+    def read_table(self, block: Table) -> None:
+        if block.line in self.doubtful_lines:
+            return
+        head = tuple(to_template_columns(self.place, block.head))
+        place = TABLES_BY_FIRST_COLUMN.get(head[0], self.place) if head and self.place == "contract" else self.place
+        row_lines = tuple(line for line, _ in block.rows)
+        if place == "operation" and block.head and to_template_label(block.head[0]) == "parameter":
+            place, head = "parameters", tuple(to_template_columns("parameters", block.head))
+        if place == "cover":
+            self._read_rows(
+                block,
+                lambda line, cells: self.pass_over(
+                    line, "", "The registry records authors, changes and signatures itself."
+                ),
+            )
+        elif place == "different" and self.policy:
+            self._read_rows(block, self._read_override_row)
+        elif place in ROWS and self.contract:
+            self._read_rows(block, lambda line, cells: self._read_labeled_row(line, head, cells, place))
+        elif place in TABLES and (self.contract or not TABLES[place][0].startswith(("contract", "operation"))):
+            self._read_rows(block, lambda line, cells: self._read_split_row(line, head, cells, place))
+        else:
+            self.note_left_out(block.line, f"No table is expected here: {' | '.join(block.head)}")
+            self._read_rows(
+                block,
+                lambda line, cells: self.note_left_out(line, f"Not read: {' | '.join(map(strip_markdown, cells))}"),
+            )
+        self.frames.append(Frame((block.line, block.line + 1) if block.has_rule else (block.line,), row_lines))
+        if not self.is_template and not self.left_lines.isdisjoint(row_lines):
+            self.doubtful_lines.add(block.line)
+
+    def _read_rows(self, block: Table, read_row: Callable[[int, tuple[str, ...]], None]) -> None:
+        self.note_taken(block.line, self.get_target(), f"Table: {' | '.join(block.head)[:200]}")
+        for line, cells in block.rows:
+            read_row(line, cells)
+            if any(cells[len(block.head) :]):
+                self.note_left_out(line, f"This row has more cells than its table: {' | '.join(cells)}")
+            if block.is_split_at_spaces and any(" " in cell for cell in cells):
+                row = " | ".join(cells)[:200]
+                self.report.note_guessed(
+                    (line, self.heading), "", f"The cells are only separated by spaces. Read as: {row}"
+                )
+
+    def _read_labeled_row(self, line: int, head: tuple[str, ...], cells: tuple[str, ...], place: str) -> None:
+        label = strip_markdown(cells[0]) if cells else ""
+        row = to_template_label(label)
+        rule = ROWS[place].get(row)
+        if rule is None or len(cells) < 2:
+            self.note_left_out(line, f"Unknown row: {' | '.join(map(strip_markdown, cells))}")
+            return
+        target, parser = rule
+        extra_cells = dict(zip(head[2:], cells[2:], strict=False))
+        if place == "limits" and row in LIMIT_WINDOWS:
+            parser = build_window_parser(parser, LIMIT_WINDOWS[row], extra_cells.get("window", ""))
+        self.fill(
+            line,
+            label,
+            append_unit(cells[1], extra_cells.values()) if place == "timeouts" else cells[1],
+            target,
+            parser,
+        )
+        if remarks := [cell for column, cell in extra_cells.items() if column not in LIMIT_COLUMNS and cell]:
+            self.pass_over(line, self.resolve_pointer(target), strip_markdown(remarks[0])[:200])
+        action = LIMIT_ACTIONS.get(row) if place == "limits" else None
+        if action and (raw := extra_cells.get("action when exceeded", extra_cells.get("action"))) is not None:
+            self.fill(line, f"{label}: action", raw, "rate_limit", build_choice_parser(action, CHOICES["limit_action"]))
+
+    def _read_override_row(self, line: int, cells: tuple[str, ...]) -> None:
+        row = " | ".join(map(strip_markdown, cells))
+        try:
+            parsed = parse_setting(strip_markdown(cells[0]), cells[1]) if len(cells) == 2 else None
+        except UnclearQuantity as error:
+            self.note_left_out(line, f"This {error.message}: {row}. {error.fix}")
+            return
+        allowed_parts = ("", *OPERATION_PARTS) if "operation" in self.policy else LIVE_PARTS
+        if parsed is None or parsed[0] not in allowed_parts:
+            self.note_left_out(line, f"Unknown setting: {row}")
+            return
+        part, field, value = parsed
+        holder = self.policy.setdefault(part, {}) if part else self.policy
+        holder[field] = value
+        self.note_taken(line, self.get_target(), f"{strip_markdown(cells[0])}: {strip_markdown(cells[1])}")
+
+    def _read_split_row(self, line: int, head: tuple[str, ...], cells: tuple[str, ...], place: str) -> None:
+        for row_cells in split_row(place, head, cells):
+            self._read_item_row(line, head, row_cells, place)
+
+    def _read_item_row(self, line: int, head: tuple[str, ...], cells: tuple[str, ...], place: str) -> None:
+        target, columns = TABLES[place]
+        item: Values = {}
+        for column, raw in zip(head, cells, strict=False):
+            if NOTHING.fullmatch(raw):
+                continue
+            parser = columns.get(column)
+            if PLACEHOLDER.search(raw):
+                self.note_left_out(line, f"{column.capitalize()} still has a placeholder: {strip_markdown(raw)}")
+            elif parser is None:
+                self.note_left_out(line, f"Unknown column: {column}: {strip_markdown(raw)}")
+            elif place == "errors" and column == "consumer action" and parser(raw) is None:
+                self.note_left_out(line, f"The action was not recognized and is kept as a note: {strip_markdown(raw)}")
+                item["notes"] = strip_markdown(raw)
+            else:
+                pointer = target + pointers.format_key_step(item.get("name") or "")
+                item |= self.read(line, column.capitalize(), raw, parser, pointer) or {}
+        self.values_by_line += [(line, field, value) for field, value in item.items()]
+        dashed = any(cell.strip() for cell in cells) and all(NOTHING.fullmatch(cell) for cell in cells)
+        if item or dashed:
+            *holders, last = target.split(".")
+            holder = self.resolve_part(".".join(holders)) if holders else self.document
+            holder.setdefault(last, []).append(ExplicitItem() if dashed else item)
+            self.note_taken(line, target, " | ".join(map(strip_markdown, cells))[:300])
+        elif not any(cell.strip() for cell in cells):
+            self.note_taken(line, target, "An empty row.")
+
+    # Code blocks and loose text
+
+    def read_fence(self, block: Fence) -> None:
+        caption, self.caption = self.caption, ""
+        if self._read_settings_fence(block):
+            return
+        if block.language == "mermaid":
+            self._read_mermaid(block)
+        elif not block.text:
+            self.note_taken(block.line, self.get_target(), "An empty code block.")
+        elif block.info != "verbatim" and PLACEHOLDER.search(block.text):
+            self.note_left_out(block.line, "This code block still holds placeholders.")
+        elif not self._keep_code(block, caption):
+            self.note_left_out(block.line, f"Not imported: a code block of {block.text.count(chr(10)) + 1} lines.")
+        inner_lines = range(block.line + 1, block.last_line + 1)
+        self.frames.append(Frame(tuple(line for line in inner_lines if line not in self.left_lines), (block.line,)))
+        self.frames.append(Frame((block.line, block.last_line), tuple(inner_lines)))
+
+    def _read_settings_fence(self, block: Fence) -> bool:
+        """Read a code block with lines such as `Max retries: 3`, as the template has them."""
+        labels = PAIRS.get(self.place, {}) | ROWS.get(self.place, {})
+        if block.language not in SETTING_LANGUAGES or self.place in ("cover", "operation") or not block.first_text_line:
+            return False
+        lines = enumerate(block.text.split("\n"), block.first_text_line)
+        texts = {number: text.strip() for number, text in lines if text.strip()}
+        pairs = [pair for number, text in texts.items() for pair in parse_pairs(text, number)]
+        known_pairs = [pair for pair in pairs if pair.value and to_template_label(pair.label) in labels]
+        if not known_pairs:
+            return False
+        for pair in pairs:
+            self.read_pair(pair)
+        for number in texts.keys() - {pair.line for pair in pairs}:
+            self.note_left_out(number, f"Not recognized: {texts[number]}")
+        self.frames.append(Frame((block.line, block.last_line), tuple(texts)))
+        return True
+
+    def _keep_code(self, block: Fence, caption: str) -> bool:
+        code_field = self._find_code_field(block, caption)
+        if code_field is None:
+            return False
+        part, field = code_field
+        if field == "header lines":
+            self.taken_lines.add(block.line)
+            self._read_header_lines(part, block.text, block.first_text_line or block.line)
+            return True
+        if field in part:
+            return False
+        self.store(block.line, part, {field: block.text})
+        self.note_taken(
+            block.line, self.get_target(), f"{caption or block.language or field}: {len(block.text):,} characters"
+        )
+        return True
+
+    def _find_code_field(self, block: Fence, caption: str) -> tuple[Values, str] | None:
+        """Return the field that a code block belongs to, by its caption or else by its position."""
+        if self.place == "event":
+            return self.event, EVENT_SCHEMAS.get(caption, "example")
+        if not self.contract or self.place not in ("contract", "operation", "authentication", "base urls"):
+            return None
+        if block.language in ("proto", "protobuf", "graphql"):
+            return self.contract.setdefault("definition", {}), "proto" if "proto" in block.language else "graphql"
+        if caption in ("schema", "example") and self.frame:
+            return self.frame, "body_schema" if caption == "schema" else "example"
+        if caption == "headers" and self.operation:
+            return self.operation, "header lines"
+        if caption.startswith("request body") and self.operation:
+            return self.operation, "request_schema" if caption.endswith("schema") else "request_example"
+        if self.response is not None:
+            return self.response, "body_schema" if caption.endswith("schema") else "body_example"
+        return None
+
+    def _read_header_lines(self, part: Values, text: str, first_line: int) -> None:
+        for number, line in enumerate(text.split("\n"), first_line):
+            header, sign, value = line.partition(":")
+            if sign and header.strip():
+                part.setdefault("headers", []).append({"name": header.strip(), "value": value.strip()})
+                self.note_taken(number, self.get_target(), line[:200])
+            elif line.strip():
+                self.note_left_out(number, f"This is not a header: {line}")
+
+    def _read_mermaid(self, block: Fence) -> None:
+        if self.place != "topology":
+            self.pass_over(block.line, self.place, "The registry generates this diagram from the record.")
+            return
+        for node, text in re.findall(r"\b(\w{1,40})\[\(?([^\[\]()]{1,300})\)?\]", block.text):
+            field, title = NODES.get(node.lower()), text.split("\\n")[-1].strip(' "')
+            if field and title and not PLACEHOLDER.search(title):
+                self.resolve_part("topology").setdefault(field, title)
+        self.pass_over(
+            block.line,
+            "topology",
+            "Only the names in the diagram are imported. The registry generates the diagram from the record.",
+        )
+
+    def read_text(self, block: Text) -> None:
+        text = strip_markdown(block.text)
+        if self.is_template and (heading := parse_bare_heading(block.line, text)):
+            self.read_heading(heading)
+        elif frame := re.fullmatch(r"\*\*Frame (.*?)\*\*, sent by the (\w+|—)", block.text):
+            self.frame = ExplicitItem({"name": parse_name(frame[1])})
+            if frame[2] in ("consumer", "provider"):
+                self.frame["sent_by"] = frame[2]
+            self.resolve_part("contract.definition").setdefault("frames", []).append(self.frame)
+            self.note_taken(block.line, self.get_target(), text)
+        elif self._begins_response(block.line, text):
+            pass
+        elif scenario := self._parse_scenario(block):
+            self.resolve_part("testing").setdefault("scenarios", []).append(scenario)
+            self.note_taken(block.line, "testing.scenarios", text)
+        elif NOTHING.fullmatch(block.text):
+            self.note_taken(block.line, self.place, "Nothing is stated.")
+        elif self.place == "deduplication" and re.match(r"\d\. ", block.text):
+            self._read_deduplication_step(block)
+        else:
+            self.note_left_out(block.line, f"Not recognized: {text}")
+
+    def _begins_response(self, line: int, text: str) -> bool:
+        """Read `Successful response 201` or `Error response 404`. Of the template's `200 / 201`, the first counts."""
+        match = re.fullmatch(r"(Successful|Error) response (—|[1-5]\d\d)(?:\s*/.*)?", text, re.IGNORECASE)
+        if not match or not self.contract:
+            return False
+        if not self.operation:
+            self.begin_operation({})
+        self.response = {"status": int(match[2])} if match[2].isdigit() else ExplicitItem()
+        field = "error_responses" if match[1].lower() == "error" else "responses"
+        self.operation.setdefault(field, []).append(self.response)
+        self.caption = ""
+        self.note_taken(line, self.get_target(), text)
+        return True
+
+    def _parse_scenario(self, block: Text) -> Values | None:
+        """Read a scenario, such as `- Provider returns 500 — circuit breaker opens`."""
+        match = re.fullmatch(r"[-*•]\s+(\S.*?)(?<=\S)\s+(?:—|–|->|→)\s+(.+)", block.text)
+        if self.place != "scenarios" or not match or PLACEHOLDER.search(block.text):
+            return None
+        title, expected = (None if NOTHING.fullmatch(group) else strip_markdown(group) for group in match.groups())
+        return ExplicitItem({"title": title, "expected": expected, "kind": self.scenario})
+
+    def _read_deduplication_step(self, block: Text) -> None:
+        """Read a step of the consumer's deduplication. The steps follow from the strategy, which a step may name."""
+        if re.match(r"\d\. (?:Check|On success: INSERT INTO) processed_events\b", strip_markdown(block.text)):
+            self.resolve_part("deduplication").setdefault("strategy", "processed_events")
+        self.pass_over(block.line, "deduplication.strategy", strip_markdown(block.text))
+
+
+def _resolve_delays(retry: Values) -> None:
+    """Use listed delays only if nothing else in the document defines how the waits increase."""
+    delays, explicit_delays = retry.pop("delays_ms", None), retry.pop("listed", None)
+    if explicit_delays:
+        retry["delays_ms"] = explicit_delays
+    if not delays or ("base_delay_ms" in retry and retry.get("strategy") != "explicit"):
+        return
+    growth = {round(after / before, 3) for before, after in itertools.pairwise(delays) if before}
+    if retry.get("strategy") == "exponential" and len(growth) <= 1:
+        retry["base_delay_ms"] = delays[0]
+        retry["multiplier"] = f"{next(iter(growth), 2):g}"
+    else:
+        retry["strategy"], retry["delays_ms"] = "explicit", delays

@@ -1,0 +1,173 @@
+"""Documents that don't follow the template lose nothing, whether they are Markdown, Word, HTML or plain text."""
+
+import io
+import zipfile
+
+import docx
+import pytest
+
+from registry.design.record import documents
+from registry.design.record.findings import InvalidRecord
+from registry.formats.importers import Folder, ImportOptions, read, read_folder
+from registry.formats.importers.reading import archives
+from tests.attached_files import PNG, PNG_DIGEST
+from tests.registry.formats.exporters.samples import export
+
+AGREEMENT = """\
+# Pharmacy link
+
+Signed by both hospitals.
+
+## Scope
+
+Refunds are **not** included.
+
+### Open questions
+
+| Code | Meaning |
+| --- | --- |
+| A1 | Urgent |
+
+## Lab results
+
+The lab answers within 2 seconds, or so we hope.
+
+```mermaid
+sequenceDiagram
+  Ward->>Lab: order
+```
+
+## Invoices
+
+Sent every night.
+"""
+
+
+def import_file(content, name, **options):
+    folder = Folder.from_upload(content.encode() if isinstance(content, str) else content, name)
+    return read_folder(folder, None, ImportOptions(**options))
+
+
+def map_notes(imported):
+    return {note["title"]: note.get("text", "") for note in imported.document["notes"]}
+
+
+def build_word():
+    document = docx.Document()
+    document.add_heading("Pharmacy link", 0)
+    document.add_heading("Mapping", 1)
+    document.add_paragraph("Codes differ by *ward*.")
+    table = document.add_table(3, 2)
+    for cell, text in zip(table._cells, ("Ours", "Theirs", "A1", "U|1", "", "U2"), strict=True):
+        cell.text = text
+    table.cell(1, 0).merge(table.cell(2, 0))
+    document.add_picture(io.BytesIO(PNG))
+    document.sections[0].footer.paragraphs[0].text = "Confidential"
+    buffer = io.BytesIO()
+    document.save(buffer)
+    return buffer.getvalue()
+
+
+def replace_main_part(content):
+    return archives.pack((archives.unpack(build_word()) | {"word/document.xml": content}).items())
+
+
+def build_expanding_archive():
+    buffer = io.BytesIO()
+    with zipfile.ZipFile(buffer, "w", zipfile.ZIP_DEFLATED, compresslevel=1) as archive:
+        archive.writestr("word/document.xml", bytes(60_000_000))
+    return buffer.getvalue()
+
+
+def test_text_becomes_notes_in_its_order_and_fills_no_field():
+    imported = import_file(AGREEMENT, "agreement.md")
+    notes = map_notes(imported)
+    assert imported.title == "Pharmacy link"
+    assert list(notes)[1:] == ["Scope", "Lab results", "Invoices"]
+    assert "Signed by both hospitals." in next(iter(notes.values()))
+    assert "### Open questions\n\n| Code | Meaning |" in notes["Scope"]
+    assert notes["Lab results"].endswith("  Ward->>Lab: order\n```")
+    assert set(documents.dump(documents.parse(imported.document))) == {"notes"}
+
+
+@pytest.mark.parametrize(("export_name", "filename"), [("markdown", "a.md"), ("yaml", "a.yaml")])
+def test_an_imported_document_goes_out_and_in_again_unchanged(export_name, filename):
+    record = documents.parse(import_file(AGREEMENT, "agreement.md").document)
+    assert documents.parse(read(export(export_name, record), filename).document) == record
+
+
+def test_a_document_is_split_by_heading():
+    assert list(map_notes(import_file(AGREEMENT, "a.md", only=("Invoices",)))) == ["Invoices"]
+    assert list(map_notes(import_file(AGREEMENT, "a.md", without=("Invoices",))))[-1] == "Lab results"
+    with pytest.raises(InvalidRecord, match="has no heading “Orders”"):
+        import_file(AGREEMENT, "a.md", only=("Orders",))
+
+
+def test_plain_text_is_divided_at_numbered_headings():
+    notes = map_notes(import_file("Pharmacy\r\n\r\n1. Scope\r\n\r\nWards only.\r\n\r\n2. Limits\r\n\r\nNone.", "a.txt"))
+    assert [text.strip() for text in notes.values()] == ["Pharmacy", "Wards only.", "None."]
+
+
+def test_word_keeps_tables_pictures_and_footers():
+    imported = import_file(build_word(), "agreement.docx")
+    notes, picture_name = map_notes(imported), f"picture-{PNG_DIGEST[:8]}.png"
+    assert imported.title == "Pharmacy link"
+    assert "Codes differ by \\*ward\\*." in notes["Mapping"]
+    assert "| A1 | U\\|1 |\n|  | U2 |" in notes["Mapping"]
+    assert f"]({picture_name})" in notes["Mapping"]
+    assert notes["Page headers and footers"] == "Confidential"
+    assert imported.document["attachments"] == [{"name": picture_name, "sha256": PNG_DIGEST}]
+    assert imported.attachments == {PNG_DIGEST: PNG}
+
+
+def test_word_is_recognized_by_its_content():
+    assert "Mapping" in map_notes(import_file(build_word(), "agreement.pdf"))
+
+
+@pytest.mark.parametrize(
+    ("build", "message"),
+    [
+        (lambda: build_word()[:5_000], "damaged"),
+        (lambda: replace_main_part(b"<w:document"), "is a Word document that is damaged"),
+        (lambda: replace_main_part(b"<!DOCTYPE a [<!ENTITY b 'c'>]><a/>"), "document type definition"),
+        (lambda: replace_main_part(b" " * 12_000_001), "the limit is 12,000,000"),
+        (build_expanding_archive, "when unpacked; the limit is"),
+        (lambda: bytes.fromhex("d0cf11e0a1b11ae1") + bytes(600), "password"),
+    ],
+    ids=["cut", "damaged", "entities", "long", "expanding", "encrypted"],
+)
+def test_a_word_file_that_cannot_be_read_is_refused_with_the_cause(build, message):
+    with pytest.raises(InvalidRecord) as refusal:
+        import_file(build(), "agreement.docx")
+    [problem] = refusal.value.problems
+    assert message in f"{problem.message} {problem.fix}"
+
+
+def test_a_wiki_page_loses_its_menus_and_scripts_and_keeps_cells_in_their_columns():
+    page = """<html><head><meta charset="windows-1252"><title>Büro link</title></head><body>
+        <nav>Home</nav><script>track()</script><h2>Mapping<a href="#mapping">¶</a></h2>
+        <table><tr><th>Ours<th>Theirs<tr><td rowspan=2>A1</td><td>U1</td></tr><tr><td>U2</td></tr></table>
+        </body></html>"""
+    imported = import_file(page.encode("cp1252"), "page.html")
+    assert imported.title == "Büro link"
+    assert map_notes(imported) == {"Mapping": "| Ours | Theirs |\n| --- | --- |\n| A1 | U1 |\n|  | U2 |"}
+
+
+def test_pictures_beside_a_document_are_attached():
+    files = [("a.md", b"# Link\n\n## Flow\n\n![Flow](images/flow.png)"), ("images/flow.png", PNG)]
+    imported = import_file(archives.pack(files), "a.zip")
+    assert imported.document["attachments"] == [{"name": "flow.png", "sha256": PNG_DIGEST}]
+
+
+TEMPLATE = "# Integration Design Document\n\n## 3. Service Contracts\n\n### 3.1 stock-api\n\n#### Retry Policy\n\n"
+
+
+def test_settings_in_a_code_block_fill_fields():
+    [contract] = import_file(f"{TEMPLATE}```\nMax retries: 4\n```\n", "a.md").document["contracts"]
+    assert contract["policy"]["retry"] == {"max_retries": 4}
+
+
+def test_values_that_contradict_each_other_become_a_note():
+    imported = import_file(f"{TEMPLATE}- Max retries: 4\n- Max retries: 7\n", "a.md")
+    assert "max_retries" not in str(imported.document)
+    assert "- Max retries: 4\n- Max retries: 7" in "".join(map_notes(imported).values())
