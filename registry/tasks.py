@@ -2,16 +2,10 @@
 
 from celery import shared_task
 
-from registry.dead_letters import (
-    causes,
-    collecting,
-    consumer_lag,
-    content_search,
-    depths,
-    ledger,
-    readers,
-    topic_settings,
-)
+from registry.dead_letters import causes, ledger
+from registry.dead_letters.collection import collecting
+from registry.dead_letters.connecting import consumer_lag, depths, readers, topic_settings
+from registry.dead_letters.content import content_search
 from registry.dead_letters.redrives import jobs, sending
 from registry.services import outbox
 from registry.services.accounts import delegations

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from django.db import connection
 
-from registry.dead_letters import payloads
+from registry.dead_letters.content import payloads
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from registry.services.audit import integrity
 from tests import database, landscape, letters, states

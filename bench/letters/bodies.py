@@ -46,8 +46,8 @@ def write_avro(number: int) -> bytes:
 def collect(write: Callable[[int], bytes], count: int) -> "tuple[DeadLetterSource, float]":
     """Collect from a new Redis stream into a source that masks a field. Return the source and the seconds."""
     from bench.letters import rates
-    from registry.dead_letters import collecting
     from registry.dead_letters.brokers import Place
+    from registry.dead_letters.collection import collecting
     from tests.registry.dead_letters.brokers.worlds import RedisStreamsWorld
 
     world = RedisStreamsWorld(os.environ["REDIS_URL"])
@@ -64,7 +64,7 @@ def collect(write: Callable[[int], bytes], count: int) -> "tuple[DeadLetterSourc
 
 
 def search(source: "DeadLetterSource") -> None:
-    from registry.dead_letters import content_search
+    from registry.dead_letters.content import content_search
 
     source.searches.all().delete()
     while (letter_search := content_search.find_or_start(source, "number-77-")).remaining:
@@ -74,7 +74,7 @@ def search(source: "DeadLetterSource") -> None:
 
 def search_bare(source: "DeadLetterSource") -> None:
     """Decrypt each payload, and look for the bytes in its body and headers."""
-    from registry.dead_letters import payloads
+    from registry.dead_letters.content import payloads
     from registry.models import Payload
     from registry.support.sealing import SourceCipher
 

@@ -14,8 +14,8 @@ from django.conf import settings
 from django.utils import timezone
 
 from bench.letters.bare import connect
-from registry.dead_letters import collecting
 from registry.dead_letters.brokers import Place
+from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import jobs, sending
 from registry.models import Broker, DeadLetterSource, Environment, Integration, Person, RedriveJob
 from registry.support import sealing

@@ -13,8 +13,8 @@ from console.dead_letters.forms import BrokerForm
 from console.forms import add_form_errors
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.dead_letters import connections
-from registry.dead_letters.connections import ConnectionTest
+from registry.dead_letters.connecting import connections
+from registry.dead_letters.connecting.connections import ConnectionTest
 from registry.models import Broker, DeadLetterSource, Person
 from registry.support.errors import Invalid
 

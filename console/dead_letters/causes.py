@@ -5,8 +5,8 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from registry.dead_letters import failure_headers
+from registry.dead_letters.content.masking import MaskedHeader
 from registry.dead_letters.failure_headers import Failure
-from registry.dead_letters.masking import MaskedHeader
 
 MAX_INLINE_LENGTH = 500
 MAX_VISIBLE_DETAILS = 8

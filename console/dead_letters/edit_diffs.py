@@ -12,9 +12,9 @@ from console.changes import lines, words
 from console.changes.alignment import Budget
 from console.changes.html import LineBudget, wrap_in
 from console.comparison import SIGNS
-from registry.dead_letters import payloads
+from registry.dead_letters.content import payloads
+from registry.dead_letters.content.hidden_values import HiddenValues
 from registry.dead_letters.edits.edit_diff import EditDiff, HeaderChange
-from registry.dead_letters.hidden_values import HiddenValues
 from registry.models import DeadLetter, PayloadEdit
 from registry.support.errors import Conflict
 

@@ -6,8 +6,8 @@ from django import forms
 from django.http import QueryDict
 
 from console.forms import SLUG_HELP
-from registry.dead_letters.broker_secrets import VARIABLE_PREFIX
 from registry.dead_letters.brokers import BROKERS
+from registry.dead_letters.connecting.broker_secrets import VARIABLE_PREFIX
 from registry.models import Broker, DeadLetterSource, Environment
 
 KINDS_HELP = (

@@ -22,11 +22,12 @@ from console.error_pages import get_status, list_problems
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.dead_letters import actions, contents, edits, sources
+from registry.dead_letters import actions, edits, sources
 from registry.dead_letters.brokers import BROKERS
+from registry.dead_letters.content import contents
+from registry.dead_letters.content.hidden_values import HiddenValues
+from registry.dead_letters.content.masking import MAX_SHOWN_LENGTH, MaskedHeader
 from registry.dead_letters.edits import EditedMeanwhile, EditStart
-from registry.dead_letters.hidden_values import HiddenValues
-from registry.dead_letters.masking import MAX_SHOWN_LENGTH, MaskedHeader
 from registry.dead_letters.redrives.route import Clause, load_route
 from registry.models import DeadLetter, Person
 from registry.services.validation import normalize_like_browser

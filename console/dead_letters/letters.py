@@ -27,7 +27,9 @@ from console.listings import MAX_CURSOR_LENGTH, clean_param
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.dead_letters import actions, content_search, edits, first_look, guarantees, reading_modes, trends
+from registry.dead_letters import actions, edits, guarantees, trends
+from registry.dead_letters.collection import first_look, reading_modes
+from registry.dead_letters.content import content_search
 from registry.dead_letters.redrives.route import Clause, Route, load_route
 from registry.dead_letters.redrives.selector import MAX_COUNTED
 from registry.design.record.findings import Problem

@@ -18,8 +18,9 @@ from console.forms import add_form_errors
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.dead_letters import designs, failure_headers, guarantees, reading_modes
+from registry.dead_letters import designs, failure_headers, guarantees
 from registry.dead_letters import sources as keeping
+from registry.dead_letters.collection import reading_modes
 from registry.dead_letters.designs import SourceProposal
 from registry.dead_letters.redrives.route import load_route
 from registry.models import Broker, DeadLetterSource, Environment, Integration, Person, count_capped

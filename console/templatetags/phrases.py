@@ -6,7 +6,7 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 from console.templatetags.formatting import NOT_STATED, ago, choice, duration, or_not_stated
-from registry.dead_letters.masking import MaskedPayload
+from registry.dead_letters.content.masking import MaskedPayload
 from registry.design.record.contracts import Authentication, Definition
 from registry.design.record.policy import Retry
 from registry.models import Override

@@ -19,7 +19,8 @@ from registry.configuration.base import (
     one_of,
     refuse,
 )
-from registry.dead_letters import connections, destinations, removal, sources
+from registry.dead_letters import destinations, removal, sources
+from registry.dead_letters.connecting import connections
 from registry.dead_letters.designs import find_designed_topic
 from registry.dead_letters.sources import Mode, Partitioner, Policy
 from registry.models import Broker, DeadLetterSource, Environment, Integration, Person, Team

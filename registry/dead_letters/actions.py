@@ -9,7 +9,8 @@ from django.db.models import Exists, OuterRef
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.dead_letters import ledger, payloads
+from registry.dead_letters import ledger
+from registry.dead_letters.content import payloads
 from registry.models import (
     DeadLetter,
     DeadLetterSource,

@@ -5,8 +5,8 @@ from itertools import count
 from typing import Any
 
 from registry.access import permissions
-from registry.dead_letters import places
-from registry.dead_letters.masking import HIDDEN
+from registry.dead_letters.connecting import places
+from registry.dead_letters.content.masking import HIDDEN
 from registry.design.record.characters import describe_hidden
 from registry.models import DeadLetter, DeadLetterSource, Integration, Person
 from registry.services.authoring import integrations

@@ -4,10 +4,11 @@ import hashlib
 
 from django.db import transaction
 
-from registry.dead_letters import refreshing, sources
+from registry.dead_letters import sources
+from registry.dead_letters.collection import refreshing
+from registry.dead_letters.content.personal_fields import list_personal_fields
+from registry.dead_letters.content.source_schemas import list_event_schemas
 from registry.dead_letters.designs import get_served_design
-from registry.dead_letters.personal_fields import list_personal_fields
-from registry.dead_letters.source_schemas import list_event_schemas
 from registry.models import DeadLetterSource
 
 

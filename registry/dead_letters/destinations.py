@@ -10,7 +10,8 @@ from django.db.models import Count
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.dead_letters import refreshing, sources
+from registry.dead_letters import sources
+from registry.dead_letters.collection import refreshing
 from registry.dead_letters.designs import find_designed_topic, to_broker_slug
 from registry.models import DeadLetter, DeadLetterSource, Person, SourceDestination
 from registry.services.validation import Validator

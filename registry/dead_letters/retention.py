@@ -5,7 +5,8 @@ from datetime import datetime, timedelta
 from django.db import transaction
 from django.db.models import Exists, OuterRef, Q
 
-from registry.dead_letters import ledger, payloads
+from registry.dead_letters import ledger
+from registry.dead_letters.content import payloads
 from registry.models import DeadLetter, DeadLetterSource, Payload, RedriveItem
 from registry.models.letters import IS_PARKED_BY_REGISTRY
 

@@ -7,14 +7,15 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.dead_letters import causes, refreshing
+from registry.dead_letters import causes
 from registry.dead_letters.brokers import BROKERS
+from registry.dead_letters.collection import refreshing
+from registry.dead_letters.collection.parsing import ID
+from registry.dead_letters.collection.reading_modes import describe_risk, list_modes
+from registry.dead_letters.content.masking import Mask
+from registry.dead_letters.content.personal_fields import list_personal_fields
+from registry.dead_letters.content.remasking import REFRESHING_SETTINGS, hide_newly_masked
 from registry.dead_letters.designs import find_designed_topic, get_served_design, to_broker_slug
-from registry.dead_letters.masking import Mask
-from registry.dead_letters.parsing import ID
-from registry.dead_letters.personal_fields import list_personal_fields
-from registry.dead_letters.reading_modes import describe_risk, list_modes
-from registry.dead_letters.remasking import REFRESHING_SETTINGS, hide_newly_masked
 from registry.models import Broker, DeadLetterSource, Integration, Person, RedriveJob, Team
 from registry.services import locks
 from registry.services.audit import events

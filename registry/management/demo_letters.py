@@ -8,7 +8,9 @@ import redis
 from django.conf import settings
 from django.utils import timezone
 
-from registry.dead_letters import collecting, connections, depths, sources
+from registry.dead_letters import sources
+from registry.dead_letters.collection import collecting
+from registry.dead_letters.connecting import connections, depths
 from registry.demo import letters, switchboard
 from registry.models import Broker, DeadLetterSource, DepthReading, Environment, Integration, Person
 

@@ -3,7 +3,7 @@
 import pytest
 
 from registry.access import permissions
-from registry.dead_letters import contents
+from registry.dead_letters.content import contents
 from registry.models import Event, Membership, RedriveJob
 from registry.services.accounts import access
 from registry.services.authoring import integrations, labels, revisions

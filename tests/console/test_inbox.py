@@ -9,8 +9,9 @@ from django.test import Client
 from django.utils import timezone
 from pytest_django import DjangoAssertNumQueries
 
-from registry.dead_letters import depths, ledger
+from registry.dead_letters import ledger
 from registry.dead_letters import waiting_sources as services
+from registry.dead_letters.connecting import depths
 from registry.models import DeadLetter, Environment, Integration, Person, Review, Revision, Thread
 from registry.services.authoring import integrations, revisions
 from registry.services.review import approvals, reviews, submitting, threads

@@ -10,7 +10,8 @@ from django.urls import reverse
 from django.utils import timezone
 from playwright.sync_api import BrowserContext, expect
 
-from registry.dead_letters import collecting, edits, sources
+from registry.dead_letters import edits, sources
+from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import sending
 from registry.models import DeadLetterSource, Environment, Integration, Person, RedriveJob
 from tests import landscape, letters

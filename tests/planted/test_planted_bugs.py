@@ -128,14 +128,14 @@ BUGS = {
         needs=RABBITMQ,
     ),
     "a letter that was returned taken for another": Bug(
-        "registry/dead_letters/deduplication.py",
+        "registry/dead_letters/collection/deduplication.py",
         "if expected[twin] == message.delivered and batch_by_id[twin] not in returned_batches",
         "if expected[twin] is None and batch_by_id[twin] not in returned_batches",
         (f"{LEASE_TESTS}::test_identical_letters_survive_a_kill_between_commit_and_acknowledgement",),
         needs=RABBITMQ,
     ),
     "letters acknowledged before they are committed": Bug(
-        "registry/dead_letters/collecting.py",
+        "registry/dead_letters/collection/collecting.py",
         """\
         stored_batch = store_with_retries(reader, batch)
         is_acknowledged = batch.acknowledge()
@@ -173,10 +173,12 @@ BUGS = {
         (f"{REDRIVES}/test_crash_points.py::test_a_worker_that_lost_its_redrive_claims_nothing_more",),
     ),
     "a reader that writes after its lease is over": Bug(
-        "registry/dead_letters/leases.py",
+        "registry/dead_letters/collection/leases.py",
         "current.fence != self.fence or ",
         "",
-        ("tests/registry/dead_letters/test_collecting.py::test_reader_with_an_expired_lease_writes_nothing",),
+        (
+            "tests/registry/dead_letters/collection/test_collecting.py::test_reader_with_an_expired_lease_writes_nothing",
+        ),
     ),
     "settings kept before they are judged": Bug(
         f"{SDK}/follower.py",

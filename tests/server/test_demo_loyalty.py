@@ -19,7 +19,7 @@ import httpx
 import pytest
 import redis
 
-from registry.dead_letters import collecting
+from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import sending
 from registry.demo import letters as demo
 from registry.demo import switchboard

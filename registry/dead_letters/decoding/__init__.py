@@ -5,9 +5,9 @@ Only what people see, search and mask is decoded. The original bytes are stored 
 
 from dataclasses import dataclass, field, replace
 
-from registry.dead_letters import exact_json
 from registry.dead_letters.brokers import Headers, get_header
-from registry.dead_letters.payloads import PlainPayload
+from registry.dead_letters.content import exact_json
+from registry.dead_letters.content.payloads import PlainPayload
 from registry.design.record.findings import InvalidRecord
 
 from . import avro, celery_tasks, charsets, compression, framing, protobuf

@@ -5,8 +5,8 @@ import binascii
 from functools import partial
 from typing import Any
 
-from registry.dead_letters import exact_json
 from registry.dead_letters.brokers import Headers, get_header
+from registry.dead_letters.content import exact_json
 from registry.design.record.findings import InvalidRecord
 
 from .base import CONTENT_TYPE, MAX_PARSED_SIZE, Decoded, DecodeError, EncodeError, Layer

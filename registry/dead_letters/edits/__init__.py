@@ -10,16 +10,18 @@ from django.db.models import QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.dead_letters import actions, masking, parsing, payloads
+from registry.dead_letters import actions
 from registry.dead_letters.brokers import BrokerMessage, Headers
+from registry.dead_letters.collection import parsing
+from registry.dead_letters.collection.parsing import TopicDesign
+from registry.dead_letters.content import masking, payloads
+from registry.dead_letters.content.masking import Mask, MaskedHeader, MaskedPayload
+from registry.dead_letters.content.payloads import PlainPayload
+from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.decoding import DecodedPayload, EncodeError
 from registry.dead_letters.edits import edit_diff, validation
 from registry.dead_letters.edits.edit_diff import EditDiff
 from registry.dead_letters.edits.validation import HeaderField
-from registry.dead_letters.masking import Mask, MaskedHeader, MaskedPayload
-from registry.dead_letters.parsing import TopicDesign
-from registry.dead_letters.payloads import PlainPayload
-from registry.dead_letters.source_schemas import SourceSchemas
 from registry.design.record.findings import Problem
 from registry.models import DeadLetter, PayloadEdit, Person
 from registry.services import locks

@@ -9,10 +9,10 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Literal
 
-from registry.dead_letters import exact_json, masking
 from registry.dead_letters.brokers import Headers
-from registry.dead_letters.masking import BODY, Mask, MaskedHeader, MaskedPayload
-from registry.dead_letters.payloads import PlainPayload
+from registry.dead_letters.content import exact_json, masking
+from registry.dead_letters.content.masking import BODY, Mask, MaskedHeader, MaskedPayload
+from registry.dead_letters.content.payloads import PlainPayload
 from registry.design.record.findings import InvalidRecord
 
 MAX_COMPARED_LENGTH = 50_000

@@ -2,8 +2,8 @@
 
 from typing import Any
 
-from registry.dead_letters import exact_json, masking
-from registry.dead_letters.masking import HIDDEN, Mask
+from registry.dead_letters.content import exact_json, masking
+from registry.dead_letters.content.masking import HIDDEN, Mask
 
 MAX_LOST = 20
 Steps = tuple[str | int, ...]

@@ -8,13 +8,14 @@ from dataclasses import dataclass, replace
 from itertools import zip_longest
 from typing import Any
 
-from registry.dead_letters import exact_json, failure_headers, masking
+from registry.dead_letters import failure_headers
 from registry.dead_letters.brokers import Headers, Value
+from registry.dead_letters.collection.parsing import ID, TYPE
+from registry.dead_letters.content import exact_json, masking
+from registry.dead_letters.content.masking import HIDDEN, Mask, MaskedHeader, MaskedPayload
+from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.decoding import DecodedPayload
 from registry.dead_letters.edits.unmasking import Unmasker
-from registry.dead_letters.masking import HIDDEN, Mask, MaskedHeader, MaskedPayload
-from registry.dead_letters.parsing import ID, TYPE
-from registry.dead_letters.payloads import PlainPayload
 from registry.design.record.findings import InvalidRecord
 from registry.services.validation import Validator, is_storable, normalize_like_browser
 

@@ -9,14 +9,15 @@ from django.db import IntegrityError, transaction
 from django.db.models import Count, Exists, Max, OuterRef, Q, QuerySet, Value
 from django.utils import timezone
 
-from registry.dead_letters import ledger, payloads
+from registry.dead_letters import ledger
 from registry.dead_letters.brokers import ELSEWHERE, OutgoingMessage, get_header
+from registry.dead_letters.content import payloads
+from registry.dead_letters.content.payloads import PlainPayload
+from registry.dead_letters.content.source_schemas import bind_mask
 from registry.dead_letters.origins import Origin
-from registry.dead_letters.payloads import PlainPayload
 from registry.dead_letters.redrives import messages
 from registry.dead_letters.redrives.leases import Lease, renew
 from registry.dead_letters.redrives.waves import BATCH, count_left_in_wave, select_uncertain_items, select_waiting_items
-from registry.dead_letters.source_schemas import bind_mask
 from registry.models import DeadLetter, RedriveAttempt, RedriveItem, RedriveJob
 from registry.support.errors import Conflict
 from registry.support.sealing import SourceCipher

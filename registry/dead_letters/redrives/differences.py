@@ -3,8 +3,8 @@
 from registry.dead_letters import failure_headers
 from registry.dead_letters.brokers import BROKERS
 from registry.dead_letters.brokers.description import Difference, Resend
+from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.origins import Origin
-from registry.dead_letters.payloads import PlainPayload
 from registry.models import DeadLetterSource
 from registry.services.validation import truncate
 

@@ -8,7 +8,8 @@ from django.db import transaction
 from django.db.models import Exists, OuterRef
 from django.utils import timezone
 
-from registry.dead_letters import edits, ledger, refreshing
+from registry.dead_letters import edits, ledger
+from registry.dead_letters.collection import refreshing
 from registry.dead_letters.redrives import jobs, messages
 from registry.dead_letters.redrives.leases import Lease, LostLease, renew
 from registry.dead_letters.redrives.plan import explain_second_person

@@ -6,11 +6,12 @@ import secrets
 from contextlib import suppress
 from copy import copy
 
-from registry.dead_letters import exact_json, failure_headers
+from registry.dead_letters import failure_headers
 from registry.dead_letters.brokers import ATTEMPT, BROKERS, Headers, OutgoingMessage
+from registry.dead_letters.content import exact_json
+from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.failure_headers.hops import read_hops
 from registry.dead_letters.origins import Destination, Origin, choose_destination
-from registry.dead_letters.payloads import PlainPayload
 from registry.models import DeadLetterSource, RedriveAttempt
 
 ROOT, NUMBER = "x-registry-root", "x-registry-no"

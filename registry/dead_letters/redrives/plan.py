@@ -13,8 +13,11 @@ from django.db.models import Case, Count, Exists, F, Max, Min, OuterRef, Q, Quer
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.dead_letters import actions, guarantees, payloads, readers, refreshing
-from registry.dead_letters.readers import Audience
+from registry.dead_letters import actions, guarantees
+from registry.dead_letters.collection import refreshing
+from registry.dead_letters.connecting import readers
+from registry.dead_letters.connecting.readers import Audience
+from registry.dead_letters.content import payloads
 from registry.dead_letters.redrives import differences, messages
 from registry.dead_letters.redrives.route import Clause, Route, load_route
 from registry.dead_letters.redrives.selector import Selector, limit_duration

@@ -13,8 +13,8 @@ from datetime import datetime, timedelta
 from django.db.models import F, Q, QuerySet
 from django.utils import timezone
 
-from registry.dead_letters import connections
 from registry.dead_letters.brokers import BrokerError, BrokerMessage, UnsupportedOperation, get_header
+from registry.dead_letters.connecting import connections
 from registry.dead_letters.redrives import returns, settling
 from registry.dead_letters.redrives.messages import ROOT
 from registry.models import DeadLetter, RedriveAttempt, RedriveItem, RedriveJob

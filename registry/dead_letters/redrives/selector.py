@@ -13,7 +13,8 @@ from django.utils import timezone
 from django.utils.dateparse import parse_datetime
 from psycopg.errors import QueryCanceled
 
-from registry.dead_letters import content_search, sources
+from registry.dead_letters import sources
+from registry.dead_letters.content import content_search
 from registry.design.record.findings import Problem
 from registry.models import (
     ME,

@@ -13,9 +13,11 @@ from datetime import timedelta
 from django.db.models import Exists, F, OuterRef, Q
 from django.utils import timezone
 
-from registry.dead_letters import connections, guarantees, restore_detection
+from registry.dead_letters import guarantees, restore_detection
 from registry.dead_letters.brokers import Broker, BrokerError, SendStatus
-from registry.dead_letters.payloads import PlainPayload, find_decryption_problem
+from registry.dead_letters.connecting import connections
+from registry.dead_letters.content.payloads import PlainPayload, find_decryption_problem
+from registry.dead_letters.content.source_schemas import bind_mask
 from registry.dead_letters.redrives.claiming import Claim, claim
 from registry.dead_letters.redrives.gathering import gather
 from registry.dead_letters.redrives.leases import Lease, LostLease, RateShare, take
@@ -35,7 +37,6 @@ from registry.dead_letters.redrives.waves import (
     stop,
     was_read,
 )
-from registry.dead_letters.source_schemas import bind_mask
 from registry.models import RedriveItem, RedriveJob
 from registry.services.validation import truncate
 from registry.support.errors import locate_error

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 from django.urls import reverse
 
-from registry.dead_letters.masking import HIDDEN
+from registry.dead_letters.content.masking import HIDDEN
 from registry.models import DeadLetterSource, Environment, Integration, Person
 from tests import letters
 from tests.console.browsing import browse, text

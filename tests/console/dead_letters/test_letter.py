@@ -6,8 +6,9 @@ from typing import Any
 import pytest
 from django.urls import reverse
 
-from registry.dead_letters import edits, ledger, payloads
-from registry.dead_letters.masking import HIDDEN
+from registry.dead_letters import edits, ledger
+from registry.dead_letters.content import payloads
+from registry.dead_letters.content.masking import HIDDEN
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, Person
 from tests import database, landscape, letters
 from tests.console.browsing import browse, markup, text

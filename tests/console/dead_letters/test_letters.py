@@ -13,8 +13,9 @@ from django.urls import reverse
 from django.utils import timezone
 
 from console import visible_text
-from registry.dead_letters import edits, ledger, payloads
-from registry.dead_letters.masking import HIDDEN
+from registry.dead_letters import edits, ledger
+from registry.dead_letters.content import payloads
+from registry.dead_letters.content.masking import HIDDEN
 from registry.models import DeadLetter, DeadLetterSource, DepthReading, Environment, Event, Integration, Person
 from registry.services.authoring import integrations
 from tests import letters

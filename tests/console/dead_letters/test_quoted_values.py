@@ -10,10 +10,12 @@ import pytest
 from django.test import Client
 from django.urls import reverse
 
-from registry.dead_letters import actions, edits, masking, payloads, refreshing, sources
+from registry.dead_letters import actions, edits, sources
 from registry.dead_letters.brokers import BrokerMessage
-from registry.dead_letters.masking import HIDDEN
-from registry.dead_letters.payloads import PlainPayload
+from registry.dead_letters.collection import refreshing
+from registry.dead_letters.content import masking, payloads
+from registry.dead_letters.content.masking import HIDDEN
+from registry.dead_letters.content.payloads import PlainPayload
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Integration, LetterWords, Person
 from registry.services.accounts import tokens
 from tests import letters

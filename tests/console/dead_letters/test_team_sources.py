@@ -14,7 +14,8 @@ from api.monitoring.gauges import ContentCollector
 from registry import tasks
 from registry.configuration.dead_letters import DeadLetterSources, SourceSettingsEntry
 from registry.configuration.validation import parse_entry
-from registry.dead_letters import actions, collecting, destinations, first_look, sources
+from registry.dead_letters import actions, destinations, sources
+from registry.dead_letters.collection import collecting, first_look
 from registry.dead_letters.redrives import consumption, jobs, sending
 from registry.dead_letters.redrives.plan import OtherDestination, make_plan
 from registry.dead_letters.redrives.selector import Selector

@@ -2,8 +2,8 @@
 
 import re
 
-from registry.dead_letters import addresses
 from registry.dead_letters.brokers import BROKERS
+from registry.dead_letters.connecting import addresses
 from registry.models import Broker
 from server.places import PROJECT
 

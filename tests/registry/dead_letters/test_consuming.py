@@ -11,9 +11,11 @@ import pytest
 from django.db import DataError
 from django.utils import timezone
 
-from registry.dead_letters import collecting, connections, leases, ledger, message_store
+from registry.dead_letters import ledger
 from registry.dead_letters.brokers import Place
 from registry.dead_letters.brokers.rabbitmq import RabbitMQ
+from registry.dead_letters.collection import collecting, leases, message_store
+from registry.dead_letters.connecting import connections
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from tests import letters
 from tests.registry.dead_letters.brokers import servers

@@ -19,10 +19,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 from kombu import compression, serialization
 
-from registry.dead_letters import decoding, masking
+from registry.dead_letters import decoding
+from registry.dead_letters.content import masking
+from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.decoding import EncodeError, WriterSchema
 from registry.dead_letters.decoding.base import MAX_EXPANDED_SIZE, NoSchemas
-from registry.dead_letters.payloads import PlainPayload
 from tests.serializers import ORDER_AVRO, ORDER_PROTO, Producer, compile_proto
 
 JSON = '{"name": "Zoë", "order": 7}'

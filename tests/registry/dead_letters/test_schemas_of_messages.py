@@ -8,10 +8,13 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
-from registry.dead_letters import connections, contents, design_sync, edits, payloads, refreshing, schema_fetching
+from registry.dead_letters import design_sync, edits
 from registry.dead_letters.brokers import BrokerMessage
-from registry.dead_letters.masking import HIDDEN
-from registry.dead_letters.personal_fields import list_personal_fields
+from registry.dead_letters.collection import refreshing, schema_fetching
+from registry.dead_letters.connecting import connections
+from registry.dead_letters.content import contents, payloads
+from registry.dead_letters.content.masking import HIDDEN
+from registry.dead_letters.content.personal_fields import list_personal_fields
 from registry.design.record import DesignRecord
 from registry.models import Broker, Environment, Event, MessageSchema
 from registry.support.errors import Invalid

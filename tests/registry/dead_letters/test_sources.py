@@ -8,8 +8,10 @@ from typing import Any
 import pytest
 from django.apps import apps
 
-from registry.dead_letters import designs, guarantees, payloads, reading_modes, remasking, sources
-from registry.dead_letters.masking import HIDDEN
+from registry.dead_letters import designs, guarantees, sources
+from registry.dead_letters.collection import reading_modes
+from registry.dead_letters.content import payloads, remasking
+from registry.dead_letters.content.masking import HIDDEN
 from registry.dead_letters.redrives.plan import explain_second_person
 from registry.dead_letters.redrives.route import Route, load_route
 from registry.dead_letters.sources import Mode

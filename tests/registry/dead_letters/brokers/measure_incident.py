@@ -7,7 +7,7 @@ from contextlib import closing
 import pytest
 from django.urls import reverse
 
-from registry.dead_letters import collecting
+from registry.dead_letters.collection import collecting
 from registry.models import DeadLetter, DeadLetterSource, Environment
 from tests import landscape, letters
 from tests.registry.dead_letters.brokers import servers, worlds

@@ -5,8 +5,9 @@ from typing import Any
 
 import pytest
 
-from registry.dead_letters import brokers, collecting
+from registry.dead_letters import brokers
 from registry.dead_letters.brokers import Broker, BrokerMessage, Place, connect
+from registry.dead_letters.collection import collecting
 from registry.models import DeadLetter, Environment, Integration, Person
 from tests import letters
 from tests.registry.dead_letters.brokers import servers

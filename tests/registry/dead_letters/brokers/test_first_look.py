@@ -6,8 +6,9 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from registry.dead_letters import connections, first_look, places
 from registry.dead_letters.brokers import BrokerError, ListedPlace, Place, delivery_limits
+from registry.dead_letters.collection import first_look
+from registry.dead_letters.connecting import connections, places
 from registry.models import Event, Team
 from registry.support.errors import Conflict, NotAllowed
 from tests import letters

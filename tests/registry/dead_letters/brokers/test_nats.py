@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from nats.js.api import ConsumerConfig, StreamConfig
 
-from registry.dead_letters import collecting, failure_headers, payloads
+from registry.dead_letters import failure_headers
 from registry.dead_letters.brokers import (
     ELSEWHERE,
     Broker,
@@ -22,6 +22,8 @@ from registry.dead_letters.brokers import (
     connect,
     nats,
 )
+from registry.dead_letters.collection import collecting
+from registry.dead_letters.content import payloads
 from registry.models import DeadLetter, Environment, Integration, Person
 from tests import letters
 from tests.registry.dead_letters.brokers import servers

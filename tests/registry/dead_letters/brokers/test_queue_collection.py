@@ -13,8 +13,11 @@ import pytest
 from django.db import OperationalError, connection
 from django.utils import timezone
 
-from registry.dead_letters import collecting, connections, leases, ledger, message_store, payloads
+from registry.dead_letters import ledger
 from registry.dead_letters.brokers import BrokerError, Place
+from registry.dead_letters.collection import collecting, leases, message_store
+from registry.dead_letters.connecting import connections
+from registry.dead_letters.content import payloads
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from tests import letters
 from tests.faults.redrive.world import PERSIST_DELAY_S

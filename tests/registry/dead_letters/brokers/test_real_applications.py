@@ -12,7 +12,8 @@ import pytest
 from django.urls import reverse
 
 from registry import tasks
-from registry.dead_letters import collecting, ledger
+from registry.dead_letters import ledger
+from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import sending
 from registry.models import DeadLetterSource, RedriveJob, Team
 from tests import tools

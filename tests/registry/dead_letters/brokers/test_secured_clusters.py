@@ -19,9 +19,9 @@ import pika
 import pytest
 from cryptography.hazmat.primitives import serialization
 
-from registry.dead_letters import connections
 from registry.dead_letters.brokers import OutgoingMessage, Place, SendStatus
 from registry.dead_letters.brokers.kafka_login import sign_msk_token
+from registry.dead_letters.connecting import connections
 from registry.models import Broker, Environment, Person
 from registry.outgoing import outgoing_routes
 from registry.support.errors import Invalid

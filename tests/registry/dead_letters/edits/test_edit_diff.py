@@ -5,10 +5,10 @@ from typing import Any
 
 import pytest
 
+from registry.dead_letters.content.masking import HIDDEN, MaskedHeader, MaskedPayload
+from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.edits import edit_diff
 from registry.dead_letters.edits.edit_diff import EditDiff, HeaderChange
-from registry.dead_letters.masking import HIDDEN, MaskedHeader, MaskedPayload
-from registry.dead_letters.payloads import PlainPayload
 
 SECRET, OTHER = "ann@example.com", "cora@example.com"
 

@@ -6,8 +6,9 @@ from typing import Any
 
 import pytest
 
-from registry.dead_letters import actions, contents, edits, ledger, payloads
-from registry.dead_letters.masking import HIDDEN
+from registry.dead_letters import actions, edits, ledger
+from registry.dead_letters.content import contents, payloads
+from registry.dead_letters.content.masking import HIDDEN
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, PayloadEdit, Person
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import letters as factories

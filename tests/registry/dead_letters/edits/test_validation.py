@@ -7,10 +7,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from registry.dead_letters import masking
+from registry.dead_letters.content import masking
+from registry.dead_letters.content.masking import HIDDEN, Mask
+from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.edits import validation
-from registry.dead_letters.masking import HIDDEN, Mask
-from registry.dead_letters.payloads import PlainPayload
 from registry.services.validation import Validator, normalize_like_browser
 from registry.support.errors import Invalid
 

@@ -11,8 +11,9 @@ from typing import Any
 import pytest
 from django.db import connection
 
-from registry.dead_letters import collecting, edits, ledger
+from registry.dead_letters import edits, ledger
 from registry.dead_letters.brokers import Broker
+from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import jobs, recovery, returns, sending, settling
 from registry.dead_letters.redrives.claiming import Claim
 from registry.dead_letters.redrives.leases import Lease

@@ -5,7 +5,8 @@ from datetime import timedelta
 from django.db import connection
 from django.utils import timezone
 
-from registry.dead_letters import deleting, ledger, payloads
+from registry.dead_letters import deleting, ledger
+from registry.dead_letters.content import payloads
 from registry.models import DeadLetter, Event, RedriveJob
 from tests import letters as factories
 from tests.registry.dead_letters.redrives.redriving import drive

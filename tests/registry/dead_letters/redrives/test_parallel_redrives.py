@@ -7,7 +7,8 @@ from datetime import timedelta
 import pytest
 from django.utils import timezone
 
-from registry.dead_letters import brokers, connections
+from registry.dead_letters import brokers
+from registry.dead_letters.connecting import connections
 from registry.dead_letters.redrives import jobs, leases, sending
 from registry.dead_letters.redrives.plan import make_plan
 from registry.dead_letters.redrives.selector import Selector

@@ -9,7 +9,7 @@ from django.db import connection
 from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
 
-from registry.dead_letters import payloads
+from registry.dead_letters.content import payloads
 from registry.dead_letters.redrives.plan import Forbidden, Overtaken, explain_second_person, make_plan
 from registry.dead_letters.redrives.route import load_route
 from registry.dead_letters.redrives.selector import Selector

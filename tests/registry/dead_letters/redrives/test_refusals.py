@@ -7,8 +7,9 @@ from typing import Any
 
 import pytest
 
-from registry.dead_letters import collecting, connections
 from registry.dead_letters.brokers import Place
+from registry.dead_letters.collection import collecting
+from registry.dead_letters.connecting import connections
 from registry.dead_letters.redrives import jobs, sending
 from registry.models import DeadLetterSource, Environment, Integration, Person, RedriveAttempt, RedriveItem
 from tests import letters as factories

@@ -12,7 +12,7 @@ from confluent_kafka import Consumer, TopicPartition
 from confluent_kafka.admin import AdminClient
 from confluent_kafka.cimpl import NewTopic
 
-from registry.dead_letters import connections, topic_settings
+from registry.dead_letters.connecting import connections, topic_settings
 from registry.design.record import documents
 from registry.models import Integration, Measurement, Observation, ObservedDay, TelemetryServer
 from registry.services.authoring import revisions

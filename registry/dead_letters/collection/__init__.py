@@ -1,0 +1,1 @@
+"""Reads messages from their sources and stores each one once."""

@@ -1,0 +1,150 @@
+"""Collects dead letters, each exactly once even if a worker dies. Messages are committed together with the position
+reached.
+"""
+
+import logging
+import time
+from collections.abc import Iterator
+from datetime import datetime, timedelta
+
+from django.db import transaction
+from django.db.models import F
+from django.utils import timezone
+
+from registry.dead_letters import brokers, design_sync, retention, sources
+from registry.dead_letters.brokers import BrokerError
+from registry.dead_letters.collection import message_store, refreshing, schema_fetching
+from registry.dead_letters.collection.leases import MAX_RUN_S, LostLease, SourceLease, claim, release, report_unexpected
+from registry.dead_letters.collection.message_store import (
+    StoredBatch,
+    expect_redelivery,
+    forget_unsettled,
+    store_with_retries,
+)
+from registry.dead_letters.connecting import connections
+from registry.dead_letters.content import content_search
+from registry.models import DeadLetterSource, DepthReading, GroupHour
+from registry.models.sources import READINGS_KEPT_DAYS
+
+log = logging.getLogger(__name__)
+BATCH = 500
+MAX_AT_ONCE = 5_000
+"""The maximum number of messages collected from one source before the next source has its turn."""
+FAILED_WAIT = timedelta(minutes=10)
+"""How long to wait after an unexpected error. Queues count how often a message was delivered and returned, and some
+drop it after 20 deliveries, so an error that will probably recur isn't retried every few seconds.
+"""
+
+
+def collect_all(*, limit: int = MAX_AT_ONCE) -> int:
+    """Collect from all sources that are read, the least recently read first. Return the number of messages."""
+    deadline = time.monotonic() + MAX_RUN_S
+    read_sources = DeadLetterSource.objects.active().exclude(mode=DeadLetterSource.Mode.COUNTS)
+    due = read_sources.without_lease(timezone.now()).order_by(F("looked_at").asc(nulls_first=True), "id")
+    count = 0
+    for key in list(due.values_list("pk", flat=True)):
+        if time.monotonic() > deadline:
+            break
+        count += collect(key, limit=limit)
+    design_sync.sync_idle_sources()
+    schema_fetching.fetch_due()
+    refreshing.refresh_all()
+    return count
+
+
+def collect(source_pk: int, *, limit: int = MAX_AT_ONCE) -> int:
+    """Collect from one source. Return 0 if another worker is reading it. Errors are recorded at the source."""
+    started_at = timezone.now()
+    reader = claim(source_pk)
+    if reader is None:
+        return 0
+    source, count, trouble, is_end, pause = reader.source, 0, "", False, None
+    try:
+        design_sync.sync(source)
+        with connections.open(source.broker, source.place, source.place_kind) as broker:
+            for batch_count in _collect_batches(broker, reader):
+                count += batch_count
+                if count >= limit:
+                    break
+            else:
+                is_end = True
+    except LostLease:
+        log.warning("someone else reads %s by now; what was not committed is theirs", source.place)
+        return count
+    except BrokerError as error:
+        trouble = str(error)
+    except Exception as error:
+        # An error at one source must not stop the others. The client's error text may contain a password, so it isn't
+        # shown.
+        trouble = report_unexpected(error, source)
+        if source.mode == DeadLetterSource.Mode.CONSUME:
+            pause = FAILED_WAIT
+            trouble += " It is read again in ten minutes, because its queue may count every attempt."
+    release(reader, trouble, through=started_at if is_end and not trouble else None, pause=pause)
+    return count
+
+
+def prune(*, at: datetime | None = None, limit: int = 5_000) -> int:
+    """Delete payloads whose retention is over, and counts that no chart shows. Return how many payloads it deleted."""
+    now = at or timezone.now()
+    cutoff = now - timedelta(days=READINGS_KEPT_DAYS)
+    DepthReading.objects.filter(minute__lt=cutoff).delete()
+    GroupHour.objects.filter(hour__lt=cutoff).delete()
+    content_search.prune(now)
+    deleted_count = 0
+    for source in DeadLetterSource.objects.order_by("id"):
+        deleted_count += retention.expire(source, now, limit - deleted_count)
+        if deleted_count >= limit:
+            break
+    return deleted_count
+
+
+def _collect_batches(broker: brokers.Broker, reader: SourceLease) -> Iterator[int]:
+    """Yield the number of new messages in each batch, until the source is empty."""
+    if reader.source.mode == DeadLetterSource.Mode.CONSUME:
+        while stored_batch := _take(broker, reader):
+            yield stored_batch.letters
+    else:
+        yield from _copy_batches(broker, reader)
+
+
+def _copy_batches(broker: brokers.Broker, reader: SourceLease) -> Iterator[int]:
+    cursor = reader.source.cursor
+    while True:
+        peek_result = broker.peek(cursor, BATCH)
+        if peek_result.is_recreated:
+            _restart_log(reader)
+            cursor = ""
+            continue
+        if peek_result.messages or peek_result.cursor != cursor:
+            cursor = peek_result.cursor
+            schema_fetching.fetch_for(reader.source.broker, peek_result.messages)
+            yield message_store.store(reader, peek_result.messages, cursor=cursor, skipped=peek_result.skipped).letters
+        if (
+            len(peek_result.messages) < BATCH
+            and sum(len(message.body) for message in peek_result.messages) < brokers.MAX_BYTES
+        ):
+            return
+
+
+@transaction.atomic
+def _restart_log(reader: SourceLease) -> None:
+    """Start at the beginning of a log that replaced the old one, and report that uncollected messages of the old one
+    are lost.
+    """
+    locked_source = reader.lock_source()
+    sources.restart_log(locked_source)
+    reader.source.generation = locked_source.generation
+
+
+def _take(broker: brokers.Broker, reader: SourceLease) -> "StoredBatch | None":
+    """Take one batch from the broker: commit it first, then acknowledge it."""
+    with broker.take(BATCH, on_exclusive=lambda: expect_redelivery(reader)) as batch:
+        if not batch.messages:
+            return None
+        schema_fetching.fetch_for(reader.source.broker, batch.messages)
+        stored_batch = store_with_retries(reader, batch)
+        is_acknowledged = batch.acknowledge()
+    if is_acknowledged:
+        forget_unsettled(reader, stored_batch.unsettled)
+    return stored_batch

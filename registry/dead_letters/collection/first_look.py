@@ -1,0 +1,102 @@
+"""Shows a queue's messages before there is a design. Logs are copied; of queues, the first messages are put back."""
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from functools import partial
+from typing import Any
+
+from django.db import transaction
+
+from registry.access import permissions
+from registry.dead_letters import design_sync, failure_headers, sources
+from registry.dead_letters.brokers import BrokerError, BrokerMessage
+from registry.dead_letters.collection import collecting, schema_fetching
+from registry.dead_letters.collection.reading_modes import list_modes
+from registry.dead_letters.connecting import connections, places
+from registry.dead_letters.content import masking
+from registry.dead_letters.content.masking import Mask, MaskedPayload
+from registry.dead_letters.content.payloads import PlainPayload
+from registry.dead_letters.content.source_schemas import SourceSchemas
+from registry.dead_letters.failure_headers import Failure
+from registry.models import Broker, DeadLetterSource, Person, Team
+from registry.support.errors import Conflict, NotAllowed
+
+MAX_MESSAGES = 10
+Mode = DeadLetterSource.Mode
+
+
+@dataclass(frozen=True, slots=True)
+class Glimpse:
+    """A message that was put back, without its masked values."""
+
+    content: MaskedPayload
+    failure: Failure
+    earlier_deliveries: int | None
+
+
+def add_source(
+    team: Team, broker: Broker, *, place: str, place_kind: str = "", masked: Iterable[str] = (), by: Person
+) -> DeadLetterSource:
+    """Add a source if the broker has the place, and copy its first messages if it is a log."""
+    permissions.require_source_adder(by, team)
+    settings: dict[str, Any] = {"place": place, "place_kind": place_kind, "masked": list(masked)}
+    # Validated first, so that the broker is only asked about a valid name, and outside a transaction.
+    with transaction.atomic():
+        place = sources.define(team, broker, **settings, by=by).place
+        transaction.set_rollback(True)
+    try:
+        with connections.open(broker, place, place_kind) as client:
+            depth = client.measure_depth()
+    except BrokerError as error:
+        raise Conflict(str(error), "Nothing was added.") from None
+    source = sources.define_and_copy(team, broker, **settings, by=by)
+    DeadLetterSource.objects.filter(pk=source.pk).update(depth=depth.messages, oldest_at=depth.oldest_at)
+    if source.reads:
+        collecting.collect(source.pk, limit=1)
+    return source
+
+
+def can_look(source: DeadLetterSource) -> bool:
+    """Whether it is a queue that is only counted. While one is taken over, its delivery counts identify messages."""
+    return not source.reads and Mode.CONSUME in list_modes(source)
+
+
+def look(source: DeadLetterSource, *, by: Person) -> list[Glimpse]:
+    """Return the first messages of a queue, and put them back. They aren't stored. The look is logged first.
+
+    It is refused if the broker might drop or move a message because of it.
+    """
+    permissions.require_looker(by, source.owner)
+    if not permissions.may_read_messages(by, source.pk):
+        raise NotAllowed("Only this source's teams and people on call can read its messages.", "Ask one of them.")
+    design_sync.sync(source)
+    source = _lock_counted_queue(source)
+    try:
+        with connections.open(source.broker, source.place, source.place_kind) as client:
+            if hazard := client.find_look_hazard(partial(places.fetch_queue_settings, source.broker, source.place)):
+                raise Conflict(hazard, "No message was touched. Change that, or let the registry take over the queue.")
+            with transaction.atomic():
+                sources.record_event("source.looked", _lock_counted_queue(source), {"at_most": MAX_MESSAGES}, by=by)
+            messages = client.look(MAX_MESSAGES)
+    except BrokerError as error:
+        raise Conflict(str(error), "Nothing was removed from the queue.") from None
+    schema_fetching.fetch_for(source.broker, messages)
+    schemas = SourceSchemas(source)
+    return [_mask(source, message, schemas) for message in messages]
+
+
+@transaction.atomic
+def _lock_counted_queue(source: DeadLetterSource) -> DeadLetterSource:
+    source = sources.lock_source(source)
+    if not can_look(source):
+        raise Conflict("A look is only for queues that are just counted.", "Open the source's messages instead.")
+    if not (source.is_active and source.broker.is_active):
+        raise Conflict("This source, or its broker, is switched off.", "Switch it on first.")
+    return source
+
+
+def _mask(source: DeadLetterSource, message: BrokerMessage, schemas: SourceSchemas) -> Glimpse:
+    payload = schemas.decode(PlainPayload(message.body, message.headers, message.key))
+    headers = Mask(source.masked).bind(payload).apply_to_headers(payload.headers)
+    failure = failure_headers.parse(headers, source.error_headers)
+    return Glimpse(masking.mask_payload(payload, source.masked), failure, message.delivered)

@@ -1,0 +1,85 @@
+"""Leases on sources: one worker reads a source at a time, protected by a fence."""
+
+import logging
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+
+from django.db import transaction
+from django.utils import timezone
+
+from registry.dead_letters.collection.parsing import TopicDesign
+from registry.dead_letters.content.masking import Mask
+from registry.dead_letters.content.source_schemas import SourceSchemas
+from registry.models import DeadLetterSource
+from registry.services.validation import truncate
+from registry.support.errors import locate_error
+
+log = logging.getLogger(__name__)
+LEASE = timedelta(minutes=2)
+MAX_RUN_S = 120
+
+
+class LostLease(Exception):
+    """Another worker reads the source, or its settings changed. The messages held must not be stored."""
+
+
+@dataclass(slots=True)
+class SourceLease:
+    """A worker's lease on a source, identified by its fence."""
+
+    source: DeadLetterSource
+    fence: int
+    design: TopicDesign
+
+    def lock_source(self) -> DeadLetterSource:
+        """Return the locked source if the lease is still valid. Raises LostLease."""
+        current = DeadLetterSource.objects.select_for_update(no_key=True).get(pk=self.source.pk)
+        if current.fence != self.fence or not current.is_active:
+            raise LostLease
+        # If the owner hides more while a batch is being read, the batch must respect it.
+        self.source.searchable, self.source.masked = current.searchable, current.masked
+        self.source.origin_aliases, self.source.partitioner = current.origin_aliases, current.partitioner
+        self.source.allowed_destinations = current.allowed_destinations
+        for name in ("error_class_header", "error_message_header", "stack_header"):
+            setattr(self.source, name, getattr(current, name))
+        self.design.mask = Mask(current.masked)
+        self.design.writer_schemas = SourceSchemas(self.source)
+        return current
+
+
+@transaction.atomic
+def claim(key: int) -> SourceLease | None:
+    """Take a lease on the source. Return None if another worker has it, or if the source isn't read."""
+    now = timezone.now()
+    readable_sources = (
+        DeadLetterSource.objects.active().without_lease(now).exclude(mode=DeadLetterSource.Mode.COUNTS).filter(pk=key)
+    )
+    source = (
+        readable_sources.select_related("broker__environment", "integration")
+        .select_for_update(no_key=True, skip_locked=True, of=("self",))
+        .first()
+    )
+    if source is None:
+        return None
+    source.fence, source.lease_until = source.fence + 1, now + LEASE
+    source.save(update_fields=("fence", "lease_until"))
+    design = TopicDesign.load(source)
+    return SourceLease(source, source.fence, design)
+
+
+def release(lease: SourceLease, trouble: str, *, through: datetime | None, pause: timedelta | None) -> None:
+    """End the lease, optionally with a pause. `through` is the time the reading began, if it reached the end.
+
+    Does nothing if the lease was lost.
+    """
+    leased_row = DeadLetterSource.objects.filter(pk=lease.source.pk, fence=lease.fence)
+    now, extra_fields = timezone.now(), {"read_through_at": through} if through else {}
+    leased_row.update(
+        lease_until=now + pause if pause else None, looked_at=now, trouble=truncate(trouble, 500), **extra_fields
+    )
+
+
+def report_unexpected(error: Exception, source: DeadLetterSource) -> str:
+    kind, location = locate_error(error)
+    log.error("%s while reading %s, at %s", kind, source.place, location)
+    return f"{kind} while reading it. See the worker's log."

@@ -1,0 +1,156 @@
+"""Stores collected messages, each once, together with the position reached."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime
+
+from django.db import connection, transaction
+from django.db.models import F
+from django.utils import timezone
+
+from registry.dead_letters import causes, write_retries
+from registry.dead_letters.brokers import BrokerMessage, MessageBatch
+from registry.dead_letters.collection import leases, parsing, refreshing
+from registry.dead_letters.collection.deduplication import (
+    find_already_copied,
+    find_known_identities,
+    find_redelivered,
+    match_own_attempts,
+    select_unsettled,
+)
+from registry.dead_letters.collection.leases import SourceLease
+from registry.dead_letters.content import payloads
+from registry.dead_letters.redrives import returns
+from registry.models import DeadLetter, DeadLetterSource, RedriveAttempt
+from registry.services.validation import truncate
+
+State = DeadLetter.State
+RETRY_WITHIN_S = 30
+"""How many seconds to wait for the database while holding a batch; far less than a lease."""
+RESERVE_IDS = "SELECT nextval(pg_get_serial_sequence('registry_deadletter', 'id')) FROM generate_series(1, %s)"
+
+
+def store_with_retries(lease: SourceLease, batch: MessageBatch) -> "StoredBatch":
+    """Commit a batch, and retry if the database is briefly unavailable: returning the batch to its queue could lose
+    messages.
+
+    From RabbitMQ 4.3 on, a queue with a delivery limit drops messages that failed because of such a limit when they are
+    returned for the first time.
+    """
+    return write_retries.write_with_retries(
+        lambda: store(lease, batch.messages, is_all=batch.is_all), within_s=RETRY_WITHIN_S
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class StoredBatch:
+    """The result of storing a batch."""
+
+    letters: int
+    """The number of new messages."""
+    unsettled: list[int]
+    """Messages without an ID that the queue may deliver again until it receives their acknowledgement."""
+
+
+@transaction.atomic
+def store(
+    lease: SourceLease,
+    messages: Sequence[BrokerMessage],
+    *,
+    cursor: str = "",
+    skipped: bool = False,
+    is_all: bool = False,
+) -> StoredBatch:
+    """Store a batch together with the position reached, or with the fact that the source is empty. Raises LostLease if
+    another worker has the lease.
+    """
+    locked_source, now = lease.lock_source(), timezone.now()
+    source = lease.source
+    redelivered = find_redelivered(source, messages, is_all=is_all)
+    copied_positions = find_already_copied(lease, messages, now)
+    fresh_messages = [
+        message
+        for position, message in enumerate(messages)
+        if position not in redelivered and position not in copied_positions
+    ]
+    letters = _build_letters(lease, fresh_messages, now)
+    refreshing.request_named_schemas(lease.design)
+    causes.assign_groups(source, [letter for letter, _ in letters])
+    inserted_ids = _insert([letter for letter, _ in letters])
+    new_pairs = [(letter, message) for letter, message in letters if letter.pk in inserted_ids]
+    payloads.store(source, new_pairs)
+    causes.add_to_counts([letter for letter, _ in new_pairs])
+    locked_source.harvested += len(new_pairs)
+    locked_source.lease_until = now + leases.LEASE
+    locked_source.cursor = cursor or locked_source.cursor
+    locked_source.skipped_at = now if skipped else locked_source.skipped_at
+    locked_source.save(update_fields=("harvested", "lease_until", "cursor", "skipped_at"))
+    unsettled = [letter.pk for letter, _ in new_pairs if letter.unsettled_count is not None]
+    return StoredBatch(len(new_pairs), [*unsettled, *redelivered.values()])
+
+
+@transaction.atomic
+def expect_redelivery(lease: SourceLease) -> None:
+    """Expect unacknowledged messages with a delivery count one higher. Called when no other consumer reads the queue.
+
+    Commit this before the messages are delivered, so that another message that is taken and lost is never counted as
+    one of them.
+    """
+    lease.lock_source()
+    select_unsettled(lease.source).update(unsettled_count=F("unsettled_count") + 1)
+
+
+def forget_unsettled(lease: SourceLease, keys: list[int]) -> None:
+    """Record that the queue received the acknowledgement of these messages."""
+    if keys:
+        select_unsettled(lease.source).filter(pk__in=keys).update(unsettled_count=None)
+
+
+def _build_letters(
+    lease: SourceLease, messages: Sequence[BrokerMessage], at: datetime
+) -> list[tuple[DeadLetter, BrokerMessage]]:
+    """Return unsaved, numbered rows for these messages. Messages that the registry sent are linked to their origin."""
+    source, design = lease.source, lease.design
+    design.steps = parsing.MAX_STEPS
+    attempts = match_own_attempts(source, messages)
+    letters = [
+        parsing.build_dead_letter(source, message, design, at=at, attempt=attempts.get(number))
+        for number, message in enumerate(messages)
+    ]
+    for letter, number in zip(letters, _reserve_ids(len(letters)), strict=True):
+        letter.pk = number
+    if attempts:
+        identities = find_known_identities(source, letters)
+        for number in attempts:
+            letter = letters[number]
+            if letter.identity not in identities:
+                identities.add(letter.identity)
+                _link_to_parent(source, letter, messages[number], attempts[number], at)
+    return list(zip(letters, messages, strict=True))
+
+
+def _link_to_parent(
+    source: DeadLetterSource, letter: DeadLetter, message: BrokerMessage, attempt: RedriveAttempt, at: datetime
+) -> None:
+    if returns.parse_attempt_number(message.headers) == attempt.pk:
+        lineage = returns.record_return(source, message, at)
+    else:
+        lineage = returns.record_unchanged_return(attempt, at)
+    letter.parent, letter.root, letter.redrive_count = lineage.parent, lineage.root, lineage.redrive_count
+    letter.why = truncate(lineage.parked_reason or lineage.ignored_reason, 500)
+    if lineage.parked_reason:
+        letter.state = State.PARKED
+
+
+def _reserve_ids(count: int) -> list[int]:
+    """Reserve primary keys, because the encryption binds each payload to its key before the row is inserted."""
+    with connection.cursor() as cursor:
+        cursor.execute(RESERVE_IDS, [count])
+        return [number for (number,) in cursor.fetchall()]
+
+
+def _insert(letters: Sequence[DeadLetter]) -> set[int]:
+    """Insert the messages, and return the keys of the new ones. Each identity is stored once."""
+    DeadLetter.objects.bulk_create(letters, ignore_conflicts=True)
+    numbers = [letter.pk for letter in letters]
+    return set(DeadLetter.objects.filter(pk__in=numbers).values_list("pk", flat=True))

@@ -1,0 +1,431 @@
+"""Converts a message from a broker to a dead letter. Never fails, whatever the message contains."""
+
+import hashlib
+import uuid
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from functools import partial
+from typing import Any, Self
+
+from registry.dead_letters import brokers, decoding, failure_headers
+from registry.dead_letters.brokers import BROKERS, BrokerMessage, Headers, Mode, get_header
+from registry.dead_letters.content import masking, payloads
+from registry.dead_letters.content.masking import HIDDEN, Mask, hash_key
+from registry.dead_letters.content.payloads import PlainPayload
+from registry.dead_letters.content.source_schemas import SourceSchemas
+from registry.dead_letters.decoding import MAX_PARSED_SIZE, DecodedPayload, SchemaFinder, celery_tasks, xml_fields
+from registry.dead_letters.decoding.base import CONTENT_TYPE, NoSchemas
+from registry.dead_letters.designs import get_served_design
+from registry.dead_letters.failure_headers import Failure
+from registry.dead_letters.failure_headers.base import HeaderFields
+from registry.dead_letters.redrives import differences, messages
+from registry.design.definitions import schema_traversal, schemas
+from registry.design.record import DesignRecord
+from registry.design.record.findings import InvalidRecord
+from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, RedriveAttempt
+from registry.services.validation import truncate
+from registry.support.sealing import SourceCipher
+
+MAX_STEPS = 300_000
+"""The maximum number of schema validation steps per batch. Later messages aren't validated."""
+MAX_ID_LENGTH, MAX_KEY_LENGTH, MAX_FACT_LENGTH = 500, 300, 300
+MAX_ATTEMPTS = 2**31 - 1
+ID = ("ce_id", "ce-id", "cloudevents:id", "cloudevents_id")
+TYPE = ("ce_type", "ce-type", "cloudevents:type", "cloudevents_type")
+FAILURE_COLUMNS = ("reason", "error_class", "message", "origin", "consumer")
+"""The details of a failure that are stored with the message."""
+NO_MASK = Mask(())
+
+
+@dataclass(slots=True)
+class TopicDesign:
+    """What the design says about the messages of one topic."""
+
+    key: str = ""
+    """The field with the ordering key; "" if there is none, or if the broker's own key is used."""
+    is_ordered: bool = True
+    schemas: dict[str, str] = field(default_factory=dict)
+    """The JSON Schemas that can be used for validation, by CloudEvents type."""
+    mask: Mask = NO_MASK
+    """The hidden fields and headers. They are never stored in clear text, and no part of the body is quoted."""
+    steps: int = MAX_STEPS
+    writer_schemas: SchemaFinder = field(default_factory=NoSchemas)
+
+    @classmethod
+    def load(cls, source: DeadLetterSource) -> Self:
+        design = cls.from_record(get_served_design(source), source.topic, masked=source.masked)
+        design.writer_schemas = SourceSchemas(source)
+        return design
+
+    def decode(self, message: BrokerMessage | PlainPayload) -> DecodedPayload:
+        return decoding.decode(PlainPayload(message.body, message.headers, message.key), self.writer_schemas)
+
+    @classmethod
+    def from_record(cls, record: DesignRecord | None, topic: str, *, masked: Iterable[str] = ()) -> Self:
+        mask = Mask(masked)
+        if record is None:
+            return cls(mask=mask)
+        key = next((record_topic.key for record_topic in record.topics if record_topic.name == topic), None)
+        guarantee = next((ordering.guarantee for ordering in record.ordering if ordering.topic == topic), None)
+        all_schemas = {event.type: event.data_schema for event in record.events if event.type and event.data_schema}
+        valid_schemas = {name: text for name, text in all_schemas.items() if _is_valid_schema(text)}
+        return cls(key or "", guarantee != "none", valid_schemas, mask)
+
+    @property
+    def hides_key(self) -> bool:
+        """Whether the ordering key is hidden: the field named by the design, or the broker's key, which has no field
+        name.
+        """
+        return bool(self.mask) and (not self.key or self.mask.covers(self.key))
+
+
+@dataclass(frozen=True, slots=True)
+class ParsedBody:
+    """A decoded body, parsed as JSON or XML if possible."""
+
+    value: Any = None
+    problem: str = ""
+    is_read: bool = False
+    is_xml: bool = False
+
+    @property
+    def has_fields(self) -> bool:
+        return self.is_read and not self.problem
+
+    @property
+    def event(self) -> dict[str, Any] | None:
+        """The CloudEvents envelope, if the body is a complete one."""
+        value = self.value
+        return value if isinstance(value, dict) and isinstance(value.get("specversion"), str) else None
+
+    @property
+    def data(self) -> Any:
+        return self.value if self.event is None else self.event.get("data")
+
+    def get_text_at(self, path: str) -> str:
+        """Return the value at a path such as customer.email as text, or "" if it isn't a scalar."""
+        for start in (self.value, self.data):
+            node = start
+            for step in path.removeprefix("$.").split("."):
+                node = node.get(step) if isinstance(node, dict) else None
+            if isinstance(node, str | int | float | bool):
+                return str(node).lower() if isinstance(node, bool) else str(node)
+        return ""
+
+
+def build_dead_letter(
+    source: DeadLetterSource,
+    message: BrokerMessage,
+    design: TopicDesign,
+    *,
+    at: datetime,
+    attempt: RedriveAttempt | None,
+) -> DeadLetter:
+    """Return the dead letter, unsaved and without a group. `attempt` is the redrive attempt that sent the message, if
+    known.
+    """
+    payload = design.decode(message)
+    body, mask = parse_decoded_body(payload), design.mask.bind(payload)
+    failure = failure_headers.parse(mask_headers(message, design), source.error_headers)
+    id_kind, identity = identify(source, message, attempt)
+    letter = DeadLetter(
+        source=source,
+        id_kind=id_kind,
+        identity=identity,
+        ordering_key=hide_key(source, _build_ordering_key(source, _read_key(message, body, design), design), mask),
+        moved_at=at,
+        attempts=failure.attempts if failure.attempts is not None and 0 <= failure.attempts <= MAX_ATTEMPTS else None,
+        schema_problem=describe_schema_problem(payload, body, design, mask),
+        position=truncate(message.position, 200),
+        partition=truncate(message.partition, 100),
+        size=len(message.body),
+        died_at=get_failure_time(message, failure, at),
+        harvested_at=at,
+        unsettled_count=message.delivered if id_kind == DeadLetter.IdKind.WEAK else None,
+        mark=message.mark if id_kind == DeadLetter.IdKind.WEAK else "",
+        **hide_id(source, _choose_wire_id(source, message, body), mask),
+        **describe_payload(source, message, payload, body, mask),
+    )
+    letter.group = build_group(letter, payload, mask)
+    return letter
+
+
+def describe_schema_problem(payload: DecodedPayload, body: ParsedBody, design: TopicDesign, mask: Mask) -> str | None:
+    if not design.schemas:
+        return None
+    problem = _check_schema(
+        body, _get_event_type(payload.headers, body, failure_headers.parse(payload.headers)), design
+    )
+    return problem and truncate(mask.redact(problem), 500)
+
+
+def describe_payload(
+    source: DeadLetterSource,
+    original: BrokerMessage | PlainPayload,
+    payload: DecodedPayload,
+    body: ParsedBody,
+    mask: Mask,
+) -> dict[str, Any]:
+    """Return the columns that follow from a payload and the source's settings. `mask` is bound to the payload."""
+    headers = mask.apply_to_headers(payload.headers) if mask else payload.headers
+    failure = failure_headers.parse(headers, source.error_headers)
+    raw_payload = PlainPayload(original.body, original.headers, original.key)
+    origin = messages.find_origin(source, raw_payload)
+    destination = origin.destination
+    sender = messages.replace_topic(source, destination.topic, destination.topic_kind) if destination else source
+    event_type = _get_masked_event_type(headers, body, failure, mask) or payload.type_name
+    facts = {name: _read_fact(headers, body, name, mask) for name in source.searchable}
+    return {
+        "reason": truncate(failure.reason, 100),
+        "error_class": truncate(failure.error_class, 300),
+        "message": truncate(failure.message, 2_000),
+        "origin": truncate(failure.origin, 300),
+        "consumer": truncate(failure.consumer, 300),
+        "destination": messages.get_destination_name(source, origin),
+        "origin_conflict": origin.conflict and _hide_conflict(origin.conflict, failure, mask),
+        "differences": [
+            mask.copies.redact(text) for text in differences.describe_differences(sender, raw_payload, origin)
+        ],
+        "event_type": truncate(mask.copies.redact(event_type), 300),
+        "content_type": truncate(get_header(headers, *CONTENT_TYPE), 200),
+        "facts": {name: text for name, text in facts.items() if text},
+        "has_unread_fields": bool(payload.body) and not body.has_fields,
+    }
+
+
+def _hide_conflict(conflict: str, failure: Failure, mask: Mask) -> str:
+    is_hidden = failure.origin == HIDDEN or (failure.consumer == HIDDEN and " (consumer " in conflict)
+    return HIDDEN if is_hidden else truncate(mask.redact(conflict), 300)
+
+
+def hide_id(source: DeadLetterSource, wire_id: str, mask: Mask) -> dict[str, Any]:
+    """Return the columns for the ID. One that contains a masked value is encrypted, and displayed as a digest."""
+    if not mask.copies.occur_in(wire_id):
+        return {"wire_id": wire_id, "sealed_wire_id": None}
+    seal = SourceCipher(source.sealed_key)
+    return {"wire_id": hash_key(seal, wire_id), "sealed_wire_id": payloads.encrypt_wire_id(seal, wire_id)}
+
+
+def hide_key(source: DeadLetterSource, key: str, mask: Mask) -> str:
+    """Return the ordering key, or its digest if it contains a masked value."""
+    if key.startswith(HIDDEN) or not mask.copies.occur_in(key):
+        return key
+    return hash_key(SourceCipher(source.sealed_key), key)
+
+
+def list_affected_columns(mask: Mask) -> set[str]:
+    """Return the columns of a message that may contain values this mask hides, whatever its headers were."""
+    text = "probe.Error: probe"
+    table: Any = [{"reason": text, "queue": text}]
+    probes: Headers = (*((name, text) for name in mask.headers), ("x-death", table), ("x-opt-deaths", table))
+    columns = set()
+    for family in failure_headers.FAMILIES:
+        for probe in probes:
+            unmasked, masked = (
+                family.read(HeaderFields(headers)) for headers in ((probe,), mask.apply_to_headers((probe,)))
+            )
+            columns |= {
+                name for name in (*FAILURE_COLUMNS, "event_type") if getattr(unmasked, name) != getattr(masked, name)
+            }
+    hidden_types = mask.hides(("type",)) or any(map(mask.hides_header, TYPE))
+    columns |= {"event_type"} if hidden_types else set()
+    return columns | ({"content_type"} if any(map(mask.hides_header, CONTENT_TYPE)) else set())
+
+
+def build_group(letter: DeadLetter, payload: DecodedPayload, mask: Mask) -> DeadLetterGroup:
+    """Return the unsaved group of a message. Its key is computed from all details of the failure, but it only displays
+    those that aren't hidden. Errors that only differ in masked values have the same cause.
+    """
+    source = letter.source
+    failure = failure_headers.parse(payload.headers, source.error_headers)
+    masked_failure = (
+        failure_headers.parse(mask.apply_to_headers(payload.headers), source.error_headers) if mask else failure
+    )
+    root = failure_headers.find_root_error(masked_failure.stack)
+    is_task = payload.encodings.endswith(celery_tasks.LABEL)
+    key = failure_headers.compute_group_key(failure, task=payload.type_name if is_task else "", redact=mask.redact)
+    return DeadLetterGroup(
+        source=source,
+        key=key,
+        error_class=letter.error_class,
+        reason=letter.reason,
+        message=truncate(failure_headers.normalize(letter.message), 300),
+        root_class=truncate(root.error_class, 300),
+        example=truncate(root.message or letter.message, 300),
+        location=truncate(next(iter(root.frames), letter.event_type if is_task else ""), 300),
+        first_at=letter.died_at,
+        last_at=letter.died_at,
+    )
+
+
+def get_message_id(source: DeadLetterSource, message: BrokerMessage, body: ParsedBody | None = None) -> str:
+    """Return the ID the producer assigned.
+
+    SQS assigns its own IDs, which consumers don't know, so a redriven message carries the ID in a header.
+    """
+    task_id = get_header(message.headers, "task") and get_header(message.headers, "id")
+    event_id = (
+        get_header(message.headers, *ID) or task_id or _get_envelope_field(body or parse_body(message.body), "id")
+    )
+    if BROKERS[source.broker.kind].assigns_message_ids:
+        return event_id or get_header(message.headers, brokers.MESSAGE_ID)
+    return message.message_id or event_id
+
+
+def find_schema_problem(message: BrokerMessage, design: TopicDesign) -> str | None:
+    """Return what the design's schema rejects in the body, "" if it is valid, or None if it can't be validated."""
+    body = parse_decoded_body(design.decode(message))
+    return _check_schema(body, _get_event_type(message.headers, body, failure_headers.parse(message.headers)), design)
+
+
+def parse_decoded_body(payload: DecodedPayload) -> ParsedBody:
+    return ParsedBody() if payload.problem else parse_body(payload.body)
+
+
+def parse_body(body: bytes) -> ParsedBody:
+    """Parse the body as JSON or XML, within the size limit."""
+    if not body or len(body) > MAX_PARSED_SIZE:
+        return ParsedBody()
+    try:
+        return ParsedBody(masking.parse_fields(body), is_read=True, is_xml=xml_fields.starts_like_xml(body))
+    except InvalidRecord as error:
+        return ParsedBody(problem=error.problems[0].message, is_read=True)
+
+
+def identify(source: DeadLetterSource, message: BrokerMessage, attempt: RedriveAttempt | None) -> tuple[str, str]:
+    """Return the kind and the value by which the message is recognized when it is read again."""
+    kind, identity = message.identify(Mode(source.mode))
+    if kind == brokers.IdKind.OFFSET:
+        return str(kind), _shorten_identity(_add_generation(identity, source.generation))
+    if (
+        attempt is not None
+        and kind == brokers.IdKind.MESSAGE_ID
+        and not BROKERS[source.broker.kind].assigns_message_ids
+    ):
+        # The message has the same ID as the one that was redriven, and must not be taken for it.
+        mark = f"/{message.mark}" if message.mark else ""
+        return DeadLetter.IdKind.ATTEMPT, f"attempt:{attempt.pk}{mark}"
+    return str(kind), _shorten_identity(identity)
+
+
+def mask_headers(message: BrokerMessage, design: TopicDesign) -> Headers:
+    """Return the headers without those that are masked by name."""
+    return design.mask.apply_to_headers(message.headers) if design.mask else message.headers
+
+
+def get_failure_time(message: BrokerMessage, failure: failure_headers.Failure, at: datetime) -> datetime:
+    """Return the time of the failure according to the headers, or else the broker, but no later than the time of
+    collection.
+    """
+    return min(at, _to_utc(failure.died_at) or _to_utc(message.placed_at) or at)
+
+
+def list_earlier_identities(source: DeadLetterSource, message: BrokerMessage) -> list[str]:
+    """Return the identities that a message at this position had in each earlier log of the source."""
+    _, identity = message.identify(Mode.CURSOR)
+    return [_shorten_identity(_add_generation(identity, generation)) for generation in range(source.generation)]
+
+
+def _add_generation(identity: str, generation: int) -> str:
+    """Return an identity for a position in a log that replaced others of the same name."""
+    return f"{generation}:{identity}" if generation else identity
+
+
+def _shorten_identity(identity: str) -> str:
+    """Shorten an identity to the column's length without causing collisions."""
+    short_identity = truncate(identity, MAX_ID_LENGTH)
+    if short_identity == identity:
+        return short_identity
+    return f"{short_identity[:400]}#{hashlib.sha256(identity.encode(errors='surrogatepass')).hexdigest()}"
+
+
+def _choose_wire_id(source: DeadLetterSource, message: BrokerMessage, body: ParsedBody) -> str:
+    producer_id = get_message_id(source, message, body) or message.message_id
+    return truncate(producer_id, MAX_ID_LENGTH) or f"reg:{uuid.uuid4()}"
+
+
+def _get_event_type(headers: Headers, body: ParsedBody, failure: Failure) -> str:
+    """Return the type according to CloudEvents, or else the library that wrote the headers."""
+    return truncate(get_header(headers, *TYPE) or _get_envelope_field(body, "type") or failure.event_type, 300)
+
+
+def _get_masked_event_type(headers: Headers, body: ParsedBody, failure: Failure, mask: Mask) -> str:
+    kind = _get_event_type(headers, body, failure)
+    return HIDDEN if kind and mask.hides(("type",)) else kind
+
+
+def _get_envelope_field(body: ParsedBody, name: str) -> str:
+    attribute = (body.event or {}).get(name)
+    return attribute if isinstance(attribute, str) else ""
+
+
+def build_key_from_body(source: DeadLetterSource, payload: PlainPayload, body: ParsedBody, design: TopicDesign) -> str:
+    """Return the ordering key of a message that had none, because its body couldn't be read when it was collected."""
+    return _build_ordering_key(source, _read_designed_key(payload.headers, body, design), design)
+
+
+def _build_ordering_key(source: DeadLetterSource, clear_key: str, design: TopicDesign) -> str:
+    key = truncate(clear_key, MAX_KEY_LENGTH)
+    is_hidden = design.hides_key or design.mask.is_opaque(key)
+    return hash_key(SourceCipher(source.sealed_key), key) if key and is_hidden else key
+
+
+def _read_key(message: BrokerMessage, body: ParsedBody, design: TopicDesign) -> str:
+    if not design.is_ordered:
+        return ""
+    if message.key and message.is_ordered:
+        try:
+            return message.key.decode()
+        except UnicodeDecodeError:
+            return f"0x{message.key.hex()}"
+    return _read_designed_key(message.headers, body, design)
+
+
+def _read_designed_key(headers: Headers, body: ParsedBody, design: TopicDesign) -> str:
+    if not design.key or not design.is_ordered:
+        return ""
+    return get_header(headers, design.key) or body.get_text_at(design.key)
+
+
+def _read_fact(headers: Headers, body: ParsedBody, name: str, mask: Mask) -> str:
+    text = get_header(headers, name) or body.get_text_at(name)
+    if text and (mask.covers(name) or mask.is_opaque(text)):
+        return HIDDEN
+    return truncate(mask.copies.redact(text), MAX_FACT_LENGTH)
+
+
+def _check_schema(body: ParsedBody, kind: str, design: TopicDesign) -> str | None:
+    """Return what the design's schema rejects, or None if there is no schema or the validation would take too long."""
+    schema = design.schemas.get(kind)
+    if schema is None or not body.is_read:
+        return None
+    if body.is_xml:
+        return "The body is XML, not JSON."
+    if body.problem:
+        return truncate(f"The body is not JSON: {body.problem}", 500) if not design.mask else "The body is not JSON."
+    describe = partial(schemas.describe_without_value, hides=design.mask.hides) if design.mask else None
+    comparison, steps = schemas.validate_value(
+        schema, body.data, min(schemas.MAX_STEPS, design.steps), format_error=describe
+    )
+    design.steps -= steps
+    return truncate(str(comparison), 500) if comparison.wrong or comparison.fits else None
+
+
+def _is_valid_schema(schema: str) -> bool:
+    parsed_schema = schemas.read(schema)
+    return (
+        not parsed_schema.problem
+        and not schemas.find_problem(schema)
+        and not schema_traversal.list_remote_references(parsed_schema.value)
+    )
+
+
+def _to_utc(at: datetime | None) -> datetime | None:
+    """Return the time in UTC, or None if it is out of range."""
+    if at is None:
+        return None
+    try:
+        return (at if at.tzinfo else at.replace(tzinfo=UTC)).astimezone(UTC)
+    except (OverflowError, ValueError):
+        return None

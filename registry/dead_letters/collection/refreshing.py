@@ -1,0 +1,184 @@
+"""Computes the columns of stored messages from their payloads again, after an upgrade or a change of settings."""
+
+import time
+from collections.abc import Collection
+from copy import copy
+from typing import Any
+
+from django.db import transaction
+from django.db.models import F, Func, QuerySet
+from django.utils import timezone
+
+from registry.dead_letters import causes, failure_headers
+from registry.dead_letters.collection import parsing
+from registry.dead_letters.collection.parsing import TopicDesign
+from registry.dead_letters.content import payloads
+from registry.dead_letters.content.masking import HIDDEN, Mask
+from registry.dead_letters.content.payloads import PlainPayload
+from registry.dead_letters.content.source_schemas import SourceSchemas
+from registry.dead_letters.decoding import DecodedPayload
+from registry.models import Broker, DeadLetter, DeadLetterGroup, DeadLetterSource, LetterSearch, MessageSchema, Payload
+from registry.services.validation import truncate
+from registry.support.sealing import DecryptionError, SourceCipher
+
+BATCH = 500
+MAX_BATCH_BYTES = 32_000_000
+MAX_RUN_S = 5
+GROUP_TEXTS = ("error_class", "reason", "message", "root_class", "example", "location")
+MAX_MISSING_SCHEMAS = 200
+NO_EXAMPLES = "jsonb_set(%(expressions)s, '{overtaken,examples}', '[]')"
+"""Removes the example keys from a redrive plan."""
+
+
+def decode_again(sources: QuerySet[DeadLetterSource]) -> None:
+    """Have the messages read again whose fields were unknown, because there are new schemas. Call it in a transaction.
+
+    The lock waits for a batch that is being stored without these schemas.
+    """
+    keys = list(sources.select_for_update(no_key=True, of=("self",)).order_by("pk").values_list("pk", flat=True))
+    DeadLetter.objects.filter(source__in=keys, has_unread_fields=True, is_stale=False).update(is_stale=True)
+    LetterSearch.objects.filter(source__in=keys).delete()
+
+
+def compare_origins_again(source: DeadLetterSource) -> None:
+    """Have each message choose among the destinations again. `source` must be locked."""
+    source.letters.filter(is_stale=False).update(is_stale=True)
+    refresh_batch(source.pk, source.letters.all())
+
+
+def request_schemas(broker: Broker, schema_ids: Collection[str]) -> None:
+    """Queue schemas for fetching. Binary keys can look like IDs by chance, so the queue has a limit."""
+    if not schema_ids:
+        return
+    new_ids = set(schema_ids) - set(broker.schemas.filter(schema_id__in=schema_ids).values_list("schema_id", flat=True))
+    if not new_ids:
+        return
+    now = timezone.now()
+    MessageSchema.objects.bulk_create(
+        [MessageSchema(broker=broker, schema_id=schema_id, due_at=now) for schema_id in sorted(new_ids)],
+        ignore_conflicts=True,
+    )
+    missing = broker.schemas.filter(due_at__isnull=False)
+    missing.filter(pk__in=missing.order_by("attempts", "-pk").values("pk")[MAX_MISSING_SCHEMAS:]).delete()
+
+
+def request_named_schemas(design: TopicDesign) -> None:
+    """Queue the schemas that decoding asked for in vain."""
+    if isinstance(design.writer_schemas, SourceSchemas):
+        request_schemas(design.writer_schemas.source.broker, design.writer_schemas.unrequested_ids)
+
+
+def refresh_all() -> int:
+    """Refresh the stale messages of all sources for a few seconds. Return how many were refreshed."""
+    deadline, total = time.monotonic() + MAX_RUN_S, 0
+    stale = DeadLetter.objects.filter(is_stale=True).order_by("source_id")
+    source_id = 0
+    while source_id := stale.filter(source__gt=source_id).values_list("source", flat=True).first() or 0:
+        while count := refresh_batch(source_id, DeadLetter.objects.all()):
+            total += count
+            if time.monotonic() > deadline:
+                return total
+    return total
+
+
+@transaction.atomic
+def refresh_batch(source_id: int, letters: QuerySet[DeadLetter]) -> int:
+    """Refresh up to BATCH stale messages of the source among these, the newest first. Return how many."""
+    source_rows = DeadLetterSource.objects.select_for_update(no_key=True, of=("self",))
+    source = source_rows.select_related("broker__environment", "integration").get(pk=source_id)
+    stale = letters.filter(source=source, is_stale=True).order_by("-pk")
+    batch = limit_size(list(stale.select_for_update(no_key=True, skip_locked=True, of=("self",))[:BATCH]))
+    if not batch:
+        return 0
+    try:
+        cipher = SourceCipher(source.sealed_key)
+    except DecryptionError:
+        return 0
+    design = TopicDesign.load(source)
+    stored_payloads = Payload.objects.in_bulk([letter.pk for letter in batch])
+    new_groups: dict[DeadLetter, DeadLetterGroup] = {}
+    has_new_keys = False
+    for letter in batch:
+        letter.source = source
+        original = payloads.try_decrypt(stored_payloads.get(letter.pk), cipher)
+        payload = design.decode(original) if original else None
+        mask = design.mask.bind(payload) if payload else design.mask
+        if original and payload:
+            columns = _compute_columns(letter, original, payload, design, mask)
+            columns |= parsing.hide_id(source, payloads.decrypt_wire_id(letter, cipher=cipher), mask)
+        else:
+            columns = _hide_error(letter, mask)
+        changes = {name: value for name, value in columns.items() if getattr(letter, name) != value}
+        if changes:
+            DeadLetter.objects.filter(pk=letter.pk).update(**changes)
+        for name, value in changes.items():
+            setattr(letter, name, value)
+        if payload:
+            new_groups[letter] = parsing.build_group(letter, payload, mask)
+        has_new_keys |= "ordering_key" in changes
+    request_named_schemas(design)
+    if has_new_keys:
+        forget_example_keys(source)
+    DeadLetter.objects.filter(pk__in=[letter.pk for letter in batch]).update(is_stale=False)
+    _update_groups(source, batch, new_groups)
+    return len(batch)
+
+
+def limit_size(letters: list[DeadLetter]) -> list[DeadLetter]:
+    size = 0
+    for index, letter in enumerate(letters):
+        size += letter.size
+        if size >= MAX_BATCH_BYTES:
+            return letters[: index + 1]
+    return letters
+
+
+def _compute_columns(
+    letter: DeadLetter, original: PlainPayload, payload: DecodedPayload, design: TopicDesign, mask: Mask
+) -> dict[str, Any]:
+    body = parsing.parse_decoded_body(payload)
+    key, schema_problem = letter.ordering_key, letter.schema_problem
+    if letter.has_unread_fields and body.has_fields and payload.layers:
+        if not key and letter.state != DeadLetter.State.PUBLISHING:
+            key = parsing.build_key_from_body(letter.source, payload, body, design)
+        schema_problem = parsing.describe_schema_problem(payload, body, design, mask)
+    return {
+        **parsing.describe_payload(letter.source, original, payload, body, mask),
+        "ordering_key": parsing.hide_key(letter.source, key, mask),
+        "schema_problem": schema_problem and truncate(mask.redact(schema_problem), 500),
+    }
+
+
+def _hide_error(letter: DeadLetter, mask: Mask) -> dict[str, Any]:
+    """Without the payload, nobody knows which values were masked, so only keywords stay."""
+    if not mask:
+        return {}
+    is_keyword = not letter.reason or letter.reason.isidentifier()
+    names = ("error_class", "origin", "consumer", "event_type", "content_type")
+    documents = {name: HIDDEN for name in names if mask.is_opaque(getattr(letter, name))}
+    return documents | {"message": letter.message and HIDDEN, "reason": letter.reason if is_keyword else HIDDEN}
+
+
+def _update_groups(
+    source: DeadLetterSource, batch: list[DeadLetter], new_groups: dict[DeadLetter, DeadLetterGroup]
+) -> None:
+    """Regroup the messages if that was asked for, and describe each of their groups by one of them."""
+    if source.is_regrouping:
+        causes.move_to_groups(source, list(new_groups), [copy(group) for group in new_groups.values()])
+        if not source.letters.filter(is_stale=True).exists():
+            DeadLetterSource.objects.filter(pk=source.pk).update(is_regrouping=False)
+    groups_by_id = {letter.group_id: group for letter, group in new_groups.items()}
+    for group_id, letter in {letter.group_id: letter for letter in batch}.items():
+        if group_id in groups_by_id:
+            texts = {name: getattr(groups_by_id[group_id], name) for name in GROUP_TEXTS}
+        elif not Payload.objects.filter(letter__group=group_id).exists():
+            message = truncate(failure_headers.normalize(letter.message), 300)
+            texts = {"error_class": letter.error_class, "reason": letter.reason, "message": message}
+        else:
+            continue
+        DeadLetterGroup.objects.filter(pk=group_id).update(**texts)
+
+
+def forget_example_keys(source: DeadLetterSource) -> None:
+    with_examples = source.redrives.filter(plan__overtaken__examples__0__isnull=False)
+    with_examples.update(plan=Func(F("plan"), template=NO_EXAMPLES))

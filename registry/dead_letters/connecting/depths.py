@@ -1,0 +1,48 @@
+"""Counts the messages at each source without reading them."""
+
+import time
+
+from django.db.models import F
+from django.utils import timezone
+
+from registry.dead_letters.brokers import BrokerError
+from registry.dead_letters.collection.leases import MAX_RUN_S, report_unexpected
+from registry.dead_letters.connecting import connections
+from registry.models import DeadLetterSource, DepthReading
+from registry.models.letters import select_open_since
+from registry.services.validation import truncate
+
+
+def count_depths() -> int:
+    """Count the messages at each source for its chart, without side effects. Return how many sources were counted."""
+    count = 0
+    active = DeadLetterSource.objects.active().select_related("broker")
+    deadline = time.monotonic() + MAX_RUN_S
+    for source in active.order_by(F("looked_at").asc(nulls_first=True), "id"):
+        if time.monotonic() > deadline:
+            break
+        count += _count(source)
+    return count
+
+
+def _count(source: DeadLetterSource) -> bool:
+    """Count the messages at one source. Return whether that was possible."""
+    trouble, depth = "", None
+    try:
+        with connections.open(source.broker, source.place, source.place_kind) as broker:
+            depth = broker.measure_depth(reads=source.reads)
+    except BrokerError as error:
+        trouble = str(error)
+    except Exception as error:
+        trouble = report_unexpected(error, source)
+    now = timezone.now()
+    fields = {"looked_at": now, "trouble": truncate(trouble, 500), "open_since": select_open_since()}
+    if depth is not None:
+        fields |= {"depth": depth.messages, "oldest_at": depth.oldest_at}
+    row = DeadLetterSource.objects.filter(pk=source.pk)
+    row.update(**fields)
+    if depth is not None and depth.messages is not None:
+        reading_fields = {"messages": depth.messages, "oldest_at": depth.oldest_at, "open_since": row.get().open_since}
+        minute = now.replace(second=0, microsecond=0)
+        DepthReading.objects.update_or_create(source=source, minute=minute, defaults=reading_fields)
+    return depth is not None

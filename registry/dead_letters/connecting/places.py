@@ -1,0 +1,92 @@
+"""Asks a broker which queues, streams and topics it has, and who reads them. Nothing is changed there."""
+
+import json
+import re
+import time
+from http import HTTPStatus
+from typing import Any
+from urllib.parse import quote
+
+from registry.dead_letters.brokers import BROKERS, BrokerError, ListedPlace, UnsupportedOperation
+from registry.dead_letters.connecting import connections
+from registry.models import Broker
+from registry.services.validation import truncate
+
+EXCHANGE = "exchange"
+MAX_ANSWER_SIZE = 20_000_000
+TIMEOUT_S = 10
+WRONG_ANSWER = "The answer is not from RabbitMQ's management API. Check the port in the broker's address."
+_DEAD_WORD = re.compile(
+    r"(?:^|[^a-z])(?:dlq|dlt|dlx|dead|deadletters?|errors?|failed|failures?|poison(?:ed)?|parking(?:lot)?|skipped)(?![a-z])"
+)
+
+
+def looks_dead(name: str) -> bool:
+    """Whether the name is like that of a dead-letter queue."""
+    return bool(_DEAD_WORD.search(re.sub("(?<=[a-z])(?=[A-Z])", "-", name).lower()))
+
+
+def is_queue(broker: Broker, kind: str) -> bool:
+    """Whether a place of this kind delivers each message to one consumer only."""
+    return BROKERS[broker.kind].is_queue(kind)
+
+
+def list_places(broker: Broker) -> list[ListedPlace]:
+    """Return the broker's places, likely dead-letter queues first. Raises BrokerError."""
+    if BROKERS[broker.kind].has_management_api:
+        queues = _ask_management(broker, "/api/queues/{vhost}?columns=name,type,messages")
+        places = [
+            ListedPlace(str(queue.get("name")), str(queue.get("type", "")), queue.get("messages")) for queue in queues
+        ]
+    else:
+        with connections.open(broker, "") as client:
+            places = client.list_places()
+    return sorted(places, key=lambda place: (not looks_dead(place.name), place.name))
+
+
+def list_readers(broker: Broker, topic: str, kind: str) -> list[str]:
+    """Return the consumer groups of a topic, or what is bound to an exchange. Raises BrokerError."""
+    if is_queue(broker, kind):
+        return []
+    if not BROKERS[broker.kind].has_management_api:
+        with connections.open(broker, topic, kind) as client:
+            names = client.list_readers()
+    elif kind == EXCHANGE:
+        exchange = quote(topic.partition(":")[0], safe="")
+        bindings = _ask_management(broker, f"/api/exchanges/{{vhost}}/{exchange}/bindings/source")
+        names = [str(binding.get("destination")) for binding in bindings]
+    else:
+        raise UnsupportedOperation("RabbitMQ doesn't know who reads a stream.")
+    return sorted({truncate(name, 300) for name in names})
+
+
+def fetch_queue_settings(broker: Broker, name: str) -> dict[str, Any]:
+    """Return what RabbitMQ's management API says about a queue. Raises BrokerError."""
+    queue = _fetch_json(broker, f"/api/queues/{{vhost}}/{quote(name, safe='')}")
+    if not isinstance(queue, dict):
+        raise BrokerError(WRONG_ANSWER)
+    return queue
+
+
+def _ask_management(broker: Broker, path: str) -> list[dict[str, Any]]:
+    entries = _fetch_json(broker, path)
+    if not isinstance(entries, list) or not all(isinstance(entry, dict) for entry in entries):
+        raise BrokerError(WRONG_ANSWER)
+    return entries
+
+
+def _fetch_json(broker: Broker, path: str) -> Any:
+    response = connections.get_from_management(broker, path, MAX_ANSWER_SIZE, time.monotonic() + TIMEOUT_S)
+    if response is None:
+        raise UnsupportedOperation(
+            "RabbitMQ only lists queues through its management API. An administrator can add that port to the broker's"
+            " address, as in ?management=15672."
+        )
+    if response.status in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
+        raise BrokerError("RabbitMQ's management API refuses the broker's user, which needs the tag management.")
+    if response.status != HTTPStatus.OK:
+        raise BrokerError(f"RabbitMQ's management API answers with status {response.status}.")
+    try:
+        return json.loads(response.body)
+    except (ValueError, RecursionError):
+        raise BrokerError(WRONG_ANSWER) from None

@@ -1,0 +1,83 @@
+"""Asks the brokers in production about the topics that designs name, without side effects."""
+
+import logging
+import time
+from collections import defaultdict
+from datetime import UTC, datetime, timedelta
+
+from django.utils import timezone
+
+from registry.dead_letters.brokers import BROKERS, BrokerError, NoSuchPlace, Unreachable
+from registry.dead_letters.connecting import connections
+from registry.models import Broker, IndexedTopic, ObservedTopic
+from registry.services.validation import truncate
+from registry.support.errors import locate_error
+
+log = logging.getLogger(__name__)
+
+MAX_AGE = timedelta(minutes=10)
+MAX_RUN_S = 30
+NEVER = datetime.min.replace(tzinfo=UTC)
+
+
+def read_due() -> None:
+    """Ask about the topics that were read longest ago, until the time is up."""
+    brokers = {broker.pk: broker for broker in Broker.objects.filter(is_active=True, environment__is_production=True)}
+    kinds = _load_designed_kinds(brokers)
+    rows = {(row.broker_id, row.name): row for row in ObservedTopic.objects.only("broker", "name", "read_at")}
+    ObservedTopic.objects.filter(pk__in=[row.pk for key, row in rows.items() if key not in kinds]).delete()
+    read_times = {key: rows[key].read_at if key in rows else NEVER for key in kinds}
+    deadline, outages = time.monotonic() + MAX_RUN_S, dict[int, str]()
+    for (broker_id, name), read_at in sorted(read_times.items(), key=lambda entry: entry[1]):
+        if time.monotonic() > deadline or read_at > timezone.now() - MAX_AGE:
+            break
+        topic = ObservedTopic(
+            broker_id=broker_id, name=name, problem=outages.get(broker_id, ""), read_at=timezone.now()
+        )
+        if not topic.problem and not _ask(brokers[broker_id], topic, kinds[broker_id, name]):
+            outages[broker_id] = topic.problem
+        columns = ("exists", "partitions", "retention_ms", "consumer_groups", "problem", "read_at")
+        ObservedTopic.objects.bulk_create(
+            [topic], update_conflicts=True, unique_fields=("broker", "name"), update_fields=columns
+        )
+
+
+def _load_designed_kinds(brokers: dict[int, Broker]) -> dict[tuple[int, str], str]:
+    ids_by_slug = defaultdict(list)
+    for broker in brokers.values():
+        ids_by_slug[broker.slug].append(broker.pk)
+    kinds: dict[tuple[int, str], str] = {}
+    topics = IndexedTopic.objects.in_force().filter(broker__in=ids_by_slug).exclude(name="")
+    for slug, name, kind, dead_letter in topics.values_list("broker", "name", "kind", "dead_letter"):
+        for broker_id in ids_by_slug[slug]:
+            kinds[broker_id, name] = kind
+            if dead_letter:
+                kinds.setdefault((broker_id, dead_letter), kind)
+    return kinds
+
+
+def _ask(broker: Broker, topic: ObservedTopic, kind: str) -> bool:
+    """Fill in what the broker reports. Return whether it could be reached."""
+    try:
+        with connections.open(broker, topic.name) as client:
+            topic.partitions = client.count_partitions()
+            if topic.partitions is None:
+                client.measure_depth()  # fails if the place doesn't exist
+            topic.exists = True
+            if BROKERS[broker.kind].has_plain_topics:
+                topic.consumer_groups = sorted(truncate(name, 300) for name in client.list_readers())
+            topic.retention_ms = client.fetch_retention_ms()
+    except NoSuchPlace as error:
+        # Elsewhere, a design's topic may be an exchange or a subject, which the client doesn't look up.
+        if kind == "queue" or BROKERS[broker.kind].has_plain_topics:
+            topic.exists = False
+        else:
+            topic.problem = truncate(f"{error} It may be an exchange or a subject, which isn't looked up.", 500)
+    except BrokerError as error:
+        topic.problem = truncate(str(error), 500)
+        return not isinstance(error, Unreachable)
+    except Exception as error:
+        error_type, location = locate_error(error)
+        log.error("%s while asking about the topic %s, at %s", error_type, topic.name, location)
+        topic.problem = f"{error_type} while asking the broker. See the worker's log."
+    return True

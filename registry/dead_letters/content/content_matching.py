@@ -1,0 +1,77 @@
+"""Decides whether the content of a message matches a search. A masked value never does. Pure functions."""
+
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from registry.dead_letters.content import hidden_values, masking
+from registry.dead_letters.content.masking import Mask
+from registry.dead_letters.decoding import DecodedPayload
+from registry.design.record.findings import InvalidRecord
+
+_FIELD_AND_VALUE = re.compile(r"(?:\$\.)?([\w.:@#-]+?)\s*=\s*(.+)")
+_USUALLY_ESCAPED = re.compile(r"""["'\\/<>&]""")
+
+
+class ContentMatcher:
+    """Matches a text anywhere, ignoring case. `field=value` also matches a field or header with exactly that value."""
+
+    def __init__(self, text: str, mask: Mask) -> None:
+        self.text, self.mask = text.casefold(), mask
+        field_match = _FIELD_AND_VALUE.fullmatch(self.text)
+        self.field, self.value = (field_match[1], field_match[2].strip("\"'")) if field_match else ("", self.text)
+        self.path = tuple(self.field.split("."))
+        self.plain_part = max(_USUALLY_ESCAPED.split(self.value), key=len)
+
+    def matches(self, payload: DecodedPayload) -> bool:
+        if not self._may_match(payload):
+            return False
+        mask = self.mask.bind(payload)
+        headers = mask.apply_to_headers(payload.headers) if mask else payload.headers
+        for name, value in headers:
+            text = masking.format_header_value(value).casefold()
+            if self.text in text or (name.casefold(), text) == (self.field, self.value):
+                return True
+        return self._matches_body(payload.body, mask) or self._matches_fields(masking.mask_key(payload, mask), ())
+
+    def can_read(self, payload: DecodedPayload) -> bool:
+        """Whether all of the body was searched that the user may see."""
+        if payload.problem:
+            return False
+        if self.field or self.mask:
+            return not payload.body or masking.may_have_fields(payload.body)
+        return masking.is_text(payload.body)
+
+    def _may_match(self, payload: DecodedPayload) -> bool:
+        """Rule out most messages without parsing them. Numeric escapes could stand for any character."""
+        parts = [payload.body.decode(errors="replace"), payload.key_json.decode()]
+        parts += [masking.format_header_value(value) for _, value in payload.headers]
+        text = "\n".join(parts)
+        return self.plain_part in text.casefold() or "\\u" in text or "&#" in text
+
+    def _matches_body(self, body: bytes, mask: Mask) -> bool:
+        if not mask and self.text in body.decode(errors="replace").casefold():
+            return True
+        try:
+            fields = masking.parse_fields(body)
+        except InvalidRecord:
+            return False
+        if mask and isinstance(fields, str):
+            return False
+        return self._matches_fields(mask.apply(fields), ())
+
+    def _matches_fields(self, node: Any, path: tuple[str, ...]) -> bool:
+        if isinstance(node, dict):
+            return any(self._matches_fields(member, (*path, name.casefold())) for name, member in node.items())
+        if isinstance(node, list):
+            return any(self._matches_fields(element, path) for element in node)
+        is_field = path[-len(self.path) :] == self.path
+        return any(self.text in text or (is_field and text == self.value) for text in _spell(node))
+
+
+def _spell(scalar: Any) -> Iterator[str]:
+    if isinstance(scalar, bool):
+        yield str(scalar).lower()
+    elif scalar is None:
+        yield "null"
+    yield from (text.casefold() for text in hidden_values.list_scalars(scalar))

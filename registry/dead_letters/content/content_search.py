@@ -1,0 +1,143 @@
+"""Searches the bodies, headers and stacks of stored messages. They are encrypted, so each one has to be read.
+
+A search starts in the request. If that takes more than a moment, the worker continues it.
+"""
+
+import time
+from datetime import datetime, timedelta
+
+from django.db import transaction
+from django.db.models import Count, Max
+from django.utils import timezone
+
+from registry.access import permissions
+from registry.dead_letters.collection import refreshing
+from registry.dead_letters.content import payloads
+from registry.dead_letters.content.content_matching import ContentMatcher
+from registry.dead_letters.content.masking import Mask
+from registry.dead_letters.content.source_schemas import SourceSchemas
+from registry.design.record.findings import Problem
+from registry.models import DeadLetter, DeadLetterSource, LetterSearch, Payload, Person
+from registry.services import outbox
+from registry.support.errors import Invalid, NotAllowed
+from registry.support.sealing import DecryptionError, SourceCipher
+
+TASK = "registry.tasks.continue_searches"
+BATCH = 500
+FIRST_RUN_S, WORKER_RUN_S = 0.5, 10
+MAX_MATCHES = 10_000
+MAX_RUNNING = 10
+"""The maximum number of running searches in one source. Another one stops the oldest."""
+RETENTION = timedelta(days=1)
+COLUMNS = ("error_class", "reason", "message", "wire_id", "ordering_key")
+"""What is searched besides the payload. These columns contain no masked values, and outlive the payload."""
+State = LetterSearch.State
+
+
+def find_or_start(source: DeadLetterSource, text: str) -> LetterSearch:
+    """Return the search for a text. One that was done continues with the messages collected since. Raises Invalid."""
+    try:
+        cipher = SourceCipher(source.sealed_key)
+    except DecryptionError as error:
+        raise Invalid([Problem("body", "can't be searched", str(error))]) from None
+    now = timezone.now()
+    defaults = {"sealed_text": cipher.close(text.encode(), "search"), "created_at": now, "advanced_at": now}
+    search, _ = LetterSearch.objects.get_or_create(source=source, digest=cipher.digest(text), defaults=defaults)
+    if search.state != State.DONE or not _include_new_messages(search):
+        return search
+    deadline = time.monotonic() + FIRST_RUN_S
+    while search.state == State.RUNNING and (advanced_search := _advance(search.pk)):
+        search = advanced_search
+        if time.monotonic() > deadline:
+            break
+    if search.state == State.RUNNING:
+        _hand_to_worker(source)
+    return search
+
+
+@transaction.atomic
+def set_running(search: LetterSearch, is_running: bool, *, by: Person) -> None:
+    """Stop a search, or continue a stopped one."""
+    if not permissions.may_read_messages(by, search.source_id):
+        raise NotAllowed("You can't read the messages of this source.", "Ask the person on call.")
+    old_state, new_state = (State.STOPPED, State.RUNNING) if is_running else (State.RUNNING, State.STOPPED)
+    if LetterSearch.objects.filter(pk=search.pk, state=old_state).update(state=new_state) and is_running:
+        _hand_to_worker(search.source)
+
+
+def continue_searches() -> None:
+    """Advance the running searches in turns, for a few seconds."""
+    deadline = time.monotonic() + WORKER_RUN_S
+    running = LetterSearch.objects.filter(state=State.RUNNING).order_by("advanced_at").values_list("pk", flat=True)
+    while time.monotonic() < deadline:
+        advanced_searches = [_advance(key) for key in running[:MAX_RUNNING]]
+        if not any(advanced_searches):
+            return
+
+
+def prune(at: datetime) -> None:
+    LetterSearch.objects.filter(advanced_at__lt=at - RETENTION).delete()
+
+
+def _include_new_messages(search: LetterSearch) -> bool:
+    """The messages of a source are numbered in the order of their commits, so no later one has a lower ID."""
+    new_letters = DeadLetter.objects.filter(source=search.source_id, pk__gt=search.newest_id)
+    totals = new_letters.aggregate(count=Count("pk"), newest=Max("pk"))
+    if not totals["count"]:
+        return False
+    LetterSearch.objects.filter(pk=search.pk, state=State.DONE, newest_id=search.newest_id).update(
+        state=State.RUNNING,
+        after_id=search.newest_id,
+        before_id=totals["newest"] + 1,
+        newest_id=totals["newest"],
+        remaining=totals["count"],
+    )
+    search.state, search.remaining = State.RUNNING, totals["count"]
+    return True
+
+
+def _hand_to_worker(source: DeadLetterSource) -> None:
+    running = source.searches.filter(state=State.RUNNING)
+    running.filter(pk__in=running.order_by("-pk").values("pk")[MAX_RUNNING:]).update(state=State.STOPPED)
+    transaction.on_commit(lambda: outbox.wake_worker(TASK))
+
+
+@transaction.atomic
+def _advance(key: int) -> LetterSearch | None:
+    """Read one batch. Return None if the search isn't running, or if another process is reading a batch."""
+    rows = LetterSearch.objects.select_for_update(skip_locked=True, of=("self",)).select_related("source__broker")
+    search = rows.filter(pk=key, state=State.RUNNING).first()
+    if search is None:
+        return None
+    unread = DeadLetter.objects.filter(source=search.source_id, pk__gt=search.after_id, pk__lt=search.before_id)
+    letters = refreshing.limit_size(list(unread.order_by("-pk").only("size", *COLUMNS)[:BATCH]))
+    try:
+        _examine(search, letters)
+    except DecryptionError:
+        search.unreadable += len(letters)
+    search.remaining = max(search.remaining - len(letters), 0)
+    search.before_id = letters[-1].pk if letters else search.after_id
+    if not letters or not search.remaining:
+        search.state, search.remaining = State.DONE, 0
+    elif len(search.matches) >= MAX_MATCHES:
+        search.state = State.FULL
+    search.advanced_at = timezone.now()
+    search.save()
+    return search
+
+
+def _examine(search: LetterSearch, letters: list[DeadLetter]) -> None:
+    cipher, schemas = SourceCipher(search.source.sealed_key), SourceSchemas(search.source)
+    matcher = ContentMatcher(cipher.open(search.sealed_text, "search").decode(), Mask(search.source.masked))
+    stored_payloads = Payload.objects.only("body", "headers", "key").in_bulk([letter.pk for letter in letters])
+    for letter in letters:
+        plain_payload = payloads.try_decrypt(stored_payloads.get(letter.pk), cipher)
+        payload = schemas.decode(plain_payload) if plain_payload else None
+        column_text = "\n".join(getattr(letter, name) for name in COLUMNS)
+        if matcher.text in column_text.casefold() or (payload and matcher.matches(payload)):
+            search.matches.append(letter.pk)
+            search.examined += 1
+        elif payload and matcher.can_read(payload):
+            search.examined += 1
+        else:
+            search.unreadable += 1

@@ -1,0 +1,180 @@
+"""Finds the masked values of one message in any text, also where an error quotes them escaped or in another case."""
+
+import base64
+import html
+import re
+from collections.abc import Iterable, Iterator
+from datetime import datetime
+from typing import Any
+
+from registry.dead_letters.content import exact_json, spellings
+from registry.dead_letters.content.hidden_dates import HiddenDates
+from registry.design.record.findings import InvalidRecord
+
+HIDDEN = "•••••"
+WORD_LENGTH = 6
+"""Shorter values only count as whole words or numbers: Ann isn't hidden in Annotation."""
+MAX_DIRECT_SEARCH = 500
+"""Up to this many spellings are searched one by one, if the text is long enough for that to be faster."""
+MAX_WRAPPINGS = 5
+"""How many layers of JSON in a string, or of Base64, are opened."""
+MAX_LABELS = 50_000
+"""The maximum number of values that are read after field names in one text."""
+MAX_VALUE_LENGTH = 20_000
+DATE_PARTS = ("year", "month", "day")
+
+
+class HiddenValues:
+    """Values that must not be displayed."""
+
+    def __init__(self, values: Iterable[str] = (), *, min_length: int = 1) -> None:
+        self.values = frozenset(value.strip() for value in values if len(value.strip()) >= min_length) - {HIDDEN}
+        self._spellings: set[str] = set()
+        for value in self.values:
+            self._spellings.update(_fold(text) for text in spellings.list_spellings(value) if len(text) >= min_length)
+        self._dates = HiddenDates(self.values)
+        self._lengths: dict[str, set[int]] = {}
+        for spelling in self._spellings:
+            self._lengths.setdefault(spelling[:2], set()).add(len(spelling))
+
+    def redact(self, text: str) -> str:
+        """Return the text with dots in place of each value."""
+        parts, position = [], 0
+        for start, end in sorted(self._find(text)):
+            if start >= position:
+                parts += [text[position:start], HIDDEN]
+            position = max(position, end)
+        return "".join(parts) + text[position:]
+
+    def occur_in(self, text: str) -> bool:
+        return any(self._find(text))
+
+    def occur_encoded_in(self, content: str | bytes) -> bool:
+        """Whether a value is in binary data or in Base64, where it can't be replaced."""
+        if not self.values:
+            return False
+        raw = content if isinstance(content, bytes) else content.encode(errors="replace")
+        text = raw.decode(errors="replace")
+        if "\ufffd" in text or "\0" in text:
+            return any(map(self.occur_in, decode_loosely(raw)))
+        return self.occur_in(spellings.decode_base64_text(text))
+
+    def _find(self, text: str) -> Iterator[tuple[int, int]]:
+        folded = _fold(text) if self.values else ""
+        yield from self._dates.find(folded)
+        for spelling in self._list_candidates(folded):
+            start = folded.find(spelling)
+            while start >= 0:
+                end = start + len(spelling)
+                if len(spelling) >= WORD_LENGTH or _stands_alone(folded, start, end):
+                    yield start, end
+                start = folded.find(spelling, start + 1)
+
+    def _list_candidates(self, folded: str) -> set[str]:
+        if len(self._spellings) <= min(MAX_DIRECT_SEARCH, 2 * len(folded)):
+            return self._spellings
+        candidates = self._spellings & set(folded)
+        for start in range(len(folded)):
+            for length in self._lengths.get(folded[start : start + 2], ()):
+                if folded[start : start + length] in self._spellings:
+                    candidates.add(folded[start : start + length])
+        return candidates
+
+
+def list_scalars(value: Any) -> Iterator[str]:
+    """Yield the texts and numbers in a value. True, false and null say too little to be searched for."""
+    match value:
+        case dict():
+            yield from list_scalars(list(value.values()))
+        case list():
+            for item in value:
+                yield from list_scalars(item)
+        case bytes():
+            yield value.decode(errors="replace")
+        case bool():
+            return
+        case exact_json.Number():
+            yield from (value.text, repr(float(value)))
+        case str() | int() | float():
+            yield str(value)
+
+
+def list_masked_texts(value: Any, depth: int = 0) -> Iterator[str]:
+    """Yield what a masked value consists of, also inside its JSON and Base64."""
+    match value:
+        case {"year": int() | exact_json.Number(), "month": _, "day": _}:
+            yield "-".join(text for name in DATE_PARTS for text in list(list_scalars(value[name]))[:1])
+        case [int() | exact_json.Number(), int() | exact_json.Number(), int() | exact_json.Number()]:
+            yield ",".join(text for part in value for text in list(list_scalars(part))[:1])
+    if isinstance(value, dict | list):
+        for member in value.values() if isinstance(value, dict) else value:
+            yield from list_masked_texts(member, depth)
+    elif isinstance(value, datetime):
+        yield value.isoformat()
+    else:
+        yield from list_scalars(value)
+    if isinstance(value, bytes):
+        yield base64.b64encode(value).decode()
+    if isinstance(value, str | bytes) and depth < MAX_WRAPPINGS and (content := unwrap(value)) is not None:
+        yield from list_masked_texts(content, depth + 1)
+
+
+def unwrap(value: str | bytes) -> Any:
+    """Return what a text holds as JSON or in Base64, or None."""
+    text = value if isinstance(value, str) else value.decode(errors="replace")
+    if not text.lstrip().startswith(("{", "[", '"')):
+        return spellings.decode_base64_text(text) or None
+    try:
+        return exact_json.parse(text.encode(errors="replace"), max_bytes=spellings.MAX_UNPACKED_SIZE)
+    except InvalidRecord:
+        return None
+
+
+def list_labelled_values(text: str, names: Iterable[str]) -> Iterator[str]:
+    """Yield what follows these field names in JSON or XML that is part of a text, broken, or too large to parse."""
+    lowered = text.lower()
+    name = "|".join(re.escape(name) for name in names if name in lowered)
+    if not name:
+        return
+    for variant in {text, text.replace('\\"', '"')}:
+        labels = re.finditer(rf'"(?:{name})"\s*:\s*', variant, re.IGNORECASE)
+        for _, label in zip(range(MAX_LABELS), labels, strict=False):
+            yield from _read_labelled_value(variant, label.end())
+    element = rf"<(?:\w+:)?(?:{name})(?:\s[^<>]{{0,500}})?>(?:<!\[CDATA\[)?([^<]*?)(?:\]\]>)?(?=<|\Z)"
+    attribute = rf"""\b(?:{name})=(?:"([^"]*)"|'([^']*)')"""
+    for match in re.finditer(f"{element}|{attribute}", text, re.IGNORECASE):
+        yield html.unescape(match[match.lastindex or 0])
+
+
+def decode_loosely(raw: bytes) -> list[str]:
+    """Return the texts that bytes of an unknown encoding may stand for."""
+    if b"\0" in raw:
+        return [raw.decode(encoding, errors="replace") for encoding in ("utf-8", "latin-1", "utf-16-le", "utf-16-be")]
+    try:
+        return [raw.decode()]
+    except UnicodeDecodeError:
+        return [raw.decode(errors="replace"), raw.decode("cp1252", errors="replace")]
+
+
+def _read_labelled_value(text: str, start: int) -> list[str]:
+    try:
+        return list(list_masked_texts(exact_json.parse_at(text[start : start + MAX_VALUE_LENGTH], 0)))
+    except (ValueError, RecursionError):
+        # The text was cut in the middle of the value.
+        return re.findall(r'[:\[,]\s*"([^"\n]+)', ":" + text[start : start + 2_000].partition("\n")[0])[:20]
+
+
+def _fold(text: str) -> str:
+    """Return the text in lower case, with each character at its position."""
+    return text.replace("İ", "i").lower().replace("ς", "σ")
+
+
+def _stands_alone(text: str, start: int, end: int) -> bool:
+    return not _is_same_word(text[start - 1 : start], text[start]) and not _is_same_word(
+        text[end : end + 1], text[end - 1]
+    )
+
+
+def _is_same_word(neighbor: str, edge: str) -> bool:
+    pair = neighbor + edge
+    return bool(neighbor) and pair.isascii() and (pair.isalpha() or pair.isdigit())

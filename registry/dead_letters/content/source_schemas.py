@@ -1,0 +1,72 @@
+"""The schemas with which the messages of a source are decoded. Reading never waits for a schema registry."""
+
+from collections.abc import Sequence
+from functools import cached_property
+
+from registry.dead_letters import decoding
+from registry.dead_letters.content.masking import Mask
+from registry.dead_letters.content.payloads import PlainPayload
+from registry.dead_letters.decoding import DecodedPayload, MissingSchema, WriterSchema
+from registry.dead_letters.designs import get_served_design
+from registry.design.record import DesignRecord
+from registry.models import DeadLetterSource, MessageSchema
+
+MAX_CACHED = 1_000
+
+
+class SourceSchemas:
+    """Loads each schema at its first use. Keep one object for many messages."""
+
+    def __init__(self, source: DeadLetterSource) -> None:
+        self.source = source
+        self._registered: dict[str, WriterSchema | str] = {}
+        """The schema, or why it is missing."""
+        self.unrequested_ids: set[str] = set()
+        """The IDs that messages named, and that nobody has asked the schema registry for."""
+
+    def decode(self, payload: PlainPayload) -> DecodedPayload:
+        return decoding.decode(payload, self)
+
+    def find_registered(self, schema_id: str) -> WriterSchema | None:
+        if not self.source.broker.schema_registry_url:
+            return None
+        if schema_id not in self._registered:
+            if len(self._registered) >= MAX_CACHED:
+                self._registered.clear()
+            self._registered[schema_id] = self._load(schema_id)
+        schema = self._registered[schema_id]
+        if isinstance(schema, str):
+            raise MissingSchema(schema)
+        return schema
+
+    def list_designed(self) -> Sequence[WriterSchema]:
+        return self._design_schemas
+
+    @cached_property
+    def _design_schemas(self) -> list[WriterSchema]:
+        return list_event_schemas(get_served_design(self.source))
+
+    def _load(self, schema_id: str) -> WriterSchema | str:
+        row = MessageSchema.objects.filter(broker=self.source.broker_id, schema_id=schema_id).first()
+        if row and row.text:
+            return WriterSchema(row.text, tuple((name, text) for name, text in row.references))
+        if row is None:
+            self.unrequested_ids.add(schema_id)
+        problem = row.problem if row and row.problem else "It has not been fetched yet."
+        return f"Its schema, {schema_id}, is missing. {problem} The message is read as soon as the schema is there."
+
+
+def bind_mask(source: DeadLetterSource, payload: PlainPayload) -> Mask:
+    """Return the source's mask, bound to the decoded payload."""
+    mask = Mask(source.masked)
+    return mask.bind(SourceSchemas(source).decode(payload)) if mask else mask
+
+
+def list_event_schemas(record: DesignRecord | None) -> list[WriterSchema]:
+    schemas = []
+    for event in record.events if record else ():
+        if event.avro_schema:
+            schemas.append(WriterSchema(event.avro_schema))
+        if event.proto_schema:
+            schemas.append(WriterSchema(event.proto_schema, message_name=event.proto_message or ""))
+    return list(dict.fromkeys(schemas))
