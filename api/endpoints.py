@@ -11,7 +11,7 @@ from api import shapes
 from api.auth import IsPerson
 from api.problems import ApiError
 from registry.models import Integration, Revision, Version, find_version
-from registry.models.versions import ALIASES, VERSION_PATTERN
+from registry.models.review.versions import ALIASES, VERSION_PATTERN
 
 
 class Endpoint(APIView):

@@ -22,7 +22,7 @@ from registry.dead_letters import waiting_sources
 from registry.design.quantities.plurals import format_count
 from registry.models import Comment, Integration, Override, Person, RedriveJob, Review, Thread, Visit
 from registry.models import inbox as queries
-from registry.models.people import select_display_name
+from registry.models.accounts.people import select_display_name
 from registry.services.set_up import organisation
 
 MAX_ROWS = 20

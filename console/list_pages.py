@@ -13,7 +13,7 @@ from console.current_user import get_user
 from console.listings import Listing, ListQuery
 from console.requests import PageRequest
 from registry.design.custom_values import Definition
-from registry.models import choices
+from registry.models.accounts import choices
 
 MAX_CHOICES = 200
 """With more choices than this, a filter is a text field instead of a menu."""

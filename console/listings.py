@@ -12,7 +12,7 @@ from console.requests import PageRequest
 from registry.design.custom_values import Definition
 from registry.design.record import labels
 from registry.models import ME, NOBODY, CustomField, ListPreference, Person
-from registry.models.lists import list_view_tabs
+from registry.models.authoring.lists import list_view_tabs
 
 CUSTOM_PREFIX = "cf_"
 MAX_VALUE_LENGTH = 300

@@ -11,7 +11,7 @@ from api.live import report_bodies, report_shapes
 from api.openapi_decorators import describe
 from api.permissions import IsService
 from registry.delivery.features import parse_features
-from registry.models.instances import REPORT_EVERY_SECONDS
+from registry.models.live.instances import REPORT_EVERY_SECONDS
 from registry.services.live import instances
 
 

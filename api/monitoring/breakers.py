@@ -68,7 +68,7 @@ class BreakerCollector(Collector):
 
     def collect(self) -> Iterator[Metric]:
         # Models can only be imported after Django has started, but this module is also needed before.
-        from registry.models.instances import SILENT_AFTER, TRAFFIC_RETENTION
+        from registry.models.live.instances import SILENT_AFTER, TRAFFIC_RETENTION
 
         now = timezone.now()
         times: dict[str, Any] = {

@@ -18,7 +18,7 @@ from registry.dead_letters import ledger, trends
 from registry.dead_letters.redrives.plan import make_plan
 from registry.dead_letters.redrives.selector import Selector
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Person
-from registry.models.letters import DeadLetterQuerySet
+from registry.models.dead_letters.letters import DeadLetterQuerySet
 
 PAGE = 50
 SLOW_MS = 2_000

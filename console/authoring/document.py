@@ -17,7 +17,7 @@ from registry.formats.exporters.pact import build_pacts
 from registry.formats.exporters.saga import render_saga_svg
 from registry.formats.exporters.topology import render_topology_svg
 from registry.models import Review, Revision, SignOff, Version
-from registry.models.reviews import list_document_roles
+from registry.models.review.reviews import list_document_roles
 from registry.services.authoring import revisions
 from registry.services.monitoring import scenario_results
 

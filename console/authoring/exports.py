@@ -12,7 +12,7 @@ from console.requests import PageRequest
 from registry.design.record import DesignRecord
 from registry.formats import exporters
 from registry.formats.exporters.markdown import Cover
-from registry.models.versions import to_version
+from registry.models.review.versions import to_version
 from registry.services.authoring.exports import build_cover, build_download
 
 

@@ -14,9 +14,10 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record import labels
 from registry.design.record.overview import Criticality, IntegrationType
-from registry.models import ME, NOBODY, Integration, Revision, choices, paginate
-from registry.models.health import select_health
-from registry.models.people import select_display_name
+from registry.models import ME, NOBODY, Integration, Revision, paginate
+from registry.models.accounts import choices
+from registry.models.accounts.people import select_display_name
+from registry.models.monitoring.health import select_health
 
 MAX_COUNT = 1_000
 LIST_FIELDS = (

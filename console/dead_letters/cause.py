@@ -18,7 +18,7 @@ from registry.dead_letters.content import contents
 from registry.dead_letters.content.masking import MaskedPayload
 from registry.dead_letters.redrives.route import load_route
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Person, count_capped
-from registry.models.letters import UNDECIDED, select_undecided
+from registry.models.dead_letters.letters import UNDECIDED, select_undecided
 from registry.services.monitoring import timeline
 from registry.services.monitoring.timeline import TimelineEntry
 from registry.support.errors import NotAllowed

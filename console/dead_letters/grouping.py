@@ -13,7 +13,7 @@ from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.dead_letters import causes
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource
-from registry.models.letters import UNDECIDED
+from registry.models.dead_letters.letters import UNDECIDED
 
 GROUPINGS = {"error_class": "Error class", "event_type": "Event type", "origin": "Origin"}
 MAX_COUNTED = 10_000

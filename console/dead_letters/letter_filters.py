@@ -16,7 +16,7 @@ from registry.dead_letters import sources
 from registry.dead_letters.redrives.selector import AGES, Selector, parse_facts
 from registry.design.record.findings import Problem
 from registry.models import ME, NOBODY, DeadLetter, DeadLetterGroup, DeadLetterSource, Person
-from registry.models.letters import DeadLetterQuerySet
+from registry.models.dead_letters.letters import DeadLetterQuerySet
 from registry.support.errors import Invalid
 
 MAX_LENGTH = 300

@@ -43,7 +43,7 @@ from registry.models import (
     count_capped,
     paginate,
 )
-from registry.models.letters import IS_UNDECIDED, select_undecided
+from registry.models.dead_letters.letters import IS_UNDECIDED, select_undecided
 from registry.support.errors import DomainError, Invalid, NotAllowed
 
 MAX_SOURCES = 200

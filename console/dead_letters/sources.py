@@ -24,7 +24,7 @@ from registry.dead_letters.collection import reading_modes
 from registry.dead_letters.designs import SourceProposal
 from registry.dead_letters.redrives.route import load_route
 from registry.models import Broker, DeadLetterSource, Environment, Integration, Person, count_capped
-from registry.models.letters import select_undecided
+from registry.models.dead_letters.letters import select_undecided
 from registry.support.errors import Conflict, DomainError, Invalid
 
 MAX_COUNT = 10_000

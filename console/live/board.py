@@ -8,7 +8,7 @@ from django.shortcuts import render
 from console.listings import MAX_CURSOR_LENGTH, clean_param, load_only
 from console.requests import PageRequest
 from registry.models import Environment, Integration, Override, Release, ScheduledRelease, paginate
-from registry.models.health import select_health
+from registry.models.monitoring.health import select_health
 from registry.services.live import board
 
 MAX_ROWS = 25

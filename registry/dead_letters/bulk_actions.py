@@ -11,7 +11,7 @@ from django.db.models import Max, Q, QuerySet
 from registry.access import permissions
 from registry.dead_letters import actions
 from registry.models import DeadLetter, DeadLetterSource, Person
-from registry.models.letters import DeadLetterQuerySet
+from registry.models.dead_letters.letters import DeadLetterQuerySet
 from registry.support.errors import Conflict
 
 MAX_AT_ONCE = 10_000

@@ -14,7 +14,7 @@ from registry.access import permissions
 from registry.dead_letters.actions import format_subject
 from registry.dead_letters.trends import truncate_to_hour
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, GroupHour, Person, RedriveJob
-from registry.models.sources import READINGS_KEPT_DAYS
+from registry.models.dead_letters.sources import READINGS_KEPT_DAYS
 from registry.services import locks
 from registry.services.audit import events
 from registry.support.errors import Conflict

@@ -11,7 +11,7 @@ from django.db.models import Count, F
 from django.utils import timezone
 
 from registry.models import DeadLetter, LedgerReading, Person
-from registry.models.letters import IS_PARKED_BY_REGISTRY
+from registry.models.dead_letters.letters import IS_PARKED_BY_REGISTRY
 
 log = logging.getLogger(__name__)
 

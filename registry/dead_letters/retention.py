@@ -8,7 +8,7 @@ from django.db.models import Exists, OuterRef, Q
 from registry.dead_letters import ledger
 from registry.dead_letters.content import payloads
 from registry.models import DeadLetter, DeadLetterSource, Payload, RedriveItem
-from registry.models.letters import IS_PARKED_BY_REGISTRY
+from registry.models.dead_letters.letters import IS_PARKED_BY_REGISTRY
 
 State = DeadLetter.State
 SET_ASIDE = (State.PARKED, State.ARCHIVED)

@@ -5,7 +5,7 @@ from typing import Any
 from django.db.models import Exists, OuterRef
 
 from registry.models import DeadLetterSource, IndexedParty, Membership, Person, count_capped
-from registry.models.letters import select_open_since, select_undecided
+from registry.models.dead_letters.letters import select_open_since, select_undecided
 
 MAX_SOURCES = 200
 MAX_COUNT = 1_000

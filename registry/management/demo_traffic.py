@@ -17,8 +17,8 @@ from registry.demo import letters, services
 from registry.demo.services import LATENCY_SIGMA, Deployment, Incident, Traffic
 from registry.management.demo_letters import INTEGRATION as LOYALTY
 from registry.models import HealthPoint, Person, Release, TrafficMinute, TrafficSnapshot, TrafficTotal
-from registry.models.health_points import RETENTION_BY_STEP
-from registry.models.instances import TRAFFIC_RETENTION
+from registry.models.live.instances import TRAFFIC_RETENTION
+from registry.models.monitoring.health_points import RETENTION_BY_STEP
 from registry.services.monitoring import alerts, service_levels
 from registry.services.monitoring.service_levels import WINDOW
 

@@ -8,7 +8,7 @@ import django.utils.timezone
 from django.conf import settings
 from django.db import migrations, models
 
-import registry.models.releases
+import registry.models.live.releases
 
 
 class Migration(migrations.Migration):
@@ -1063,7 +1063,7 @@ class Migration(migrations.Migration):
         migrations.AddConstraint(
             model_name="release",
             constraint=models.CheckConstraint(
-                condition=models.Q(("sha256", registry.models.releases.Sha256Hex(models.F("body")))),
+                condition=models.Q(("sha256", registry.models.live.releases.Sha256Hex(models.F("body")))),
                 name="release_sha256_is_of_body",
             ),
         ),

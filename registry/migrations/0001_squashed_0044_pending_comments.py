@@ -21,8 +21,8 @@ import django.utils.timezone
 from django.conf import settings
 from django.db import migrations, models
 
-import registry.models.releases
-import registry.models.reviews
+import registry.models.live.releases
+import registry.models.review.reviews
 
 TABLES = Path(__file__).with_name("0044_schema.sql")
 GROUPS = {
@@ -1190,7 +1190,7 @@ def made_by_sql() -> list[Any]:
                 ("justifications", models.JSONField(default=dict)),
                 ("changed_fields", models.PositiveIntegerField(null=True)),
                 ("is_breaking", models.BooleanField(null=True)),
-                ("requirement", models.JSONField(default=registry.models.reviews.build_default_requirement)),
+                ("requirement", models.JSONField(default=registry.models.review.reviews.build_default_requirement)),
                 (
                     "state",
                     models.CharField(
@@ -2937,7 +2937,7 @@ def made_by_sql() -> list[Any]:
         migrations.AddConstraint(
             model_name="release",
             constraint=models.CheckConstraint(
-                condition=models.Q(("sha256", registry.models.releases.Sha256Hex(models.F("body")))),
+                condition=models.Q(("sha256", registry.models.live.releases.Sha256Hex(models.F("body")))),
                 name="release_sha256_is_of_body",
             ),
         ),

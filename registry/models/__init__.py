@@ -1,22 +1,26 @@
 """The database models, with one module per subject."""
 
-from .access import AccessPolicy
-from .alerts import Alert
-from .approval import ApprovalRule, Delegation
-from .attachments import AttachedFile
+from .accounts.access import AccessPolicy
+from .accounts.people import Membership, Person, Team, filter_by_permission
+from .accounts.sign_in import AuthenticatorApp, Passkey, ProviderAnswer, RecoveryCode, SignIn
 from .audit import ChainCheckpoint, ChainHead, Event
-from .brokers import Broker, MessageSchema
+from .authoring.attachments import AttachedFile
+from .authoring.descriptions import Description, FollowedSource, ReferenceEntry
+from .authoring.house_rules import HouseRule
+from .authoring.index import IndexedContract, IndexedEvent, IndexedFinding, IndexedParty, IndexedTopic
+from .authoring.integrations import ME, NOBODY, Integration
+from .authoring.lists import ListPreference, SavedView
+from .authoring.revisions import Contribution, Revision
+from .authoring.search import SearchEntry, SearchWord
+from .authoring.surveys import Survey, SurveyFinding
+from .authoring.tags import Tag, Tagging
+from .authoring.uploads import Upload
 from .catalog import Environment, System
-from .consumer_lags import ConsumerLag
 from .custom_fields import CustomField
-from .descriptions import Description, FollowedSource, ReferenceEntry
-from .health_points import HealthPoint
-from .house_rules import HouseRule
-from .index import IndexedContract, IndexedEvent, IndexedFinding, IndexedParty, IndexedTopic
-from .instances import Instance, InstanceReport, SharedLimit, TrafficMinute, TrafficTotal
-from .integrations import ME, NOBODY, Integration
-from .letter_searches import LetterSearch
-from .letters import (
+from .dead_letters.brokers import Broker, MessageSchema
+from .dead_letters.consumer_lags import ConsumerLag
+from .dead_letters.letter_searches import LetterSearch
+from .dead_letters.letters import (
     DeadLetter,
     DeadLetterGroup,
     GroupHour,
@@ -27,34 +31,30 @@ from .letters import (
     Payload,
     PayloadEdit,
 )
-from .lists import ListPreference, SavedView
+from .dead_letters.redrives import RedriveAttempt, RedriveItem, RedriveJob
+from .dead_letters.sources import DeadLetterSource, DepthReading, SourceDestination
+from .live.instances import Instance, InstanceReport, SharedLimit, TrafficMinute, TrafficTotal
+from .live.overrides import Override
+from .live.releases import Release, ReleaseCounter
+from .live.rollouts import Rollout
+from .live.schedules import ScheduledRelease
 from .marks import DatabaseMark
+from .monitoring.alerts import Alert
+from .monitoring.health_points import HealthPoint
+from .monitoring.observations import Measurement, Observation
+from .monitoring.scenarios import ScenarioResult
+from .monitoring.synthetic_checks import SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
+from .monitoring.telemetry import NameRule, ObservedDay, ObservedPair, ObservedTopic, TelemetryServer
+from .monitoring.traffic_snapshots import TrafficSnapshot
 from .notices import Delivery, DeliveryAttempt, Notice, Nudge, Webhook
-from .observations import Measurement, Observation
 from .organisation import Organisation, ReviewMode
 from .outbox import OutboxMessage
-from .overrides import Override
 from .pages import Page, count_capped, paginate, paginate_search, paginate_values
-from .people import Membership, Person, Team, filter_by_permission
-from .redrives import RedriveAttempt, RedriveItem, RedriveJob
-from .releases import Release, ReleaseCounter
-from .reviews import ALL_FIVE, FIVE_ROLES, MEANINGS, ROLE_SECTIONS, SIDES, TEAM_ROLES, Review, Role, SignOff
-from .revisions import Contribution, Revision
-from .rollouts import Rollout
-from .scenarios import ScenarioResult
-from .schedules import ScheduledRelease
-from .search import SearchEntry, SearchWord
-from .sign_in import AuthenticatorApp, Passkey, ProviderAnswer, RecoveryCode, SignIn
-from .sources import DeadLetterSource, DepthReading, SourceDestination
-from .surveys import Survey, SurveyFinding
-from .synthetic_checks import SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
-from .tags import Tag, Tagging
-from .telemetry import NameRule, ObservedDay, ObservedPair, ObservedTopic, TelemetryServer
-from .threads import Comment, PendingComment, Thread, ViewedSection, Visit
+from .review.approval import ApprovalRule, Delegation
+from .review.reviews import ALL_FIVE, FIVE_ROLES, MEANINGS, ROLE_SECTIONS, SIDES, TEAM_ROLES, Review, Role, SignOff
+from .review.threads import Comment, PendingComment, Thread, ViewedSection, Visit
+from .review.versions import Version, find_version, to_version
 from .tokens import Token
-from .traffic_snapshots import TrafficSnapshot
-from .uploads import Upload
-from .versions import Version, find_version, to_version
 
 __all__ = [
     "ALL_FIVE",

@@ -7,7 +7,7 @@ from django.db import models
 from django.db.models import Case, Exists, F, OuterRef, Q, Subquery, When
 from django.db.models.functions import Coalesce, Now
 
-from .people import Person
+from .accounts.people import Person
 
 SAVED = "revision.saved"
 IMPORTED = "revision.imported"

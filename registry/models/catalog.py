@@ -4,8 +4,8 @@ from django.contrib.postgres.indexes import GinIndex
 from django.db import models
 from django.db.models import F, Q
 
+from .accounts.people import Team
 from .checks import SLUG, set_exactly_when
-from .people import Team
 
 
 class System(models.Model):

@@ -6,10 +6,10 @@ from datetime import datetime
 
 from django.db.models import Exists, OuterRef, Q, QuerySet
 
+from .authoring.index import IndexedContract, IndexedEvent
+from .authoring.integrations import Integration
 from .catalog import System
-from .index import IndexedContract, IndexedEvent
-from .integrations import Integration
-from .reviews import Role, SignOff
+from .review.reviews import Role, SignOff
 
 INTEGRATION_FIELDS = (
     *("slug", "name", "review_due_on", "confirmed_at", "in_force__major", "in_force__minor", "in_force__approved_at"),

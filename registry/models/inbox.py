@@ -6,15 +6,15 @@ from django.contrib.postgres.expressions import ArraySubquery
 from django.db.models import CharField, Exists, F, Func, IntegerField, OuterRef, Q, QuerySet, Subquery, Value
 from django.db.models.functions import Concat
 
-from .integrations import Integration
+from .accounts.people import Person
+from .authoring.integrations import Integration
+from .authoring.revisions import Contribution, Revision
+from .dead_letters.sources import DeadLetterSource
+from .live.overrides import Override
 from .organisation import Organisation
-from .overrides import Override
-from .people import Person
-from .reviews import Review, SignOff
-from .revisions import Contribution, Revision
-from .sources import DeadLetterSource
+from .review.reviews import Review, SignOff
+from .review.threads import Thread, Visit
 from .sql import Sql, build_condition
-from .threads import Thread, Visit
 
 _OF_INTEGRATION = {"name": F("integration__name"), "slug": F("integration__slug")}
 _REQUIRED_SIGNATURES = "SELECT sum(value::integer) FROM jsonb_each_text({} -> 'minimums')"

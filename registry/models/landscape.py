@@ -15,10 +15,10 @@ from django.db.models.functions import Coalesce
 from registry.formats.exporters.landscape import Agreement, Contract, Event, Party, System, Topic
 
 from . import catalog
-from .index import IndexedContract, IndexedEvent, IndexedParty, IndexedTopic
-from .integrations import Integration
-from .people import Team
-from .releases import Release
+from .accounts.people import Team
+from .authoring.index import IndexedContract, IndexedEvent, IndexedParty, IndexedTopic
+from .authoring.integrations import Integration
+from .live.releases import Release
 
 __all__ = [
     "MAX_COUNTED",

@@ -9,10 +9,10 @@ from typing import Any
 from django.contrib.postgres.aggregates import ArrayAgg
 from django.db.models import Count, F, Func, Q
 
-from .index import IndexedEvent, IndexedParty, IndexedTopic
-from .integrations import Integration
+from .authoring.index import IndexedEvent, IndexedParty, IndexedTopic
+from .authoring.integrations import Integration
+from .authoring.revisions import Revision
 from .pages import Page, paginate_values
-from .revisions import Revision
 
 MAX_DECLARATIONS = 200
 COMPARED_FIELDS = (

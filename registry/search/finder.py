@@ -18,7 +18,7 @@ from registry.access import permissions, scoping
 from registry.access.scoping.statements import get_restricted_user
 from registry.design.record import labels, pointers
 from registry.models import Event, Person, Release, Revision, Tag
-from registry.models.search import SAMPLE_STEP
+from registry.models.authoring.search import SAMPLE_STEP
 from registry.search import fragments, words
 from registry.search.fragments import Marked
 from registry.search.question import KINDS, SearchQuery, Term

@@ -8,7 +8,7 @@ from integration_registry.settings import ErrorRow, parse_defaults
 
 from registry.delivery.document import compile_settings
 from registry.design.record import contracts, documents, policy
-from registry.models import releases
+from registry.models.live import releases
 from tests.landscape import build_document
 
 PARTS: dict[str, type[Any]] = {

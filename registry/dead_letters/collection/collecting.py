@@ -24,7 +24,7 @@ from registry.dead_letters.collection.message_store import (
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.content import content_search
 from registry.models import DeadLetterSource, DepthReading, GroupHour
-from registry.models.sources import READINGS_KEPT_DAYS
+from registry.models.dead_letters.sources import READINGS_KEPT_DAYS
 
 log = logging.getLogger(__name__)
 BATCH = 500

@@ -14,7 +14,7 @@ from registry.dead_letters.collection.parsing import TopicDesign
 from registry.dead_letters.content import payloads
 from registry.dead_letters.redrives import returns
 from registry.models import DeadLetter, DeadLetterSource, RedriveAttempt
-from registry.models.letters import DeadLetterQuerySet
+from registry.models.dead_letters.letters import DeadLetterQuerySet
 
 MAX_KEY_DISTANCE = 500
 """The keys of the messages in one batch differ by less than this."""

@@ -28,7 +28,7 @@ from registry.models import (
     paginate,
     paginate_search,
 )
-from registry.models.letters import SEARCH_TEXT, DeadLetterQuerySet
+from registry.models.dead_letters.letters import SEARCH_TEXT, DeadLetterQuerySet
 from registry.services.validation import Validator
 from registry.support.errors import Invalid
 

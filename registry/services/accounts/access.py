@@ -5,7 +5,7 @@ from django.db import transaction
 from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import AccessPolicy, Person
-from registry.models.access import DEFAULT_TOKEN_DAYS
+from registry.models.accounts.access import DEFAULT_TOKEN_DAYS
 from registry.services.audit import events
 from registry.support.errors import Invalid
 

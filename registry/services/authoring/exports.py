@@ -18,7 +18,7 @@ from registry.models import (
     Team,
     Version,
 )
-from registry.models.reviews import list_document_roles
+from registry.models.review.reviews import list_document_roles
 from registry.support.errors import Conflict
 
 

@@ -8,7 +8,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.models import Integration, Person
-from registry.models.integrations import REVIEW_NOTICE
+from registry.models.authoring.integrations import REVIEW_NOTICE
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.notifications import notices

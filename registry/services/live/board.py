@@ -40,8 +40,8 @@ from registry.models import (
     ScheduledRelease,
     TrafficMinute,
 )
-from registry.models.health import CURRENT_WITHIN
-from registry.models.instances import SILENT_AFTER
+from registry.models.live.instances import SILENT_AFTER
+from registry.models.monitoring.health import CURRENT_WITHIN
 
 MINUTES = 60
 IntegrationEnvironmentKey = tuple[int, int]

@@ -13,7 +13,7 @@ from registry.access import permissions
 from registry.delivery.overrides import OverriddenRecord, apply_override
 from registry.design.record.findings import InvalidRecord
 from registry.models import Environment, Integration, Override, Person, Release
-from registry.models.overrides import MAX_OVERRIDE
+from registry.models.live.overrides import MAX_OVERRIDE
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.live import releases

@@ -24,7 +24,7 @@ from registry.models import (
     ScenarioResult,
     SyntheticCheck,
 )
-from registry.models.versions import Version
+from registry.models.review.versions import Version
 from registry.services.live import board, releases
 from registry.support.errors import Conflict
 

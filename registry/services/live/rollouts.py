@@ -24,8 +24,8 @@ from registry.models import (
     Revision,
     Rollout,
 )
-from registry.models.instances import SILENT_AFTER
-from registry.models.releases import MAX_BODY_SIZE
+from registry.models.live.instances import SILENT_AFTER
+from registry.models.live.releases import MAX_BODY_SIZE
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.live import releases

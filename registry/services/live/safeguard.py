@@ -11,7 +11,7 @@ from registry.formats.monitoring import Subject
 from registry.formats.monitoring.routes import build_plan
 from registry.formats.monitoring.signals import SIGNALS, SYNTHETIC_CHECK
 from registry.models import Alert, Release, TrafficMinute
-from registry.models.alerts import REPEATED_WITHIN
+from registry.models.monitoring.alerts import REPEATED_WITHIN
 from registry.services import locks
 from registry.services.live import releases
 from registry.support.errors import DomainError

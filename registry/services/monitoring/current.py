@@ -8,7 +8,7 @@ from django.db import connection
 from django.utils import timezone
 
 from registry.models import Environment, Integration
-from registry.models.instances import SILENT_AFTER
+from registry.models.live.instances import SILENT_AFTER
 from registry.services.monitoring.waiting_letters import WAITING
 
 WINDOW = timedelta(hours=1)

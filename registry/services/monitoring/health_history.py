@@ -10,8 +10,8 @@ from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.models import Environment, HealthPoint, Integration
-from registry.models.health_points import RETENTION_BY_STEP
-from registry.models.instances import SILENT_AFTER
+from registry.models.live.instances import SILENT_AFTER
+from registry.models.monitoring.health_points import RETENTION_BY_STEP
 from registry.services.monitoring.service_levels import WINDOW, Performance, estimate_percentile
 from registry.services.monitoring.waiting_letters import WAITING
 

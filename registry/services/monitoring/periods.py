@@ -7,7 +7,7 @@ from django.db.models import Q
 from django.utils import timezone
 
 from registry.models import HealthPoint, Integration, Release
-from registry.models.health_points import RETENTION_BY_STEP
+from registry.models.monitoring.health_points import RETENTION_BY_STEP
 from registry.services.monitoring.health_history import SDK, compute_traffic
 from registry.services.monitoring.service_levels import Performance
 from registry.telemetry.wording import format_period

@@ -13,7 +13,7 @@ from django.db.models import Exists, OuterRef, Q
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.formats.monitoring.telemetry import LABELS
 from registry.models import HealthPoint, InstanceReport, Measurement
-from registry.models.health_points import RETENTION_BY_STEP
+from registry.models.monitoring.health_points import RETENTION_BY_STEP
 from registry.services.monitoring.service_levels import WINDOW
 from registry.telemetry.summary import Summary
 

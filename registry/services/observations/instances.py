@@ -10,7 +10,7 @@ from django.db.models import F
 
 from registry.formats.monitoring.telemetry import INSTANCE_LABELS, Measure, Source
 from registry.models import InstanceReport, Measurement, Rollout, TelemetryServer
-from registry.models.instances import SILENT_AFTER
+from registry.models.live.instances import SILENT_AFTER
 from registry.services.observations.client import Client, QueryError
 from registry.telemetry.readings import SourceReading
 

@@ -6,7 +6,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.models import NameRule, Observation, Person, System
-from registry.models.telemetry import MAX_NAME_LENGTH
+from registry.models.monitoring.telemetry import MAX_NAME_LENGTH
 from registry.services.audit import events
 from registry.services.validation import Validator
 

@@ -22,7 +22,7 @@ from registry.models import (
     Role,
     Tag,
 )
-from registry.models.reviews import build_default_requirement
+from registry.models.review.reviews import build_default_requirement
 from registry.services.review import signing_teams
 
 TAG_EVENTS = ("integration.tagged", "integration.untagged")

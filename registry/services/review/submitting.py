@@ -14,7 +14,7 @@ from registry.design.diff import compare
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding, Problem, Severity
 from registry.models import Environment, Integration, Person, Review, Revision
-from registry.models.releases import MAX_BODY_SIZE
+from registry.models.live.releases import MAX_BODY_SIZE
 from registry.services import locks
 from registry.services.accounts import machines
 from registry.services.audit import events

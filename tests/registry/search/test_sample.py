@@ -3,7 +3,7 @@
 from django.db.models import F
 
 from registry.models import SearchEntry
-from registry.models.search import SAMPLE_STEP
+from registry.models.authoring.search import SAMPLE_STEP
 from registry.search import finder, question
 
 

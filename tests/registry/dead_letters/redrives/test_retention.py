@@ -12,7 +12,7 @@ from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import jobs, sending, settling
 from registry.models import DeadLetter, DeadLetterSource, Payload, Person, RedriveJob
-from registry.models.letters import select_open_since
+from registry.models.dead_letters.letters import select_open_since
 from registry.services.monitoring import waiting_letters
 from tests import letters as factories
 from tests.registry.dead_letters.redrives.redriving import (

@@ -67,7 +67,7 @@ def list_past():
 @pytest.fixture(autouse=True)
 def _readings_stay_current(monkeypatch):
     """NOW is set when the tests are collected, which can be long before they run."""
-    monkeypatch.setattr("registry.models.telemetry.STALE_AFTER", timedelta(days=1))
+    monkeypatch.setattr("registry.models.monitoring.telemetry.STALE_AFTER", timedelta(days=1))
 
 
 @pytest.fixture(scope="module")

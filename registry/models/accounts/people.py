@@ -1,0 +1,129 @@
+"""Users and teams."""
+
+from functools import cached_property
+from typing import Any
+
+from django.contrib.auth.models import AbstractUser
+from django.db import connection, models
+from django.db.models import Q
+from django.db.models.expressions import RawSQL
+
+from ..checks import SLUG, set_exactly_when
+from ..sql import Sql
+
+INTERNAL_ONLY = ("manage_catalog", "write_any_record")
+"""Permissions that have no effect for external users, because they reach beyond their own teams."""
+NAME_SQL = "coalesce(nullif(trim(first_name || ' ' || last_name), ''), username)"
+"""`Person.name` in SQL."""
+# Almost every request asks this, and the ORM takes longer to write it than PostgreSQL to answer it.
+_GRANTED = """
+    SELECT codename FROM auth_permission WHERE id = ANY(ARRAY(
+        SELECT permission_id FROM registry_person_user_permissions WHERE person_id = %s
+        UNION ALL SELECT permission_id FROM auth_group_permissions
+        WHERE group_id = ANY(ARRAY(SELECT group_id FROM registry_person_groups WHERE person_id = %s))))
+    AND (SELECT app_label FROM django_content_type WHERE id = content_type_id) = 'registry' AND codename <> ALL(%s)
+"""
+
+
+def select_display_name(field: str) -> Sql:
+    """Select the name of the user that a field refers to, without loading the user."""
+    sql = f"SELECT {NAME_SQL} FROM registry_person named WHERE named.id = {{}}"  # noqa: S608 - made of constants
+    return Sql(sql, field, output_field=models.CharField())
+
+
+def filter_by_permission(codename: str) -> Q:
+    """Select users with this permission of the registry, granted directly or through a group. May return duplicates."""
+    lookups = {"codename": codename, "content_type__app_label": "registry"}
+    direct_grant = Q(**{f"user_permissions__{name}": value for name, value in lookups.items()})
+    return direct_grant | Q(**{f"groups__permissions__{name}": value for name, value in lookups.items()})
+
+
+class Person(AbstractUser):
+    """A user."""
+
+    must_change_password = models.BooleanField(default=False, db_default=False)
+    """Whether someone else has set the password."""
+    sso_signed_in_at = models.DateTimeField(null=True, editable=False)
+    """When the identity provider last let the user in."""
+    wants_mail = models.BooleanField(default=True)
+    is_external = models.BooleanField(
+        "external", default=False, db_default=False, help_text="Sees only the integrations of their own teams."
+    )
+    is_machine = models.BooleanField(default=False, db_default=False, editable=False)
+    """Whether the account belongs to a pipeline. It only uses tokens, and never signs."""
+    # Release 0.2.0 joins this table in SQL that names another table's `owner_id` without its table.
+    owner = models.ForeignKey(
+        "self",
+        on_delete=models.PROTECT,
+        null=True,
+        editable=False,
+        related_name="machines",
+        db_column="machine_owner_id",
+    )
+    """The user who answers for a machine account."""
+
+    class Meta:
+        verbose_name_plural = "people"
+        constraints = (
+            models.CheckConstraint(
+                condition=set_exactly_when("owner", Q(is_machine=True)), name="person_has_owner_if_machine"
+            ),
+        )
+
+    @property
+    def name(self) -> str:
+        """The user's display name."""
+        return self.get_full_name() or self.username
+
+    @cached_property
+    def is_restricted(self) -> bool:
+        """Whether the user sees only their own teams' integrations. An auditor from another company sees all."""
+        return self.is_external and "audit" not in self.get_granted_codenames()
+
+    def get_granted_codenames(self) -> frozenset[str]:
+        """The user's permissions of the registry, granted directly or through a group. Superusers have none."""
+        with connection.cursor() as cursor:
+            cursor.execute(_GRANTED, self._build_granted_params())
+            return frozenset(codename for (codename,) in cursor.fetchall())
+
+    def has_any(self, *codenames: str) -> Q:
+        """The condition that the user has one of these permissions, as a part of another query."""
+        parameters = (*self._build_granted_params(), list(codenames))
+        return Q(RawSQL(f"EXISTS ({_GRANTED} AND codename = ANY(%s))", parameters, models.BooleanField()))  # noqa: S611
+
+    def _build_granted_params(self) -> tuple[Any, ...]:
+        return self.pk, self.pk, list(INTERNAL_ONLY) if self.is_external else []
+
+
+class Team(models.Model):
+    """A team that owns systems. Its leads sign for it."""
+
+    slug = models.CharField(max_length=100, unique=True)
+    name = models.CharField(max_length=200)
+    contact = models.CharField(max_length=300, blank=True)
+    is_platform = models.BooleanField(default=False)
+    is_privacy = models.BooleanField(default=False, db_default=False)
+    is_security = models.BooleanField(default=False, db_default=False)
+
+    class Meta:
+        ordering = ("name", "id")
+        constraints = (models.CheckConstraint(condition=Q(slug__regex=SLUG), name="team_slug_is_plain"),)
+        indexes = (models.Index(fields=("name", "id"), name="team_by_name"),)
+
+    def __str__(self) -> str:
+        return self.name
+
+
+class Membership(models.Model):
+    """A person in a team."""
+
+    team = models.ForeignKey(Team, on_delete=models.CASCADE, related_name="memberships")
+    person = models.ForeignKey(Person, on_delete=models.CASCADE, related_name="memberships")
+    is_lead = models.BooleanField(default=False)
+
+    class Meta:
+        ordering = ("-is_lead", "person__username")
+        constraints = (models.UniqueConstraint(fields=("team", "person"), name="membership_once_per_team"),)
+
+    def __str__(self) -> str:
+        return f"{self.person} in {self.team}"

@@ -1,0 +1,1 @@
+"""Integrations, their versions, and what is kept or indexed with them."""

@@ -1,0 +1,1 @@
+"""Brokers, sources, dead letters and redrives."""

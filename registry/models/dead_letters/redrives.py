@@ -1,0 +1,256 @@
+"""Redrives: the messages that are sent again, their rate, approvals, and each attempt."""
+
+from datetime import datetime
+from typing import Self
+
+from django.db import models
+from django.db.models import Exists, F, Q
+
+from ..accounts.people import Person, filter_by_permission
+from ..checks import both_or_neither, set_exactly_when
+from .letters import DeadLetter, PayloadEdit
+from .sources import DeadLetterSource
+
+
+class RedriveJobQuerySet(models.QuerySet["RedriveJob"]):
+    """Queries for redrives."""
+
+    def needing_worker(self) -> Self:
+        """Select redrives that need to be processed by a worker."""
+        return self.filter(state__in=[RedriveJob.State.SELECTING, RedriveJob.State.CANARY, RedriveJob.State.RUNNING])
+
+    def without_lease(self, at: datetime) -> Self:
+        """Select redrives without an active lease."""
+        return self.filter(Q(lease_until__isnull=True) | Q(lease_until__lte=at))
+
+    def listing(self) -> Self:
+        """Load the related objects that a list displays."""
+        related = ("source__integration", "source__team", "source__broker__environment")
+        return self.select_related(*related, "requested_by").defer("plan", "source__integration__search_text")
+
+    def ended(self) -> Self:
+        """Select finished and cancelled redrives."""
+        return self.filter(state__in=[RedriveJob.State.FINISHED, RedriveJob.State.CANCELLED])
+
+    def under_way(self) -> Self:
+        """Select redrives that haven't ended, including drafts."""
+        return self.exclude(state__in=[RedriveJob.State.FINISHED, RedriveJob.State.CANCELLED])
+
+    def waiting_for(self, person: Person) -> Self:
+        """Select redrives that the user may approve as second user; see `permissions.may_approve_redrive`."""
+        approvers = Person.objects.filter(
+            filter_by_permission("redrive_letters") | filter_by_permission("approve_revision"), is_active=True
+        )
+        awaiting_approval = self.filter(state=RedriveJob.State.AWAITING_APPROVAL).exclude(requested_by=person)
+        return awaiting_approval.filter(Exists(approvers.filter(pk=person.pk)))
+
+
+class RedriveJob(models.Model):
+    """A redrive of messages of one source to one destination."""
+
+    class State(models.TextChoices):
+        DRAFT = "draft", "Draft"
+        SELECTING = "selecting", "Collecting messages"
+        AWAITING_APPROVAL = "awaiting_approval", "Awaiting approval"
+        CANARY = "canary", "Sending a few first"
+        RUNNING = "running", "Running"
+        PAUSED = "paused", "Paused"
+        FINISHED = "finished", "Finished"
+        CANCELLED = "cancelled", "Cancelled"
+
+    source = models.ForeignKey(DeadLetterSource, on_delete=models.PROTECT, related_name="redrives")
+    destination = models.CharField(max_length=300, blank=True, db_default="")
+    """"" for the source's topic. Read `topic` instead."""
+    destination_kind = models.CharField(max_length=20, blank=True, db_default="")
+    idempotency_key = models.CharField(max_length=100, unique=True)
+    selector = models.JSONField()
+    """The selected messages: {"letters": [ids]}, or filters such as {"group": id, "since": …}. See `selector.Selector`.
+    """
+    plan = models.JSONField(default=dict)
+    """The plan that was displayed when the redrive was created: see `plan.Plan`."""
+    reason = models.CharField(max_length=500)
+    override_reason = models.CharField(max_length=500, blank=True)
+    """Why messages are sent that the design says not to retry; "" to skip them."""
+    rate_per_minute = models.PositiveIntegerField()
+    stop_percent = models.PositiveSmallIntegerField(default=10)
+    stop_window = models.PositiveSmallIntegerField(default=50)
+    state = models.CharField(max_length=20, choices=State, default=State.DRAFT)
+    version = models.PositiveIntegerField(default=1)
+    total = models.PositiveIntegerField(default=0)
+    wave = models.PositiveSmallIntegerField(default=0)
+    """The current wave. 0: one message; 1: ten more; 2: the rest."""
+    needs_second = models.BooleanField(default=False)
+    second_because = models.CharField(max_length=500, blank=True)
+    requested_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
+    requested_at = models.DateTimeField()
+    approved_by = models.ForeignKey(Person, on_delete=models.PROTECT, null=True, related_name="+")
+    approved_at = models.DateTimeField(null=True)
+    started_at = models.DateTimeField(null=True)
+    ended_at = models.DateTimeField(null=True)
+    paused_because = models.CharField(max_length=500, blank=True)
+    next_send_at = models.DateTimeField(null=True)
+    """The earliest time of the next message, according to the rate."""
+    trouble = models.CharField(max_length=500, blank=True)
+    """What the redrive is waiting for, such as a circuit breaker, an unavailable broker, or messages that may fail
+    again.
+    """
+    setbacks = models.PositiveSmallIntegerField(default=0)
+    """The number of consecutive failures to reach the broker."""
+    resumed_at = models.DateTimeField(null=True)
+    """When the redrive was last resumed. Earlier results don't count towards the stop limit."""
+    wait_skipped_at = models.DateTimeField(null=True)
+    """When a user last ended a wait. The redrive doesn't wait for messages that were sent before."""
+    next_check_at = models.DateTimeField(null=True)
+    """The earliest time at which the broker is asked again about unread and uncertain messages."""
+    consumer_note = models.CharField(max_length=500, blank=True, db_default="")
+    """Who hasn't read the sent messages, or why that is unknown."""
+    lease_until = models.DateTimeField(null=True)
+    fence = models.PositiveBigIntegerField(default=0)
+
+    objects = RedriveJobQuerySet.as_manager()
+
+    class Meta:
+        ordering = ("-requested_at", "-id")
+        constraints = (
+            models.CheckConstraint(condition=~Q(reason=""), name="redrive_has_reason"),
+            models.CheckConstraint(condition=Q(rate_per_minute__gte=1), name="redrive_has_rate"),
+            models.CheckConstraint(condition=both_or_neither("approved_by", "approved_at"), name="redrive_approved"),
+            models.CheckConstraint(
+                condition=Q(approved_by__isnull=True) | ~Q(approved_by=F("requested_by")),
+                name="redrive_approved_by_another",
+            ),
+            models.CheckConstraint(
+                condition=~Q(state__in=["canary", "running"]) | Q(needs_second=False) | Q(approved_by__isnull=False),
+                name="redrive_runs_with_second",
+            ),
+        )
+        indexes = (
+            models.Index(fields=("source", "-requested_at", "-id"), name="redrive_of_source"),
+            models.Index(
+                fields=("next_send_at",),
+                condition=Q(state__in=["selecting", "canary", "running"]),
+                name="redrive_moving",
+            ),
+        )
+
+    def __str__(self) -> str:
+        return f"redrive {self.pk}"
+
+    @property
+    def topic(self) -> str:
+        """The topic, queue or exchange to which the messages are sent."""
+        return self.destination or self.source.topic
+
+    @property
+    def topic_kind(self) -> str:
+        return self.destination_kind if self.destination else self.source.topic_kind
+
+
+class RedriveItem(models.Model):
+    """A message in a redrive, and its state."""
+
+    class State(models.TextChoices):
+        WAITING = "waiting", "Waiting"
+        SENDING = "sending", "Sending"
+        SENT = "sent", "Sent"
+        REFUSED = "refused", "Refused"
+        UNCERTAIN = "uncertain", "Uncertain"
+        SKIPPED = "skipped", "Skipped"
+        CANCELLED = "cancelled", "Cancelled"
+
+    job = models.ForeignKey(RedriveJob, on_delete=models.PROTECT, related_name="items")
+    letter = models.ForeignKey(DeadLetter, on_delete=models.PROTECT, related_name="items")
+    edit = models.ForeignKey(PayloadEdit, on_delete=models.PROTECT, null=True, related_name="+")
+    """The edit that is sent instead of the original."""
+    position = models.PositiveIntegerField()
+    state = models.CharField(max_length=10, choices=State, default=State.WAITING)
+    came_back = models.BooleanField(default=False)
+    """Whether the message failed again."""
+    is_unfit = models.BooleanField(default=False)
+    """Whether the message was refused because of its content. This says nothing about other messages, so it doesn't
+    stop the redrive.
+    """
+    note = models.CharField(max_length=500, blank=True)
+    settled_at = models.DateTimeField(null=True)
+    read_at = models.DateTimeField(null=True)
+    """When the broker first reported that the consumers have read the message."""
+    is_read_assumed = models.BooleanField(default=False, db_default=False)
+    """Whether the broker can't report that, so that `read_at` is the time of sending."""
+    searched_at = models.DateTimeField(null=True)
+    """When the destination was last searched for the uncertain message."""
+
+    class Meta:
+        ordering = ("job", "position")
+        constraints = (
+            models.UniqueConstraint(fields=("job", "letter"), name="item_once_per_redrive"),
+            models.UniqueConstraint(fields=("job", "position"), name="item_position_once"),
+            models.UniqueConstraint(
+                fields=("letter",),
+                condition=Q(state__in=["waiting", "sending", "uncertain"]),
+                name="item_one_redrive_at_a_time",
+            ),
+        )
+        indexes = (
+            models.Index(fields=("job", "state", "position"), name="item_by_state"),
+            models.Index(
+                fields=("job", "-settled_at", "-id"),
+                condition=Q(state__in=["sent", "refused"], is_unfit=False),
+                name="item_by_settling",
+            ),
+            models.Index(
+                fields=("job", "-settled_at"),
+                condition=Q(is_unfit=False) & (Q(came_back=True) | Q(state="refused")),
+                name="item_that_failed",
+            ),
+            models.Index(fields=("job", "position"), condition=Q(edit__isnull=False), name="item_edited"),
+        )
+
+    def __str__(self) -> str:
+        return f"message {self.letter_id} in redrive {self.job_id}"
+
+
+class RedriveAttempt(models.Model):
+    """One attempt to send a message, committed before it is sent."""
+
+    class State(models.TextChoices):
+        CLAIMED = "claimed", "Claimed"
+        CONFIRMED = "confirmed", "Confirmed"
+        REFUSED = "refused", "Refused"
+        UNKNOWN = "unknown", "Unknown"
+        RETURNED = "returned", "Failed again"
+
+    item = models.ForeignKey(RedriveItem, on_delete=models.PROTECT, related_name="attempts")
+    letter = models.ForeignKey(DeadLetter, on_delete=models.PROTECT, related_name="redrive_attempts")
+    number = models.PositiveSmallIntegerField()
+    """The number of the attempt for this message, starting at 1."""
+    fence = models.PositiveBigIntegerField()
+    """The fence of the redrive's lease when the attempt was created."""
+    wire_id = models.CharField(max_length=500)
+    destination = models.CharField(max_length=300, null=True)
+    """Null if an earlier release made the attempt. It would send to the source's topic, so a trigger refuses its
+    attempts at messages that have another destination.
+    """
+    state = models.CharField(max_length=10, choices=State, default=State.CLAIMED)
+    claimed_at = models.DateTimeField()
+    lease_until = models.DateTimeField()
+    settled_at = models.DateTimeField(null=True)
+    why = models.CharField(max_length=500, blank=True)
+    position = models.CharField(max_length=200, blank=True, db_default="")
+    """Where the broker stored the message, if the destination is a log."""
+
+    class Meta:
+        ordering = ("letter", "number")
+        constraints = (
+            models.UniqueConstraint(fields=("letter", "number"), name="attempt_number_once"),
+            models.UniqueConstraint(
+                fields=("letter",), condition=Q(state="claimed"), name="attempt_one_outstanding_per_letter"
+            ),
+            models.CheckConstraint(
+                condition=set_exactly_when("settled_at", ~Q(state="claimed")),
+                name="attempt_settled_has_moment",
+            ),
+        )
+        indexes = (models.Index(fields=("lease_until",), condition=Q(state="claimed"), name="attempt_outstanding"),)
+
+    def __str__(self) -> str:
+        return f"attempt {self.number} at {self.letter_id}"

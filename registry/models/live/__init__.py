@@ -1,0 +1,1 @@
+"""Releases, overrides, rollouts, schedules, and the instances that follow them."""

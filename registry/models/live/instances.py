@@ -1,0 +1,182 @@
+"""Running instances of systems, the settings they use, and the results of their calls in the last hour."""
+
+from datetime import datetime, timedelta
+from typing import Self
+
+from django.conf import settings
+from django.contrib.postgres.fields import ArrayField
+from django.db import models
+from django.db.models import Func, Q
+
+from ..authoring.integrations import REPORTING_WINDOW, Integration
+from ..catalog import Environment, System
+
+REPORT_EVERY_SECONDS: int = settings.REPORT_EVERY_SECONDS
+SILENT_AFTER = REPORTING_WINDOW
+"""After three missed reports, the state of an instance is considered unknown."""
+SILENT_RETENTION = timedelta(hours=24)
+"""How long instances that stopped reporting remain visible."""
+TRAFFIC_RETENTION = timedelta(hours=2)
+LEDGER_RETENTION = timedelta(hours=25)
+"""A daily quota counts calls for this long."""
+
+
+class InstanceQuerySet(models.QuerySet["Instance"]):
+    """Queries for instances."""
+
+    def past_retention(self, at: datetime) -> Self:
+        """Select instances that stopped reporting long enough ago to be deleted."""
+        return self.filter(seen_at__lt=at - SILENT_RETENTION)
+
+
+class Instance(models.Model):
+    """A process of a system in one environment, identified by the name it reports."""
+
+    system = models.ForeignKey(System, on_delete=models.PROTECT, related_name="instances")
+    environment = models.ForeignKey(Environment, on_delete=models.PROTECT, related_name="instances")
+    name = models.CharField(max_length=200)
+    sdk = models.CharField(max_length=200)
+    follows_rollouts = models.BooleanField(default=False, db_default=False)
+    features = ArrayField(models.TextField(), default=list, db_default=[])
+    """The features of `registry.delivery.features.SETTINGS` that it obeys."""
+    started_at = models.DateTimeField()
+    seen_at = models.DateTimeField()
+    """Up to ten minutes before its last report."""
+
+    objects = InstanceQuerySet.as_manager()
+
+    class Meta:
+        ordering = ("name", "id")
+        constraints = (
+            models.UniqueConstraint(fields=("system", "environment", "name"), name="instance_once_per_place"),
+            models.CheckConstraint(condition=~Q(name=""), name="instance_has_name"),
+        )
+        indexes = (models.Index(fields=("seen_at",), name="instance_by_sight"),)
+
+    def __str__(self) -> str:
+        return self.name
+
+
+class InstanceReportQuerySet(models.QuerySet["InstanceReport"]):
+    def counting_calls(self, now: datetime) -> Self:
+        """Select the current reports of instances whose calls go through an SDK."""
+        has_calls = Func(
+            "counters", template="%(expressions)s @? '$.*.calls ? (@ > 0)'", output_field=models.BooleanField()
+        )
+        return self.filter(has_calls, reported_at__gte=now - SILENT_AFTER)
+
+
+class InstanceReport(models.Model):
+    """The last report of an instance about one integration."""
+
+    instance = models.ForeignKey(Instance, on_delete=models.CASCADE, related_name="reports")
+    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="reports")
+    environment = models.ForeignKey(Environment, on_delete=models.PROTECT, related_name="+")
+    """Copied from the instance, so that the overview can use a single index."""
+    reported_at = models.DateTimeField()
+    release_number = models.PositiveBigIntegerField(null=True)
+    content_hash = models.CharField(max_length=64, blank=True)
+    applied_at = models.DateTimeField(null=True)
+    refused_number = models.PositiveBigIntegerField(null=True)
+    refused_reason = models.CharField(max_length=500, blank=True)
+    breakers = models.JSONField(default=dict)
+    """The circuit breakers by contract: {"state", "since"}."""
+    counters = models.JSONField(default=dict)
+    """The totals since the start of the instance, by contract."""
+    shares = models.JSONField(default=dict, db_default={})
+    """The use of shared limits by contract: {"demand", "sent", "share_ppm"}."""
+    observed_at = models.DateTimeField(null=True)
+    """For an instance that counts no calls: when telemetry last had calls with its name."""
+
+    objects = InstanceReportQuerySet.as_manager()
+
+    class Meta:
+        constraints = (
+            models.UniqueConstraint(fields=("instance", "integration"), name="report_once_per_integration"),
+            models.CheckConstraint(
+                condition=Q(refused_number__isnull=True, refused_reason="") | Q(refused_number__isnull=False),
+                name="report_refusal_has_number",
+            ),
+        )
+        indexes = (models.Index(fields=("integration", "environment", "reported_at"), name="report_of_integration"),)
+
+    def __str__(self) -> str:
+        return f"{self.instance_id} on {self.release_number}"
+
+
+class SharedLimit(models.Model):
+    """The ledger of one contract's limits, which the instances of a system share. See `registry.delivery.shares`."""
+
+    system = models.ForeignKey(System, on_delete=models.CASCADE, related_name="+")
+    environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+")
+    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="+")
+    contract = models.CharField(max_length=100)
+    holders = models.JSONField(default=dict)
+    hourly_calls = models.JSONField(default=dict)
+    updated_at = models.DateTimeField()
+
+    class Meta:
+        constraints = (
+            models.UniqueConstraint(
+                fields=("system", "environment", "integration", "contract"), name="shared_limit_once_per_contract"
+            ),
+        )
+
+    def __str__(self) -> str:
+        return self.contract
+
+
+class TrafficMinute(models.Model):
+    """The calls of one contract in one minute, summed over all instances. Used for charts, deleted after two hours."""
+
+    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="traffic")
+    environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+")
+    contract = models.CharField(max_length=300)
+    minute = models.DateTimeField()
+    calls = models.PositiveBigIntegerField(default=0)
+    failures = models.PositiveBigIntegerField(default=0)
+    retries = models.PositiveBigIntegerField(default=0)
+    rejected = models.PositiveBigIntegerField(default=0)
+    timeouts = models.PositiveBigIntegerField(default=0)
+
+    class Meta:
+        constraints = (
+            models.UniqueConstraint(
+                fields=("integration", "environment", "contract", "minute"), name="traffic_once_per_minute"
+            ),
+        )
+        indexes = (models.Index(fields=("minute",), name="traffic_by_minute"),)
+
+    def __str__(self) -> str:
+        return f"{self.contract} at {self.minute:%H:%M}"
+
+
+class TrafficTotal(models.Model):
+    """All calls of one contract since its first report, summed over all instances. Published as metrics, which need
+    totals that only increase.
+    """
+
+    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="traffic_totals")
+    environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+")
+    contract = models.CharField(max_length=300)
+    calls = models.PositiveBigIntegerField(default=0)
+    failures = models.PositiveBigIntegerField(default=0)
+    retries = models.PositiveBigIntegerField(default=0)
+    rejected = models.PositiveBigIntegerField(default=0)
+    timeouts = models.PositiveBigIntegerField(default=0)
+    attempts = models.PositiveBigIntegerField(default=0, db_default=0)
+    failed_attempts = models.PositiveBigIntegerField(default=0, db_default=0)
+    latency = ArrayField(models.BigIntegerField(), default=list)
+    """The number of calls in each bucket of LATENCY_BUCKETS_MS, the number of slower calls, and the sum in
+    milliseconds. Empty if no instance reports it.
+    """
+
+    class Meta:
+        constraints = (
+            models.UniqueConstraint(
+                fields=("integration", "environment", "contract"), name="traffic_total_once_per_contract"
+            ),
+        )
+
+    def __str__(self) -> str:
+        return f"{self.contract}: {self.calls}"

@@ -1,0 +1,111 @@
+"""Releases: the settings of an integration as they are served in one environment."""
+
+from django.db import models
+from django.db.models import BinaryField, Exists, F, Func, OuterRef, Q, Value
+from django.db.models.functions import Concat
+
+from ..accounts.people import Person
+from ..audit import Event
+from ..authoring.integrations import Integration
+from ..authoring.revisions import Revision
+from ..catalog import Environment
+from ..checks import SHA256
+from .overrides import Override
+
+MAX_BODY_SIZE = 1_000_000
+
+
+class Sha256Hex(Func):
+    """PostgreSQL's SHA-256 of a binary column, in hexadecimal."""
+
+    template = "encode(sha256(%(expressions)s), 'hex')"
+    output_field = models.TextField()
+
+
+class ReleaseQuerySet(models.QuerySet["Release"]):
+    """Queries for releases."""
+
+    def in_force(self) -> "ReleaseQuerySet":
+        """Select the newest release of each integration in each environment."""
+        return self.order_by("integration_id", "environment_id", "-number").distinct("integration_id", "environment_id")
+
+    def with_actor(self) -> "ReleaseQuerySet":
+        """Add `is_automatic`: whether the registry made the release. `released_by` is then only responsible for it."""
+        slash = Value("/")
+        path = (OuterRef("integration__slug"), slash, OuterRef("environment__slug"), slash, OuterRef("number"))
+        subject = Concat(Value("integration/"), *path, output_field=models.TextField())
+        kinds = ("release.rolled_back", "release.published")
+        events = Event.objects.filter(subject=subject, kind__in=kinds, actor__isnull=True)
+        return self.annotate(is_automatic=Exists(events))
+
+
+class Release(models.Model):
+    """An immutable release. Its number increases within an environment."""
+
+    class Kind(models.TextChoices):
+        APPROVAL = "approval", "Approved"
+        PUBLISHED = "published", "Published"
+        SCHEDULED = "scheduled", "Released as scheduled"
+        PROMOTED = "promoted", "Promoted"
+        ROLLED_BACK = "rolled_back", "Rolled back"
+        OVERRIDDEN = "overridden", "Override started"
+        OVERRIDE_ENDED = "override_ended", "Override ended"
+        RESTORED = "restored", "Released again after a restore"
+        ROLLOUT = "rollout", "Rollout started"
+
+    integration = models.ForeignKey(Integration, on_delete=models.PROTECT, related_name="releases")
+    environment = models.ForeignKey(Environment, on_delete=models.PROTECT, related_name="releases")
+    number = models.PositiveBigIntegerField()
+    body = BinaryField()
+    sha256 = models.CharField(max_length=64)
+    revision = models.ForeignKey(Revision, on_delete=models.PROTECT, related_name="releases")
+    content_hash = models.CharField(max_length=64)
+    epoch = models.PositiveIntegerField()
+    released_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
+    released_at = models.DateTimeField()
+    signature = models.CharField(max_length=88)
+    key_id = models.CharField(max_length=16)
+    kind = models.CharField(max_length=15, choices=Kind, default=Kind.PUBLISHED)
+    """The reason for the release. For early releases without a kind, see the audit log."""
+    reason = models.CharField(max_length=500, blank=True)
+    override = models.ForeignKey(Override, on_delete=models.PROTECT, null=True, related_name="releases")
+    """The override whose values the body contains."""
+
+    objects = ReleaseQuerySet.as_manager()
+
+    class Meta:
+        ordering = ("environment", "-number")
+        constraints = (
+            models.UniqueConstraint(fields=("environment", "number"), name="release_number_once"),
+            models.CheckConstraint(condition=Q(sha256=Sha256Hex(F("body"))), name="release_sha256_is_of_body"),
+            models.CheckConstraint(condition=Q(content_hash__regex=SHA256), name="release_content_hash_is_sha256"),
+            models.CheckConstraint(
+                condition=Q(number__gt=0) & Q(epoch__gt=0), name="release_number_and_epoch_positive"
+            ),
+        )
+        indexes = (
+            models.Index(fields=("integration", "environment", "-number"), name="release_newest_of_integration"),
+            models.Index(fields=("sha256",), opclasses=("varchar_pattern_ops",), name="release_by_hash"),
+            models.Index(fields=("content_hash",), name="release_by_content"),
+        )
+
+    def __str__(self) -> str:
+        return f"release {self.number}"
+
+    @property
+    def etag(self) -> str:
+        """The strong ETag of the body."""
+        return f'"{self.number}-{self.sha256}"'
+
+
+class ReleaseCounter(models.Model):
+    """The last release number of an environment. The row is locked while releasing, so that numbers are committed in
+    order.
+    """
+
+    environment = models.OneToOneField(Environment, on_delete=models.CASCADE, primary_key=True, related_name="counter")
+    number = models.PositiveBigIntegerField(default=0)
+    epoch = models.PositiveIntegerField(default=1)
+
+    def __str__(self) -> str:
+        return f"{self.environment_id}: {self.number}"

@@ -1,0 +1,1 @@
+"""Health, alerts, checks, test results and observed traffic."""

@@ -1,0 +1,76 @@
+"""Alerts that Alertmanager reported about integrations."""
+
+from datetime import datetime, timedelta
+from typing import Self
+
+from django.db import models
+from django.db.models import ExpressionWrapper, F, Q
+from django.utils import timezone
+
+from ..authoring.integrations import Integration
+from ..catalog import Environment
+
+RETENTION = timedelta(days=90)
+REPEATED_WITHIN = timedelta(hours=24)
+"""Alertmanager repeats alerts that are still firing, by default every four hours."""
+
+
+def _build_firing_condition() -> Q:
+    """The condition for alerts that are not resolved. Those that were not repeated for a day count as resolved."""
+    return Q(ended_at__isnull=True, seen_at__gte=timezone.now() - REPEATED_WITHIN)
+
+
+class AlertQuerySet(models.QuerySet["Alert"]):
+    """Queries for alerts."""
+
+    def firing(self) -> Self:
+        """Select alerts that are not resolved."""
+        return self.filter(_build_firing_condition())
+
+    def ended(self) -> Self:
+        """Select alerts that are resolved, or no longer repeated."""
+        return self.exclude(_build_firing_condition())
+
+    def with_state(self) -> Self:
+        """Add `is_firing` to each alert."""
+        return self.annotate(is_firing=ExpressionWrapper(_build_firing_condition(), output_field=models.BooleanField()))
+
+    def outdated(self, at: datetime) -> Self:
+        """Select alerts that are old enough to be deleted."""
+        return self.filter(seen_at__lt=at - RETENTION)
+
+
+class Alert(models.Model):
+    """An alert, from its start to its end."""
+
+    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="alerts")
+    environment = models.ForeignKey(Environment, on_delete=models.CASCADE, null=True, related_name="+")
+    fingerprint = models.CharField(max_length=64)
+    """Alertmanager's identifier of the alert's labels."""
+    name = models.CharField(max_length=300)
+    severity = models.CharField(max_length=50, blank=True)
+    summary = models.CharField(max_length=500, blank=True)
+    started_at = models.DateTimeField()
+    ended_at = models.DateTimeField(null=True)
+    seen_at = models.DateTimeField()
+    """When it was reported last."""
+
+    objects = AlertQuerySet.as_manager()
+
+    class Meta:
+        ordering = ("-started_at", "-id")
+        constraints = (
+            models.UniqueConstraint(fields=("integration", "fingerprint", "started_at"), name="alert_once_per_start"),
+            models.CheckConstraint(
+                condition=Q(ended_at__isnull=True) | Q(ended_at__gte=F("started_at")), name="alert_ends_after_start"
+            ),
+        )
+        indexes = (
+            models.Index(fields=("integration", "-started_at"), name="alert_of_integration"),
+            models.Index(fields=("seen_at",), name="alert_by_time"),
+            models.Index(fields=("-started_at", "-id"), name="alert_newest"),
+            models.Index(fields=("started_at", "id"), condition=Q(ended_at__isnull=True), name="alert_unresolved"),
+        )
+
+    def __str__(self) -> str:
+        return self.name

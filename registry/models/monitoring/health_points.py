@@ -1,0 +1,47 @@
+"""The history of an integration's health, for charts."""
+
+from datetime import timedelta
+
+from django.contrib.postgres.fields import ArrayField
+from django.db import models
+
+from ..authoring.integrations import Integration
+from ..catalog import Environment
+
+RETENTION_BY_STEP = {60: timedelta(hours=2), 900: timedelta(hours=26), 7_200: timedelta(days=31)}
+"""The lengths of intervals in seconds, and how long each is kept."""
+
+
+class HealthPoint(models.Model):
+    """One interval of an integration in one environment, over all instances. Values that nothing reports are null."""
+
+    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="+", db_index=False)
+    environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+", db_index=False)
+    step_seconds = models.PositiveIntegerField()
+    starts_at = models.DateTimeField()
+    sampled_at = models.DateTimeField()
+    """The last sample in the interval."""
+    calls = models.PositiveBigIntegerField(null=True)
+    failed = models.PositiveBigIntegerField(null=True)
+    latency = ArrayField(models.BigIntegerField(), null=True)
+    """These three are running totals at `sampled_at`, with rejected calls. `latency` is as in `TrafficTotal`."""
+    month_calls = models.PositiveBigIntegerField(null=True)
+    month_failed = models.PositiveBigIntegerField(null=True)
+    """The calls of the 30 days before, for the error budget."""
+    open_breakers = models.PositiveIntegerField(null=True)
+    consumer_lag = models.PositiveBigIntegerField(null=True)
+    dead_letters = models.PositiveBigIntegerField(null=True)
+    """These three are the highest values among the interval's samples."""
+    source = models.CharField(max_length=200, blank=True, db_default="")
+    """The telemetry that the calls were read from. Empty for the reports of SDKs."""
+
+    class Meta:
+        constraints = (
+            models.UniqueConstraint(
+                fields=("integration", "environment", "step_seconds", "starts_at"), name="health_point_once"
+            ),
+        )
+        indexes = (models.Index(fields=("step_seconds", "starts_at"), name="health_point_by_age"),)
+
+    def __str__(self) -> str:
+        return f"{self.integration_id} at {self.starts_at}"

@@ -1,0 +1,70 @@
+"""Results of the test scenarios of a design record."""
+
+from datetime import datetime, timedelta
+from typing import Self
+
+from django.db import models
+from django.db.models import Q
+
+from ..accounts.people import Person
+from ..authoring.revisions import Revision
+from ..catalog import System
+from ..checks import SHA256
+from ..review.versions import Version
+
+RETENTION = timedelta(days=90)
+
+
+class ScenarioResultQuerySet(models.QuerySet["ScenarioResult"]):
+    """Queries for results."""
+
+    def of_version(self, version: Version) -> Self:
+        """Select the results for exactly this text. Those of a draft remain with its older text when it is edited."""
+        return self.filter(revision=version.revision, content_hash=version.content_hash)
+
+    def outdated(self, at: datetime) -> Self:
+        """Select results that are old enough to be deleted."""
+        return self.filter(reported_at__lt=at - RETENTION)
+
+
+class ScenarioResult(models.Model):
+    """The last result of one scenario of a version."""
+
+    class Outcome(models.TextChoices):
+        PASSED = "passed", "Passed"
+        FAILED = "failed", "Failed"
+
+    revision = models.ForeignKey(Revision, on_delete=models.CASCADE, related_name="scenario_results", db_index=False)
+    """The version, which names the integration and the version number."""
+    content_hash = models.CharField(max_length=64)
+    """The hash of the text that was tested."""
+    scenario = models.CharField(max_length=300)
+    """The title of the scenario."""
+    outcome = models.CharField(max_length=10, choices=Outcome)
+    detail = models.CharField(max_length=500, blank=True)
+    url = models.CharField(max_length=2_000, blank=True)
+    """The CI run."""
+    system = models.ForeignKey(System, on_delete=models.PROTECT, null=True, related_name="+")
+    """The system that reported the result, unless a user did."""
+    person = models.ForeignKey(Person, on_delete=models.PROTECT, null=True, related_name="+")
+    """The user who reported the result, unless a system did."""
+    reported_at = models.DateTimeField()
+
+    objects = ScenarioResultQuerySet.as_manager()
+
+    class Meta:
+        constraints = (
+            models.UniqueConstraint(
+                fields=("revision", "content_hash", "scenario"), name="scenario_result_once_per_text"
+            ),
+            models.CheckConstraint(condition=Q(content_hash__regex=SHA256), name="scenario_result_hash_is_sha256"),
+            models.CheckConstraint(condition=Q(outcome__in=["passed", "failed"]), name="scenario_result_outcome_known"),
+            models.CheckConstraint(
+                condition=Q(system__isnull=False, person__isnull=True) | Q(system__isnull=True, person__isnull=False),
+                name="scenario_result_has_reporter",
+            ),
+        )
+        indexes = (models.Index(fields=("reported_at",), name="scenario_result_by_time"),)
+
+    def __str__(self) -> str:
+        return f"{self.scenario}: {self.outcome}"

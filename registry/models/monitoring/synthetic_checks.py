@@ -1,0 +1,109 @@
+"""Synthetic checks: requests that the registry sends to providers at intervals, and their results."""
+
+from datetime import datetime
+from typing import Self
+
+from django.db import models
+from django.db.models import F, Q
+
+from ..accounts.people import Person
+from ..authoring.integrations import Integration
+from ..catalog import Environment
+from ..checks import both_or_neither
+
+
+class SyntheticCheckQuerySet(models.QuerySet["SyntheticCheck"]):
+    """Queries for checks."""
+
+    def running(self) -> Self:
+        """Select checks that were not stopped, of integrations with settings in force."""
+        retired = Q(integration__state=Integration.State.RETIRED)
+        return self.filter(due_at__isnull=False, integration__in_force__isnull=False).exclude(retired)
+
+    def due(self, at: datetime) -> Self:
+        """Select checks whose time has come."""
+        return self.running().filter(due_at__lte=at)
+
+
+class SyntheticCheck(models.Model):
+    """A request to one contract in one environment, and its last result."""
+
+    class Outcome(models.TextChoices):
+        PASSED = "passed", "Passed"
+        FAILED = "failed", "Failed"
+
+    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="synthetic_checks")
+    environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+")
+    contract = models.CharField(max_length=100)
+    path = models.CharField(max_length=2_000, blank=True)
+    """The path and query below the contract's base URL, or the gRPC service, the broker or the folder."""
+    secret = models.CharField(max_length=100, blank=True)
+    """The name of the file that contains the credential."""
+    started_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
+    started_at = models.DateTimeField()
+    due_at = models.DateTimeField(null=True)
+    """When it runs next. Null if it was stopped."""
+    outcome = models.CharField(max_length=10, choices=Outcome, blank=True)
+    detail = models.CharField(max_length=500, blank=True)
+    duration_ms = models.PositiveIntegerField(null=True)
+    checked_at = models.DateTimeField(null=True)
+
+    objects = SyntheticCheckQuerySet.as_manager()
+
+    class Meta:
+        constraints = (
+            models.UniqueConstraint(fields=("integration", "environment", "contract"), name="synthetic_check_once"),
+            models.CheckConstraint(condition=Q(outcome__in=["", "passed", "failed"]), name="synthetic_check_outcome"),
+            models.CheckConstraint(condition=both_or_neither("duration_ms", "checked_at"), name="synthetic_check_run"),
+        )
+        indexes = (models.Index(fields=("due_at",), condition=Q(due_at__isnull=False), name="synthetic_check_due"),)
+
+    def __str__(self) -> str:
+        return f"{self.contract} in {self.environment_id}"
+
+
+class SyntheticCheckHour(models.Model):
+    """How many runs of a check passed and failed in one hour."""
+
+    synthetic_check = models.ForeignKey(SyntheticCheck, on_delete=models.CASCADE, related_name="hours", db_index=False)
+    hour = models.DateTimeField()
+    passed = models.PositiveIntegerField()
+    failed = models.PositiveIntegerField()
+
+    class Meta:
+        constraints = (models.UniqueConstraint(fields=("synthetic_check", "hour"), name="synthetic_check_hour_once"),)
+        indexes = (models.Index(fields=("hour",), name="synthetic_check_hour_by_time"),)
+
+    def __str__(self) -> str:
+        return f"{self.synthetic_check_id} at {self.hour}"
+
+
+class SyntheticCheckOutage(models.Model):
+    """A period in which a check failed."""
+
+    synthetic_check = models.ForeignKey(
+        SyntheticCheck, on_delete=models.CASCADE, related_name="outages", db_index=False
+    )
+    started_at = models.DateTimeField()
+    ended_at = models.DateTimeField(null=True)
+    detail = models.CharField(max_length=500)
+    """Why the first run failed."""
+
+    class Meta:
+        ordering = ("-started_at", "-id")
+        constraints = (
+            models.UniqueConstraint(
+                fields=("synthetic_check",), condition=Q(ended_at__isnull=True), name="synthetic_check_one_outage"
+            ),
+            models.CheckConstraint(
+                condition=Q(ended_at__isnull=True) | Q(ended_at__gte=F("started_at")),
+                name="synthetic_outage_ends_after",
+            ),
+        )
+        indexes = (
+            models.Index(fields=("synthetic_check", "-started_at"), name="synthetic_outage_of_check"),
+            models.Index(fields=("ended_at",), name="synthetic_outage_by_end"),
+        )
+
+    def __str__(self) -> str:
+        return f"{self.synthetic_check_id} from {self.started_at}"

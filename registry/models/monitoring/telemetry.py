@@ -1,0 +1,145 @@
+"""The servers that have the telemetry of an environment, and the summaries that are read from them."""
+
+from datetime import timedelta
+
+from django.db import models
+from django.db.models import Q
+from django.utils import timezone
+
+from ..catalog import Environment, System
+from ..dead_letters.brokers import Broker
+
+MAX_NAME_LENGTH = 300
+STALE_AFTER = timedelta(minutes=10)
+
+
+class TelemetryServer(models.Model):
+    """A server with the query API of Prometheus."""
+
+    environment = models.OneToOneField(Environment, on_delete=models.CASCADE, related_name="telemetry_server")
+    url = models.CharField(max_length=500)
+    username = models.CharField(max_length=200, blank=True)
+    sealed_secret = models.TextField(blank=True)
+    """The encrypted password, or without a username the bearer token."""
+    tenant_header = models.CharField(max_length=100, blank=True)
+    tenant = models.CharField(max_length=200, blank=True)
+    authority = models.TextField(blank=True)
+    """The certificates of a private authority, as PEM."""
+    label_filter = models.CharField(max_length=500, blank=True)
+    """PromQL matchers that select this environment's series."""
+    calls_query = models.TextField(blank=True)
+    errors_query = models.TextField(blank=True)
+    latency_query = models.TextField(blank=True)
+    silent_after_minutes = models.PositiveIntegerField(default=7 * 24 * 60)
+    changed_at = models.DateTimeField()
+    read_at = models.DateTimeField(null=True)
+    """The last reading that succeeded."""
+    complete_since = models.DateTimeField(null=True)
+    """Since when all sources were read without a gap. Silence only counts from then."""
+    problem = models.CharField(max_length=500, blank=True)
+    """Why the last reading failed."""
+    sources = models.JSONField(default=list)
+    """What the last reading had of each source: {"name", "label", "pairs", "problem", "remarks"}."""
+
+    class Meta:
+        ordering = ("environment__position", "id")
+        constraints = (models.CheckConstraint(condition=~Q(url=""), name="telemetry_server_has_url"),)
+
+    def __str__(self) -> str:
+        return self.url
+
+    @property
+    def state(self) -> str:
+        """One of failing, waiting, stale, incomplete, empty and working."""
+        if self.problem:
+            return "failing"
+        if self.read_at is None:
+            return "waiting"
+        if self.read_at < timezone.now() - STALE_AFTER:
+            return "stale"
+        if any(source["problem"] for source in self.sources):
+            return "incomplete"
+        return "working" if self.sources else "empty"
+
+
+class ObservedPair(models.Model):
+    """Two names between which one source counts calls. A name is empty if its label is missing."""
+
+    server = models.ForeignKey(TelemetryServer, on_delete=models.CASCADE, related_name="pairs", db_index=False)
+    source = models.CharField(max_length=30)
+    client_name = models.CharField(max_length=MAX_NAME_LENGTH, blank=True)
+    server_name = models.CharField(max_length=MAX_NAME_LENGTH, blank=True)
+    client_label = models.CharField(max_length=50)
+    server_label = models.CharField(max_length=50)
+    first_seen_at = models.DateTimeField()
+    reported_at = models.DateTimeField()
+    """When the source last had series of the pair, with or without calls."""
+    quiet_since = models.DateTimeField()
+    """When there last were calls, or values that don't rule calls out."""
+    called_at = models.DateTimeField(null=True)
+
+    class Meta:
+        constraints = (
+            models.UniqueConstraint(
+                fields=("server", "source", "client_name", "server_name"), name="observed_pair_once"
+            ),
+        )
+
+    def __str__(self) -> str:
+        return f"{self.client_name} → {self.server_name}"
+
+
+class ObservedDay(models.Model):
+    """The calls of a pair on one day in UTC."""
+
+    pair = models.ForeignKey(ObservedPair, on_delete=models.CASCADE, related_name="days", db_index=False)
+    day = models.DateField()
+    summary = models.JSONField()
+    """A `registry.telemetry.summary.Summary`."""
+
+    class Meta:
+        constraints = (models.UniqueConstraint(fields=("pair", "day"), name="observed_day_once"),)
+        indexes = (models.Index(fields=("day",), name="observed_day_by_age"),)
+
+    def __str__(self) -> str:
+        return f"{self.pair_id} on {self.day}"
+
+
+class ObservedTopic(models.Model):
+    """A topic or queue as its broker describes it. Values that the broker doesn't report are null."""
+
+    broker = models.ForeignKey(Broker, on_delete=models.CASCADE, related_name="+", db_index=False)
+    name = models.CharField(max_length=MAX_NAME_LENGTH)
+    exists = models.BooleanField(null=True)
+    partitions = models.PositiveIntegerField(null=True)
+    retention_ms = models.BigIntegerField(null=True)
+    """-1 if messages don't expire."""
+    consumer_groups = models.JSONField(null=True)
+    problem = models.CharField(max_length=500, blank=True)
+    read_at = models.DateTimeField()
+
+    class Meta:
+        constraints = (models.UniqueConstraint(fields=("broker", "name"), name="observed_topic_once"),)
+
+    def __str__(self) -> str:
+        return self.name
+
+
+class NameRule(models.Model):
+    """What people decided about a name in telemetry: it is a system, or noise."""
+
+    name = models.CharField(max_length=MAX_NAME_LENGTH)
+    system = models.ForeignKey(System, on_delete=models.CASCADE, null=True, related_name="+")
+    """Null if the traffic is ignored."""
+    callee = models.CharField(max_length=MAX_NAME_LENGTH, blank=True)
+    """If set, only the calls from `name` to this name are ignored."""
+
+    class Meta:
+        ordering = ("name", "callee")
+        constraints = (
+            models.UniqueConstraint(fields=("name", "callee"), name="name_rule_once"),
+            models.CheckConstraint(condition=Q(system__isnull=True) | Q(callee=""), name="name_rule_alias_or_ignored"),
+        )
+
+    def __str__(self) -> str:
+        return self.name

@@ -1,0 +1,1 @@
+"""Reviews, signatures, approval rules and comments."""

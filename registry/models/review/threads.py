@@ -1,0 +1,201 @@
+"""Comment threads on fields and sections of a design record."""
+
+from typing import Any, Self
+
+from django.db import models
+from django.db.models import Count, Exists, F, IntegerField, OuterRef, Q, QuerySet, Subquery
+from django.db.models.functions import Coalesce
+
+from ..accounts.people import Person
+from ..authoring.revisions import Contribution, Revision
+from ..checks import SHA256, both_or_neither, set_exactly_when
+from .reviews import Review
+
+OPEN = (Revision.State.DRAFT, Revision.State.IN_REVIEW)
+"""The states in which a version can be commented on."""
+
+
+class ThreadQuerySet(models.QuerySet["Thread"]):
+    """Queries for threads."""
+
+    def waiting_for(self, person: Person) -> Self:
+        """Select open threads that await a response from the user, the longest waiting first, each with its `last`
+        comment.
+
+        In records the user edits, these are threads whose last comment is by someone who isn't an author, or who
+        started the thread. In threads the user started, any reply counts.
+        """
+        newest = Comment.objects.filter(thread=OuterRef("pk")).order_by("-at", "-id")
+        edited_revisions = Contribution.objects.filter(person=person, revision__state__in=OPEN).values("revision")
+        last_is_by_author = Exists(
+            Contribution.objects.filter(revision=OuterRef("revision"), person=OuterRef("last_by"))
+        )
+        open_threads = self.filter(resolved_at__isnull=True, revision__state__in=OPEN).annotate(
+            last=Subquery(newest.values("pk")[:1]), last_by=Subquery(newest.values("by")[:1])
+        )
+        # Two lists of keys are faster than a condition on each thread: they only contain the user's threads.
+        on_own_revisions = self.filter(revision__in=edited_revisions).order_by().values("pk")
+        started_by_user = self.filter(opened_by=person).order_by().values("pk")
+        threads = open_threads.filter(pk__in=on_own_revisions.union(started_by_user)).exclude(last_by=person)
+        threads = threads.filter(Q(opened_by=person) | ~last_is_by_author | Q(last_by=F("opened_by")))
+        return threads.select_related("revision__integration").defer("revision__document").order_by("updated_at", "id")
+
+
+class Thread(models.Model):
+    """A thread on one place of a version. It is kept when a new round of the review starts."""
+
+    revision = models.ForeignKey(Revision, on_delete=models.PROTECT, related_name="threads")
+    review = models.ForeignKey(Review, on_delete=models.PROTECT, null=True, related_name="+")
+    path = models.CharField(max_length=500, blank=True)
+    opened_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
+    opened_at = models.DateTimeField()
+    updated_at = models.DateTimeField()
+    resolved_at = models.DateTimeField(null=True)
+    resolved_by = models.ForeignKey(Person, on_delete=models.PROTECT, null=True, related_name="+")
+
+    objects = ThreadQuerySet.as_manager()
+
+    class Meta:
+        ordering = ("opened_at", "id")
+        constraints = (
+            models.CheckConstraint(
+                condition=both_or_neither("resolved_at", "resolved_by"), name="thread_resolved_paired"
+            ),
+        )
+        indexes = (models.Index(fields=("revision",), condition=Q(resolved_at__isnull=True), name="thread_unresolved"),)
+
+    def __str__(self) -> str:
+        return f"{self.path or 'the whole record'}, by {self.opened_by}"
+
+    @property
+    def is_resolved(self) -> bool:
+        """Whether the thread is resolved."""
+        return self.resolved_at is not None
+
+    @property
+    def section(self) -> str:
+        """The section of the thread; "" for the whole record."""
+        return self.path.split(".")[0].split("[")[0]
+
+
+class Comment(models.Model):
+    """A comment in a thread, optionally with a suggested value for the field. Never changed."""
+
+    class Outcome(models.TextChoices):
+        TAKEN = "taken", "Accepted"
+        DECLINED = "declined", "Declined"
+
+    thread = models.ForeignKey(Thread, on_delete=models.PROTECT, related_name="comments")
+    by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
+    at = models.DateTimeField()
+    text = models.TextField(blank=True)
+    proposes = models.BooleanField(default=False)
+    proposal = models.JSONField(null=True)
+    outcome = models.CharField(max_length=10, choices=Outcome, blank=True)
+    decided_at = models.DateTimeField(null=True)
+    decided_by = models.ForeignKey(Person, on_delete=models.PROTECT, null=True, related_name="+")
+
+    class Meta:
+        ordering = ("at", "id")
+        constraints = (
+            models.CheckConstraint(
+                condition=Q(proposes=True) | (Q(proposal__isnull=True) & ~Q(text="")), name="comment_says_something"
+            ),
+            models.CheckConstraint(
+                condition=both_or_neither("decided_at", "decided_by"), name="comment_decided_paired"
+            ),
+            models.CheckConstraint(
+                condition=set_exactly_when("decided_at", ~Q(outcome="")), name="comment_outcome_exactly_when_decided"
+            ),
+            models.CheckConstraint(condition=Q(outcome="") | Q(proposes=True), name="comment_outcome_of_a_proposal"),
+        )
+
+    def __str__(self) -> str:
+        return f"{self.by}: {self.text[:40]}"
+
+
+class VisitQuerySet(models.QuerySet["Visit"]):
+    """Queries for visited reviews."""
+
+    def with_changes_for(self, person: Person) -> Self:
+        """Select versions the user viewed or signed and others have changed since, unless approved, the latest first.
+
+        Adds the version of a `newer` round, and the number of new `comments`.
+        """
+        rounds = Review.objects.filter(revision=OuterRef("revision"), pk__gt=OuterRef("review"))
+        newer = rounds.exclude(submitted_by=person).order_by("-id").values("version")[:1]
+        new_comments = Comment.objects.filter(thread__revision=OuterRef("revision"), at__gt=OuterRef("at")).exclude(
+            by=person
+        )
+        comment_count: QuerySet[Comment, Any] = (
+            new_comments.order_by().values("thread__revision").annotate(n=Count("id")).values("n")
+        )
+        visits = self.filter(person=person, revision__state__in=OPEN).annotate(
+            newer=Subquery(newer), comments=Coalesce(Subquery(comment_count), 0, output_field=IntegerField())
+        )
+        ended = Q(review__ended_at__gt=F("at")) & ~Q(review__ended_by=person)
+        visits = visits.filter(Q(newer__isnull=False) | Q(comments__gt=0) | ended)
+        visits = visits.select_related("revision__integration", "review__ended_by")
+        return visits.defer("revision__document", "review__document").order_by("-revision__updated_at", "-id")
+
+
+class Visit(models.Model):
+    """The text of a version that a user last saw in its review. Later changes are highlighted."""
+
+    person = models.ForeignKey(Person, on_delete=models.CASCADE, related_name="+")
+    revision = models.ForeignKey(Revision, on_delete=models.CASCADE, related_name="+")
+    review = models.ForeignKey(Review, on_delete=models.CASCADE, related_name="+")
+    at = models.DateTimeField()
+
+    objects = VisitQuerySet.as_manager()
+
+    class Meta:
+        constraints = (models.UniqueConstraint(fields=("person", "revision"), name="visit_once"),)
+
+    def __str__(self) -> str:
+        return f"{self.person} at {self.review}"
+
+
+class PendingComment(models.Model):
+    """A comment that wasn't sent yet. Only its author can see it."""
+
+    revision = models.ForeignKey(Revision, on_delete=models.CASCADE, related_name="+")
+    person = models.ForeignKey(Person, on_delete=models.CASCADE, related_name="+")
+    thread = models.ForeignKey(Thread, on_delete=models.CASCADE, null=True, related_name="+")
+    """The thread to reply to; null to start a new one."""
+    path = models.CharField(max_length=500, blank=True)
+    text = models.TextField(blank=True)
+    proposes = models.BooleanField(default=False)
+    proposal = models.JSONField(null=True)
+    at = models.DateTimeField()
+
+    class Meta:
+        ordering = ("id",)
+        constraints = (
+            models.CheckConstraint(
+                condition=Q(proposes=True) | (Q(proposal__isnull=True) & ~Q(text="")),
+                name="pending_comment_says_something",
+            ),
+        )
+        indexes = (models.Index(fields=("person", "revision"), name="pending_comment_of_person"),)
+
+    def __str__(self) -> str:
+        return f"{self.person}, not sent: {self.text[:40]}"
+
+
+class ViewedSection(models.Model):
+    """A section a user marked as viewed. The mark is valid as long as the section's hash is unchanged."""
+
+    revision = models.ForeignKey(Revision, on_delete=models.CASCADE, related_name="+")
+    person = models.ForeignKey(Person, on_delete=models.CASCADE, related_name="+")
+    section = models.CharField(max_length=30)
+    section_hash = models.CharField(max_length=64)
+
+    class Meta:
+        constraints = (
+            models.UniqueConstraint(fields=("person", "revision", "section"), name="viewed_section_once"),
+            models.CheckConstraint(condition=Q(section_hash__regex=SHA256), name="viewed_section_hash_is_sha256"),
+        )
+
+    def __str__(self) -> str:
+        return f"{self.section}, viewed by {self.person}"
