@@ -30,10 +30,8 @@ from console.authoring import (
     findings,
     followed_sources,
     history,
-    imports,
     integrations,
     labels,
-    landscape_imports,
     lifecycle,
     lists,
     new_integration,
@@ -41,6 +39,7 @@ from console.authoring import (
     rules,
     yaml_editor,
 )
+from console.authoring.importing import imports, landscape_imports
 from console.catalog import custom_fields, editing, environments, landscape, systems, teams, topics
 from console.dead_letters import (
     brokers,

@@ -7,8 +7,8 @@ from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
 
-from console.authoring import import_preview
-from console.authoring import imports as bringing
+from console.authoring.importing import import_preview
+from console.authoring.importing import imports as bringing
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry.access import permissions

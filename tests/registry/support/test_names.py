@@ -4,7 +4,7 @@ import unicodedata
 
 import pytest
 
-from console.authoring.import_preview import suggest_slug
+from console.authoring.importing.import_preview import suggest_slug
 from registry.formats.importers import read
 from registry.formats.importers.coercion import to_kebab_case, to_slug
 from registry.support import names

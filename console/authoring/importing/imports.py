@@ -12,9 +12,10 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods, require_safe
 
-from console.authoring import import_preview, progress
+from console.authoring import progress
 from console.authoring.editor import load_draft, render_no_draft
-from console.authoring.import_preview import Answers, FileLines, Preview
+from console.authoring.importing import import_preview
+from console.authoring.importing.import_preview import Answers, FileLines, Preview
 from console.comparison import build_comparison
 from console.current_user import get_user
 from console.requests import PageRequest

@@ -1,0 +1,1 @@
+"""Pages that import a file: upload, preview and confirm."""
