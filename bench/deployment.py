@@ -15,9 +15,9 @@ from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any
 
-from server.embedded import Postgres, Valkey
+from server.launching.embedded import Postgres, Valkey
+from server.launching.processes import Process, spawn, stop
 from server.places import PROJECT
-from server.processes import Process, spawn, stop
 
 INTEGRATION = "/api/v1/integrations/orders-to-payments"
 SETTINGS = "/api/v1/settings/orders-to-payments"

@@ -18,10 +18,10 @@ from bench import machine, performance
 from bench.deployment import SETTINGS, Deployment, Headers, Releases, call, deploy, end, wait_for
 from bench.live.followers import run_process
 from bench.live.reads import read_processor_seconds
-from server.embedded import Postgres, find_postgres_bin
 from server.front.__main__ import allow_many_connections
-from server.processes import find_free_port
-from server.unprivileged import create_private_folder, wrap_unprivileged
+from server.launching.embedded import Postgres, find_postgres_bin
+from server.launching.processes import find_free_port
+from server.launching.unprivileged import create_private_folder, wrap_unprivileged
 
 ROUNDS, IDLE_S, REQUESTS = 4, 15, 400
 

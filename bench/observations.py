@@ -21,7 +21,7 @@ from typing import Any
 import django
 
 from bench.servers import run_servers
-from server.processes import find_free_port, spawn, start_until_ready, stop
+from server.launching.processes import find_free_port, spawn, start_until_ready, stop
 from server.supervise import is_responding
 
 METRIC = "http_client_request_duration_seconds"

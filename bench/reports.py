@@ -19,8 +19,8 @@ import uvloop
 from bench import machine, performance
 from bench.deployment import Deployment, Headers, UnexpectedResponse, call, deploy, end, wait_for
 from server.front.__main__ import allow_many_connections
+from server.launching.processes import find_free_port
 from server.places import PROJECT
-from server.processes import find_free_port
 
 INTERVAL_S = 30
 COMPARED_INSTANCES, COMPARED_RATE = 1_000, 167

@@ -218,7 +218,7 @@ def measure_ms(action: Callable[[], object]) -> float:
 
 def run() -> None:
     """Run the benchmark in a temporary PostgreSQL, or in the one of DATABASE_URL."""
-    from server.embedded import TEST_OPTIONS, Postgres
+    from server.launching.embedded import TEST_OPTIONS, Postgres
 
     os.environ.update(MODE="test", DJANGO_SETTINGS_MODULE="server.settings")
     for name, value in {"SECRET_KEY": "0" * 64, "SIGNING_KEY": "0" * 64, "REDIS_URL": "redis://127.0.0.1:1"}.items():

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from server.embedded import Postgres, Valkey, find_postgres_bin
+from server.launching.embedded import Postgres, Valkey, find_postgres_bin
 from server.progress import step
 
 # The data doesn't have to survive a power failure.

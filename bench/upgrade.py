@@ -29,8 +29,8 @@ from bench.deployment import (
     end,
     wait_for,
 )
+from server.launching.processes import find_free_port, spawn
 from server.places import PROJECT
-from server.processes import find_free_port, spawn
 
 RELEASED = "932f9f5"
 """The commit of version 0.1.0."""

@@ -7,7 +7,7 @@ import tomllib
 from pathlib import Path
 from typing import NoReturn
 
-from server.environment import BadEnvironment, read_file
+from server.config.environment import BadEnvironment, read_file
 from server.places import PROJECT
 
 CELERY = ("celery", "--app=server.celery", "--quiet")

@@ -5,7 +5,7 @@ import os
 import tempfile
 from pathlib import Path
 
-from server.environment import env
+from server.config.environment import env
 
 PROJECT = Path(__file__).resolve().parent.parent
 VENV = PROJECT / ".venv"

@@ -14,9 +14,9 @@ from django.contrib.staticfiles.finders import get_finders
 from django.core.management import CommandError, call_command, get_commands
 from django.db import DatabaseError, connection
 
-from server.environment import env_flag
+from server.config.environment import env_flag
+from server.launching.programs import lock_folder
 from server.places import DEMO_ACCESS_FILE
-from server.programs import lock_folder
 from server.progress import step
 
 

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from functools import cache
 
 from server import record_reference, sbom
+from server.config.variables import VARIABLES
 from server.places import PROJECT
-from server.variables import VARIABLES
 
 READERS = {"env", "env_flag", "env_int", "env_list", "env_networks", "env_endpoints"}
 SET_BY_IMAGE = {
@@ -56,7 +56,9 @@ def _build_rows() -> Iterator[str]:
             description if isinstance(description, tuple) else (collect_defaults().get(name), description)
         )
         if default is None or meaning is None:
-            raise LookupError(f"Describe {name} in server/variables.py, with its default unless that is a constant.")
+            raise LookupError(
+                f"Describe {name} in server/config/variables.py, with its default unless that is a constant."
+            )
         yield f"| `{name}` | {default} | {meaning} |\n"
 
 

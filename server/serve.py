@@ -11,12 +11,12 @@ from functools import partial
 from pathlib import Path
 
 from server import web
-from server.environment import BadEnvironment, env, env_int
+from server.config.environment import BadEnvironment, env, env_int
 from server.front import web_processes
+from server.launching.processes import Process, stop_all, wait_while_alive, wrap_to_exit_with_parent
+from server.launching.programs import lock_folder
 from server.logs import configure_logging
 from server.places import get_state_folder, get_web_socket
-from server.processes import Process, stop_all, wait_while_alive, wrap_to_exit_with_parent
-from server.programs import lock_folder
 from server.supervise import CannotRun, Child, describe_exit, ignore_signals, require_free_port, stop_on_signals
 
 log = logging.getLogger("server.serve")

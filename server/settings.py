@@ -4,9 +4,10 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from server import garbage_collection, outgoing, single_sign_on
-from server.connection_urls import parse_database_url, parse_mail_url, parse_redis_url
-from server.environment import (
+from server import garbage_collection
+from server.config import outgoing, single_sign_on
+from server.config.connection_urls import parse_database_url, parse_mail_url, parse_redis_url
+from server.config.environment import (
     BadEnvironment,
     env,
     env_endpoints,

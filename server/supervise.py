@@ -17,8 +17,20 @@ from pathlib import Path
 from types import FrameType
 from urllib.parse import urlsplit
 
-from server.embedded import Postgres, Valkey, find_postgres_bin, find_valkey_server
-from server.environment import BadEnvironment, env, env_int
+from server.config.environment import BadEnvironment, env, env_int
+from server.launching.embedded import Postgres, Valkey, find_postgres_bin, find_valkey_server
+from server.launching.processes import (
+    NOTE_EVERY_S,
+    Process,
+    StartError,
+    read_last_lines,
+    spawn,
+    stop_all,
+    wait_while_alive,
+    wrap_to_exit_with_parent,
+)
+from server.launching.unprivileged import get_postgres_home
+from server.launching.watchdog import Watchdog
 from server.logs import rotate
 from server.places import (
     DEMO_ACCESS_FILE,
@@ -29,19 +41,7 @@ from server.places import (
     get_state_folder,
     get_web_socket,
 )
-from server.processes import (
-    NOTE_EVERY_S,
-    Process,
-    StartError,
-    read_last_lines,
-    spawn,
-    stop_all,
-    wait_while_alive,
-    wrap_to_exit_with_parent,
-)
 from server.progress import step
-from server.unprivileged import get_postgres_home
-from server.watchdog import Watchdog
 
 FIRST_WAIT_S = 1.0
 MAX_WAIT_S = 30.0

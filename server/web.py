@@ -17,7 +17,7 @@ import httpcore
 from granian.constants import Interfaces
 from granian.server.mp import MPServer
 
-from server.environment import BadEnvironment, env, env_int, env_list
+from server.config.environment import BadEnvironment, env, env_int, env_list
 from server.front import web_processes
 from server.places import get_state_folder, get_web_socket
 

@@ -14,8 +14,8 @@ from pathlib import Path
 from bench.live.reads import LOAD_CORE, SERVER_CORE, pin_to_core
 from registry.delivery.wire import encode_chunk
 from server.front.shared_state import build_bookmark
+from server.launching.processes import find_free_port
 from server.places import PROJECT
-from server.processes import find_free_port
 
 HERE = Path(__file__).parent
 TOKEN = "reg_bench"  # noqa: S105 - opens nothing

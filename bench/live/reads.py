@@ -14,8 +14,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from bench.live.http_client import fetch
+from server.launching.processes import find_free_port
 from server.places import PROJECT
-from server.processes import find_free_port
 
 SERVER_CORE, LOAD_CORE = 0, 1
 CONNECTIONS = 32

@@ -12,7 +12,7 @@ from pathlib import Path
 from bench import machine, performance
 from bench.live import reads
 from bench.live.http_client import fetch
-from server.processes import find_free_port
+from server.launching.processes import find_free_port
 
 KINDS = ("200", "200, varied")
 

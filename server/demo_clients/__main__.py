@@ -16,10 +16,10 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+from server.config.environment import env
 from server.demo_clients import runtimes
-from server.environment import env
+from server.launching.processes import wrap_to_exit_with_parent
 from server.places import PROJECT, PYTHON_SDK
-from server.processes import wrap_to_exit_with_parent
 from server.supervise import is_responding, stop_on_signals
 
 Process = subprocess.Popen[str]

@@ -18,8 +18,8 @@ from urllib.parse import quote, unquote
 
 import yaml
 
-from server.embedded import build_server_environment
-from server.processes import find_free_port, spawn, start_until_ready, stop
+from server.launching.embedded import build_server_environment
+from server.launching.processes import find_free_port, spawn, start_until_ready, stop
 
 INTERVAL = "2s"
 

@@ -11,9 +11,8 @@ from pathlib import Path
 from prometheus_client import start_http_server
 
 from server.demo_services.plain_callers import METRICS
-from server.embedded import build_server_environment
-from server.places import PROJECT, get_servers_folder, get_state_folder
-from server.processes import (
+from server.launching.embedded import build_server_environment
+from server.launching.processes import (
     Process,
     StartError,
     find_free_port,
@@ -22,6 +21,7 @@ from server.processes import (
     stop,
     wrap_to_exit_with_parent,
 )
+from server.places import PROJECT, get_servers_folder, get_state_folder
 from server.supervise import is_responding
 
 FOLDER = get_servers_folder().with_name("prometheus")
@@ -37,7 +37,7 @@ class DemoPrometheus:
     def run(self) -> None:
         """Never return: Prometheus ends with the thread that started it, and the demo goes on without it."""
         try:
-            _run_step("-m", "server.programs", str(FOLDER))
+            _run_step("-m", "server.launching.programs", str(FOLDER))
             url = self._start(get_state_folder() / "prometheus")
             _run_step("-m", "django", "connect_demo_prometheus", url)
             self.note = ""

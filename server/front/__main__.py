@@ -10,8 +10,8 @@ import sys
 
 import uvicorn
 
-from server.connection_urls import parse_redis_url
-from server.environment import BadEnvironment, env, env_int
+from server.config.connection_urls import parse_redis_url
+from server.config.environment import BadEnvironment, env, env_int
 from server.front.protocol import bind_protocol
 from server.front.report_writer import ReportWriter
 from server.front.reverse_proxy import ReverseProxy

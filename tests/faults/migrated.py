@@ -5,7 +5,7 @@ start.
 import psycopg
 from psycopg import sql
 
-from server.embedded import Postgres
+from server.launching.embedded import Postgres
 from tests.support import servers, template_database
 
 

@@ -21,9 +21,9 @@ from typing import Any
 
 import pytest
 
-from server.embedded import Postgres, Valkey
+from server.launching.embedded import Postgres, Valkey
+from server.launching.processes import Process, find_free_port, spawn
 from server.places import PROJECT
-from server.processes import Process, find_free_port, spawn
 from tests.faults import migrated
 from tests.server.front.conftest import Reader, build_request, wait_until
 

@@ -19,7 +19,7 @@ import pytest
 from django.conf import settings
 from psycopg import sql
 
-from server.embedded import find_postgres_bin
+from server.launching.embedded import find_postgres_bin
 from server.places import PROJECT
 from tests.support import template_database
 

@@ -18,8 +18,8 @@ from pathlib import Path
 
 import pytest
 
+from server.launching.processes import Process, kill_group, wrap_to_exit_with_parent
 from server.places import PROJECT
-from server.processes import Process, kill_group, wrap_to_exit_with_parent
 from tests.programs import skip_without
 from tests.registry.dead_letters.brokers.servers import RABBITMQ
 

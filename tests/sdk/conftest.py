@@ -24,7 +24,7 @@ from registry.models import Environment, Integration, Person, Release, Revision,
 from registry.services.accounts import tokens
 from registry.services.authoring import integrations, revisions
 from registry.services.review import submitting
-from server.processes import stop_all, wrap_to_exit_with_parent
+from server.launching.processes import stop_all, wrap_to_exit_with_parent
 from tests import landscape
 from tests.database import database_url, empty
 

@@ -15,10 +15,10 @@ import httpx
 import psycopg
 import pytest
 
-from server.embedded import Postgres
+from server.launching.embedded import Postgres
+from server.launching.processes import find_free_port
+from server.launching.unprivileged import get_postgres_home
 from server.places import PROJECT
-from server.processes import find_free_port
-from server.unprivileged import get_postgres_home
 from tests.faults import migrated
 
 pytestmark = pytest.mark.faults

@@ -14,7 +14,7 @@ from django.conf import settings
 
 from registry.models import Environment, Override
 from registry.services.live import overrides, releases
-from server.processes import stop_all, wrap_to_exit_with_parent
+from server.launching.processes import stop_all, wrap_to_exit_with_parent
 from tests.database import database_url
 
 pytestmark = [pytest.mark.faults, pytest.mark.django_db(transaction=True)]

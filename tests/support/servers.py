@@ -13,7 +13,7 @@ from urllib.parse import urlsplit
 import pytest
 from hypothesis import HealthCheck, settings
 
-from server.embedded import TEST_OPTIONS, Postgres, Valkey
+from server.launching.embedded import TEST_OPTIONS, Postgres, Valkey
 from tests.support import template_database
 
 PLAIN_IMPORT = builtins.__import__

@@ -14,7 +14,7 @@ from urllib.parse import quote, urlencode
 import psycopg
 from psycopg import sql
 
-from server.embedded import Postgres
+from server.launching.embedded import Postgres
 from server.places import PROJECT
 from server.progress import step
 

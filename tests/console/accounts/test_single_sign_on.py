@@ -16,8 +16,8 @@ from registry.models import Environment, Integration, Person, SignOff
 from registry.services.accounts import people
 from registry.services.accounts.people import Access
 from registry.services.review import reviews
+from server.config.single_sign_on import parse_group_mapping
 from server.places import PROJECT
-from server.single_sign_on import parse_group_mapping
 from tests import landscape, letters
 from tests.console.accounts.steps import get_mailed_link, is_signed_in, list_person_events, sign_in
 from tests.console.browsing import browse, form, text

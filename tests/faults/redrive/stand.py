@@ -9,7 +9,7 @@ from pathlib import Path
 
 import psycopg
 
-from server.embedded import Postgres
+from server.launching.embedded import Postgres
 from server.places import get_socket_folder
 from tests.faults import migrated
 from tests.faults.redrive.world import DEAD, TOPIC, World

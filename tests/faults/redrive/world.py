@@ -13,7 +13,7 @@ import amqp
 import pika
 import redis
 
-from server.embedded import Valkey
+from server.launching.embedded import Valkey
 from server.places import get_socket_folder
 from tests.registry.dead_letters.brokers.servers import RabbitMQ
 

@@ -16,9 +16,9 @@ from registry.models import ProviderAnswer
 from registry.outgoing import outgoing_http, outgoing_routes
 from registry.outgoing.outgoing_routes import Routes
 from registry.services.monitoring import prometheus
-from server import outgoing
-from server.connection_urls import parse_mail_url
-from server.environment import BadEnvironment
+from server.config import outgoing
+from server.config.connection_urls import parse_mail_url
+from server.config.environment import BadEnvironment
 from tests.registry.formats.dialects.certificates import Authority
 from tests.tools.forward_proxy import run_proxy
 

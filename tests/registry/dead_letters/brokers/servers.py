@@ -22,8 +22,8 @@ from typing import Any
 
 import pytest
 
-from server.processes import Process, kill_group, read_last_lines, spawn, stop, stop_all
-from server.processes import find_free_port as find_free_port
+from server.launching.processes import Process, kill_group, read_last_lines, spawn, stop, stop_all
+from server.launching.processes import find_free_port as find_free_port
 from tests import tools
 from tests.programs import skip_without
 

@@ -25,7 +25,7 @@ from registry.dead_letters.connecting import connections
 from registry.models import Broker, Environment, Person
 from registry.outgoing import outgoing_routes
 from registry.support.errors import Invalid
-from server.embedded import find_valkey_server
+from server.launching.embedded import find_valkey_server
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import KafkaWorld
 from tests.registry.formats.dialects.certificates import Authority

@@ -9,7 +9,7 @@ from django.db import connection
 from registry.dead_letters import restore_detection
 from registry.dead_letters.redrives import jobs, sending
 from registry.models import DatabaseMark, DeadLetterSource, Event, Person, RedriveJob
-from server.embedded import build_server_environment, find_postgres_bin
+from server.launching.embedded import build_server_environment, find_postgres_bin
 from tests import database
 from tests import letters as factories
 from tests.database import owner_url

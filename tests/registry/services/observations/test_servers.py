@@ -10,7 +10,7 @@ from django.test.utils import CaptureQueriesContext
 from registry.models import Event, ObservedPair, TelemetryServer
 from registry.services.observations import client, reading
 from registry.support.errors import Invalid
-from server.processes import find_free_port
+from server.launching.processes import find_free_port
 from tests import telemetry
 from tests.registry.formats.dialects.certificates import Authority
 from tests.telemetry import Calls, answer_with, list_entries, run_canned_server, run_worker

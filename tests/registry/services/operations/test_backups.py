@@ -10,7 +10,7 @@ from django.core.management import CommandError, call_command
 from psycopg import sql
 
 from registry.models import Release
-from server.embedded import find_postgres_bin
+from server.launching.embedded import find_postgres_bin
 from server.places import PROJECT
 from tests.support import template_database
 

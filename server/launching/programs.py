@@ -10,10 +10,10 @@ from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
 
+from server.launching.processes import StartError
+from server.launching.unprivileged import find_accessible_folder
 from server.places import get_servers_folder
-from server.processes import StartError
 from server.progress import step
-from server.unprivileged import find_accessible_folder
 
 CHANNEL = "conda-forge"
 PACKAGES = ("postgresql >=18,<19", "valkey-server >=9,<10")

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 from kombu.connection import Connection
 
-from server.connection_urls import RedisAddress, parse_database_url, parse_mail_url, parse_redis_url
-from server.environment import BadEnvironment, env, env_flag, env_int, env_list, load_or_create_secret
+from server.config.connection_urls import RedisAddress, parse_database_url, parse_mail_url, parse_redis_url
+from server.config.environment import BadEnvironment, env, env_flag, env_int, env_list, load_or_create_secret
 
 
 def test_a_variable_wins_over_its_file(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import parse_qsl, unquote, urlsplit
 
-from server.environment import BadEnvironment
+from server.config.environment import BadEnvironment
 
 
 def parse_database_url(url: str) -> dict[str, Any]:

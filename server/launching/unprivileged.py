@@ -7,7 +7,7 @@ import subprocess
 from functools import cache
 from pathlib import Path
 
-from server.processes import StartError
+from server.launching.processes import StartError
 
 NOBODY = 65534
 # A folder that every user can write to, and that survives a restart. Owner and mode protect what is in it.

@@ -4,7 +4,7 @@ import json
 import re
 from urllib.parse import urlsplit
 
-from server.environment import BadEnvironment
+from server.config.environment import BadEnvironment
 
 GRANT = re.compile(r"external|role:.+|(?:team|lead):[a-z0-9.-]+")
 

@@ -9,9 +9,9 @@ from functools import cache
 from pathlib import Path
 from urllib.parse import quote
 
-from server.processes import StartError, spawn, start_until_ready, stop
-from server.programs import ensure_programs
-from server.unprivileged import create_private_folder, wrap_unprivileged
+from server.launching.processes import StartError, spawn, start_until_ready, stop
+from server.launching.programs import ensure_programs
+from server.launching.unprivileged import create_private_folder, wrap_unprivileged
 
 # Faster settings for tests, whose data does not have to survive a power failure.
 TEST_OPTIONS = (

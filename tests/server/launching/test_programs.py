@@ -2,8 +2,8 @@
 
 import pytest
 
-from server import programs
-from server.processes import StartError
+from server.launching import programs
+from server.launching.processes import StartError
 from tests.registry.dead_letters.brokers.servers import find_free_port
 
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from server import single_sign_on
-from server.environment import BadEnvironment
+from server.config import single_sign_on
+from server.config.environment import BadEnvironment
 
 
 def test_the_provider_needs_tls() -> None:

@@ -8,7 +8,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
-from server import processes
+from server.launching import processes
 from server.supervise import is_responding
 
 

@@ -1,0 +1,1 @@
+"""Reads and validates the environment variables that the settings are made from."""

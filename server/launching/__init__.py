@@ -1,0 +1,1 @@
+"""Installs, starts and stops the servers and child processes of one machine."""
