@@ -252,7 +252,7 @@ INSTALLED_APPS += ["django.forms"]
 STATIC_URL = "/static/"
 STATIC_ROOT = Path(env("STATIC_ROOT", str(STATE_DIR / "static")))
 # The stylesheets of the exporters are used both in pages and in exported files.
-STATICFILES_DIRS = [PROJECT / "static", ("css", PROJECT / "registry" / "exporters" / "css")]
+STATICFILES_DIRS = [PROJECT / "static", ("css", PROJECT / "registry" / "formats" / "exporters" / "css")]
 STORAGES = {
     "default": {"BACKEND": "django.core.files.storage.FileSystemStorage"},
     "staticfiles": {

@@ -47,7 +47,7 @@ print("all pages open")
 """
 FINISH_REVIEW = """
 from django.core.management import call_command
-from registry.dead_letters import payloads
+from registry.dead_letters.content import payloads
 from registry.models import DeadLetter, Integration, Person, Review
 from registry.services.review import reviews
 review = Review.objects.open().get()

@@ -8,7 +8,9 @@ from pathlib import Path
 from google.protobuf.descriptor_pb2 import FileDescriptorProto, FileDescriptorSet
 from grpc_tools import _protoc_compiler, protoc
 
-CORPUS = Path(__file__).parents[2] / "corpus" / "definitions"
+from server.places import PROJECT
+
+CORPUS = PROJECT / "tests" / "corpus" / "definitions"
 OWN_FILES = Path(str(files("grpc_tools"))) / "_proto"
 ODD = (
     'syntax = "proto4"; message A {}',

@@ -14,6 +14,7 @@ from markdown_it import MarkdownIt
 from registry.design.record import DesignRecord, characters, documents
 from registry.formats.exporters.markdown import Cover, HistoryRow, SignatureRow, write_markdown
 from registry.formats.importers import read
+from server.places import PROJECT
 from tests.strategies import records
 
 COVER = Cover(
@@ -26,7 +27,7 @@ COVER = Cover(
     history=(HistoryRow("0.1", "2026-01-01", "Ann Archer", "Initial draft"),),
     signatures=(SignatureRow("Author", "Ann Archer", "2026-01-02", "ed25519:ab…"), SignatureRow("Approver")),
 )
-DEMO = Path(__file__).parents[3] / "registry" / "demo" / "integrations"
+DEMO = PROJECT / "registry" / "demo" / "integrations"
 
 
 HEADINGS = [

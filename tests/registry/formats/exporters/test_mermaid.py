@@ -1,6 +1,5 @@
 """Diagrams as Mermaid text, checked with Mermaid's own parser."""
 
-from pathlib import Path
 from typing import Any
 
 import yaml
@@ -11,10 +10,11 @@ from registry.design.record import DesignRecord, documents
 from registry.formats.exporters.mermaid import Mermaid
 from registry.formats.exporters.saga import write_saga_mermaid
 from registry.formats.exporters.topology import write_topology_mermaid
+from server.places import PROJECT
 from tests import tools
 from tests.strategies import PIECES, records
 
-DEMO = Path(__file__).parents[3] / "registry" / "demo" / "integrations"
+DEMO = PROJECT / "registry" / "demo" / "integrations"
 MANY = settings(database=None, phases=[Phase.explicit, Phase.generate])
 
 

@@ -12,9 +12,10 @@ from registry.design.record import DesignRecord, documents
 from registry.design.untrusted import parse_untrusted
 from registry.formats.exporters.yaml_json import write_json, write_yaml
 from registry.formats.importers import read
+from server.places import PROJECT
 from tests.strategies import records
 
-DEMO = Path(__file__).parents[3] / "registry" / "demo" / "integrations"
+DEMO = PROJECT / "registry" / "demo" / "integrations"
 SCHEMA = Draft202012Validator(documents.build_json_schema())
 
 

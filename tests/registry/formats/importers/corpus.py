@@ -6,8 +6,9 @@ from pathlib import Path
 from typing import Any
 
 from registry.formats.importers import ImportResult, read
+from server.places import PROJECT
 
-SAMPLES_DIR = Path(__file__).parents[2] / "corpus" / "importers"
+SAMPLES_DIR = PROJECT / "tests" / "corpus" / "importers"
 LARGE_API = "large.openapi.json"
 PUBLIC = os.environ.get("PUBLIC_SAMPLES")
 """A folder with public API descriptions. If it is set, the tests read those too."""
