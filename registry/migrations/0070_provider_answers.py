@@ -8,15 +8,19 @@ KEEP_TOKENS_OF_EXISTING_INSTALLATIONS = """
     SELECT 1, true, 0 WHERE EXISTS (SELECT FROM registry_person)
     ON CONFLICT (id) DO UPDATE SET token_days = 0
 """
+# That table may not exist yet: it refers to the registry's people, so the squashed migration can't depend on it.
 COPY_LAST_SIGN_INS = """
-    UPDATE registry_person SET sso_signed_in_at = coalesce(last_login, date_joined)
-    WHERE id IN (SELECT user_id FROM socialaccount_socialaccount)
+    DO $$ BEGIN
+        IF to_regclass('socialaccount_socialaccount') IS NOT NULL THEN
+            UPDATE registry_person SET sso_signed_in_at = coalesce(last_login, date_joined)
+            WHERE id IN (SELECT user_id FROM socialaccount_socialaccount);
+        END IF;
+    END $$
 """
 
 
 class Migration(migrations.Migration):
     dependencies = [
-        ("socialaccount", "0001_initial"),
         ("registry", "0069_machines_and_house_rules"),
     ]
 
