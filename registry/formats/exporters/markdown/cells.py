@@ -1,6 +1,6 @@
 """Elements of Markdown: escaped text, lists, tables, labelled lines and code blocks.
 
-`registry.formats.importers.documents.blocks` reads this text back without loss. Other Markdown readers show the original text.
+The importers read this text back without loss. Other Markdown readers show the original text.
 """
 
 import re
