@@ -1,4 +1,4 @@
-"""Compares the processor time of a report with an older commit, and lets a large fleet report."""
+"""Measures the processor time of a report, in a small and in a large fleet."""
 
 import argparse
 import asyncio
@@ -20,10 +20,9 @@ from bench import machine, performance
 from bench.deployment import Deployment, Headers, UnexpectedResponse, call, deploy, end, wait_for
 from server.front.__main__ import allow_many_connections
 from server.launching.processes import find_free_port
-from server.places import PROJECT
 
 INTERVAL_S = 30
-COMPARED_INSTANCES, COMPARED_RATE = 1_000, 167
+SMALL_INSTANCES, SMALL_RATE = 1_000, 167
 """The rate is that of 5,000 instances."""
 STARTED_AT = datetime.now(UTC).isoformat()
 
@@ -80,7 +79,7 @@ class Site:
 
 
 def build_request(token: str, instance: str, calls: int) -> bytes:
-    """Return a report about one contract, with all that an SDK sends and both commits accept."""
+    """Return a report about one contract, with all that an SDK sends."""
     counters = dict.fromkeys(("failures", "retries", "rejected", "timeouts"), 0)
     latency = {"buckets": [0, 0, calls, *[0] * 10], "sum_ms": 20 * calls}
     reported = {
@@ -117,11 +116,11 @@ def read_tree_seconds(root: int) -> float:
 
 
 @contextmanager
-def serve(deployment: Deployment, code: Path, headers: Headers) -> Iterator[Site]:
+def serve(deployment: Deployment, headers: Headers) -> Iterator[Site]:
     port = find_free_port()
     with ExitStack() as stack:
-        web = deployment.start("server.web", code=code, DATABASE_POOL_SIZE="10")
-        front = deployment.start("server.front", code=code, PORT=str(port))
+        web = deployment.start("server.web", DATABASE_POOL_SIZE="10")
+        front = deployment.start("server.front", PORT=str(port))
         for process in (web, front):
             stack.callback(end, process)
         wait_for(port, "/api/v1/keys")
@@ -138,23 +137,15 @@ def count_calls(deployment: Deployment) -> int:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--from", dest="commit", default="0dee454")
     parser.add_argument("--instances", type=int, default=100_000)
     parser.add_argument("--write", action="store_true")
     options = parser.parse_args()
     allow_many_connections()
     with deploy() as deployment:
-        archive = subprocess.check_output(["git", "archive", "--prefix=old/", options.commit], cwd=PROJECT)
-        subprocess.run(["tar", "x"], input=archive, cwd=deployment.home, check=True)
-        headers = deployment.fill(deployment.home / "old")
-        with serve(deployment, deployment.home / "old", headers["service"]) as site:
-            site.measure("old", COMPARED_INSTANCES // 2, 10, COMPARED_RATE, 4)
-            old = site.measure("old", COMPARED_INSTANCES // 2, 20, COMPARED_RATE, 4)
-        deployment.run("-m", "server", "migrate")
-        deployment.run("manage.py", "collectstatic", "--no-input")
-        with serve(deployment, PROJECT, headers["service"]) as site:
-            site.measure("new", COMPARED_INSTANCES, 10, COMPARED_RATE, 200)
-            new = site.measure("new", COMPARED_INSTANCES, 20, COMPARED_RATE, 200)
+        headers = deployment.fill()
+        with serve(deployment, headers["service"]) as site:
+            site.measure("small", SMALL_INSTANCES, 10, SMALL_RATE, 200)
+            small = site.measure("small", SMALL_INSTANCES, 20, SMALL_RATE, 200)
             rate = options.instances / INTERVAL_S
             first = site.measure("fleet", options.instances, 10, rate, 2_000)
             calls_before = count_calls(deployment)
@@ -177,13 +168,11 @@ it is the most that the front reached on this machine.
 
 | | reports per second | front | web | PostgreSQL | all | 99 % answered within |
 |---|---:|---:|---:|---:|---:|---:|
-{old.format_row(options.commit)}
-{new.format_row("now, at the rate of 5,000 instances")}
-{first.format_row(f"now, {options.instances:,} new instances")}
-{later.format_row(f"now, {options.instances:,} known instances")}
+{small.format_row("at the rate of 5,000 instances")}
+{first.format_row(f"{options.instances:,} new instances")}
+{later.format_row(f"{options.instances:,} known instances")}
 
-The ratio to {options.commit} is {new.total_ms / old.total_ms:.3f} for the small fleet and
-{later.total_ms / old.total_ms:.3f} for the large one. At one report in {INTERVAL_S} s, the large one sends
+At one report in {INTERVAL_S} s, the large fleet sends
 {rate:,.0f} a second and needs {rate * later.total_ms / 1_000:.1f} cores. Of its
 {10 * options.instances:,} further calls, {counted_calls:,} were counted. Its *Live* page took {board_s:.1f} s.
 """

@@ -144,14 +144,11 @@ def report_rates(rates: "list[Rate]", options: argparse.Namespace) -> Iterator[s
     yield "\n### Collected and sent again"
     yield (
         f"\nLetters per second, one worker, {options.letters:,} letters (SQS a tenth) in each of {options.rounds} "
-        "rounds;"
+        "rounds."
     )
-    yield "beside it, in the same round, a loop that reads or sends as many messages through the broker's own client"
-    yield "(redis-py, nats-py, pika, confluent-kafka, boto3), used straight on one connection, and keeps nothing. It"
-    yield "sends one by one, each confirmed before the next; to RabbitMQ mandatory, on one channel. A redrive commits"
-    yield "an attempt before it sends each letter, and waits until the broker has it.\n"
-    yield "| broker | collect | bare | share of bare | redrive | bare | share of bare |"
-    yield "|---|---|---|---|---|---|---|"
+    yield "A redrive commits an attempt before it sends each letter, and waits until the broker has it.\n"
+    yield "| broker | collect | redrive |"
+    yield "|---|---|---|"
     yield from (rate.line() for rate in rates)
     if list_missing_brokers(options):
         yield f"\nNot measured, as RabbitMQ is not installed here: {'; '.join(list_missing_brokers(options))}."

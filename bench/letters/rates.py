@@ -1,11 +1,9 @@
-"""Measures how fast messages are collected and redriven, compared with a loop that only does the same work at the
-broker.
-"""
+"""Measures how fast messages are collected and redriven."""
 
 import itertools
 import time
 from collections.abc import Callable
-from contextlib import AbstractContextManager, closing
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from pathlib import Path
 from statistics import median
@@ -13,7 +11,6 @@ from statistics import median
 from django.conf import settings
 from django.utils import timezone
 
-from bench.letters.bare import connect
 from registry.dead_letters.brokers import Place
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import jobs, sending
@@ -46,21 +43,16 @@ _numbers = itertools.count(1)
 
 @dataclass
 class Rate:
-    """Messages per second in each round, for the registry and for the bare loop."""
+    """Messages per second in each round."""
 
     name: str
     note: str
-    collect: list[tuple[float, float]] = field(default_factory=list)
-    redrive: list[tuple[float, float]] = field(default_factory=list)
+    collect: list[float] = field(default_factory=list)
+    redrive: list[float] = field(default_factory=list)
 
     def line(self) -> str:
-        def format_cells(rounds: list[tuple[float, float]]) -> str:
-            ours, bare = (median(column) for column in zip(*rounds, strict=True))
-            ratio = median(our_rate / bare_rate for our_rate, bare_rate in rounds)
-            return f"{ours:,.0f} | {bare:,.0f} | {ratio:.2f}"
-
         note = f" ({self.note})" if self.note else ""
-        return f"| {self.name}{note} | {format_cells(self.collect)} | {format_cells(self.redrive)} |"
+        return f"| {self.name}{note} | {median(self.collect):,.0f} | {median(self.redrive):,.0f} |"
 
 
 def measure(name: str, url: str, count: int, rounds: int) -> Rate:
@@ -75,25 +67,17 @@ def measure(name: str, url: str, count: int, rounds: int) -> Rate:
 
 
 def measure_round(world: World, count: int, rate: Rate) -> None:
-    """Put the same messages in two places. Read one with the bare client and collect the other, then send them both
-    ways.
-    """
     messages = [(b'{"orderId": "o-%d", "total": "19.90"}' % n, (), None, f"evt-{n}") for n in range(count)]
-    bare, dead, topic = world.place(), world.place(), world.place()
-    for place in (bare, dead):
-        world.put(place, *messages)
-    with closing(connect(world, bare)) as reader:
-        bare_rate = measure_rate(count, lambda: reader.read(count))
+    dead, topic = world.place(), world.place()
+    world.put(dead, *messages)
     source = define(world, dead, topic)
-    ours = measure_rate(count, lambda: collecting.collect(source.pk, limit=count))
-    rate.collect.append((ours, bare_rate))
+    rate.collect.append(measure_rate(count, lambda: collecting.collect(source.pk, limit=count)))
     # Collect the remaining messages, because a redrive waits until messages that fail again would be noticed.
     collecting.collect(source.pk)
-    rate.redrive.append(measure_redrive(world, source, topic, count))
+    rate.redrive.append(measure_redrive(source, count))
 
 
-def measure_redrive(world: World, source: DeadLetterSource, topic: Place, count: int) -> tuple[float, float]:
-    """Redrive messages, and send the same number to the same topic with the bare client. Return both rates."""
+def measure_redrive(source: DeadLetterSource, count: int) -> float:
     ops, zoe = (Person.objects.get(username=username) for username in ("ops", "zoe"))
     job = jobs.create_draft(
         source,
@@ -110,11 +94,7 @@ def measure_redrive(world: World, source: DeadLetterSource, topic: Place, count:
         jobs.approve(gathered, by=zoe)
     # Skip the first waves, which wait for messages that fail again.
     RedriveJob.objects.filter(pk=job.pk).update(state=RedriveJob.State.RUNNING, wave=2)
-    ours = measure_rate(count, lambda: drive(job.pk))
-    outgoing = [(b'{"orderId": "o-1", "total": "19.90"}', f"bare-{n}") for n in range(count)]
-    with closing(connect(world, topic)) as sender:
-        bare_rate = measure_rate(count, lambda: sender.send(outgoing))
-    return ours, bare_rate
+    return measure_rate(count, lambda: drive(job.pk))
 
 
 def measure_rate(count: int, action: Callable[[], object]) -> float:

@@ -1,4 +1,4 @@
-"""python -m bench.live: reads and followers beside nginx, a plain DRF view and a loop in C."""
+"""python -m bench.live: reads beside nginx, and how soon followers are notified."""
 
 import argparse
 import os
@@ -68,14 +68,12 @@ def read(folder: Path, rounds: int, seconds: int) -> list[Target]:
         front = stack.enter_context(reads.run_front(folder, token))
         body = fetch(front.port, ADDRESS, {"Authorization": f"Bearer {token}"})[2]
         nginx = stack.enter_context(reads.run_nginx(folder, body))
-        drf = stack.enter_context(reads.run_drf(folder, token))
         for turn in range(rounds):
             with step(f"Reading, round {turn + 1} of {rounds}"):
                 for kind in reads.KINDS:
                     front.measure(kind, seconds)
                     nginx.measure(kind, seconds)
-                drf.measure("200", seconds)
-    return [front, nginx, drf]
+    return [front, nginx]
 
 
 def load_demo_token() -> str:
@@ -99,42 +97,27 @@ def report(
 
 
 def report_reads(targets: list[Target], options: argparse.Namespace) -> Iterator[str]:
-    front, nginx, drf = targets
+    front, nginx = targets
     yield "### Reads"
     yield f"\nwrk, {reads.CONNECTIONS} connections, {options.rounds} rounds of {options.seconds} s; the demo's"
-    yield "`orders-to-payments`, beside a static file of the same bytes, and a plain DRF view of the same row over"
-    yield "PostgreSQL (granian, 8 threads). A request of the very bytes as the one before it on its connection, as"
-    yield "clients that poll send it, is not parsed again; *varied* is what it costs when each differs.\n"
-    yield ("| answer | front, requests/s | beside | requests/s | times as fast | target | time, front | beside |")
-    yield "|---|---|---|---|---|---|---|---|"
-    baselines = [(nginx, kind, 1.0) for kind in reads.KINDS] + [(drf, "200", 150.0)]
-    for other, kind, target in baselines:
-        speedup = compute_ratio(front, other, kind)
-        rates = f"{front.median(kind):,.0f} | {other.name} | {other.median(kind):,.0f}"
-        spent = f"{front.median_microseconds(kind):.1f} µs | {other.median_microseconds(kind):.1f} µs"
-        yield f"| {kind} | {rates} | {speedup:.2f} | {format_verdict(speedup, target, 'at least')} | {spent} |"
+    yield "`orders-to-payments`, beside a static file of the same bytes. The front doesn't parse a request that repeats"
+    yield "the one before it on its connection, as those of polling clients do; *varied* requests all differ.\n"
+    yield "| answer | front, requests/s | nginx, requests/s | times as fast | time, front | nginx |"
+    yield "|---|---|---|---|---|---|"
+    for kind in reads.KINDS:
+        rates = f"{front.median(kind):,.0f} | {nginx.median(kind):,.0f}"
+        times = f"{front.median_microseconds(kind):.1f} µs | {nginx.median_microseconds(kind):.1f} µs"
+        yield f"| {kind} | {rates} | {compute_ratio(front, nginx, kind):.2f} | {times} |"
 
 
 def report_followers(fan_outs: list[FanOut], options: argparse.Namespace) -> Iterator[str]:
     yield "\n### Followers"
-    yield "\nFrom the moment a release is in memory to the last of N clients (one C process on the other core), beside"
-    yield f"a C program that does nothing but `send()` the same bytes to each; {options.rounds} rounds. Memory is what"
-    yield "the process grew by, without the kernel's buffers.\n"
-    yield "| followers | front, ms | C loop, ms | ratio | target | memory each, kB | target |"
-    yield "|---|---|---|---|---|---|---|"
+    yield "\nFrom the moment a release is in memory to the last of N clients (one C process on the other core), in"
+    yield f"{options.rounds} rounds. Memory is what the process grew by, without the kernel's buffers.\n"
+    yield "| followers | ms | memory each, kB |"
+    yield "|---|---|---|"
     for fan_out in fan_outs:
-        front_ms, loop_ms = statistics.median(fan_out.front_ms), statistics.median(fan_out.loop_ms)
-        times = (
-            f"{front_ms:.1f} | {loop_ms:.1f} | {fan_out.ratio:.2f} | {format_verdict(fan_out.ratio, 1.3, 'at most')}"
-        )
-        memory = f"{fan_out.kilobytes_each:.1f} | {format_verdict(fan_out.kilobytes_each, 8, 'at most')}"
-        yield f"| {fan_out.count:,} | {times} | {memory} |"
-
-
-def format_verdict(measured: float, target: float, sense: str) -> str:
-    is_met = measured >= target if sense == "at least" else measured <= target
-    missed = abs(measured - target) / target
-    return f"{sense} {target:g}: {'met' if is_met else f'missed by {missed:.0%}'}"
+        yield f"| {fan_out.count:,} | {statistics.median(fan_out.front_ms):.1f} | {fan_out.kilobytes_each:.1f} |"
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Measures reads from the front, nginx and a plain DRF view. They run in turns on one core, and wrk on the other."""
+"""Measures reads from the front and from nginx. They run in turns on one core, and wrk on the other."""
 
 import os
 import re
@@ -114,25 +114,6 @@ def run_front(folder: Path, token: str) -> Iterator[Target]:
     target = Target("front", find_free_port(), token)
     environment = {"PORT": str(target.port), "STATE_DIR": str(folder), "HOST": "127.0.0.1"}
     with run_target([sys.executable, "-m", "server.front"], target, folder, environment):
-        yield target
-
-
-@contextmanager
-def run_drf(folder: Path, token: str) -> Iterator[Target]:
-    target = Target("DRF", find_free_port(), token)
-    options = [
-        "--interface",
-        "wsgi",
-        "--workers",
-        "1",
-        "--blocking-threads",
-        "8",
-        "--no-ws",
-        "--port",
-        str(target.port),
-    ]
-    command = [sys.executable, "-m", "granian", *options, "bench.live.drf_baseline:application"]
-    with run_target(command, target, folder, {"DATABASE_POOL_SIZE": "8"}):
         yield target
 
 

@@ -14,7 +14,7 @@ from bench import machine, performance
 from bench.deployment import Deployment, deploy
 from server.places import PROJECT
 
-RELEASED = "0dee454"
+RELEASED = "307f565"
 MAX_RATIO = 1.3
 BASE = "/integrations/orders-to-payments"
 PAGES = {

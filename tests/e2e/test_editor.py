@@ -16,8 +16,8 @@ from registry.models import Event, Integration, Revision
 from registry.services.audit import integrity
 from registry.services.authoring import integrations
 from tests import landscape
+from tests.e2e.code_fields import read_selected_code, set_code
 from tests.e2e.conftest import WatchedContext, give_session
-from tests.e2e.hands import read_selected_code, set_code
 
 pytestmark = pytest.mark.browser
 EDIT = "/integrations/orders-to-payments/edit"

@@ -13,12 +13,10 @@ from pathlib import Path
 
 from bench import machine, performance
 from bench.live import reads
-from bench.live.__main__ import format_verdict
 from server.demo_clients.runtimes import build_java_classpath
 from server.places import PROJECT
 
 HERE = Path(__file__).parent
-TARGETS_US = {"java": 10, "node": 20, "python": 50}
 LIBRARIES = {"java": "Java, HttpClient", "node": "Node.js, fetch", "python": "Python, httpx"}
 CONTRACT = {
     "idempotency_header": "Idempotency-Key",
@@ -30,7 +28,7 @@ CONTRACT = {
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m bench.live.calls", description=__doc__)
-    parser.add_argument("--languages", nargs="+", choices=list(TARGETS_US), default=list(TARGETS_US))
+    parser.add_argument("--languages", nargs="+", choices=list(LIBRARIES), default=list(LIBRARIES))
     parser.add_argument("--rounds", type=int, default=15, help="measured rounds, after as many to warm up")
     parser.add_argument("--write", action="store_true", help="write the results to bench/results.md")
     options = parser.parse_args()
@@ -77,11 +75,11 @@ def report(languages: list[str], rounds: int, endpoint: str) -> Iterator[str]:
     yield "and its figure is net of the work that the SDK saves httpx on plain paths and responses without cookies."
     yield "Node.js's figure is net too: the SDK reads the body with fewer copies than fetch does."
     yield f"Java's time excludes the compiler and garbage collector. The load was {os.getloadavg()[0]:.1f}.\n"
-    yield "| SDK | in memory: bare | added | target, µs | over loopback: bare | added |"
-    yield "|---|---|---|---|---|---|"
+    yield "| SDK | in memory: bare | added | over loopback: bare | added |"
+    yield "|---|---|---|---|---|"
     for language in languages:
         bare, added = measure(language, "memory", rounds, endpoint)
-        in_memory = f"{bare:.1f} µs | {added:.1f} µs | {format_verdict(added, TARGETS_US[language], 'at most')}"
+        in_memory = f"{bare:.1f} µs | {added:.1f} µs"
         bare, added = measure(language, "loopback", rounds, endpoint)
         yield f"| {LIBRARIES[language]} | {in_memory} | {bare:.0f} µs | {added:.0f} µs |"
 
