@@ -20,7 +20,7 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Environment, Integration, Release, Revision, ScheduledRelease, paginate
-from registry.services.live import release_checks, releases, rollouts, schedules
+from registry.services.live import release_checks, releases, roll_backs, rollouts, schedules
 from registry.services.monitoring import periods
 from registry.support.errors import DomainError, Invalid
 
@@ -110,7 +110,9 @@ def release(request: PageRequest, slug: str) -> HttpResponse:
             problems, status = list_problems(error), get_status(error)
     planned_release = _plan_release(before, environment, revision)
     is_served = before is not None and before.revision_id == revision.pk
+    earlier_roll_backs = roll_backs.list_roll_backs(before, revision.record) if before and not is_served else []
     context = subject.build_head_context(integration, by=by, tab="live") | {
+        "undone_roll_backs": [roll_back for roll_back in earlier_roll_backs if roll_back.repeated],
         "environment": environment,
         "source": source,
         "before": before,
