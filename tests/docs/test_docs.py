@@ -14,6 +14,7 @@ PAGES = sorted(
         *PROJECT.glob("*.md"),
         *(PROJECT / "docs").rglob("*.md"),
         *(PROJECT / "sdk").glob("*/*.md"),
+        PROJECT / "sdk" / "README.md",
         *(PROJECT / "bench").glob("*.md"),
     ]
 )
@@ -31,6 +32,14 @@ def test_relative_links_resolve(page: Path) -> None:
         target = (page.parent / path).resolve() if path else page
         assert target.exists(), path
         assert not anchor or anchor in list_anchors(target), f"{path}#{anchor}"
+
+
+@pytest.mark.parametrize("name", ["ARCHITECTURE.md", "CONTRIBUTING.md"])
+def test_paths_in_the_guides_for_developers_exist(name: str) -> None:
+    paths = re.findall(
+        r"`((?:api|console|docs|registry|sdk|server|templates|tests)/[\w./-]*)`", (PROJECT / name).read_text()
+    )
+    assert paths and [path for path in paths if not (PROJECT / path).exists()] == []
 
 
 def test_reference_of_record_fields_is_current() -> None:
