@@ -1,4 +1,4 @@
-"""Stores many reports with a fixed number of statements (ADR 35). The front and the web processes both use it."""
+"""Stores many reports with a fixed number of statements (ADR 15). The front and the web processes both use it."""
 
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
