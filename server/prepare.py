@@ -74,7 +74,7 @@ def print_first_link() -> None:
 
 def prepare_demo() -> None:
     """Load the demo once per database, so that later changes by users are kept."""
-    from registry.management.demo_access import write_access_file
+    from registry.demo.access_file import write_access_file
 
     marker = get_demo_marker()
     if not marker.exists():

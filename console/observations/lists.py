@@ -12,7 +12,7 @@ from console.current_user import get_user
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.demo import switchboard
-from registry.management.demo_letters import build_url
+from registry.demo.dead_letters import build_url
 from registry.models import Environment, Observation, paginate
 from registry.services.observations import estimates
 

@@ -1,1 +1,1 @@
-"""The demo data: the integrations of Groenmarkt, a fictional online grocer with its own delivery vans."""
+"""The demo's company, Groenmarkt, a fictional online grocer: its data, and the code that loads it into the registry."""

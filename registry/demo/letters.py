@@ -10,7 +10,7 @@ from typing import Any
 
 import yaml
 
-from .files import HERE
+from registry.demo.files import HERE
 
 Fields = dict[str, bytes | str]
 

@@ -7,7 +7,7 @@ from typing import Any
 
 import yaml
 
-from .files import HERE
+from registry.demo.files import HERE
 
 LATENCY_SIGMA = 0.4
 """The spread of the log-normal distribution of latencies."""

@@ -106,7 +106,7 @@ def provide_loyalty_access(options: argparse.Namespace) -> Iterator[tuple[str, s
     if options.token:
         yield None
         return
-    from registry.management.demo_letters import build_url
+    from registry.demo.dead_letters import build_url
     from server.demo_clients.tokens import CannotIssue, temporary_service_token
 
     try:

@@ -10,7 +10,7 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from registry.demo import files
-from registry.management.demo_live import report_instances
+from registry.demo.live import report_instances
 from registry.models import Environment, Integration, Override, Person
 from registry.services.live import releases
 from tests.e2e.conftest import WatchedContext

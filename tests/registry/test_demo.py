@@ -18,11 +18,11 @@ from django.utils import timezone
 
 from registry.dead_letters import ledger
 from registry.demo import files, letters, services
+from registry.demo.access_file import write_access_file
 from registry.demo.files import Step, Story
 from registry.design.record import documents
 from registry.design.record.findings import Severity
 from registry.design.rules import CROSS_RULES, Catalog, Facts, Landscape, Owner, check, check_across, collect_facts
-from registry.management.demo_access import write_access_file
 from registry.models import (
     DeadLetter,
     DeadLetterGroup,

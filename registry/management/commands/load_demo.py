@@ -15,12 +15,12 @@ from django.core.management.base import BaseCommand, CommandError
 from django.db import transaction
 
 from registry.demo import files
+from registry.demo.clock import set_clock_back
+from registry.demo.dead_letters import load_dead_letters
 from registry.demo.files import Step, Story
+from registry.demo.live import load_live_state, report_instances
+from registry.demo.traffic import load_past_traffic
 from registry.design import skeletons
-from registry.management.demo_clock import set_clock_back
-from registry.management.demo_letters import load_dead_letters
-from registry.management.demo_live import load_live_state, report_instances
-from registry.management.demo_traffic import load_past_traffic
 from registry.models import Environment, Integration, Person, System, Team
 from registry.services.accounts import tokens
 from registry.services.authoring import integrations, labels, lifecycle, lists, revisions, starting, surveys

@@ -14,8 +14,8 @@ from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.demo import letters, services
+from registry.demo.dead_letters import INTEGRATION as LOYALTY
 from registry.demo.services import LATENCY_SIGMA, Deployment, Incident, Traffic
-from registry.management.demo_letters import INTEGRATION as LOYALTY
 from registry.models import HealthPoint, Person, Release, TrafficMinute, TrafficSnapshot, TrafficTotal
 from registry.models.live.instances import TRAFFIC_RETENTION
 from registry.models.monitoring.health_points import RETENTION_BY_STEP

@@ -4,7 +4,7 @@ import json
 from pathlib import Path
 
 from registry.demo import services
-from registry.management.demo_letters import build_url
+from registry.demo.dead_letters import build_url
 from registry.models import Environment, Person, System
 from registry.services.accounts import tokens
 

@@ -8,7 +8,7 @@ from typing import Any
 from django.utils import timezone
 
 from registry.demo import files
-from registry.management.demo_clock import set_clock_back
+from registry.demo.clock import set_clock_back
 from registry.models import Environment, Integration, Person, Release, System
 from registry.services.live import instances, overrides, releases, schedules
 from registry.services.live.instances import Breaker, Counters, IntegrationReport, Refusal
