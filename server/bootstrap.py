@@ -21,7 +21,7 @@ COMMANDS = {
     "up": ("embedded", ["-m", "server.supervise"]),
     "test": ("dev", ["-m", "tests.support.command"]),
     "checks": ("dev", ["-m", "server.checks"]),
-    "demo-clients": ("embedded", ["-m", "server.demo_clients"]),
+    "demo-clients": ("embedded", ["-m", "server.demo.clients"]),
     "install": ("dev", ["-c", "pass"]),
 }
 # For each lock file, those that contain all of its packages.

@@ -155,7 +155,7 @@ class Supervisor:
         self.add_worker("worker", [*celery, "worker", "--concurrency=2", "--loglevel=INFO", "--without-mingle"])
         self.add_worker("beat", [*celery, "beat", "--loglevel=INFO", "--pidfile=", f"--schedule={beat_file}"])
         if (self.state / DEMO_ACCESS_FILE).exists():
-            self.add_worker("demo", [*python, "server.demo_services", self.url], {"PYTHONPATH": str(PYTHON_SDK)})
+            self.add_worker("demo", [*python, "server.demo", self.url], {"PYTHONPATH": str(PYTHON_SDK)})
         web, front, *others = self.workers
         with step("Starting web, worker and beat"):
             # Start these first, so that users can sign in as soon as possible.

@@ -11,7 +11,7 @@ from sdk_contract.cases import CASES, Bench, Case
 from sdk_contract.provider import Provider, Reply
 from sdk_contract.registry import TOKEN, Registry
 
-from server.demo_clients.runtimes import SMALL_JVM, build_java_classpath
+from server.demo.runtimes import SMALL_JVM, build_java_classpath
 from tests.sdk.languages import list_problems, read_examples, require_java, run_command, select_cases
 
 OTHER_FACES = {

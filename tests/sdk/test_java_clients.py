@@ -15,7 +15,7 @@ import pytest
 from sdk_contract.provider import Provider, Reply
 from sdk_contract.registry import TOKEN, Registry
 
-from server.demo_clients.runtimes import SMALL_JVM, build_java_classpath
+from server.demo.runtimes import SMALL_JVM, build_java_classpath
 from tests.sdk.conftest import wait_until
 from tests.sdk.languages import read_examples, require_java, run_command
 

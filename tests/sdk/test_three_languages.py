@@ -26,7 +26,7 @@ def demo(registry_url: str, provider: Provider) -> Iterator[None]:
     _, token = tokens.issue_service(
         name="demo", system=system, environment=place, by=Person.objects.get(username="ada")
     )
-    command = [sys.executable, "-m", "server.demo_clients", "--url", registry_url, "--provider", provider.url]
+    command = [sys.executable, "-m", "server.demo.clients", "--url", registry_url, "--provider", provider.url]
     with subprocess.Popen(command, cwd=PROJECT, env=os.environ | {"REGISTRY_TOKEN": token}) as process:
         yield
         process.terminate()

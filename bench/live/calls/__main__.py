@@ -13,7 +13,7 @@ from pathlib import Path
 
 from bench import machine, performance
 from bench.live import reads
-from server.demo_clients.runtimes import build_java_classpath
+from server.demo.runtimes import build_java_classpath
 from server.places import PROJECT
 
 HERE = Path(__file__).parent

@@ -13,7 +13,7 @@ from django.utils import timezone
 from registry.models import Integration, Person
 from registry.services.accounts import tokens
 from registry.services.monitoring import prometheus
-from server.demo_clients.alerting import Notification, find_programs, run
+from server.demo.alerting import Notification, find_programs, run
 from server.launching.processes import read_last_lines
 from tests import landscape
 from tests.api.conftest import TokenFactory

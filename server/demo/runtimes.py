@@ -25,7 +25,7 @@ def build_consumer_command(language: str) -> list[str]:
     if missing := [program for program in PROGRAMS[language] if not shutil.which(program)]:
         raise Unavailable(f"{', '.join(missing)} not found")
     if language == "python":
-        return [sys.executable, "-m", "server.demo_clients.consumer"]
+        return [sys.executable, "-m", "server.demo.consumer"]
     if language == "java":
         return ["java", *SMALL_JVM, "-cp", build_java_classpath("core"), str(HERE / "Consumer.java")]
     if subprocess.run(["node", "-e", NODE_VERSION_CHECK], capture_output=True).returncode:

@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from server.config.environment import env
-from server.demo_clients import runtimes
+from server.demo import runtimes
 from server.launching.processes import wrap_to_exit_with_parent
 from server.places import PROJECT, PYTHON_SDK
 from server.supervise import is_responding, stop_on_signals
@@ -91,7 +91,7 @@ def provide_token(options: argparse.Namespace) -> Iterator[str]:
 
     os.environ.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
     django.setup()
-    from server.demo_clients.tokens import CannotIssue, temporary_service_token
+    from server.demo.tokens import CannotIssue, temporary_service_token
 
     try:
         with temporary_service_token(options.system, options.environment) as token:
@@ -107,7 +107,7 @@ def provide_loyalty_access(options: argparse.Namespace) -> Iterator[tuple[str, s
         yield None
         return
     from registry.demo.dead_letters import build_url
-    from server.demo_clients.tokens import CannotIssue, temporary_service_token
+    from server.demo.tokens import CannotIssue, temporary_service_token
 
     try:
         with temporary_service_token("loyalty-service", "production") as token:
@@ -119,14 +119,14 @@ def provide_loyalty_access(options: argparse.Namespace) -> Iterator[tuple[str, s
 @contextlib.contextmanager
 def run_alerting(options: argparse.Namespace, folder: Path, output: OutputQueue) -> Iterator[None]:
     """Alert about the local demo, if Prometheus and Alertmanager are installed."""
-    from server.demo_clients import alerting
+    from server.demo import alerting
 
     if options.token or not alerting.find_programs():
         yield
         return
     from registry.formats.monitoring import RENDERINGS
     from registry.services.monitoring import designs
-    from server.demo_clients.tokens import temporary_admin_token
+    from server.demo.tokens import temporary_admin_token
 
     def notify(notification: alerting.Notification) -> None:
         output.put(("alert", f"{notification.status} for {notification.receiver}: {notification.summary}"))
@@ -170,7 +170,7 @@ def run(
     environment = os.environ | {"PYTHONPATH": f"{PYTHON_SDK}{os.pathsep}{PROJECT}", "REGISTRY_TOKEN": token}
     try:
         if options.provider is None:
-            provider = [*python, "server.demo_clients.provider", str(options.provider_port)]
+            provider = [*python, "server.demo.provider", str(options.provider_port)]
             processes.append(start("provider", provider, environment, output))
             require_provider(processes[0], output, options.provider_port)
         for number in range(1, options.count + 1):
@@ -189,7 +189,7 @@ def run(
             streams, loyalty_token = loyalty
             reader = [
                 *python,
-                "server.demo_clients.loyalty",
+                "server.demo.loyalty",
                 str(options.loyalty_port),
                 streams,
                 str(folder),

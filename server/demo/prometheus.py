@@ -10,7 +10,7 @@ from pathlib import Path
 
 from prometheus_client import start_http_server
 
-from server.demo_services.plain_callers import METRICS
+from server.demo.plain_callers import METRICS
 from server.launching.embedded import build_server_environment
 from server.launching.processes import (
     Process,

@@ -68,7 +68,7 @@ def run_service(registry_url: str, token: str, cache_dir: Path) -> Iterator[str]
     command = [
         sys.executable,
         "-m",
-        "server.demo_clients.loyalty",
+        "server.demo.loyalty",
         str(port),
         build_url(),
         str(cache_dir),

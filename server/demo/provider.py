@@ -7,7 +7,7 @@ import sys
 import time
 import uuid
 
-from server.demo_clients.page import Behavior, Handler, Server, get_port_argument
+from server.demo.page import Behavior, Handler, Server, get_port_argument
 
 MODES = {
     "well": "answers as it should",

@@ -9,7 +9,7 @@ import redis
 
 from registry.demo import switchboard
 from registry.demo.services import LATENCY_SIGMA, PlainCalls, Traffic
-from server.demo_clients.page import Handler, Server
+from server.demo.page import Handler, Server
 
 BREAKABLE = "orders-to-payments"
 SLOW_S = 5

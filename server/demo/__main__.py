@@ -13,12 +13,12 @@ import redis
 from integration_registry import Integration, Registry
 
 from registry.demo import services, switchboard
-from server.demo_clients import loyalty
-from server.demo_clients.consumer import interrupt
-from server.demo_services.caller import Caller
-from server.demo_services.plain_callers import keep_calling
-from server.demo_services.prometheus import DemoPrometheus
-from server.demo_services.provider import BREAKABLE, create_provider
+from server.demo import loyalty
+from server.demo.caller import Caller
+from server.demo.consumer import interrupt
+from server.demo.plain_callers import keep_calling
+from server.demo.prometheus import DemoPrometheus
+from server.demo.traffic_provider import BREAKABLE, create_provider
 from server.places import DEMO_ACCESS_FILE, get_state_folder
 
 STATUS_EVERY_S = 1

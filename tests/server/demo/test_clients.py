@@ -11,7 +11,7 @@ import httpx
 import pytest
 from sdk_contract.registry import TOKEN, Registry
 
-from server.demo_clients.provider import MODES
+from server.demo.provider import MODES
 from server.places import PROJECT
 
 
@@ -37,7 +37,7 @@ def registry(port: int) -> Iterator[Registry]:
 def start_clients(registry: Registry, port: int, *extra_args: str) -> subprocess.Popen[str]:
     arguments = ["--url", registry.url, "--token", TOKEN, "--provider-port", str(port), "--count", "2"]
     return subprocess.Popen(
-        [sys.executable, "-m", "server.demo_clients", *arguments, "--languages", "python", *extra_args],
+        [sys.executable, "-m", "server.demo.clients", *arguments, "--languages", "python", *extra_args],
         cwd=PROJECT,
         env=os.environ | {"PYTHONUNBUFFERED": "1"},
         stdout=subprocess.PIPE,
@@ -92,7 +92,7 @@ def test_port_in_use_is_reported_in_one_line(registry: Registry) -> None:
 
 
 def test_provider_page_offers_every_failure_mode(registry: Registry, port: int) -> None:
-    command = [sys.executable, "-m", "server.demo_clients.provider", str(port)]
+    command = [sys.executable, "-m", "server.demo.provider", str(port)]
     with subprocess.Popen(command, cwd=PROJECT, stdout=subprocess.PIPE, text=True) as process:
         wait_for_line(process, "ready")
         with httpx.Client(base_url=f"http://127.0.0.1:{port}") as client:

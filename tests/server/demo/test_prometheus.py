@@ -4,7 +4,7 @@ import threading
 import time
 
 from registry.demo import services
-from server.demo_services import prometheus
+from server.demo import prometheus
 
 
 def test_the_demo_says_that_it_runs_without_prometheus(tmp_path, monkeypatch):

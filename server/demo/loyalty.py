@@ -21,8 +21,8 @@ from integration_registry import Integration, Registry
 from integration_registry.events import process_once, schema
 
 from registry.demo import letters, switchboard
-from server.demo_clients.consumer import interrupt, print_line
-from server.demo_clients.page import Behavior, Handler, Server, get_port_argument
+from server.demo.consumer import interrupt, print_line
+from server.demo.page import Behavior, Handler, Server, get_port_argument
 
 MODES = {
     "broken": "has no points table for Belgium: events of that tenant fail",

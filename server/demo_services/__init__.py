@@ -1,1 +1,0 @@
-"""The services that `make run` keeps running in the demo: one process, on the real Python SDK."""
