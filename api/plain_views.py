@@ -1,5 +1,8 @@
-"""Descriptions of the endpoints for other protocols, which are plain Django views."""
+"""Descriptions of the endpoints that plain Django views or the front answer, which the generator can't see."""
 
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from drf_spectacular.utils import OpenApiParameter, OpenApiResponse, extend_schema
@@ -11,11 +14,12 @@ from api import shapes
 from api.auth import TokenAuthentication
 from api.converters import PATH_TYPES
 from api.live import shapes as live_shapes
-from api.openapi_decorators import ETAG, IF_NONE_MATCH
+from api.live.access import MAX_WAIT_S
+from api.openapi_decorators import ETAG, IF_NONE_MATCH, describe
 from api.problems import KINDS, MEDIA_TYPE
 from registry.formats.dialects import DIALECTS
 
-Endpoints = list[tuple[str, str, type[APIView]]]
+Endpoints = list[tuple[str, str, str, Any]]
 OBJECT = {"type": "object"}
 SLUG = OpenApiParameter("slug", PATH_TYPES["name"], OpenApiParameter.PATH, description="The integration.")
 DIALECT = OpenApiParameter(
@@ -29,6 +33,43 @@ CONTRACT = OpenApiParameter("contract", str, OpenApiParameter.QUERY, description
 LINK = OpenApiParameter(
     "Link", str, OpenApiParameter.HEADER, response=[200], description="A link to the list of differences."
 )
+CACHE_CONTROL = OpenApiParameter(
+    "Cache-Control",
+    str,
+    OpenApiParameter.HEADER,
+    response=[200, 304],
+    description="Request it before each use. While the registry is down, keep using the last response for up to a day.",
+)
+AFTER = OpenApiParameter(
+    "after", int, OpenApiParameter.QUERY, description="The release you have. The response is a newer one, or 304."
+)
+WAIT = OpenApiParameter(
+    "wait",
+    {"type": "integer", "minimum": 0, "maximum": MAX_WAIT_S},
+    OpenApiParameter.QUERY,
+    description="How many seconds to wait for a newer one before answering 304.",
+)
+KEY_ID = OpenApiParameter(
+    "X-Settings-Key-Id",
+    str,
+    OpenApiParameter.HEADER,
+    response=[200],
+    description="The ID of the key that signed the body. `/api/v1/keys` has the public key.",
+)
+SIGNATURE = OpenApiParameter(
+    "X-Settings-Signature",
+    str,
+    OpenApiParameter.HEADER,
+    response=[200],
+    description="The Ed25519 signature of the body's exact bytes, in base64.",
+)
+LAST_EVENT_ID = OpenApiParameter(
+    "Last-Event-ID",
+    str,
+    OpenApiParameter.HEADER,
+    description="The last event ID you received. Newer releases are sent first.",
+)
+READ_PARAMETERS = (AFTER, WAIT, IF_NONE_MATCH, ETAG, CACHE_CONTROL)
 ERROR_RESPONSES = {
     (KINDS[name].status, MEDIA_TYPE): OpenApiResponse(shapes.Problem, KINDS[name].title)
     for name in ("token-needed", "not-allowed", "not-found")
@@ -53,159 +94,184 @@ def _describe_protocol_errors(*statuses: int) -> dict[int, OpenApiResponse]:
     return {status: OpenApiResponse(OBJECT, "Refused, in the protocol's own format.") for status in statuses}
 
 
-class PlainViewDescription(APIView):
-    """Describes a plain view."""
+@dataclass(frozen=True, slots=True)
+class PlainView:
+    method: str
+    path: str
+    describe: Callable[[Any], Any]
+    """The decorator that would describe the endpoint's method."""
+    needs_token: bool = True
 
-    authentication_classes = [TokenAuthentication]
+
+describe_read = partial(describe, not_modified=True, tags=["settings"])
 
 
-class DialectFile(PlainViewDescription):
-    """Describes `api.live.renderings.file`."""
-
-    @extend_schema(
+def _describe_spring(operation: str, *path_names: str) -> Callable[[Any], Any]:
+    return extend_schema(
+        description="Property sources as Spring Cloud Config serves them. The token is sent as Bearer, as "
+        "X-Config-Token,\nor as the password of Basic.",
         responses={
             (200, "application/json"): OBJECT,
-            (200, "application/yaml"): OBJECT,
-            (200, "text/plain"): str,
+            (200, "application/vnd.spring-cloud.config-server.v2+json"): OBJECT,
             **NOT_MODIFIED,
-            **ERROR_RESPONSES,
+            **_describe_protocol_errors(401, 403, 404),
         },
-        parameters=[SLUG, DIALECT, CONTRACT, IF_NONE_MATCH, ETAG, LINK],
-        operation_id="read_settings_as",
-        tags=["settings"],
+        parameters=[*map(_path_parameter, path_names), IF_NONE_MATCH, ETAG],
+        operation_id=operation,
+        tags=["spring cloud config"],
     )
-    def get(self, request: Request, slug: str, dialect: str) -> Response:
-        """Get the settings of an integration as a configuration file for a library or proxy."""
-        raise NotImplementedError
 
 
-class Losses(PlainViewDescription):
-    """Describes `api.live.renderings.losses`."""
-
-    @extend_schema(
-        responses={200: live_shapes.DialectLosses, **NOT_MODIFIED, **ERROR_RESPONSES},
-        parameters=[SLUG, DIALECT, CONTRACT, IF_NONE_MATCH, ETAG],
-        operation_id="read_losses",
-        tags=["settings"],
+def _describe_spring_file(operation: str, *path_names: str) -> Callable[[Any], Any]:
+    extension = _path_parameter("form", enum=["yml", "yaml", "properties", "json"])
+    return extend_schema(
+        description="All properties as one file: YAML, properties or JSON.",
+        responses={
+            (200, "text/plain"): str,
+            (200, "application/json"): OBJECT,
+            **NOT_MODIFIED,
+            **_describe_protocol_errors(401, 403, 404),
+        },
+        parameters=[*map(_path_parameter, path_names), extension, IF_NONE_MATCH, ETAG],
+        operation_id=operation,
+        tags=["spring cloud config"],
     )
-    def get(self, request: Request, slug: str, dialect: str) -> Response:
-        """List the differences between the settings and what the library does."""
-        raise NotImplementedError
 
 
-def _make_spring_view(operation: str, *path_names: str) -> type[PlainViewDescription]:
-    class Environment(PlainViewDescription):
-        """Describes `api.live.spring.environment`."""
-
-        @extend_schema(
-            responses={
-                (200, "application/json"): OBJECT,
-                (200, "application/vnd.spring-cloud.config-server.v2+json"): OBJECT,
-                **NOT_MODIFIED,
-                **_describe_protocol_errors(401, 403, 404),
-            },
-            parameters=[*map(_path_parameter, path_names), IF_NONE_MATCH, ETAG],
-            operation_id=operation,
-            tags=["spring cloud config"],
-        )
-        def get(self, request: Request, **kwargs: str) -> Response:
-            """Property sources as Spring Cloud Config serves them. The token is sent as Bearer, as X-Config-Token,
-            or as the password of Basic."""
-            raise NotImplementedError
-
-    return Environment
-
-
-def _make_spring_file_view(operation: str, *path_names: str) -> type[PlainViewDescription]:
-    class File(PlainViewDescription):
-        """Describes `api.live.spring.file`."""
-
-        @extend_schema(
-            responses={
-                (200, "text/plain"): str,
-                (200, "application/json"): OBJECT,
-                **NOT_MODIFIED,
-                **_describe_protocol_errors(401, 403, 404),
-            },
-            parameters=[
-                *map(_path_parameter, path_names),
-                _path_parameter("form", enum=["yml", "yaml", "properties", "json"]),
-                IF_NONE_MATCH,
-                ETAG,
-            ],
-            operation_id=operation,
-            tags=["spring cloud config"],
-        )
-        def get(self, request: Request, **kwargs: str) -> Response:
-            """All properties as one file: YAML, properties or JSON."""
-            raise NotImplementedError
-
-    return File
-
-
-class Flag(PlainViewDescription):
-    """Describes `api.live.ofrep.One`."""
-
-    @extend_schema(
-        request=live_shapes.EvaluationAsked,
-        responses={200: live_shapes.Evaluation, **NOT_MODIFIED, **_describe_protocol_errors(400, 401, 403, 404)},
-        parameters=[_path_parameter("key"), IF_NONE_MATCH, ETAG],
-        operation_id="evaluate_flag",
-        tags=["openfeature"],
+def _describe_discovery(kind: str) -> Callable[[Any], Any]:
+    return extend_schema(
+        description=f"The {kind} for the contracts that the token's system calls, as Envoy's xDS over REST. A "
+        "request with the returned version accepts it, and one with an error refuses it. Both are recorded. Send "
+        "the token as Bearer, or as `registry_token` in the node's metadata.",
+        request=live_shapes.DiscoveryAsked,
+        responses={200: live_shapes.Discovered, **NOT_MODIFIED, **_describe_protocol_errors(400, 401, 403)},
+        operation_id=f"discover_{kind}",
+        tags=["envoy"],
     )
-    def post(self, request: Request, key: str) -> Response:
-        """Evaluate one setting with OpenFeature's remote evaluation protocol. Send the token as Bearer or X-API-Key."""
-        raise NotImplementedError
 
 
-class Flags(PlainViewDescription):
-    """Describes `api.live.ofrep.All`."""
-
-    @extend_schema(
-        request=live_shapes.EvaluationAsked,
-        responses={200: live_shapes.Evaluations, **NOT_MODIFIED, **_describe_protocol_errors(400, 401, 403)},
-        parameters=[IF_NONE_MATCH, ETAG],
-        operation_id="evaluate_flags",
-        tags=["openfeature"],
-    )
-    def post(self, request: Request) -> Response:
-        """Evaluate all settings of the token's system with OpenFeature's remote evaluation protocol."""
-        raise NotImplementedError
-
-
-def _make_discovery_view(operation: str, kind: str) -> type[PlainViewDescription]:
-    class Discovery(PlainViewDescription):
-        """Describes `api.live.xds.Discovery`."""
-
-        @extend_schema(
-            request=live_shapes.DiscoveryAsked,
-            responses={200: live_shapes.Discovered, **NOT_MODIFIED, **_describe_protocol_errors(400, 401, 403)},
-            operation_id=operation,
-            description=f"The {kind} for the contracts that the token's system calls, as Envoy's xDS over REST. A "
-            "request with the returned version accepts it, and one with an error refuses it. Both are recorded. Send "
-            "the token as Bearer, or as `registry_token` in the node's metadata.",
-            tags=["envoy"],
-        )
-        def post(self, request: Request) -> Response:
-            raise NotImplementedError
-
-    return Discovery
-
-
-ENDPOINTS: Endpoints = [
-    ("/api/v1/settings/{slug}/as/{dialect}", "GET", DialectFile),
-    ("/api/v1/settings/{slug}/as/{dialect}/losses", "GET", Losses),
-    ("/spring/{name}/{profiles}", "GET", _make_spring_view("read_spring", "name", "profiles")),
-    (
-        "/spring/{name}/{profiles}/{label}",
+ALL_SETTINGS = describe_read(
+    live_shapes.AllLiveSettings,
+    "invalid",
+    description="Get the settings of all integrations of the token's system, in the token's environment.",
+    parameters=READ_PARAMETERS,
+    operation_id="read_all_settings",
+)
+SETTINGS = describe_read(
+    live_shapes.LiveSettings,
+    "not-found",
+    "invalid",
+    description="Get the settings of an integration in the token's environment, exactly as released.\n\n"
+    "Send the ETag of your current settings as If-None-Match: 304 means that they are up to date. The response is 404\n"
+    "if the token's system isn't a party, or if nothing is released in that environment. While the database is\n"
+    "unavailable, `X-Settings-Stale` and `Age` tell how many seconds ago the settings were last confirmed.",
+    parameters=(SLUG, *READ_PARAMETERS, KEY_ID, SIGNATURE),
+    operation_id="read_settings",
+)
+STREAM = extend_schema(
+    description="Follow the releases for the token's system as server-sent events. Fetch the settings after each "
+    "one.\n\n"
+    '`event: release` has the release as its `id` and the data `{"integration", "release", "etag"}`. `event:\n'
+    "bookmark` only updates the ID. A comment follows every fifteen seconds. Clients that read too slowly are\n"
+    "disconnected and can resume.",
+    responses={
+        (200, "text/event-stream"): {"type": "string", "description": "Server-sent events."},
+        **{(status, MEDIA_TYPE): shapes.Problem for status in (401, 403, 503)},
+    },
+    parameters=[LAST_EVENT_ID],
+    operation_id="follow_settings",
+    tags=["settings"],
+)
+KEYS = extend_schema(
+    description="Get the public keys for verifying signatures, the current one first.",
+    responses={200: shapes.Keys},
+    operation_id="list_keys",
+    tags=["verify"],
+)
+RECORD_SCHEMA = extend_schema(
+    description="Get the JSON Schema of a design record.",
+    responses={
+        (200, "application/schema+json"): {"type": "object", "description": "A JSON Schema (2020-12)."},
+        304: None,
+    },
+    parameters=[IF_NONE_MATCH, ETAG],
+    operation_id="read_record_schema",
+    tags=["schemas"],
+)
+DIALECT_FILE = extend_schema(
+    description="Get the settings of an integration as a configuration file for a library or proxy.",
+    responses={
+        (200, "application/json"): OBJECT,
+        (200, "application/yaml"): OBJECT,
+        (200, "text/plain"): str,
+        **NOT_MODIFIED,
+        **ERROR_RESPONSES,
+    },
+    parameters=[SLUG, DIALECT, CONTRACT, IF_NONE_MATCH, ETAG, LINK],
+    operation_id="read_settings_as",
+    tags=["settings"],
+)
+LOSSES = extend_schema(
+    description="List the differences between the settings and what the library does.",
+    responses={200: live_shapes.DialectLosses, **NOT_MODIFIED, **ERROR_RESPONSES},
+    parameters=[SLUG, DIALECT, CONTRACT, IF_NONE_MATCH, ETAG],
+    operation_id="read_losses",
+    tags=["settings"],
+)
+FLAG = extend_schema(
+    description="Evaluate one setting with OpenFeature's remote evaluation protocol. Send the token as Bearer or "
+    "X-API-Key.",
+    request=live_shapes.EvaluationAsked,
+    responses={200: live_shapes.Evaluation, **NOT_MODIFIED, **_describe_protocol_errors(400, 401, 403, 404)},
+    parameters=[_path_parameter("key"), IF_NONE_MATCH, ETAG],
+    operation_id="evaluate_flag",
+    tags=["openfeature"],
+)
+FLAGS = extend_schema(
+    description="Evaluate all settings of the token's system with OpenFeature's remote evaluation protocol.",
+    request=live_shapes.EvaluationAsked,
+    responses={200: live_shapes.Evaluations, **NOT_MODIFIED, **_describe_protocol_errors(400, 401, 403)},
+    parameters=[IF_NONE_MATCH, ETAG],
+    operation_id="evaluate_flags",
+    tags=["openfeature"],
+)
+PLAIN_VIEWS = (
+    PlainView("GET", "/api/v1/settings", ALL_SETTINGS),
+    PlainView("GET", "/api/v1/settings/stream", STREAM),
+    PlainView("GET", "/api/v1/settings/{slug}", SETTINGS),
+    PlainView("GET", "/api/v1/keys", KEYS, needs_token=False),
+    PlainView("GET", "/api/schemas/design-record.json", RECORD_SCHEMA, needs_token=False),
+    PlainView("GET", "/api/v1/settings/{slug}/as/{dialect}", DIALECT_FILE),
+    PlainView("GET", "/api/v1/settings/{slug}/as/{dialect}/losses", LOSSES),
+    PlainView("GET", "/spring/{name}/{profiles}", _describe_spring("read_spring", "name", "profiles")),
+    PlainView(
         "GET",
-        _make_spring_view("read_spring_of_label", "name", "profiles", "label"),
+        "/spring/{name}/{profiles}/{label}",
+        _describe_spring("read_spring_of_label", "name", "profiles", "label"),
     ),
-    ("/spring/{joined}.{form}", "GET", _make_spring_file_view("read_spring_file", "joined")),
-    ("/spring/{label}/{joined}.{form}", "GET", _make_spring_file_view("read_spring_file_of_label", "label", "joined")),
-    ("/ofrep/v1/evaluate/flags/{key}", "POST", Flag),
-    ("/ofrep/v1/evaluate/flags", "POST", Flags),
-    ("/v3/discovery:clusters", "POST", _make_discovery_view("discover_clusters", "clusters")),
-    ("/v3/discovery:routes", "POST", _make_discovery_view("discover_routes", "routes")),
-]
-"""The path, the method, and the view that describes them."""
+    PlainView("GET", "/spring/{joined}.{form}", _describe_spring_file("read_spring_file", "joined")),
+    PlainView(
+        "GET", "/spring/{label}/{joined}.{form}", _describe_spring_file("read_spring_file_of_label", "label", "joined")
+    ),
+    PlainView("POST", "/ofrep/v1/evaluate/flags/{key}", FLAG),
+    PlainView("POST", "/ofrep/v1/evaluate/flags", FLAGS),
+    PlainView("POST", "/v3/discovery:clusters", _describe_discovery("clusters")),
+    PlainView("POST", "/v3/discovery:routes", _describe_discovery("routes")),
+)
+
+
+def add_plain_views(endpoints: Endpoints) -> Endpoints:
+    return [*endpoints, *((view.path, f"^{view.path}$", view.method, _build_stub(view)) for view in PLAIN_VIEWS)]
+
+
+def _build_stub(view: PlainView) -> Any:
+    """Return a view of the REST framework that only carries the description. No URL leads to it."""
+
+    def handle(self: APIView, request: Request, **kwargs: str) -> Response:
+        raise NotImplementedError
+
+    attributes = {view.method.lower(): view.describe(handle), "authentication_classes": [TokenAuthentication]}
+    if not view.needs_token:
+        attributes |= {"authentication_classes": (), "permission_classes": ()}
+    stub: type[APIView] = type("Stub", (APIView,), attributes)
+    return stub.as_view()

@@ -294,7 +294,7 @@ SPECTACULAR_SETTINGS: dict[str, Any] = {
         "name": {"type": "string", "description": "The integration's name in addresses."},
         "version": {"type": "string", "description": "A version such as 1.0, or `draft`, or `in-force`."},
     },
-    "PREPROCESSING_HOOKS": ["api.openapi.add_plain_views"],
+    "PREPROCESSING_HOOKS": ["api.plain_views.add_plain_views"],
     "POSTPROCESSING_HOOKS": [
         "drf_spectacular.hooks.postprocess_schema_enum_id_removal",
         "api.openapi.postprocess_schema",
