@@ -1,17 +1,21 @@
-"""Query parameters."""
+"""Query parameters, and the pages of lists."""
 
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
+from typing import Any, TypeVar
 from urllib.parse import urlencode
 
 from rest_framework.request import Request
 
 from api.problems import ApiError
 from registry.design.record.findings import Problem
+from registry.models import Page
 
 MAX_VALUE_LENGTH = 2_000
 
 Choices = dict[str, tuple[str, ...]]
 """The valid values of each parameter. Empty if any text is valid."""
+PAGING: Choices = {"cursor": (), "size": ()}
+Row = TypeVar("Row")
 
 
 def parse(request: Request, choices: Mapping[str, Collection[str]]) -> dict[str, str]:
@@ -34,12 +38,21 @@ def parse_size(text: str, *, default: int, limit: int) -> int:
     return int(text)
 
 
-def pop_paging(params: dict[str, str]) -> tuple[str, int]:
+def pop_paging(params: dict[str, str], *, default: int = 50, limit: int = 200) -> tuple[str, int]:
     """Remove the cursor and the page size from `params` and return them, so that only filters remain."""
-    return params.pop("cursor"), parse_size(params.pop("size"), default=50, limit=200)
+    return params.pop("cursor"), parse_size(params.pop("size"), default=default, limit=limit)
 
 
-def build_page_url(request: Request, cursor: str) -> str | None:
+def serialize_page(request: Request, page: Page[Row], serialize: Callable[[Row], object]) -> dict[str, Any]:
+    """Return the fields that all pages have: the items, and the URLs of the pages next to this one."""
+    return {
+        "items": [serialize(row) for row in page.rows],
+        "next": _build_page_url(request, page.next),
+        "previous": _build_page_url(request, page.previous),
+    }
+
+
+def _build_page_url(request: Request, cursor: str) -> str | None:
     """Return the URL of another page of this list, or None if there is no such page."""
     if not cursor:
         return None

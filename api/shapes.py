@@ -1,7 +1,7 @@
 """Request and response types. The responses, the API description and the tests are derived from them."""
 
 from datetime import UTC, datetime
-from typing import Annotated, Any, Literal
+from typing import Annotated, Any, Literal, Self
 
 from pydantic import AwareDatetime, BaseModel, ConfigDict, Field, StringConstraints, model_validator
 
@@ -23,6 +23,12 @@ class Shape(BaseModel):
         extra="forbid", use_attribute_docstrings=True, hide_input_in_errors=True, defer_build=True
     )
 
+    @classmethod
+    def from_attributes(cls, source: object, /, **fields: Any) -> Self:
+        """Build the shape from `fields`, and take each other field from the attribute of that name in `source`."""
+        copied_fields = {name: getattr(source, name) for name in cls.model_fields if name not in fields}
+        return cls.model_validate(copied_fields | fields)
+
 
 class Fixable(Shape):
     """Something with a `fix`, which releases up to 0.1 called `mend`."""
@@ -34,6 +40,16 @@ class Fixable(Shape):
             return data
         fix = data.get("fix", data.get("mend"))
         return {**data, "fix": fix, "mend": fix}
+
+
+class Page(Shape):
+    """A page of a list. Subclasses say what the items are."""
+
+    items: list[Any]
+    next: str | None
+    """The URL of the next page. Null on the last page."""
+    previous: str | None
+    """The URL of the previous page. Null on the first page."""
 
 
 class VersionInBrief(Shape):

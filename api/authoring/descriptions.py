@@ -180,14 +180,9 @@ def _get_revision(slug: str, version: str) -> Revision:
 
 def _serialize_descriptions(revision: Revision) -> ApiDescriptions:
     items = [
-        ApiDescription(
-            name=description.name,
-            title=description.title,
-            format=description.format,
+        ApiDescription.from_attributes(
+            description,
             files=description.paths,
-            sha256=description.sha256,
-            notes=description.notes,
-            saved_at=description.saved_at,
             url=f"{build_integration_url(revision.integration.slug)}/descriptions/{description.name}?version={revision.version}",
         )
         for description in Description.objects.for_revision(revision)

@@ -15,8 +15,7 @@ from registry.models import Survey, SurveyFinding, paginate
 FILTERS: dict[str, tuple[str, ...]] = {
     "rule": tuple(rule.code for rule in CROSS_RULES),
     "severity": ("warning", "hint"),
-    "cursor": (),
-    "size": (),
+    **query_params.PAGING,
 }
 HELP = {
     "rule": "The code of a rule.",
@@ -43,9 +42,7 @@ class LandscapeFindings(Endpoint):
         return build_json_response(
             shapes.LandscapeFindings(
                 taken_at=survey and survey.taken_at,
-                items=[_serialize_finding(row) for row in page.rows],
-                next=query_params.build_page_url(request, page.next),
-                previous=query_params.build_page_url(request, page.previous),
+                **query_params.serialize_page(request, page, _serialize_finding),
             )
         )
 

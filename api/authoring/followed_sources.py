@@ -13,7 +13,6 @@ from api.auth import get_person
 from api.endpoints import Endpoint, build_json_response, get_integration
 from api.openapi_decorators import describe
 from api.shapes import Shape, Text
-from registry import models
 from registry.access import permissions
 from registry.services.authoring import followed_sources
 from registry.services.authoring.description_updates import Selection
@@ -69,7 +68,9 @@ class FollowedSourceList(Endpoint):
         """List the sources that an integration follows."""
         return build_json_response(
             FollowedSources(
-                items=[_serialize_source(source) for source in get_integration(slug).followed_sources.all()]
+                items=[
+                    FollowedSource.from_attributes(source) for source in get_integration(slug).followed_sources.all()
+                ]
             )
         )
 
@@ -93,7 +94,7 @@ class FollowedSourceList(Endpoint):
         source = followed_sources.follow(
             owner, url=body.url, credential=body.credential, schedule=body.schedule, selection=selection, by=by
         )
-        return build_json_response(_serialize_source(source))
+        return build_json_response(FollowedSource.from_attributes(source))
 
 
 class FollowedSourceDetail(Endpoint):
@@ -104,7 +105,7 @@ class FollowedSourceDetail(Endpoint):
         """Stop following a source. What was imported from it stays."""
         source = get_object_or_404(get_integration(slug).followed_sources, pk=key)
         followed_sources.unfollow(source, by=get_person(request))
-        return build_json_response(_serialize_source(source))
+        return build_json_response(FollowedSource.from_attributes(source))
 
 
 class ReadFollowedSource(Endpoint):
@@ -114,8 +115,6 @@ class ReadFollowedSource(Endpoint):
     def post(self, request: Request, slug: str, key: int) -> Response:
         """Read a source now. A change is saved to a draft. The request has no body."""
         source = get_object_or_404(get_integration(slug).followed_sources, pk=key)
-        return build_json_response(_serialize_source(followed_sources.read_now(source, by=get_person(request))))
-
-
-def _serialize_source(source: models.FollowedSource) -> FollowedSource:
-    return FollowedSource.model_validate({name: getattr(source, name) for name in FollowedSource.model_fields})
+        return build_json_response(
+            FollowedSource.from_attributes(followed_sources.read_now(source, by=get_person(request)))
+        )

@@ -91,11 +91,4 @@ def read_file(request: Request) -> bytes:
 
 
 def serialize_note(note: Note) -> shapes.ImportNote:
-    return shapes.ImportNote(
-        file=note.file,
-        line=note.line,
-        path_in_source=note.path_in_source,
-        target=note.target_pointer,
-        text=note.text,
-        kind=note.kind,
-    )
+    return shapes.ImportNote.from_attributes(note, target=note.target_pointer)

@@ -256,16 +256,6 @@ def _serialize_step(step: plans.Step) -> PlanStep:
         verdict = verdicts.judge_draft(in_force, step.current, record) if step.current else verdict
         since_newest = judge_records(old.record if old else None, record)
         difference = record_responses.serialize_difference(old, record, "file", since_newest)
-    return PlanStep(
-        path=step.path,
-        slug=step.slug,
-        state=step.state,
-        action=step.action,
-        submits=step.submits,
-        breaking=verdict.name != "harmless",
-        verdict=verdict.name,
-        obstacles=step.obstacles,
-        note=step.note,
-        findings=findings,
-        difference=difference,
+    return PlanStep.from_attributes(
+        step, breaking=verdict.name != "harmless", verdict=verdict.name, findings=findings, difference=difference
     )

@@ -12,25 +12,13 @@ from registry.services.authoring import verdicts
 
 
 def serialize_integration(row: Integration) -> record_shapes.Integration:
-    return record_shapes.Integration(
-        slug=row.slug,
-        name=row.name,
-        project=row.project,
+    return record_shapes.Integration.from_attributes(
+        row,
         state=Integration.State(row.state).value,
-        type=row.type,
-        criticality=row.criticality,
-        purpose=row.purpose,
         owner=row.owner.username if row.owner else None,
         tags=row.tag_slugs,
-        custom_fields=row.custom_fields,
-        review_due_on=row.review_due_on,
-        ends_on=row.ends_on,
-        errors=row.errors,
-        warnings=row.warnings,
         newest=serialize_brief_version(row.slug, row.current),
         in_force=serialize_brief_version(row.slug, row.in_force),
-        created_at=row.created_at,
-        updated_at=row.updated_at,
         url=build_integration_url(row.slug),
     )
 
@@ -46,19 +34,11 @@ def serialize_brief_version(slug: str, row: Revision | None) -> shapes.VersionIn
 
 
 def serialize_revision(slug: str, row: Revision) -> record_shapes.Revision:
-    return record_shapes.Revision(
-        version=row.version,
-        number=row.number,
+    return record_shapes.Revision.from_attributes(
+        row,
         state=Revision.State(row.state).value,
-        etag=row.etag,
-        content_hash=row.content_hash,
-        section_hashes=row.section_hashes,
-        change_note=row.change_note,
         based_on=row.based_on.version if row.based_on else None,
         created_by=row.created_by.username,
-        created_at=row.created_at,
-        updated_at=row.updated_at,
-        approved_at=row.approved_at,
         url=f"{build_integration_url(slug)}/revisions/{row.version}",
     )
 
@@ -93,16 +73,7 @@ def serialize_difference(
 
 
 def serialize_effects(effects: list[Effect]) -> list[record_shapes.Effect]:
-    return [
-        record_shapes.Effect(
-            verdict=effect.verdict,
-            subject=effect.subject,
-            what=effect.what,
-            reason=effect.reason,
-            reaches=list(effect.reaches),
-        )
-        for effect in effects
-    ]
+    return [record_shapes.Effect.from_attributes(effect, reaches=list(effect.reaches)) for effect in effects]
 
 
 def serialize_review(row: Review) -> record_shapes.Review:

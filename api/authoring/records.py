@@ -58,8 +58,7 @@ FILTERS: Choices = {
     "system": (),
     "role": ("consumer", "provider"),
     "order": tuple(f"{sign}{name}" for name in ORDERS for sign in ("", "-")),
-    "cursor": (),
-    "size": (),
+    **query_params.PAGING,
 }
 FILTER_HELP = {
     "q": "Words that must all occur in the name, purpose, systems, contracts, events or topics.",
@@ -99,11 +98,7 @@ class IntegrationList(Endpoint):
         ).with_tags()
         page = paginate(queryset, order=field, cursor=cursor, size=size)
         return build_json_response(
-            record_shapes.IntegrationPage(
-                items=[serialize_integration(row) for row in page.rows],
-                next=query_params.build_page_url(request, page.next),
-                previous=query_params.build_page_url(request, page.previous),
-            )
+            record_shapes.IntegrationPage(**query_params.serialize_page(request, page, serialize_integration))
         )
 
     @describe(

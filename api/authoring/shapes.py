@@ -5,7 +5,7 @@ from typing import Any, Literal
 
 from pydantic import Field
 
-from api.shapes import Fixable, IntegrationState, ReviewState, RevisionState, Shape, Text, VersionInBrief
+from api.shapes import Fixable, IntegrationState, Page, ReviewState, RevisionState, Shape, Text, VersionInBrief
 
 
 class Integration(Shape):
@@ -51,15 +51,11 @@ class Integration(Shape):
     """The URL of this integration."""
 
 
-class IntegrationPage(Shape):
+class IntegrationPage(Page):
     """A page of integrations."""
 
     items: list[Integration]
     """Up to 50 integrations, or the number given as `size`."""
-    next: str | None
-    """The URL of the next page. Null on the last page."""
-    previous: str | None
-    """The URL of the previous page. Null on the first page."""
 
 
 class NewIntegration(Shape):

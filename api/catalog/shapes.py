@@ -2,7 +2,7 @@
 
 from pydantic import Field
 
-from api.shapes import RevisionState, Shape
+from api.shapes import Page, RevisionState, Shape
 
 
 class TopicInBrief(Shape):
@@ -24,15 +24,11 @@ class TopicInBrief(Shape):
     """The fields in which records disagree."""
 
 
-class TopicPage(Shape):
+class TopicPage(Page):
     """A page of topics and queues."""
 
     items: list[TopicInBrief]
     """Up to 50 topics, or the number given as `size`."""
-    next: str | None
-    """The URL of the next page. Null on the last page."""
-    previous: str | None
-    """The URL of the previous page. Null on the first page."""
 
 
 class Declared(Shape):
@@ -109,15 +105,11 @@ class EventInBrief(Shape):
     """The number of different schemas."""
 
 
-class EventPage(Shape):
+class EventPage(Page):
     """A page of event types."""
 
     items: list[EventInBrief]
     """Up to 50 event types, or the number given as `size`."""
-    next: str | None
-    """The URL of the next page. Null on the last page."""
-    previous: str | None
-    """The URL of the previous page. Null on the first page."""
 
 
 class EventDeclaration(Declared):

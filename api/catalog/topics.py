@@ -1,7 +1,5 @@
 """Topics and events, combined from all design records."""
 
-from typing import Any
-
 from django.http import Http404
 from rest_framework.request import Request
 from rest_framework.response import Response
@@ -10,12 +8,10 @@ from api import query_params
 from api.catalog import shapes
 from api.endpoints import Endpoint, build_integration_url, build_json_response
 from api.openapi_decorators import PAGING_HELP, describe, query_parameter
-from api.query_params import Choices
+from api.query_params import PAGING, Choices
 from registry.models import IndexedEvent, IndexedTopic, Revision, topics
-from registry.models.pages import Page
 from registry.models.topics import Declaration
 
-PAGING: Choices = {"cursor": (), "size": ()}
 TOPIC_FILTERS: Choices = {"q": (), "kind": ("topic", "queue"), "broker": (), "producer": (), **PAGING}
 TOPIC_HELP = {
     "q": "Text that its name must contain.",
@@ -47,7 +43,8 @@ class TopicList(Endpoint):
         params = query_params.parse(request, TOPIC_FILTERS)
         cursor, size = query_params.pop_paging(params)
         page = topics.paginate_topics(params, cursor=cursor, size=size)
-        return _build_page_response(request, page, shapes.TopicPage)
+        fields = query_params.serialize_page(request, page, shapes.TopicInBrief.from_attributes)
+        return build_json_response(shapes.TopicPage(**fields))
 
 
 class TopicDetail(Endpoint):
@@ -80,7 +77,8 @@ class EventList(Endpoint):
         params = query_params.parse(request, EVENT_FILTERS)
         cursor, size = query_params.pop_paging(params)
         page = topics.paginate_events(params, cursor=cursor, size=size)
-        return _build_page_response(request, page, shapes.EventPage)
+        fields = query_params.serialize_page(request, page, shapes.EventInBrief.from_attributes)
+        return build_json_response(shapes.EventPage(**fields))
 
 
 class EventDetail(Endpoint):
@@ -100,35 +98,12 @@ class EventDetail(Endpoint):
         )
 
 
-def _build_page_response(
-    request: Request, page: Page[Any], shape: type[shapes.TopicPage | shapes.EventPage]
-) -> Response:
-    body = {
-        "items": page.rows,
-        "next": query_params.build_page_url(request, page.next),
-        "previous": query_params.build_page_url(request, page.previous),
-    }
-    return build_json_response(shape.model_validate(body, from_attributes=True))
-
-
 def _serialize_topic(declaration: Declaration) -> shapes.TopicDeclaration:
     row: IndexedTopic = declaration.row
-    return shapes.TopicDeclaration(
+    return shapes.TopicDeclaration.from_attributes(
+        row,
         **_describe_origin(declaration.revision),
-        kind=row.kind,
-        broker=row.broker,
-        partitions=row.partitions,
-        replication_factor=row.replication_factor,
-        retention=row.retention,
-        key=row.key,
-        producer=row.producer,
         consumers=declaration.consumers,
-        consumer_groups=row.consumer_groups,
-        dead_letter=row.dead_letter,
-        ordering=row.ordering,
-        ordering_scope=row.ordering_scope,
-        deduplication=row.deduplication,
-        deduplication_window=row.deduplication_window,
         differs=[aspect for aspect in topics.COMPARED_FIELDS if aspect in declaration.differing],
     )
 

@@ -52,14 +52,7 @@ class ResourceEndpoint(Endpoint):
 class EntryList(ResourceEndpoint):
     def get(self, request: Request) -> Response:
         self.resource.require_reader(get_person(request))
-        page = self._load_page(request)
-        return Response(
-            {
-                "items": [self.serialize(row) for row in page.rows],
-                "next": query_params.build_page_url(request, page.next),
-                "previous": query_params.build_page_url(request, page.previous),
-            }
-        )
+        return Response(query_params.serialize_page(request, self._load_page(request), self.serialize))
 
     def post(self, request: Request) -> Response:
         resource, by = self.resource, get_person(request)
@@ -75,7 +68,7 @@ class EntryList(ResourceEndpoint):
     def _load_page(self, request: Request) -> Page[Any]:
         if self.resource.name in UNPAGED:
             return Page(list(self.resource.select()))
-        cursor, size = query_params.pop_paging(query_params.parse(request, {"cursor": (), "size": ()}))
+        cursor, size = query_params.pop_paging(query_params.parse(request, query_params.PAGING))
         return paginate(self.resource.select(), order=self.resource.address, cursor=cursor, size=size)
 
 

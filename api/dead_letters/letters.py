@@ -29,7 +29,6 @@ from registry.models import (
     DeadLetterSource,
     IndexedParty,
     Integration,
-    LetterSearch,
     Person,
     RedriveJob,
     paginate,
@@ -100,17 +99,10 @@ class SourceList(Endpoint):
     )
     def get(self, request: Request) -> Response:
         """List sources with the number of messages at the last check."""
-        params = query_params.parse(request, {"cursor": (), "size": ()})
+        cursor, size = query_params.pop_paging(query_params.parse(request, query_params.PAGING))
         queryset = DeadLetterSource.objects.select_related("integration", "team", "broker__environment")
-        size = query_params.parse_size(params["size"], default=50, limit=200)
-        page = paginate(queryset, order="id", cursor=params["cursor"], size=size)
-        return build_json_response(
-            shapes.SourcePage(
-                items=[serialize_source(row) for row in page.rows],
-                next=query_params.build_page_url(request, page.next),
-                previous=query_params.build_page_url(request, page.previous),
-            )
-        )
+        page = paginate(queryset, order="id", cursor=cursor, size=size)
+        return build_json_response(shapes.SourcePage(**query_params.serialize_page(request, page, serialize_source)))
 
 
 class LetterList(Endpoint):
@@ -129,17 +121,15 @@ class LetterList(Endpoint):
         by, source, params = get_person(request), get_source(key), query_params.parse(request, FILTERS)
         if not permissions.may_read_messages(by, key):
             raise Http404
-        size = query_params.parse_size(params["size"], default=50, limit=200)
+        cursor, size = query_params.pop_paging(params)
         selector = build_selector(request, params, source, by)
         search = selector.find_search(source)
-        page = selector.load_page(source, search=search, state=params["state"], cursor=params["cursor"], size=size)
+        page = selector.load_page(source, search=search, state=params["state"], cursor=cursor, size=size)
         return build_json_response(
             shapes.LetterPage(
-                items=[shapes.Letter(**get_letter_fields(letter)) for letter in page.rows],
-                search=serialize_search(search) if search else None,
+                **query_params.serialize_page(request, page, get_letter_fields),
+                search=shapes.LetterSearch.from_attributes(search) if search else None,
                 not_indexed=selector.count_unindexed(source),
-                next=query_params.build_page_url(request, page.next),
-                previous=query_params.build_page_url(request, page.previous),
             )
         )
 
@@ -165,7 +155,7 @@ class SearchControl(Endpoint):
             raise Http404
         content_search.set_running(search, action.act == "continue", by=by)
         search.refresh_from_db()
-        return build_json_response(serialize_search(search))
+        return build_json_response(shapes.LetterSearch.from_attributes(search))
 
 
 class LetterDetail(Endpoint):
@@ -207,18 +197,13 @@ class RedriveList(Endpoint):
     )
     def get(self, request: Request, key: int) -> Response:
         """List the redrives of a source with their current progress, newest first."""
-        source, params = get_source(key), query_params.parse(request, {"cursor": (), "size": ()})
+        source, params = get_source(key), query_params.parse(request, query_params.PAGING)
         queryset = RedriveJob.objects.filter(source=source).select_related("requested_by", "approved_by")
-        size = query_params.parse_size(params["size"], default=20, limit=100)
-        page = paginate(queryset, order="-requested_at", cursor=params["cursor"], size=size)
+        cursor, size = query_params.pop_paging(params, default=20, limit=100)
+        page = paginate(queryset, order="-requested_at", cursor=cursor, size=size)
         progress_by_job = jobs.load_progress(page.rows)
-        return build_json_response(
-            shapes.Redrives(
-                items=[serialize_redrive(job, progress_by_job[job.pk]) for job in page.rows],
-                next=query_params.build_page_url(request, page.next),
-                previous=query_params.build_page_url(request, page.previous),
-            )
-        )
+        fields = query_params.serialize_page(request, page, lambda job: serialize_redrive(job, progress_by_job[job.pk]))
+        return build_json_response(shapes.Redrives(**fields))
 
     @describe(
         shapes.Redrive,
@@ -326,26 +311,14 @@ def get_redrive(key: int) -> RedriveJob:
     return job
 
 
-def serialize_search(search: LetterSearch) -> shapes.LetterSearch:
-    return shapes.LetterSearch(
-        state=search.state, examined=search.examined, remaining=search.remaining, unreadable=search.unreadable
-    )
-
-
 def serialize_source(source: DeadLetterSource) -> shapes.DeadLetterSource:
-    return shapes.DeadLetterSource(
+    return shapes.DeadLetterSource.from_attributes(
+        source,
         id=source.pk,
         integration=source.integration.slug if source.integration else "",
         team=source.team.slug if source.team else "",
         environment=source.broker.environment.slug,
         broker=source.broker.slug,
-        topic=source.topic,
-        place=source.place,
-        mode=source.mode,
-        depth=source.depth,
-        oldest_at=source.oldest_at,
-        looked_at=source.looked_at,
-        trouble=source.trouble,
     )
 
 
@@ -359,17 +332,12 @@ def get_letter_fields(letter: DeadLetter) -> dict[str, object]:
 
 
 def serialize_redrive(job: RedriveJob, progress: Progress | None = None) -> shapes.Redrive:
-    return shapes.Redrive(
+    return shapes.Redrive.from_attributes(
+        job,
         id=job.pk,
         source=job.source_id,
-        state=job.state,
-        wave=job.wave,
-        reason=job.reason,
-        rate_per_minute=job.rate_per_minute,
         needs_second=job.second_because,
         requested_by=job.requested_by.username,
         approved_by=job.approved_by.username if job.approved_by else None,
-        paused_because=job.paused_because,
-        plan=job.plan,
         progress=shapes.RedriveProgress(**asdict(progress or jobs.get_progress(job))),
     )

@@ -5,7 +5,7 @@ from typing import Annotated, Any, Literal
 
 from pydantic import Field, StringConstraints
 
-from api.shapes import Reason, Shape, Text
+from api.shapes import Page, Reason, Shape, Text
 
 Key = Annotated[int, Field(ge=1, le=2**53)]
 FilterText = Annotated[Text, StringConstraints(max_length=300)]
@@ -60,15 +60,11 @@ class DeadLetterSource(Shape):
     """Why the last check failed. Empty if it succeeded."""
 
 
-class SourcePage(Shape):
+class SourcePage(Page):
     """A page of sources."""
 
     items: list[DeadLetterSource]
     """Up to 50 sources, or the number given as `size`, in the order of their creation."""
-    next: str | None
-    """The URL of the next page. Null on the last page."""
-    previous: str | None
-    """The URL of the previous page. Null on the first page."""
 
 
 class Letter(Shape):
@@ -288,15 +284,11 @@ class Redrive(Shape):
     """The current progress."""
 
 
-class Redrives(Shape):
+class Redrives(Page):
     """A page of redrives."""
 
     items: list[Redrive]
     """Up to 20 redrives, or the number given as `size`, newest first."""
-    next: str | None
-    """The URL of the next page. Null on the last page."""
-    previous: str | None
-    """The URL of the previous page. Null on the first page."""
 
 
 class Resolved(Shape):

@@ -18,7 +18,7 @@ from registry.models import Environment, Integration, Override, Release, Schedul
 from registry.services.live import board, overrides, releases
 from registry.services.live.board import EnvironmentStatus
 
-FILTERS: dict[str, tuple[str, ...]] = {"environment": (), "cursor": (), "size": ()}
+FILTERS: dict[str, tuple[str, ...]] = {"environment": (), **query_params.PAGING}
 FILTER_PARAMETERS = (
     query_parameter("environment", "The environment's slug. Default: all."),
     *PAGING_PARAMETERS,
@@ -38,17 +38,9 @@ class ReleaseList(Endpoint):
         if params["environment"]:
             queryset = queryset.filter(environment=get_environment(params["environment"]))
         with_related = queryset.select_related("revision", "released_by", "environment", "integration")
-        size = query_params.parse_size(params["size"], default=50, limit=200)
-        page = paginate(
-            with_related.defer("body", "revision__document"), order="-id", cursor=params["cursor"], size=size
-        )
-        return build_json_response(
-            shapes.ReleasePage(
-                items=[serialize_release(release) for release in page.rows],
-                next=query_params.build_page_url(request, page.next),
-                previous=query_params.build_page_url(request, page.previous),
-            )
-        )
+        cursor, size = query_params.pop_paging(params)
+        page = paginate(with_related.defer("body", "revision__document"), order="-id", cursor=cursor, size=size)
+        return build_json_response(shapes.ReleasePage(**query_params.serialize_page(request, page, serialize_release)))
 
 
 class RollBack(Endpoint):
@@ -181,34 +173,24 @@ def serialize_board_line(row: EnvironmentStatus) -> shapes.BoardLine:
 
 
 def serialize_release(row: Release) -> shapes.Release:
-    return shapes.Release(
+    return shapes.Release.from_attributes(
+        row,
         environment=row.environment.slug,
-        number=row.number,
-        etag=row.etag,
         revision=row.revision.version,
-        content_hash=row.content_hash,
         kind=Release.Kind(row.kind).value,
-        reason=row.reason,
         override=row.override_id,
         released_by=row.released_by.username,
-        released_at=row.released_at,
         page=f"/integrations/{row.integration.slug}/live/diff/?environment={row.environment.slug}&to={row.number}",
     )
 
 
 def serialize_override(row: Override) -> shapes.Override:
-    return shapes.Override(
+    return shapes.Override.from_attributes(
+        row,
         id=row.pk,
         environment=row.environment.slug,
-        patch=row.patch,
-        reason=row.reason,
         begun_by=row.begun_by.username,
-        begun_at=row.begun_at,
-        expires_at=row.expires_at,
-        ended_at=row.ended_at,
         ended_by=row.ended_by.username if row.ended_by else None,
-        end_note=row.end_note,
-        reviewed_at=row.reviewed_at,
         reviewed_by=row.reviewed_by.username if row.reviewed_by else None,
     )
 

@@ -92,7 +92,8 @@ def _get_rollout(slug: str, key: int) -> Rollout:
 
 
 def _serialize_rollout(row: Rollout) -> shapes.Rollout:
-    return shapes.Rollout(
+    return shapes.Rollout.from_attributes(
+        row,
         id=row.pk,
         environment=row.environment.slug,
         release=row.release.number,
@@ -106,12 +107,7 @@ def _serialize_rollout(row: Rollout) -> shapes.Rollout:
             calls=row.old.total,
             errors=row.old.errors,
         ),
-        tolerance_percent=row.tolerance_percent,
         reason=row.release.reason,
         started_by=row.started_by.username,
-        started_at=row.started_at,
-        due_at=row.due_at,
-        ended_at=row.ended_at,
         ended_by=row.ended_by.username if row.ended_by else None,
-        end_note=row.end_note,
     )

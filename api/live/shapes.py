@@ -5,7 +5,7 @@ from typing import Any, Literal
 
 from pydantic import Field
 
-from api.shapes import Reason, ReleaseKind, ReleaseNumber, SeenRelease, Shape, Text, Uptake
+from api.shapes import Page, Reason, ReleaseKind, ReleaseNumber, SeenRelease, Shape, Text, Uptake
 from registry.design.record.contracts import ErrorRow
 from registry.design.record.policy import CircuitBreaker, RateLimit, Retry, RetryBudget, Timeouts
 from registry.services.live.rollouts import Plan
@@ -295,15 +295,11 @@ class Release(Shape):
     """The console page that shows its changes."""
 
 
-class ReleasePage(Shape):
+class ReleasePage(Page):
     """A page of releases."""
 
     items: list[Release]
     """The releases, newest first."""
-    next: str | None
-    """The URL of the next page. Null on the last page."""
-    previous: str | None
-    """The URL of the previous page. Null on the first page."""
 
 
 class RollBack(Shape):

@@ -145,14 +145,8 @@ class AlertList(Endpoint):
         return build_json_response(
             IntegrationAlerts(
                 items=[
-                    IntegrationAlert(
-                        name=alert.name,
-                        severity=alert.severity,
-                        environment=alert.environment.slug if alert.environment else None,
-                        summary=alert.summary,
-                        is_firing=alert.is_firing,
-                        started_at=alert.started_at,
-                        ended_at=alert.ended_at,
+                    IntegrationAlert.from_attributes(
+                        alert, environment=alert.environment.slug if alert.environment else None
                     )
                     for alert in queryset[:100]
                 ]

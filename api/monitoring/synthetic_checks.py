@@ -163,10 +163,4 @@ def _serialize_result(target: CheckTarget) -> SyntheticCheckResult:
 
 def _serialize_outage(outage: SyntheticCheckOutage) -> Outage:
     check = outage.synthetic_check
-    return Outage(
-        environment=check.environment.slug,
-        contract=check.contract,
-        detail=outage.detail,
-        started_at=outage.started_at,
-        ended_at=outage.ended_at,
-    )
+    return Outage.from_attributes(outage, environment=check.environment.slug, contract=check.contract)

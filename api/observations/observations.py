@@ -17,8 +17,7 @@ FILTERS: query_params.Choices = {
     "state": tuple(Observation.State.values),
     "environment": (),
     "integration": (),
-    "cursor": (),
-    "size": (),
+    **query_params.PAGING,
 }
 HELP = {
     "state": "One of the lists. Default: all of them.",
@@ -112,9 +111,7 @@ class ObservationList(Endpoint):
         return build_json_response(
             ObservationPage(
                 telemetry=[_serialize_state(environment) for environment in environments],
-                items=[_serialize_entry(entry) for entry in page.rows],
-                next=query_params.build_page_url(request, page.next),
-                previous=query_params.build_page_url(request, page.previous),
+                **query_params.serialize_page(request, page, _serialize_entry),
             )
         )
 
@@ -126,11 +123,9 @@ def _serialize_state(environment: Environment) -> TelemetryState:
 
 
 def _serialize_entry(entry: Observation) -> ObservationEntry:
-    return ObservationEntry.model_validate(
-        {name: getattr(entry, name) for name in ObservationEntry.model_fields}
-        | {
-            "environment": entry.environment.slug,
-            "integration": entry.integration.slug if entry.integration else None,
-            "unknown_names": list(entry.unknown_names),
-        }
+    return ObservationEntry.from_attributes(
+        entry,
+        environment=entry.environment.slug,
+        integration=entry.integration.slug if entry.integration else None,
+        unknown_names=list(entry.unknown_names),
     )

@@ -98,19 +98,13 @@ class ThreadList(Endpoint):
     )
     def get(self, request: Request, slug: str, version: str) -> Response:
         """List the threads of a version with their comments, from all rounds of its review."""
-        params = query_params.parse(request, {"state": STATES, "cursor": (), "size": ()})
+        params = query_params.parse(request, {"state": STATES, **query_params.PAGING})
         cursor, size = query_params.pop_paging(params)
         rows = _select_threads(slug).filter(revision=get_revision(slug, version))
         if params["state"]:
             rows = rows.filter(resolved_at__isnull=params["state"] == "open")
         page = paginate(rows, order="id", cursor=cursor, size=size)
-        return build_json_response(
-            ThreadPage(
-                items=[_serialize_thread(thread) for thread in page.rows],
-                next=query_params.build_page_url(request, page.next),
-                previous=query_params.build_page_url(request, page.previous),
-            )
-        )
+        return build_json_response(ThreadPage(**query_params.serialize_page(request, page, _serialize_thread)))
 
     @describe(CommentThread, *PROBLEMS, status=201, request=NewThread, operation_id="open_thread")
     def post(self, request: Request, slug: str, version: str) -> Response:

@@ -61,16 +61,9 @@ def _serialize_review(verified: verification.VerifiedReview) -> shapes.VerifiedR
         genuine=verified.is_genuine,
         checks=_serialize_checks(verified.checks),
         signatures=[
-            shapes.VerifiedSignature(
-                role=signature.sign_off.role,
+            shapes.VerifiedSignature.from_attributes(
+                signature.sign_off,
                 name=signature.sign_off.printed_name,
-                on_behalf_of=signature.sign_off.on_behalf_of,
-                is_alone=signature.sign_off.is_alone,
-                meaning=signature.sign_off.meaning,
-                signed_at=signature.sign_off.signed_at,
-                void_reason=signature.sign_off.void_reason,
-                key_id=signature.sign_off.key_id,
-                signature=signature.sign_off.signature,
                 genuine=signature.is_genuine,
                 checks=_serialize_checks(signature.checks),
             )
