@@ -12,10 +12,15 @@ from registry.design.record.characters import is_plain, reveal_hidden
 _PIECES = re.compile(r"(?:<textarea\b|<script\b).*?(?:</textarea>|</script>)|<[^>]*>", re.DOTALL | re.IGNORECASE)
 """Matches everything that is not displayed text. The values of form fields must stay unchanged."""
 _SPOKEN_ATTRIBUTES = re.compile(r"""(\s(?:title|aria-label|alt)=)("[^"]*"|'[^']*')""", re.IGNORECASE)
+_BUILTINS = ["django.templatetags.static", "console.templatetags.formatting", "console.templatetags.markup"]
+"""The tags and filters that need no `{% load %}`."""
 
 
 class VisibleTemplates(DjangoTemplates):
     """The template engine for all pages, fragments and e-mails."""
+
+    def __init__(self, params: dict[str, Any]) -> None:
+        super().__init__(params | {"OPTIONS": params["OPTIONS"] | {"builtins": _BUILTINS}})
 
     def get_template(self, template_name: str) -> Any:
         return _VisibleTemplate(super().get_template(template_name))
@@ -42,7 +47,8 @@ def reveal_invisible(html: str) -> str:
     """Make characters visible in the text of HTML and in attributes that are read aloud, but not in the values of
     fields.
     """
-    parts, end = list[str](), 0
+    parts = list[str]()
+    end = 0
     for piece in _PIECES.finditer(html):
         parts += [
             reveal_hidden(html[end : piece.start()]),
