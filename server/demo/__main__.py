@@ -6,19 +6,18 @@ import signal
 import sys
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import partial
 
 import redis
 from integration_registry import Integration, Registry
 
 from registry.demo import services, switchboard
-from server.demo import loyalty
+from server.demo import loyalty, provider
 from server.demo.caller import Caller
-from server.demo.consumer import interrupt
+from server.demo.page import Behavior, SharedBehavior
 from server.demo.plain_callers import keep_calling
 from server.demo.prometheus import DemoPrometheus
-from server.demo.traffic_provider import BREAKABLE, create_provider
 from server.places import DEMO_ACCESS_FILE, get_state_folder
 
 STATUS_EVERY_S = 1
@@ -29,7 +28,7 @@ ORDER_EVERY_S = 20
 
 
 def main() -> int:
-    signal.signal(signal.SIGTERM, interrupt)
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
     # The SDK logs every failed call, and the provider may stay broken for days.
     logging.getLogger("integration_registry").setLevel(logging.ERROR)
     access = json.loads((get_state_folder() / DEMO_ACCESS_FILE).read_text())
@@ -48,19 +47,19 @@ def run(registry_url: str, streams: redis.Redis, tokens: dict[str, str], prometh
     deployments = [deployment for deployment in services.load_deployments() if deployment.key in tokens]
     traffic = {traffic.integration: traffic for deployment in deployments for traffic in deployment.traffic}
     plain_calls = services.load_plain_calls()
-    provider = create_provider(streams, {**traffic, **{calls.host: calls for calls in plain_calls}})
-    provider_url = f"http://127.0.0.1:{provider.server_port}/"
-    behavior = loyalty.SharedBehavior(streams)
-    tasks: list[Callable[[], object]] = [partial(provider.serve_forever, 60), prometheus.run]
+    server = provider.create_server(streams, {**traffic, **{calls.host: calls for calls in plain_calls}})
+    provider_url = f"http://127.0.0.1:{server.server_port}/v1/"
+    behavior = SharedBehavior("loyalty", loyalty.MODES, streams)
+    tasks: list[Callable[[], object]] = [partial(server.serve_forever, 60), prometheus.run]
     for calls in plain_calls:
         tasks += [partial(keep_calling, calls, provider_url, THREADS * 60 / calls.per_minute)] * THREADS
     payment_callers = []
     for deployment in deployments:
-        for caller in create_callers(deployment, registry_url, tokens[deployment.key], provider_url):
-            tasks.append(caller.run)
+        for caller, caller_traffic in create_callers(deployment, registry_url, tokens[deployment.key], provider_url):
+            tasks.append(partial(caller.keep_calling, caller_traffic))
             if deployment.environment != "production":
                 continue
-            if caller.integration.name == BREAKABLE:
+            if caller.integration.name == provider.BREAKABLE:
                 payment_callers.append(caller)
             if caller.integration.name == loyalty.INTEGRATION:
                 tasks.append(partial(read_orders, streams, behavior, caller.integration))
@@ -76,18 +75,18 @@ def run(registry_url: str, streams: redis.Redis, tokens: dict[str, str], prometh
         time.sleep(STATUS_EVERY_S)
 
 
-def create_callers(deployment: services.Deployment, registry_url: str, token: str, provider_url: str) -> list[Caller]:
-    callers = []
+def create_callers(
+    deployment: services.Deployment, registry_url: str, token: str, provider_url: str
+) -> Iterator[tuple[Caller, services.Traffic]]:
     for number in range(1, deployment.instance_count + 1):
         name = f"demo-{deployment.system}-{number}"
         registry = Registry(registry_url, token, instance=name)
         for traffic in deployment.traffic:
-            callers.append(Caller(registry.integration(traffic.integration), traffic, provider_url))
+            yield Caller(registry.integration(traffic.integration), traffic.contract, provider_url), traffic
         registry.report_soon()
-    return callers
 
 
-def read_orders(streams: redis.Redis, behavior: loyalty.SharedBehavior, integration: Integration) -> None:
+def read_orders(streams: redis.Redis, behavior: Behavior, integration: Integration) -> None:
     service = loyalty.Loyalty(streams, get_state_folder(), behavior, integration)
     for position, entry in service.entries():
         if position:

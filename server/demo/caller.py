@@ -3,7 +3,7 @@
 import random
 import time
 from datetime import UTC, datetime
-from typing import Any
+from typing import Any, NamedTuple
 
 import httpx
 from integration_registry import CircuitOpen, Integration, LimitReached, NoSettings
@@ -11,43 +11,54 @@ from integration_registry import CircuitOpen, Integration, LimitReached, NoSetti
 from registry.demo.services import Traffic, compute_rate
 
 
+class Outcome(NamedTuple):
+    on_panel: str
+    in_terminal: str
+    """The words that the consumers in Java and Node.js use too."""
+
+
 class Caller:
-    def __init__(self, integration: Integration, traffic: Traffic, provider_url: str) -> None:
-        self.integration, self.traffic = integration, traffic
-        self.client = integration.http(traffic.contract, base_url=provider_url)
+    def __init__(self, integration: Integration, contract: str, provider_url: str | None) -> None:
+        self.integration, self.contract = integration, contract
+        self.client = integration.http(contract, base_url=provider_url)
         self.last_outcome = "None yet"
 
-    def run(self) -> None:
+    def keep_calling(self, traffic: Traffic) -> None:
         while True:
-            interval_s = 60 / compute_rate(self.traffic, datetime.now(UTC))
+            interval_s = 60 / compute_rate(traffic, datetime.now(UTC))
             due_at = time.monotonic() + interval_s * random.uniform(0.7, 1.3)  # noqa: S311 - not all in step
-            self.last_outcome = self.call()
+            self.last_outcome = self.call("GET", traffic.integration).on_panel
             time.sleep(max(due_at - time.monotonic(), 0))
 
-    def call(self) -> str:
-        """Make one call, and describe its outcome."""
+    def call(self, method: str, path: str, body: object = None) -> Outcome:
         try:
-            response = self.client.get(self.traffic.integration)
-        except NoSettings:
-            return "Not sent: no settings"
+            response = self.client.request(method, path, json=body)
+        except NoSettings as error:
+            return Outcome("Not sent: no settings", f"not sent, {error}")
         except CircuitOpen:
-            return "Not sent: the breaker is open"
-        except LimitReached:
-            return "Not sent: a limit is reached"
+            return Outcome("Not sent: the breaker is open", "not sent, circuit open")
+        except LimitReached as error:
+            return Outcome("Not sent: a limit is reached", f"not sent, {error.limit} reached")
         except httpx.TimeoutException:
-            return "Timed out"
+            return Outcome("Timed out", "timed out")
         except httpx.TransportError:
-            return "No answer"
+            return Outcome("No answer", "no answer")
         attempts = response.extensions["integration_registry"].attempts
-        return f"{response.status_code} after {attempts} attempt{'' if attempts == 1 else 's'}"
+        if attempts == 1:
+            return Outcome(f"{response.status_code} after 1 attempt", str(response.status_code))
+        summary = f"{response.status_code} after {attempts} attempts"
+        return Outcome(summary, summary)
+
+    def get_breaker_state(self) -> str:
+        outlet = self.integration.outlet(self.contract)
+        state, _ = outlet.line.breaker(outlet.contract())
+        return state
 
     def describe(self) -> dict[str, Any]:
         """Return this instance's row on the panel."""
         row = {"instance": self.integration.registry.instance, "outcome": self.last_outcome}
-        outlet = self.integration.outlet(self.traffic.contract)
         try:
-            contract = outlet.contract()
+            breaker = self.get_breaker_state()
         except NoSettings:
             return row
-        breaker, _ = outlet.line.breaker(contract)
         return row | {"release": self.integration.settings.release, "breaker": breaker.replace("_", " ")}

@@ -1,9 +1,8 @@
-"""Starts the provider and the consumers, and prints what they say until Ctrl-C."""
+"""Starts a provider and consumers beside a running registry, and prints their output until Ctrl-C."""
 
 import argparse
 import contextlib
 import itertools
-import json
 import os
 import queue
 import secrets
@@ -13,7 +12,7 @@ import sys
 import tempfile
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 
 from server.config.environment import env
@@ -24,7 +23,7 @@ from server.supervise import is_responding, stop_on_signals
 
 Process = subprocess.Popen[str]
 OutputQueue = queue.Queue[tuple[str, str]]
-"""What the clients say, with their names."""
+"""The lines that the clients print, with their names."""
 
 
 class CannotStart(Exception):
@@ -35,17 +34,19 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="manage.py demo-clients", description=__doc__)
     default_url = f"http://{env('HOST', '127.0.0.1')}:{env('PORT', '8000')}"
     parser.add_argument("--url", default=default_url, help="the registry (%(default)s)")
-    parser.add_argument("--token", default=os.environ.get("REGISTRY_TOKEN"), help="a service token; one is issued here")
-    parser.add_argument("--environment", default="local", help="whose settings, where a token is issued (%(default)s)")
-    parser.add_argument("--system", default="order-service", help="who calls, where a token is issued (%(default)s)")
-    parser.add_argument("--integration", default="orders-to-payments", help="%(default)s")
-    parser.add_argument("--contract", default="payments-api", help="%(default)s")
-    parser.add_argument("--provider", help="call this address instead of the one the settings name")
-    parser.add_argument("--provider-port", type=int, default=8083, help="where our own provider listens (%(default)s)")
     parser.add_argument(
-        "--loyalty-port", type=int, default=8084, help="where the loyalty service has its page (%(default)s)"
+        "--token",
+        default=os.environ.get("REGISTRY_TOKEN"),
+        help="a service token; without it, one is issued in the local demo",
     )
-    parser.add_argument("--count", type=int, default=3, help="how many consumers (%(default)s)")
+    parser.add_argument("--environment", default="local", help="the environment of an issued token (%(default)s)")
+    parser.add_argument("--system", default="order-service", help="the system of an issued token (%(default)s)")
+    parser.add_argument("--integration", default="orders-to-payments", help="whose settings to use (%(default)s)")
+    parser.add_argument("--contract", default="payments-api", help="the contract to call (%(default)s)")
+    parser.add_argument("--provider", help="call this address instead of the one in the settings")
+    parser.add_argument("--provider-port", type=int, default=8083, help="the provider's port (%(default)s)")
+    parser.add_argument("--loyalty-port", type=int, default=8084, help="the loyalty page's port (%(default)s)")
+    parser.add_argument("--count", type=int, default=3, help="the number of consumers (%(default)s)")
     parser.add_argument(
         "--languages",
         nargs="+",
@@ -78,7 +79,7 @@ def main() -> int:
 
 def require_registry(url: str) -> None:
     if not is_responding(f"{url}/healthz/live"):
-        raise CannotStart(f"No registry answers at {url}. Start one with make run, or say --url.")
+        raise CannotStart(f"No registry answers at {url}. Start one with make run, or pass --url.")
 
 
 @contextlib.contextmanager
@@ -97,7 +98,7 @@ def provide_token(options: argparse.Namespace) -> Iterator[str]:
         with temporary_service_token(options.system, options.environment) as token:
             yield token
     except CannotIssue as error:
-        raise CannotStart(f"{error} Make one on the Account page, and say --token, or REGISTRY_TOKEN=…") from None
+        raise CannotStart(f"{error} Make one on the Account page, and pass --token, or REGISTRY_TOKEN=…") from None
 
 
 @contextlib.contextmanager
@@ -167,7 +168,8 @@ def run(
     processes: list[Process] = []
     session = secrets.token_hex(2)
     python = [sys.executable, "-m"]
-    environment = os.environ | {"PYTHONPATH": f"{PYTHON_SDK}{os.pathsep}{PROJECT}", "REGISTRY_TOKEN": token}
+    python_path = f"{PYTHON_SDK}{os.pathsep}{PROJECT}"
+    environment = os.environ | {"PYTHONPATH": python_path, "PYTHONUNBUFFERED": "1", "REGISTRY_TOKEN": token}
     try:
         if options.provider is None:
             provider = [*python, "server.demo.provider", str(options.provider_port)]
@@ -218,28 +220,24 @@ def start(name: str, command: list[str], environment: dict[str, str], output: Ou
         env=environment,
         start_new_session=True,
     )
-    threading.Thread(target=listen, args=(name, process, output.put), daemon=True).start()
+    threading.Thread(target=listen, args=(name, process, output), daemon=True).start()
     return process
 
 
-def listen(name: str, process: Process, put: Callable[[tuple[str, str]], None]) -> None:
+def listen(name: str, process: Process, output: OutputQueue) -> None:
     assert process.stdout
     for line in process.stdout:
-        try:
-            message = json.loads(line)
-            put((name, next(iter(message.values()))))
-        except (ValueError, AttributeError, StopIteration):
-            put((name, line.rstrip()))
+        output.put((name, line.rstrip()))
 
 
 def require_provider(process: Process, output: OutputQueue, port: int) -> None:
-    last = "it said nothing"
+    last = "it printed nothing"
     while process.poll() is None or not output.empty():
         with contextlib.suppress(queue.Empty):
             last = output.get(timeout=0.2)[1]
         if last == "ready":
             return
-    raise CannotStart(f"The provider cannot listen on port {port}: {last}. Say --provider-port or --provider.")
+    raise CannotStart(f"The provider cannot listen on port {port}: {last}. Pass --provider-port or --provider.")
 
 
 def print_introduction(options: argparse.Namespace, *, has_loyalty: bool) -> None:

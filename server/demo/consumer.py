@@ -1,6 +1,5 @@
 """One consumer of the demo, in a separate process: pays for random orders through the SDK, and reports changes."""
 
-import json
 import os
 import random
 import signal
@@ -9,46 +8,30 @@ import time
 from collections import Counter
 from dataclasses import asdict
 from pathlib import Path
-from types import FrameType
 from typing import Any
 
-import httpx
-from integration_registry import CircuitOpen, Integration, LimitReached, Registry
+from integration_registry import Integration, Registry
+
+from server.demo.caller import Caller
 
 CALLS_PER_SECOND = 2
 REPORT_EVERY_S = 5
 
 
-def print_line(text: str) -> None:
-    print(json.dumps({"said": text}), flush=True)
-
-
-class Consumer:
+class Consumer(Caller):
     """Makes calls, counts the results, and reports what changed since the previous round."""
 
     def __init__(self, integration: Integration, contract: str, base_url: str | None) -> None:
-        self.integration, self.contract = integration, contract
-        self.client = integration.http(contract, base_url=base_url)
+        super().__init__(integration, contract, base_url)
         self.outcomes: Counter[str] = Counter()
         self.seen: dict[str, Any] = {}
         self.breaker = "closed"
         self.last_refusal: str | None = None
 
-    def call(self) -> None:
+    def pay(self) -> None:
         order = f"ord_{random.randbytes(5).hex()}"  # noqa: S311 - a made-up order
-        try:
-            response = self.client.post("payments", json={"orderId": order, "amountCents": 8745})
-            verdict = response.extensions["integration_registry"]
-            suffix = f" after {verdict.attempts} attempts" if verdict.attempts > 1 else ""
-            self.outcomes[f"{response.status_code}{suffix}"] += 1
-        except CircuitOpen:
-            self.outcomes["not sent, circuit open"] += 1
-        except LimitReached as error:
-            self.outcomes[f"not sent, {error.limit} reached"] += 1
-        except httpx.TimeoutException:
-            self.outcomes["timed out"] += 1
-        except httpx.TransportError:
-            self.outcomes["no answer"] += 1
+        outcome = self.call("POST", "payments", {"orderId": order, "amountCents": 8745})
+        self.outcomes[outcome.in_terminal] += 1
 
     def report_changes(self) -> None:
         """Print changes of the release, of single settings and of the circuit breaker, and refused releases."""
@@ -63,17 +46,15 @@ class Consumer:
             changes = [
                 f"{name} {self.seen.get(name)} → {flat_settings.get(name)}" for name in names if name != "release"
             ]
-            print_line(
-                f"uses release {current.settings.release} now: {'; '.join(changes) or 'nothing that matters here'}"
-            )
+            print(f"uses release {current.settings.release} now: {'; '.join(changes) or 'nothing that matters here'}")
         self.seen = flat_settings
-        state, _ = self.integration.outlet(self.contract).line.breaker(contract)
+        state = self.get_breaker_state()
         if state != self.breaker:
-            print_line(f"circuit breaker: {self.breaker} → {state}")
+            print(f"circuit breaker: {self.breaker} → {state}")
             self.breaker = state
         if self.integration.refused != self.last_refusal:
             self.last_refusal = self.integration.refused
-            print_line(
+            print(
                 f"refuses the newest release: {self.last_refusal}"
                 if self.last_refusal
                 else "accepts the newest release again"
@@ -82,7 +63,7 @@ class Consumer:
     def report_outcomes(self) -> None:
         """Print one line about the last few seconds."""
         summary = ", ".join(f"{count} × {outcome}" for outcome, count in sorted(self.outcomes.items()))
-        print_line(f"{sum(self.outcomes.values())} calls: {summary}" if summary else "no calls")
+        print(f"{sum(self.outcomes.values())} calls: {summary}" if summary else "no calls")
         self.outcomes.clear()
 
 
@@ -100,12 +81,12 @@ def flatten(part: dict[str, Any], prefix: str = "") -> dict[str, str]:
 def main() -> int:
     url, name, integration_name, contract, cache_dir, *rest = sys.argv[1:]
     for signal_number in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(signal_number, interrupt)
+        signal.signal(signal_number, signal.default_int_handler)
     try:
         with Registry(url, os.environ["REGISTRY_TOKEN"], instance=name, cache_dir=Path(cache_dir)) as registry:
             integration = registry.integration(integration_name, wait_s=5)
             if not has_settings(integration):
-                print_line(f"the registry serves no settings of {integration_name} to this token; see above")
+                print(f"the registry serves no settings of {integration_name} to this token; see above")
                 return 1
             run(Consumer(integration, contract, rest[0] if rest else None))
     except KeyboardInterrupt:
@@ -117,23 +98,19 @@ def has_settings(integration: Integration) -> bool:
     current = integration.held
     if current is None:
         return False
-    print_line(f"uses release {current.settings.release} of {current.settings.environment}, from the {current.source}")
+    print(f"uses release {current.settings.release} of {current.settings.environment}, from the {current.source}")
     return True
 
 
 def run(consumer: Consumer) -> None:
     reported_at = time.monotonic()
     while True:
-        consumer.call()
+        consumer.pay()
         consumer.report_changes()
         if time.monotonic() - reported_at >= REPORT_EVERY_S:
             consumer.report_outcomes()
             reported_at = time.monotonic()
         time.sleep(random.uniform(0.5, 1.5) / CALLS_PER_SECOND)  # noqa: S311 - so that they do not call in step
-
-
-def interrupt(number: int, frame: FrameType | None) -> None:
-    raise KeyboardInterrupt
 
 
 if __name__ == "__main__":

@@ -20,9 +20,8 @@ import redis
 from integration_registry import Integration, Registry
 from integration_registry.events import process_once, schema
 
-from registry.demo import letters, switchboard
-from server.demo.consumer import interrupt, print_line
-from server.demo.page import Behavior, Handler, Server, get_port_argument
+from registry.demo import letters
+from server.demo.page import Behavior, Handler, Server, SharedBehavior
 
 MODES = {
     "broken": "has no points table for Belgium: events of that tenant fail",
@@ -37,21 +36,6 @@ Entry = dict[bytes, bytes]
 
 class Page(Handler):
     TITLE = "Loyalty service of the demo"
-
-
-class SharedBehavior(Behavior):
-    """A mode that the demo's panel and every running loyalty service share, because they read the same stream."""
-
-    def __init__(self, streams: redis.Redis) -> None:
-        super().__init__("loyalty", MODES)
-        self.streams = streams
-
-    @property
-    def mode(self) -> str:
-        return switchboard.get_mode(self.streams, self.name)
-
-    def store_mode(self, mode: str) -> None:
-        switchboard.set_mode(self.streams, self.name, mode)
 
 
 class UnreadableEvent(Exception):
@@ -82,7 +66,7 @@ class Loyalty:
                 self.handle(position, entry)
             if time.monotonic() - reported_at >= REPORT_EVERY_S:
                 reported_at = time.monotonic()
-                print_line(self.behavior.summarize() or "nothing to do")
+                print(self.behavior.summarize() or "nothing to do")
 
     def entries(self) -> Iterator[tuple[bytes, Entry]]:
         """Yield the entries left from the last run, then new ones, and an empty entry after each second without any."""
@@ -116,7 +100,7 @@ class Loyalty:
             self.integration.resolved(entry.get(b"x-registry-attempt"))
         except UnreadableEvent as error:
             self.behavior.count("dead")
-            print_line(f"puts aside {entry.get(b'message-id', b'?').decode(errors='replace')[:8]}: {error.message}")
+            print(f"puts aside {entry.get(b'message-id', b'?').decode(errors='replace')[:8]}: {error.message}")
             dead_letter: Any = {**entry, **letters.build_failure_headers(self.config, error.error, error.message)}
             with self.streams.pipeline(transaction=True) as pipeline:
                 pipeline.xadd(self.config["place"], dead_letter)
@@ -165,21 +149,21 @@ def deliver_orders(streams: redis.Redis, every_s: float = ORDER_EVERY_S) -> None
 
 
 def main() -> int:
-    _, _, url, folder, registry_url = sys.argv
+    port, url, folder, registry_url = sys.argv[1:]
     for signal_number in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(signal_number, interrupt)
+        signal.signal(signal_number, signal.default_int_handler)
     streams = redis.Redis.from_url(url)
-    Page.behaviour = SharedBehavior(streams)
+    Page.behavior = SharedBehavior("loyalty", MODES, streams)
     try:
         with (
             Registry(registry_url, os.environ["REGISTRY_TOKEN"], instance="loyalty-service-1") as registry,
-            Server(get_port_argument(), Page) as server,
+            Server(int(port), Page) as server,
         ):
             threading.Thread(target=server.serve_forever, args=(0.1,), daemon=True).start()
             integration = registry.integration(INTEGRATION, wait_s=5)
-            service = Loyalty(streams, Path(folder), Page.behaviour, integration)
+            service = Loyalty(streams, Path(folder), Page.behavior, integration)
             threading.Thread(target=deliver_orders, args=(redis.Redis.from_url(url),), daemon=True).start()
-            print_line("ready")
+            print("ready")
             service.run()
     except KeyboardInterrupt:
         return 0

@@ -1,14 +1,16 @@
-"""A web page for breaking and fixing a part of the demo. Uses only the standard library."""
+"""A web page for breaking and fixing a part of the demo."""
 
 import html
-import json
-import sys
 import threading
 from collections import Counter
 from collections.abc import Mapping
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any, ClassVar
 from urllib.parse import parse_qs
+
+import redis
+
+from registry.demo import switchboard
 
 PAGE = """<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">
@@ -54,11 +56,26 @@ class Behavior:
         with self.lock:
             self.store_mode(mode)
             self.counts.clear()
-        print(json.dumps({self.name: f"now {self.modes[mode]}"}), flush=True)
+        print(f"now {self.modes[mode]}", flush=True)
 
     def summarize(self) -> str:
         with self.lock:
             return ", ".join(f"{outcome} {count:,}" for outcome, count in self.counts.items())
+
+
+class SharedBehavior(Behavior):
+    """A mode that the demo's panel shares with every process that plays this part."""
+
+    def __init__(self, name: str, modes: Mapping[str, str], streams: redis.Redis) -> None:
+        super().__init__(name, modes)
+        self.streams = streams
+
+    @property
+    def mode(self) -> str:
+        return switchboard.get_mode(self.streams, self.name)
+
+    def store_mode(self, mode: str) -> None:
+        switchboard.set_mode(self.streams, self.name, mode)
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -66,42 +83,47 @@ class Handler(BaseHTTPRequestHandler):
 
     protocol_version = "HTTP/1.1"
     TITLE: ClassVar[str]
-    behaviour: ClassVar[Behavior]
+    behavior: ClassVar[Behavior]
+    has_page = True
 
     def do_GET(self) -> None:
-        if self.path == "/":
+        if self.has_page and self.path == "/":
             self.answer(200, self.render_page().encode(), "text/html; charset=utf-8")
-        elif self.path == "/style.css":
+        elif self.has_page and self.path == "/style.css":
             self.answer(200, STYLE.encode(), "text/css")
         else:
-            self.answer(404, b'{"code": "NOT_FOUND"}')
+            self.answer_call()
 
     def do_POST(self) -> None:
         body = self.rfile.read(min(int(self.headers.get("Content-Length") or 0), 100_000))
-        modes = self.behaviour.modes
-        if self.path != "/behave":
-            self.answer(404, b'{"code": "NOT_FOUND"}')
+        modes = self.behavior.modes
+        if not self.has_page or self.path != "/behave":
+            self.answer_call()
         elif (mode := parse_qs(body.decode(errors="replace")).get("as", [""])[0]) in modes:
-            self.behaviour.set_mode(mode)
+            self.behavior.set_mode(mode)
             self.answer(303, b"", extra_headers={"Location": "/"})
         else:
             self.answer(400, f"as= must be one of: {', '.join(modes)}\n".encode(), "text/plain")
 
+    def answer_call(self) -> None:
+        """Answer a request that isn't for the page."""
+        self.answer(404, b'{"code": "NOT_FOUND"}')
+
     def render_page(self) -> str:
-        mode, modes = self.behaviour.mode, self.behaviour.modes
+        mode, modes = self.behavior.mode, self.behavior.modes
         buttons = "".join(
             f'<button name="as" value="{name}" '
             f'aria-pressed="{str(name == mode).lower()}">{html.escape(description)}</button>'
             for name, description in modes.items()
         )
-        summary = self.behaviour.summarize()
+        summary = self.behavior.summarize()
         return PAGE.format(
             title=html.escape(self.TITLE),
             now=html.escape(modes[mode]),
             answered=f"Since then: {summary}." if summary else "",
             buttons=buttons,
             other=next(name for name in modes if name != mode),
-            port=get_port_argument(),
+            port=self.connection.getsockname()[1],
         )
 
     def answer(
@@ -136,7 +158,3 @@ class Server(ThreadingHTTPServer):
 
     def handle_error(self, request: Any, client_address: Any) -> None:
         """Ignore clients that closed the connection early."""
-
-
-def get_port_argument() -> int:
-    return int(sys.argv[1])
