@@ -9,6 +9,7 @@ from urllib.parse import quote
 from django.conf import settings
 from django.urls import URLResolver, get_resolver
 from django.utils import timezone
+from model_bakery import baker
 
 from registry.models import (
     Alert,
@@ -138,15 +139,13 @@ def create_side(slug, word, *, system, team, topics_of=""):
     secret = f"{word.lower()}-card-number"
     letter = letters.create_letter(source, body=secret.encode(), error_class=f"{word}Error", facts={"card": secret})
     job = letters.create_redrive_attempt(letter, by=by, state="refused").item.job
-    thread = Thread.objects.create(revision=draft, opened_by=by, opened_at=now, updated_at=now)
+    thread = baker.make(Thread, revision=draft, opened_by=by)
     comment = Comment.objects.create(thread=thread, by=by, at=now, text=word)
     scope = {"integration": integration, "environment": environment}
     contract, ops = approved.record.contracts[0], Person.objects.get(username="ops")
     patch = {"contracts": {contract.name: {"circuit_breaker": {"forced": "open"}}}}
     override = overrides.begin(integration, environment, patch=patch, minutes=60, reason=word, by=ops)
-    scheduled = ScheduledRelease.objects.create(
-        **scope, revision=approved, due_at=soon, reason=word, scheduled_by=by, scheduled_at=now
-    )
+    scheduled = baker.make(ScheduledRelease, **scope, revision=approved, due_at=soon, reason=word, scheduled_by=by)
     rollout = Rollout.objects.create(
         **scope,
         revision=approved,
@@ -158,7 +157,7 @@ def create_side(slug, word, *, system, team, topics_of=""):
         started_at=now,
         due_at=soon,
     )
-    Alert.objects.create(**scope, fingerprint=word, name=word, severity="critical", started_at=now, seen_at=now)
+    baker.make(Alert, **scope, fingerprint=word, name=word, severity="critical")
     messaging = Revision.objects.filter(integration__slug=topics_of or slug).latest("id").record
     return Side(
         ANYWHERE

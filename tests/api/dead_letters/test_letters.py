@@ -45,34 +45,6 @@ def post(client: Any, address: str, **body: Any) -> Any:
     return client.post(address, body, content_type="application/json")
 
 
-def create_sent_attempt(letter: DeadLetter, by: Person) -> RedriveAttempt:
-    """Return a redrive attempt for this message that the broker confirmed."""
-    now = timezone.now()
-    job = RedriveJob.objects.create(
-        source=letter.source,
-        idempotency_key=str(letter.pk),
-        selector={},
-        reason="x",
-        rate_per_minute=1,
-        requested_by=by,
-        requested_at=now,
-    )
-    item = RedriveItem.objects.create(job=job, letter=letter, position=1, state=RedriveItem.State.SENT, settled_at=now)
-    for state in (State.QUEUED, State.PUBLISHING, State.PUBLISHED):
-        ledger.move(letter, state)
-    return RedriveAttempt.objects.create(
-        item=item,
-        letter=letter,
-        number=1,
-        fence=1,
-        wire_id=letter.wire_id,
-        state=RedriveAttempt.State.CONFIRMED,
-        claimed_at=now,
-        settled_at=now,
-        lease_until=now,
-    )
-
-
 def test_sources_are_listed_with_last_known_depth(
     source: DeadLetterSource, client_for: ClientFactory, mia: Person
 ) -> None:
@@ -236,7 +208,7 @@ def test_redrive_list_query_count_is_constant(
     assert client.get(address).json() == {"items": [], "next": None, "previous": None}
     for size in (1, 5):
         while RedriveJob.objects.count() < size:
-            create_sent_attempt(letters.create_letter(source), oncall)
+            letters.create_redrive_attempt(letters.create_letter(source), by=oncall)
         with django_assert_num_queries(4):
             rows = client.get(address).json()["items"]
         assert [row["progress"]["sent"] for row in rows] == [1] * size
@@ -257,7 +229,7 @@ def test_redrive_is_refused_if_design_lacks_the_topic(
 def test_a_redrive_is_paused_resumed_and_cancelled(
     source: DeadLetterSource, client_for: ClientFactory, oncall: Person
 ) -> None:
-    attempt = create_sent_attempt(letters.create_letter(source), oncall)
+    attempt = letters.create_redrive_attempt(letters.create_letter(source), by=oncall)
     job, client = attempt.item.job, client_for(oncall)
     RedriveJob.objects.update(state=RedriveJob.State.RUNNING, total=1)
     address = f"/api/v1/redrives/{job.pk}"
@@ -273,7 +245,7 @@ def test_a_redrive_is_paused_resumed_and_cancelled(
 
 
 def test_consumer_reports_resolved_attempts(source: DeadLetterSource, token: str, oncall: Person) -> None:
-    attempt, other = (create_sent_attempt(letters.create_letter(source), oncall) for _ in range(2))
+    attempt, other = (letters.create_redrive_attempt(letters.create_letter(source), by=oncall) for _ in range(2))
     client = make_token_client(token)
     payload = {"integration": "orders-to-payments", "attempts": [attempt.pk]}
     assert post(client, f"{SOURCES}/resolved", **payload).json() == {"resolved": 1}
@@ -289,7 +261,7 @@ def test_consumer_reports_resolved_attempts(source: DeadLetterSource, token: str
 def test_consumer_of_another_environment_or_design_resolves_nothing(
     source: DeadLetterSource, issue_service_token: TokenFactory, oncall: Person
 ) -> None:
-    attempt = create_sent_attempt(letters.create_letter(source), oncall)
+    attempt = letters.create_redrive_attempt(letters.create_letter(source), by=oncall)
     payload = {"integration": "orders-to-payments", "attempts": [attempt.pk]}
     staging = make_token_client(issue_service_token("order-service", "staging")[1])
     assert post(staging, f"{SOURCES}/resolved", **payload).json() == {"resolved": 0}
@@ -301,7 +273,7 @@ def test_consumer_of_another_environment_or_design_resolves_nothing(
 
 def test_consumer_report_resolves_an_uncertain_letter(source: DeadLetterSource, oncall: Person) -> None:
     letter = letters.create_letter(source)
-    attempt = create_sent_attempt(letter, oncall)
+    attempt = letters.create_redrive_attempt(letter, by=oncall)
     RedriveItem.objects.update(state=RedriveItem.State.UNCERTAIN)
     RedriveAttempt.objects.update(state=RedriveAttempt.State.UNKNOWN)
     other = letters.create_letter(source)

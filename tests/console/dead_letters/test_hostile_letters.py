@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from django.urls import reverse
 from django.utils import timezone
+from model_bakery import baker
 
 from registry.models import (
     DeadLetter,
@@ -90,25 +91,9 @@ def job(source: DeadLetterSource, oncall: Person) -> RedriveJob:
         "trouble": build_hostile_text("job.trouble"),
     }
     RedriveJob.objects.filter(pk=redrive.pk).update(**job_fields)
-    item = RedriveItem.objects.create(
-        job=redrive,
-        letter=dead_letter,
-        position=1,
-        state="refused",
-        note=build_hostile_text("item.note"),
-        settled_at=timezone.now(),
-    )
-    times = {"claimed_at": timezone.now(), "lease_until": timezone.now(), "settled_at": timezone.now()}
-    RedriveAttempt.objects.create(
-        item=item,
-        letter=dead_letter,
-        number=1,
-        fence=1,
-        wire_id="evt-sent",
-        state="refused",
-        why=build_hostile_text("attempt"),
-        **times,
-    )
+    refusal = {"letter": dead_letter, "state": "refused", "settled_at": timezone.now()}
+    item = baker.make(RedriveItem, job=redrive, position=1, note=build_hostile_text("item.note"), **refusal)
+    baker.make(RedriveAttempt, item=item, wire_id="evt-sent", why=build_hostile_text("attempt"), **refusal)
     return redrive
 
 

@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 from django.test import Client
 from django.utils import timezone
+from model_bakery import baker
 
 from registry.models import ApprovalRule, Delegation, Delivery, Notice, Person, Review, Webhook
 from registry.services.notifications import webhooks
@@ -116,9 +117,7 @@ def test_invalid_delegation_shows_field_errors(
 
 def test_user_cannot_end_another_users_delegation(by_cora: Client, paul: Person, mia: Person) -> None:
     now = timezone.now()
-    delegation = Delegation.objects.create(
-        holder=paul, delegate=mia, starts_at=now, ends_at=now + timedelta(days=1), reason="x", created_at=now
-    )
+    delegation = baker.make(Delegation, holder=paul, delegate=mia, starts_at=now, ends_at=now + timedelta(days=1))
     assert by_cora.post(f"/account/away/{delegation.pk}/end/").status_code == 403
     assert by_cora.post("/account/away/999/end/").status_code == 404
 
@@ -185,11 +184,7 @@ def test_internal_webhook_address_is_refused(by_ada: Client) -> None:
 
 def test_delivery_is_viewed_and_resent(by_ada: Client, ada: Person) -> None:
     webhook, _ = webhooks.save(name="Chat", url="https://hooks.example.com/", kinds=["review.signed"], by=ada)
-    now = timezone.now()
-    delivery = Delivery.objects.create(
-        webhook=webhook, event_id="e1", kind="review.signed", body='{"id":"<script>"}', created_at=now,
-        next_attempt_at=now, state="given_up",
-    )  # fmt: skip
+    delivery = baker.make(Delivery, webhook=webhook, kind="review.signed", body='{"id":"<script>"}', state="given_up")
     html = get_html(by_ada.get(f"/webhooks/deliveries/{delivery.pk}/"))
     assert "Failed" in html
     assert "<script>" not in html.split("Request body")[1]

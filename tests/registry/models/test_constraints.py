@@ -438,7 +438,7 @@ def test_an_approval_rule_always_asks_the_author_and_an_approver(db: None) -> No
 def test_delegation_needs_another_person_and_a_valid_period(ann: Person, cora: Person) -> None:
     def prepare_delegation(**fields: Any) -> Callable[[], Delegation]:
         defaults = {"holder": ann, "delegate": cora, "starts_at": NOW, "ends_at": NOW + timedelta(days=1)}
-        return lambda: Delegation.objects.create(**(defaults | {"reason": "x", "created_at": NOW} | fields))
+        return lambda: baker.make(Delegation, **(defaults | fields))
 
     assert_violates("delegation_is_to_another", prepare_delegation(delegate=ann))
     assert_violates("delegation_ends_after_it_starts", prepare_delegation(ends_at=NOW))
@@ -446,7 +446,7 @@ def test_delegation_needs_another_person_and_a_valid_period(ann: Person, cora: P
 
 
 def test_comments_never_change(review: Review, ann: Person) -> None:
-    thread = Thread.objects.create(revision=review.revision, opened_by=ann, opened_at=NOW, updated_at=NOW)
+    thread = baker.make(Thread, revision=review.revision, opened_by=ann)
     fields = {"thread": thread, "by": ann, "at": NOW}
     assert_violates("comment_says_something", lambda: Comment.objects.create(**fields))
     comment = Comment.objects.create(**fields, text="Why?", proposes=True, proposal=3)

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from django.db import connection
-from django.utils import timezone
+from model_bakery import baker
 
 from registry.models import NOBODY, Integration, Person, paginate_values, topics
 from registry.models.topics import list_declarations, list_event_declarations
@@ -43,18 +43,8 @@ ORDERS = ["name", "criticality_rank", "findings_rank", "created_at", "updated_at
 @pytest.fixture
 def many_integrations(ann: Person) -> None:
     """Enough rows for useful statistics."""
-    now = timezone.now()
     Integration.objects.bulk_create(
-        Integration(
-            slug=f"i-{n}",
-            name=f"Name {n}",
-            state="proposed",
-            created_by=ann,
-            created_at=now,
-            updated_at=now,
-            errors=n % 2,
-        )
-        for n in range(300)
+        baker.prepare(Integration, slug=f"i-{n}", name=f"Name {n}", created_by=ann, errors=n % 2) for n in range(300)
     )
     with database.as_owner() as cursor:
         # Statistics from other tests remain after their rows are deleted, and would affect the choice of indexes.

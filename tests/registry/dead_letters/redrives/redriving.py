@@ -11,6 +11,7 @@ import redis
 from django.conf import settings
 from django.db.models import F
 from django.utils import timezone
+from model_bakery import baker
 
 from registry.dead_letters.redrives import consumption, jobs, recovery, sending
 from registry.models import (
@@ -135,9 +136,7 @@ def create_breaker_report(source: DeadLetterSource, breaker: str) -> InstanceRep
     """Create a report in which an instance of the consumer has a circuit breaker in this state."""
     system, now = System.objects.get(slug="order-service"), timezone.now()
     environment = source.broker.environment
-    instance = Instance.objects.create(
-        system=system, environment=environment, name="pod-1", sdk="python/7", started_at=now, seen_at=now
-    )
+    instance = baker.make(Instance, system=system, environment=environment, seen_at=now)
     breakers = {"payments-api": {"state": breaker, "since": now.isoformat()}}
     return InstanceReport.objects.create(
         instance=instance,

@@ -3,6 +3,7 @@
 from datetime import timedelta
 
 from django.utils import timezone
+from model_bakery import baker
 
 from registry.models import Alert, Integration, Person, SyntheticCheckOutage
 from registry.services.live import overrides
@@ -14,20 +15,11 @@ def test_releases_overrides_alerts_and_outages_are_in_order(
     approved: Integration, catalog: Catalog, oncall: Person, ada: Person
 ) -> None:
     production, now = catalog.environments["production"], timezone.now()
-    Alert.objects.create(
-        integration=approved,
-        environment=production,
-        fingerprint="f",
-        name="A",
-        started_at=now + timedelta(hours=1),
-        seen_at=now,
-    )
+    baker.make(Alert, integration=approved, environment=production, started_at=now + timedelta(hours=1))
     patch = {"contracts": {"payments-api": {"timeouts": {"read_ms": 900}}}}
     overrides.begin(approved, production, patch=patch, reason="Slow", minutes=15, by=oncall)
     check = synthetic_checks.start(approved, production, "payments-api", path="/payments/1", by=ada)
-    SyntheticCheckOutage.objects.create(
-        synthetic_check=check, started_at=now + timedelta(hours=2), detail="Responded 500."
-    )
+    baker.make(SyntheticCheckOutage, synthetic_check=check, started_at=now + timedelta(hours=2))
 
     entries = timeline.list_latest(approved, environment=production)
     assert [entry.kind for entry in entries] == ["outage", "alert", "release", "release"]

@@ -14,6 +14,7 @@ from typing import Any
 import pytest
 from django.urls import reverse
 from django.utils import timezone
+from model_bakery import baker
 
 from registry.models import Delivery, DeliveryAttempt, Event, Integration, Notice, Person, Review, Webhook
 from registry.services.audit import chat_messages, webhook_queue
@@ -163,15 +164,7 @@ def test_an_address_that_fails_does_not_hold_up_the_others(
 ) -> None:
     other, _ = webhooks.save(name="Gone", url="http://127.0.0.1:9/", kinds=["review.withdrawn"], by=ada)
     deliveries.deliver()
-    for _ in range(3):
-        Delivery.objects.create(
-            webhook=other,
-            event_id="x",
-            kind="review.withdrawn",
-            body="{}",
-            created_at=timezone.now(),
-            next_attempt_at=timezone.now(),
-        )
+    baker.make(Delivery, webhook=other, kind="review.withdrawn", next_attempt_at=timezone.now(), _quantity=3)
     reviews.withdraw(review, by=ann, reason="x")
     assert deliveries.deliver() == 1
     assert DeliveryAttempt.objects.filter(delivery__webhook=other).count() == 1

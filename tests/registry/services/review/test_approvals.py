@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 from django.core.cache import cache
 from django.utils import timezone
+from model_bakery import baker
 
 from registry.access import permissions
 from registry.models import (
@@ -210,9 +211,7 @@ def test_a_delegation_counts_from_its_start_to_its_end(
     review: Review, cora: Person, mia: Person, days: tuple[int, int]
 ) -> None:
     start, end = (timezone.now() + timedelta(days=offset) for offset in days)
-    Delegation.objects.create(
-        holder=cora, delegate=mia, starts_at=start, ends_at=end, reason="x", created_at=timezone.now()
-    )
+    baker.make(Delegation, holder=cora, delegate=mia, starts_at=start, ends_at=end)
     with pytest.raises(NotAllowed):
         sign_as(review, "consumer_lead", mia)
     assert list(Review.objects.waiting_for(mia)) == []
