@@ -17,7 +17,7 @@ from console.authoring.editor import (
     SectionState,
     build_context,
     load_draft,
-    parse_posted_sheet,
+    parse_posted_state,
     save_valid_values,
 )
 from console.current_user import get_user
@@ -56,52 +56,52 @@ def autosave(request: PageRequest, slug: str, section: str) -> JsonResponse:
     integration, draft = load_draft(request, slug)
     if draft is None:
         return _respond("refused", "Only architects can edit design records.", status=403)
-    sheet = parse_posted_sheet(request, integration, draft, section)
-    if sheet is None:
+    state = parse_posted_state(request, integration, draft, section)
+    if state is None:
         return _respond("refused", INCOMPLETE, status=400)
-    if sheet.parsed.problems:
-        base = save_valid_values(sheet)
+    if state.parsed.problems:
+        base = save_valid_values(state)
         message = (
-            f"Saved, except for {sheet.invalid_count_text}"
+            f"Saved, except for {state.invalid_count_text}"
             if base
-            else f"Not saved: {sheet.invalid_count_text} can't be saved"
+            else f"Not saved: {state.invalid_count_text} can't be saved"
         )
-        return _respond("problems", message, parts=_render_parts(sheet), sent=base.sealed if base else "")
+        return _respond("problems", message, parts=_render_parts(state), sent=base.sealed if base else "")
     try:
-        saved = saving.save(sheet.work)
+        saved = saving.save(state.work)
     except saving.EditConflict as conflict:
-        return _respond("clash", _describe_conflict(sheet, conflict), parts=_render_parts(sheet))
+        return _respond("clash", _describe_conflict(state, conflict), parts=_render_parts(state))
     except saving.DraftBusy as busy:
         return _respond("busy", busy.message)
     except DomainError as error:
-        return _respond("refused", f"{error.message} {error.fix}", parts=_render_parts(sheet))
-    return _respond_saved(sheet, saved)
+        return _respond("refused", f"{error.message} {error.fix}", parts=_render_parts(state))
+    return _respond_saved(state, saved)
 
 
-def _respond_saved(sheet: SectionState, saved: saving.SaveResult) -> JsonResponse:
-    merged = getattr(saved.revision.record, sheet.section)
-    update = fields.merge_into_text(sheet.section, sheet.text, sheet.parsed.value, merged)
-    new_sheet = replace(
-        sheet,
+def _respond_saved(state: SectionState, saved: saving.SaveResult) -> JsonResponse:
+    merged = getattr(saved.revision.record, state.section)
+    update = fields.merge_into_text(state.section, state.text, state.parsed.value, merged)
+    new_state = replace(
+        state,
         draft=saved.revision,
-        base=saving.Base.from_draft(saved.revision, sheet.section),
+        base=saving.Base.from_draft(saved.revision, state.section),
         text=update.text,
-        parsed=fields.parse_text(sheet.section, update.text),
-        focus=update.get_new_name(sheet.request.POST.get("focus", "")) if update.lists else "",
+        parsed=fields.parse_text(state.section, update.text),
+        focus=update.get_new_name(state.request.POST.get("focus", "")) if update.lists else "",
     )
-    context = build_context(new_sheet)
+    context = build_context(new_state)
     changed = {
         field.name: field for field in fields.walk(context["form"]) if field.name in {*update.names, *update.lists}
     }
     return _respond(
         "saved",
-        _describe_merge(sheet, len(update.names)) if update.names or update.lists else "",
+        _describe_merge(state, len(update.names)) if update.names or update.lists else "",
         parts=render_to_string("console/authoring/edit/checked.html", context),
         etag=saved.revision.etag,
         seconds_ago=saved.revision.seconds_since_save,
-        base=new_sheet.base.sealed,
+        base=new_state.base.sealed,
         # If the user typed more in the meantime, the page continues from what it sent, and the next save merges again.
-        sent=saving.Base(sheet.base.etag, sheet.document).sealed,
+        sent=saving.Base(state.base.etag, state.document).sealed,
         values={field.name: field.text for field in changed.values() if isinstance(field, fields.Control)},
         lists={
             field.id: render_to_string(field.template, {"field": field})
@@ -111,20 +111,20 @@ def _respond_saved(sheet: SectionState, saved: saving.SaveResult) -> JsonRespons
     )
 
 
-def _respond(state: str, message: str = "", *, status: int = 200, **extra: Any) -> JsonResponse:
-    return JsonResponse({"state": state, "said": message, **extra}, status=status)
+def _respond(outcome: str, message: str = "", *, status: int = 200, **extra: Any) -> JsonResponse:
+    return JsonResponse({"state": outcome, "said": message, **extra}, status=status)
 
 
-def _render_parts(sheet: SectionState) -> str:
-    return render_to_string("console/authoring/edit/checked.html", build_context(sheet))
+def _render_parts(state: SectionState) -> str:
+    return render_to_string("console/authoring/edit/checked.html", build_context(state))
 
 
-def _describe_merge(sheet: SectionState, count: int) -> str:
+def _describe_merge(state: SectionState, count: int) -> str:
     subject = "the rows" if not count else f"{count} field{pluralize(count)}"
-    return f"{progress.name_other_writers(sheet.work)} changed {subject} here."
+    return f"{progress.name_other_writers(state.work)} changed {subject} here."
 
 
-def _describe_conflict(sheet: SectionState, error: saving.EditConflict) -> str:
+def _describe_conflict(state: SectionState, error: saving.EditConflict) -> str:
     labels = [conflict.label.split(" › ", 1)[-1] for conflict in error.merged.conflicts]
     subject = labels[0] if len(labels) == 1 else f"{len(labels)} fields"
-    return f"{progress.name_other_writers(sheet.work)} changed {subject} too."
+    return f"{progress.name_other_writers(state.work)} changed {subject} too."

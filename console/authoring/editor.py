@@ -61,7 +61,7 @@ class SectionState:
 
     @property
     def valid_part(self) -> "SectionState":
-        """This sheet with invalid values replaced by the saved ones."""
+        """This state with invalid values replaced by the saved ones."""
         saved = getattr(documents.parse(self.base.document), self.section)
         document = fields.restore_invalid_values(self.section, self.parsed, saved)
         value = getattr(documents.parse(drop_empty_sections(document)), self.section)
@@ -95,7 +95,7 @@ def edit(request: PageRequest, slug: str, section: str) -> HttpResponse:
         return render_no_draft(request, integration)
     if request.method == "POST":
         return _handle_post(request, integration, draft, section)
-    return _render_page(_load_sheet(request, integration, draft, section, pointer=request.GET.get("at", "")))
+    return _render_page(_load_state(request, integration, draft, section, pointer=request.GET.get("at", "")))
 
 
 def load_draft(request: PageRequest, slug: str) -> tuple[Integration, Revision | None]:
@@ -125,7 +125,7 @@ def drop_empty_sections(document: dict[str, Any]) -> dict[str, Any]:
     return {section: value for section, value in document.items() if value not in ({}, [])}
 
 
-def _load_sheet(
+def _load_state(
     request: PageRequest, integration: Integration, draft: Revision, section: str, *, pointer: str = ""
 ) -> SectionState:
     """Return the saved section, with the focus on the field at the pointer `pointer`."""
@@ -136,7 +136,7 @@ def _load_sheet(
     return SectionState(request, integration, draft, section, base, text, fields.ParsedSection(value), focus)
 
 
-def parse_posted_sheet(
+def parse_posted_state(
     request: PageRequest, integration: Integration, draft: Revision, section: str
 ) -> SectionState | None:
     """Return the section as typed, or None if the form arrived incomplete."""
@@ -160,52 +160,52 @@ def _normalize_custom_values(rows: Any) -> None:
 def _handle_post(request: PageRequest, integration: Integration, draft: Revision, section: str) -> HttpResponse:
     if "clash" in request.POST:
         return _resolve_conflict(request, integration, draft, section)
-    sheet = parse_posted_sheet(request, integration, draft, section)
-    if sheet is None:
-        return _render_page(replace(_load_sheet(request, integration, draft, section), notice=INCOMPLETE), status=400)
+    state = parse_posted_state(request, integration, draft, section)
+    if state is None:
+        return _render_page(replace(_load_state(request, integration, draft, section), notice=INCOMPLETE), status=400)
     if "act" in request.POST:
-        return _handle_action(sheet, request.POST["act"])
-    return _render_page(sheet) if "check" in request.POST else _save(sheet)
+        return _handle_action(state, request.POST["act"])
+    return _render_page(state) if "check" in request.POST else _save(state)
 
 
-def save_valid_values(sheet: SectionState) -> saving.Base | None:
+def save_valid_values(state: SectionState) -> saving.Base | None:
     """Save all valid values. Return the new base of the form, or None if nothing was saved."""
-    valid_sheet = sheet.valid_part
+    valid_state = state.valid_part
     try:
-        saving.save(valid_sheet.work)
+        saving.save(valid_state.work)
     except (saving.EditConflict, DomainError):
         return None
     # The form does not contain the changes that others saved in the meantime; the next save merges them.
-    return saving.Base(sheet.base.etag, valid_sheet.document)
+    return saving.Base(state.base.etag, valid_state.document)
 
 
-def _save(sheet: SectionState) -> HttpResponse:
-    if sheet.parsed.problems:
-        base = save_valid_values(sheet)
+def _save(state: SectionState) -> HttpResponse:
+    if state.parsed.problems:
+        base = save_valid_values(state)
         notice = (
-            f"Saved, except for {sheet.invalid_count_text}."
+            f"Saved, except for {state.invalid_count_text}."
             if base
-            else f"Nothing was saved: {sheet.invalid_count_text} can't be saved."
+            else f"Nothing was saved: {state.invalid_count_text} can't be saved."
         )
-        return _render_page(replace(sheet, base=base or sheet.base, notice=notice), status=422)
+        return _render_page(replace(state, base=base or state.base, notice=notice), status=422)
     try:
-        saved = saving.save(sheet.work)
+        saved = saving.save(state.work)
     except saving.EditConflict as conflict:
-        return render_conflict_page(sheet.request, sheet.integration, conflict)
+        return render_conflict_page(state.request, state.integration, conflict)
     except DomainError as error:
         notice = f"Nothing was saved. {error.message} {error.fix} What you typed is still here."
-        return _render_page(replace(sheet, notice=notice), status=409 if isinstance(error, Conflict) else 403)
-    return _redirect_after_save(sheet, saved)
+        return _render_page(replace(state, notice=notice), status=409 if isinstance(error, Conflict) else 403)
+    return _redirect_after_save(state, saved)
 
 
-def _redirect_after_save(sheet: SectionState, saved: saving.SaveResult) -> HttpResponse:
-    if "clash" in sheet.request.POST:
-        messages.info(sheet.request, "Saved.", extra_tags=SETTLED)
+def _redirect_after_save(state: SectionState, saved: saving.SaveResult) -> HttpResponse:
+    if "clash" in state.request.POST:
+        messages.info(state.request, "Saved.", extra_tags=SETTLED)
     elif saved.was_merged:
-        messages.info(sheet.request, "Saved and merged with changes by someone else.")
-    if "next" in sheet.request.POST:
-        return redirect(_get_next_url(sheet))
-    return redirect("edit", sheet.integration.slug, sheet.section)
+        messages.info(state.request, "Saved and merged with changes by someone else.")
+    if "next" in state.request.POST:
+        return redirect(_get_next_url(state))
+    return redirect("edit", state.integration.slug, state.section)
 
 
 # --- both sides changed the same field ----------------------------------------------------------------------------
@@ -249,7 +249,7 @@ def _parse_side(request: PageRequest, index: int) -> Side | None:
 def _resolve_conflict(request: PageRequest, integration: Integration, draft: Revision, section: str) -> HttpResponse:
     conflict = saving.unseal_conflict(draft, section, request.POST["clash"], by=get_user(request))
     if conflict is None:
-        return _render_page(replace(_load_sheet(request, integration, draft, section), notice=INCOMPLETE), status=400)
+        return _render_page(replace(_load_state(request, integration, draft, section), notice=INCOMPLETE), status=400)
     sides = parse_chosen_sides(request, conflict)
     if sides is None:
         return render_conflict_page(
@@ -292,41 +292,41 @@ def rename(request: PageRequest, slug: str) -> HttpResponse:
 # --- the form's shape -----------------------------------------------------------------------------------------------
 
 
-def _handle_action(sheet: SectionState, command: str) -> HttpResponse:
+def _handle_action(state: SectionState, command: str) -> HttpResponse:
     """Add, copy, move, delete or restore a list item, paste rows, or generate an example."""
     verb, _, name = command.partition(":")
     if verb == "example":
-        return _generate_example(sheet, name)
-    outcome = _paste_rows(sheet, command) if verb == "paste" else _apply_action(sheet, command)
+        return _generate_example(state, name)
+    outcome = _paste_rows(state, command) if verb == "paste" else _apply_action(state, command)
     if outcome is None:
-        return _render_page(replace(sheet, notice="That item no longer exists. Nothing was changed."), status=422)
+        return _render_page(replace(state, notice="That item no longer exists. Nothing was changed."), status=422)
     undo = saving.seal([outcome.index, outcome.item]) if outcome.item is not None else ""
     list_messages = {outcome.list_name: fields.ListMessage(outcome.message, undo)}
-    sheet = replace(
-        sheet, parsed=fields.parse_text(sheet.section, sheet.text), focus=outcome.focus, list_messages=list_messages
+    state = replace(
+        state, parsed=fields.parse_text(state.section, state.text), focus=outcome.focus, list_messages=list_messages
     )
-    return _render_page(sheet, part="console/authoring/edit/acted.html", only=outcome.list_name)
+    return _render_page(state, part="console/authoring/edit/acted.html", only=outcome.list_name)
 
 
-def _apply_action(sheet: SectionState, command: str) -> fields.ActionResult | None:
+def _apply_action(state: SectionState, command: str) -> fields.ActionResult | None:
     verb, _, name = command.partition(":")
-    item, index = _unseal_deleted_item(sheet.request.POST.get(f"undo.{name}", "")) if verb == "restore" else (None, 0)
-    return fields.apply_action(sheet.section, sheet.text, command, item=item, index=index)
+    item, index = _unseal_deleted_item(state.request.POST.get(f"undo.{name}", "")) if verb == "restore" else (None, 0)
+    return fields.apply_action(state.section, state.text, command, item=item, index=index)
 
 
-def _paste_rows(sheet: SectionState, command: str) -> fields.ActionResult | None:
+def _paste_rows(state: SectionState, command: str) -> fields.ActionResult | None:
     """Paste spreadsheet rows, from the clipboard if a script sent them, or else from the text box below the list."""
     name = command.removeprefix("paste:")
-    post = sheet.request.POST
-    return fields.paste(sheet.section, sheet.text, name, post.get("pasted", post.get(f"pasted.{name}", "")))
+    post = state.request.POST
+    return fields.paste(state.section, state.text, name, post.get("pasted", post.get(f"pasted.{name}", "")))
 
 
-def _generate_example(sheet: SectionState, name: str) -> HttpResponse:
-    problem = fields.fill_example(sheet.section, sheet.text, sheet.parsed.value, name)
+def _generate_example(state: SectionState, name: str) -> HttpResponse:
+    problem = fields.fill_example(state.section, state.text, state.parsed.value, name)
     if problem:
-        return _render_page(replace(sheet, notice=problem), status=422)
-    sheet = replace(sheet, parsed=fields.parse_text(sheet.section, sheet.text), focus=name)
-    return _render_page(sheet, part="console/authoring/edit/filled.html", only=name)
+        return _render_page(replace(state, notice=problem), status=422)
+    state = replace(state, parsed=fields.parse_text(state.section, state.text), focus=name)
+    return _render_page(state, part="console/authoring/edit/filled.html", only=name)
 
 
 def _unseal_deleted_item(sealed: str) -> tuple[Any, int]:
@@ -339,59 +339,60 @@ def _unseal_deleted_item(sealed: str) -> tuple[Any, int]:
 # --- the page ---------------------------------------------------------------------------------------------------------
 
 
-def _render_page(sheet: SectionState, *, status: int = 200, part: str = "", only: str = "") -> HttpResponse:
+def _render_page(state: SectionState, *, status: int = 200, part: str = "", only: str = "") -> HttpResponse:
     """Render the whole page, or only `part` of it for htmx."""
-    context = build_context(sheet)
-    if not (part and sheet.request.htmx):
-        context["others"] = presence.arrive(sheet.draft, sheet.section, get_user(sheet.request))
+    context = build_context(state)
+    if not (part and state.request.htmx):
+        context["others"] = presence.arrive(state.draft, state.section, get_user(state.request))
         context["choices"] = choices.list_by_kind(
-            fields.list_suggestion_kinds(fields.get_section_spec(sheet.section).inner), sheet.record
+            fields.list_suggestion_kinds(fields.get_section_spec(state.section).inner), state.record
         )
-        return render(sheet.request, "console/authoring/edit.html", context, status=status)
+        return render(state.request, "console/authoring/edit.html", context, status=status)
     context["part"] = next((node for node in fields.walk(context["form"]) if node.name == only), context["form"])
-    return render(sheet.request, part, context)
+    return render(state.request, part, context)
 
 
-def build_context(sheet: SectionState) -> dict[str, Any]:
-    """Return the template context of a sheet."""
-    section = sheet.section
-    findings = revisions.check_record_cached(sheet.draft, sheet.record)
-    measured_contracts = load_estimates(sheet.record) if section == "contracts" else []
+def build_context(state: SectionState) -> dict[str, Any]:
+    """Return the template context of a section."""
+    section = state.section
+    findings = revisions.check_record_cached(state.draft, state.record)
+    measured_contracts = load_estimates(state.record) if section == "contracts" else []
     estimates = [estimate for measured in measured_contracts for estimate in measured.estimates]
     form = fields.build_form(
         section,
-        sheet.text,
-        sheet.parsed,
+        state.text,
+        state.parsed,
         findings,
-        focus=sheet.focus,
-        list_messages=sheet.list_messages,
+        focus=state.focus,
+        list_messages=state.list_messages,
         estimates=estimates,
     )
     remarks = progress.list_remarks(form)
     noted = [node.name for node in fields.walk(form) if node.problem or node.findings or getattr(node, "fits", False)]
     noted += [node.name for node in fields.walk(form) if getattr(node, "estimate", None)]
-    noted_before = sheet.request.POST.get("noted", "").split()
+    noted_before = state.request.POST.get("noted", "").split()
     return {
-        "integration": sheet.integration,
-        "revision": sheet.draft,
-        "sheet": sheet,
+        "integration": state.integration,
+        "revision": state.draft,
+        "section_state": state,
         "section": fields.get_section_spec(section),
         "form": form,
-        "rail": progress.build_navigation(sheet.integration, sheet.record, findings, section),
+        "rail": progress.build_navigation(state.integration, state.record, findings, section),
         "contents": fields.build_toc(form),
         "summary": remarks,
         "tally": progress.count_by_severity(remarks),
-        "renames": renames.suggest(sheet.record) if section in ("topics", "ordering", "topology") else (),
+        "renames": renames.suggest(state.record) if section in ("topics", "ordering", "topology") else (),
         "noted_names": " ".join(noted),
         "noted": [node for node in fields.walk(form) if node.name in {*noted, *noted_before}],
         "policies": [node for node in fields.walk(form) if node.spec.name == "policy"],
-        "next_url": _get_next_url(sheet),
-        "saved_seconds_ago": sheet.draft.seconds_since_save,
+        "next_url": _get_next_url(state),
+        "saved_seconds_ago": state.draft.seconds_since_save,
     }
 
 
-def _get_next_url(sheet: SectionState) -> str:
+def _get_next_url(state: SectionState) -> str:
     """Return the address of the next section, or of the submit page. Nobody is led through notes and attachments."""
-    slug, later_sections = sheet.integration.slug, SECTIONS[SECTIONS.index(sheet.section) + 1 :]
+    slug = state.integration.slug
+    later_sections = SECTIONS[SECTIONS.index(state.section) + 1 :]
     following = [section for section in later_sections if section not in FREE_SECTIONS]
     return reverse("edit", args=[slug, following[0]]) if following else reverse("submit", args=[slug])
