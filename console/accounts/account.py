@@ -64,7 +64,8 @@ def issue(request: PageRequest) -> HttpResponse:
 @require_POST
 def rotate(request: PageRequest, key: int) -> HttpResponse:
     """Replace a token, and show the new one once."""
-    by, hours = get_user(request), request.POST.get("hours", "")
+    by = get_user(request)
+    hours = request.POST.get("hours", "")
     old_token = get_object_or_404(_select_tokens(by), pk=key)
     if hours not in OVERLAPS:
         raise DomainError("The token was not rotated.", "Choose when the old token stops working.")

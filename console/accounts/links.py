@@ -7,9 +7,10 @@ from django.contrib import messages
 from django.http import HttpResponse
 from django.shortcuts import redirect, render
 
-from console.accounts import form_pages, session, single_sign_on
-from console.accounts.form_pages import FormData
+from console import form_pages
+from console.accounts import session, single_sign_on
 from console.accounts.sign_in_forms import EmailForm, NewPasswordForm
+from console.form_pages import FormData
 from console.requests import PageRequest
 from registry.models import SignIn
 from registry.services.accounts import links, passwords
@@ -45,7 +46,7 @@ def reset(request: PageRequest) -> HttpResponse:
 def invitation(request: PageRequest) -> HttpResponse:
     token = request.GET.get("token", "")
     try:
-        context = {"person": links.INVITATION.find_owner(token)}
+        context = {"person": links.INVITATION.find_owner(token), "provider": session.get_provider_name()}
     except NotAllowed as error:
         return _render_expired(request, error)
     if "sso" in request.POST:

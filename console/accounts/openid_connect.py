@@ -91,14 +91,16 @@ def redeem(request: PageRequest, state: dict[str, Any]) -> tuple[Identity, str]:
         provider_answers.record_error(f"The browser came back from the provider with: {reason}")
         raise NotAllowed("The sign-in was cancelled or refused at your identity provider.", "Try again.")
     provider = Provider(request)
-    adapter, app = provider.get_oauth2_adapter(request), provider.app
+    adapter = provider.get_oauth2_adapter(request)
+    app = provider.app
     with _explain_failures():
         client = adapter.get_client(request, app)
         tokens = adapter.get_access_token_data(request, app, client, pkce_code_verifier=state["pkce_code_verifier"])
         extra_data = adapter.complete_login(
             request, app, adapter.parse_token(tokens), response=tokens
         ).account.extra_data
-        claims, profile = extra_data["id_token"], extra_data["userinfo"]
+        claims = extra_data["id_token"]
+        profile = extra_data["userinfo"]
         expected = (settings.OIDC_ISSUER.rstrip("/"), state["data"]["nonce"], profile["sub"])
         if (claims["iss"].rstrip("/"), claims["nonce"], claims["sub"]) != expected:
             raise OAuth2Error("the ID token has another issuer, nonce or subject")

@@ -11,9 +11,10 @@ from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.http import require_POST
 
-from console.accounts import form_pages, people_forms
-from console.accounts.form_pages import FormData
+from console import form_pages
+from console.accounts import people_forms
 from console.current_user import get_user
+from console.form_pages import FormData
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import AuthenticatorApp, Membership, Passkey, Person, paginate
@@ -63,7 +64,8 @@ def person(request: PageRequest, key: int) -> HttpResponse:
 
 @require_POST
 def set_active(request: PageRequest, key: int) -> HttpResponse:
-    user, is_active = get_object_or_404(_select_manageable_people(request), pk=key), "reactivate" in request.POST
+    user = get_object_or_404(_select_manageable_people(request), pk=key)
+    is_active = "reactivate" in request.POST
     people.set_active(user, is_active=is_active, by=get_user(request))
     messages.success(request, f"{user.name} is {'reactivated' if is_active else 'deactivated'}.")
     return redirect("person", key)

@@ -13,10 +13,11 @@ from django.http import Http404, HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.http import require_POST
 
-from console.accounts import form_pages, session, single_sign_on, user_agents
-from console.accounts.form_pages import FormData
+from console import form_pages
+from console.accounts import session, single_sign_on, user_agents
 from console.accounts.sign_in_forms import AppForm, ChangePasswordForm, ConfirmForm, NewPasskeyForm
 from console.current_user import get_user
+from console.form_pages import FormData
 from console.requests import PageRequest
 from registry.design.quantities.plurals import format_count
 from registry.models import AuthenticatorApp, Passkey, RecoveryCode, SignIn
@@ -24,14 +25,16 @@ from registry.services.accounts import passkeys, passwords, second_factors, sess
 from registry.services.accounts import single_sign_on as provider
 from registry.support.errors import NotAllowed
 
-SECRET, CHALLENGE, CONFIRMED_UNTIL = "new_authenticator_app", "new_passkey", "security_confirmed_until"
+SECRET = "new_authenticator_app"  # noqa: S105 - a key of the session
+CHALLENGE = "new_passkey"
+CONFIRMED_UNTIL = "security_confirmed_until"
 MAX_SESSIONS = 100
 
 
 def security(request: PageRequest) -> HttpResponse:
     by = get_user(request)
     context = {
-        "provider": form_pages.get_provider_name(),
+        "provider": session.get_provider_name(),
         "signs_with_second_factor": provider.signs_with_second_factor(),
         "app": AuthenticatorApp.objects.filter(person=by).first(),
         "passkeys": Passkey.objects.filter(person=by),
@@ -90,7 +93,8 @@ def add_app(request: PageRequest) -> HttpResponse:
 
 
 def add_passkey(request: PageRequest) -> HttpResponse:
-    by, site = get_user(request), session.get_origin(request)
+    by = get_user(request)
+    site = session.get_origin(request)
 
     def submit(cleaned: FormData) -> HttpResponse:
         codes = passkeys.add(site, request.session.pop(CHALLENGE, {}), cleaned["answer"], name=cleaned["name"], by=by)
@@ -123,7 +127,7 @@ def recovery_codes(request: PageRequest) -> HttpResponse:
 
 
 def connect(request: PageRequest) -> HttpResponse:
-    if not form_pages.get_provider_name():
+    if not session.get_provider_name():
         raise Http404("single sign-on is not set up")
     if not get_user(request).has_usable_password():
         return redirect("security")

@@ -100,3 +100,8 @@ def theme(request: PageRequest) -> HttpResponse:
     else:
         response.delete_cookie("theme", samesite="Lax")
     return response
+
+
+def get_provider_name() -> str:
+    """Return the name of the identity provider, or "" without single sign-on."""
+    return settings.OIDC_NAME if settings.OIDC_ISSUER else ""

@@ -12,15 +12,17 @@ from django.contrib.auth.views import redirect_to_login
 from django.http import HttpResponse, HttpResponseRedirect
 from django.shortcuts import redirect
 
-from console.accounts import form_pages, session
-from console.accounts.form_pages import FormData
+from console import form_pages
+from console.accounts import session
 from console.accounts.sign_in_forms import CodeForm, NewPasswordForm, PasskeyForm, SignInForm
+from console.form_pages import FormData
 from console.requests import PageRequest
 from registry.models import Passkey, Person, SignIn
 from registry.services.accounts import attempts, passkeys, passwords, second_factors
 from registry.support.errors import NotAllowed
 
-PENDING, CHALLENGE = "pending_sign_in", "passkey_to_sign_in"
+PENDING = "pending_sign_in"
+CHALLENGE = "passkey_to_sign_in"
 MAX_PENDING_SECONDS = 10 * 60
 
 
@@ -37,9 +39,8 @@ def sign_in(request: PageRequest) -> HttpResponse:
         return _finish(request, person, SignIn.Method.PASSWORD, next_page)
 
     template = "registration/sign_in.html"
-    return form_pages.handle(
-        request, template, SignInForm, submit, lambda: {"next": next_page}, error_status=HTTPStatus.OK
-    )
+    context = {"next": next_page, "provider": session.get_provider_name()}
+    return form_pages.handle(request, template, SignInForm, submit, lambda: context, error_status=HTTPStatus.OK)
 
 
 def code(request: PageRequest) -> HttpResponse:

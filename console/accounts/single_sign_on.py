@@ -13,17 +13,20 @@ from django.urls import reverse
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_GET, require_POST
 
-from console.accounts import form_pages, session
-from console.accounts.form_pages import FormData
+from console import form_pages
+from console.accounts import session
 from console.accounts.sign_in_forms import CodeForm, PasskeyForm
 from console.current_user import get_user
+from console.form_pages import FormData
 from console.requests import PageRequest
 from registry.models import Passkey, Person, SignIn
 from registry.services.accounts import attempts, passkeys, second_factors, single_sign_on
 from registry.services.accounts.identities import Identity
 from registry.support.errors import DomainError, NotAllowed
 
-ID_TOKEN, CONFIRMATION, CHALLENGE = "sso_id_token", "sso_confirmation", "passkey_to_confirm"
+ID_TOKEN = "sso_id_token"  # noqa: S105 - a key of the session
+CONFIRMATION = "sso_confirmation"
+CHALLENGE = "passkey_to_confirm"
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,7 +68,9 @@ def take_confirmation(request: PageRequest) -> Confirmation | None:
 
 def second_factor(request: PageRequest) -> HttpResponse:
     """Add a passkey or a code to the confirmation, because the provider can't say that the sign-in was new."""
-    by, site, stored = get_user(request), session.get_origin(request), request.session.get(CONFIRMATION)
+    by = get_user(request)
+    site = session.get_origin(request)
+    stored = request.session.get(CONFIRMATION)
     if stored is None:
         return redirect("home")
     has_passkey = Passkey.objects.filter(person=by).exists()

@@ -1,13 +1,16 @@
 """Webhooks, which only administrators can change, with their events and deliveries."""
 
+import functools
+
 from django.contrib import messages
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST
 
+from console import form_pages
 from console.current_user import get_user
-from console.forms import add_form_errors
+from console.form_pages import FormData
 from console.notifications.forms import WebhookForm
 from console.requests import PageRequest
 from registry.access import permissions
@@ -24,24 +27,22 @@ def webhooks(request: PageRequest) -> HttpResponse:
     )
 
 
-@never_cache
 def edit(request: PageRequest, key: int = 0) -> HttpResponse:
     """Create a webhook and show its secret once, or change an existing webhook."""
     permissions.require_webhook_editor(get_user(request))
     existing = get_object_or_404(Webhook, pk=key) if key else None
-    form = WebhookForm(request.POST or None, initial=WebhookForm.build_initial(existing) if existing else None)
-    if request.method == "POST" and form.is_valid():
-        try:
-            saved, secret = keeping.save(webhook=existing, by=get_user(request), **form.cleaned_data)
-        except Invalid as error:
-            add_form_errors(form, error)
-        else:
-            if secret:
-                return _render_page(request, saved, {"secret": secret})
-            messages.success(request, f"{saved.name} is saved.")
-            return redirect("webhook", saved.pk)
-    context = {"form": form, "webhook": existing}
-    return render(request, "console/notifications/webhooks/edit.html", context, status=422 if form.errors else 200)
+
+    def submit(cleaned: FormData) -> HttpResponse:
+        saved, secret = keeping.save(webhook=existing, by=get_user(request), **cleaned)
+        if secret:
+            return _render_page(request, saved, {"secret": secret})
+        messages.success(request, f"{saved.name} is saved.")
+        return redirect("webhook", saved.pk)
+
+    template = "console/notifications/webhooks/edit.html"
+    form = functools.partial(WebhookForm, initial=WebhookForm.build_initial(existing) if existing else None)
+    context = {"webhook": existing}
+    return form_pages.handle(request, template, form, submit, lambda: context, catch=Invalid, error_status=422)
 
 
 def webhook(request: PageRequest, key: int) -> HttpResponse:

@@ -4,12 +4,12 @@ from dataclasses import fields
 
 from django import forms
 from django.contrib import messages
-from django.http import HttpResponse
+from django.http import HttpResponse, QueryDict
 from django.shortcuts import get_object_or_404, redirect, render
-from django.views.decorators.cache import never_cache
 
+from console import form_pages
 from console.current_user import get_user
-from console.forms import add_form_errors
+from console.form_pages import FormData
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Environment, TelemetryServer
@@ -78,7 +78,6 @@ def telemetry(request: PageRequest) -> HttpResponse:
     return render(request, "console/observations/telemetry.html", {"environments": environments})
 
 
-@never_cache
 def connect(request: PageRequest, environment: str) -> HttpResponse:
     by = get_user(request)
     permissions.require_telemetry_editor(by)
@@ -89,19 +88,20 @@ def connect(request: PageRequest, environment: str) -> HttpResponse:
             servers.disconnect(server, by=by)
         messages.success(request, f"{place.name} is no longer observed.")
         return redirect("telemetry")
-    initial = {name: getattr(server, name) for name in SETTINGS} if server else None
-    form = ServerForm(request.POST if request.method == "POST" else None, initial=initial)
-    if not (server and server.sealed_secret):
-        del form.fields["removes_secret"]
-    if form.is_valid():
-        connection = servers.Connection(**{name: form.cleaned_data[name] for name in SETTINGS})
-        secret = form.cleaned_data["secret"] or ("" if form.cleaned_data.get("removes_secret") else None)
-        try:
-            servers.connect(place, connection, secret=secret, by=by)
-        except Invalid as error:
-            add_form_errors(form, error)
-        else:
-            messages.success(request, "Saved. The server is read within a minute.")
-            return redirect("telemetry")
-    context = {"form": form, "environment": place, "server": server}
-    return render(request, "console/observations/connect.html", context, status=422 if form.errors else 200)
+
+    def build_form(posted: QueryDict | None) -> ServerForm:
+        form = ServerForm(posted, initial={name: getattr(server, name) for name in SETTINGS} if server else None)
+        if not (server and server.sealed_secret):
+            del form.fields["removes_secret"]
+        return form
+
+    def submit(cleaned: FormData) -> HttpResponse:
+        connection = servers.Connection(**{name: cleaned[name] for name in SETTINGS})
+        secret = cleaned["secret"] or ("" if cleaned.get("removes_secret") else None)
+        servers.connect(place, connection, secret=secret, by=by)
+        messages.success(request, "Saved. The server is read within a minute.")
+        return redirect("telemetry")
+
+    template = "console/observations/connect.html"
+    context = {"environment": place, "server": server}
+    return form_pages.handle(request, template, build_form, submit, lambda: context, catch=Invalid, error_status=422)

@@ -9,9 +9,10 @@ from django.shortcuts import redirect
 from django.urls import reverse
 from django.views.decorators.http import require_POST
 
-from console.accounts import form_pages
-from console.accounts.form_pages import FormData
+from console import form_pages
+from console.accounts import session
 from console.current_user import get_user
+from console.form_pages import FormData
 from console.requests import PageRequest
 from console.set_up.forms import OrganisationForm, ReviewPeriodsForm, SetUpForm
 from console.uploads import read_upload
@@ -50,13 +51,8 @@ def edit(request: PageRequest) -> HttpResponse:
     callback_url = (settings.PUBLIC_URL or request.build_absolute_uri("/")).rstrip("/") + reverse("sso-callback")
     current = Organisation.objects.first() or Organisation()
     form = functools.partial(OrganisationForm, initial={"name": current.name, "review_mode": current.review_mode})
-    return form_pages.handle(
-        request,
-        "console/set_up/organisation.html",
-        form,
-        submit,
-        lambda: {"callback_url": callback_url, "organisation": current},
-    )
+    context = {"callback_url": callback_url, "organisation": current, "provider": session.get_provider_name()}
+    return form_pages.handle(request, "console/set_up/organisation.html", form, submit, lambda: context)
 
 
 def review_periods(request: PageRequest) -> HttpResponse:

@@ -5,7 +5,6 @@ from http import HTTPStatus
 from typing import Any
 
 from django import forms
-from django.conf import settings
 from django.http import HttpResponse
 from django.shortcuts import render
 from django.utils.cache import add_never_cache_headers
@@ -25,26 +24,26 @@ def handle(
     submit: Callable[[FormData], HttpResponse],
     context: Callable[[], dict[str, Any]] = dict,
     *,
+    catch: type[DomainError] = DomainError,
     error_status: int = HTTPStatus.BAD_REQUEST,
 ) -> HttpResponse:
-    """Call `submit` with a valid form. Otherwise, or if it refuses, show the form with the reasons."""
+    """Call `submit` with a valid form. Otherwise, or if it refuses, show the form with the reasons.
+
+    A refusal of another type than `catch` leads to the error page.
+    """
     form = form_class(request.POST if request.method == "POST" else None)
-    response, wait_seconds = None, 0
+    response = None
+    wait_seconds = 0
     try:
         response = submit(form.cleaned_data) if form.is_valid() else None
-    except DomainError as error:
+    except catch as error:
         add_form_errors(form, error)
         wait_seconds = error.wait_seconds if isinstance(error, TooManyAttempts) else 0
     if response is None:
-        page_context = {"form": form, "provider": get_provider_name(), **context()}
+        page_context = {"form": form, **context()}
         response = render(request, template, page_context, status=error_status if form.errors else HTTPStatus.OK)
     if wait_seconds:
         response.status_code = HTTPStatus.TOO_MANY_REQUESTS
         response["Retry-After"] = wait_seconds
     add_never_cache_headers(response)
     return response
-
-
-def get_provider_name() -> str:
-    """Return the name of the identity provider, or "" without single sign-on."""
-    return settings.OIDC_NAME if settings.OIDC_ISSUER else ""
