@@ -7,7 +7,15 @@ from typing import Any
 from .base import Description, Sides
 from .system_guesses import apply_sides
 
-__all__ = ["UpdateResult", "adapt_description", "apply_removal", "apply_update", "get_call_key", "rename_contract"]
+__all__ = [
+    "UpdateResult",
+    "adapt_description",
+    "apply_removal",
+    "apply_update",
+    "get_call_key",
+    "rename_contract",
+    "undo_removal",
+]
 
 Values = dict[str, Any]
 SECTIONS = ("contracts", "events", "topics")
@@ -67,6 +75,18 @@ def apply_removal(record: Values, old: Values, others: list[Values]) -> UpdateRe
         names = {entry.get("name") for other in others for entry in other.get(section, [])}
         remaining[section] = [entry for entry in old.get(section, []) if entry.get("name") in names]
     return apply_update(record, old, remaining)
+
+
+def undo_removal(record: Values, old: Values, approved: Values) -> Values:
+    """Bring back what a returning description once brought, with the values that people gave it in `approved`."""
+    restored = dict(record)
+    for section in SECTIONS:
+        entries = restored[section] = list(record.get(section) or [])
+        lost_names = {entry.get("name") for entry in old.get(section, [])} - {entry.get("name") for entry in entries}
+        for position, entry in enumerate(approved.get(section, [])):
+            if entry.get("name") in lost_names:
+                entries.insert(position, entry)
+    return restored
 
 
 def _merge(current: Any, old: Any, new: Any, path: tuple[str, ...], conflicts: list[str]) -> Any:

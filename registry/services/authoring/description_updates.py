@@ -34,7 +34,10 @@ def read(integration: Integration, folder: Folder, selection: Selection) -> list
         validator = Validator()
         validator.clean_slug("contract", selection.contract)
         validator.raise_if_invalid()
-    stored_by_name = {description.name: description for description in Description.objects.for_revision(current)}
+    stored_by_name = _load_by_name(current)
+    if integration.in_force and integration.in_force != current:
+        # A description that the draft has lost may return.
+        stored_by_name = _load_by_name(integration.in_force) | stored_by_name
     first_options = _build_options(stored_by_name.get(selection.contract), selection)
     imported = _read(folder, first_options)
     if selection.contract and len(imported.descriptions) > 1:
@@ -71,9 +74,7 @@ def apply(
     permissions.require_writer(by, integration)
     locked_integration = locks.lock_integration(integration.pk)
     assert locked_integration.current is not None
-    stored_by_name = {
-        description.name: description for description in Description.objects.for_revision(locked_integration.current)
-    }
+    stored_by_name = _load_by_name(locked_integration.current)
     changed_descriptions = [
         description
         for description in incoming
@@ -95,11 +96,10 @@ def apply(
         document = update.document
         descriptions.remove(draft, deleted.name, by=by)
     for description in changed_descriptions:
-        update = updates.apply_update(
-            document,
-            stored_by_name[description.name].document if description.name in stored_by_name else {},
-            description.document,
-        )
+        previous = stored_by_name.get(description.name)
+        if previous is None and draft.based_on and (previous := _load_by_name(draft.based_on).get(description.name)):
+            document = updates.undo_removal(document, previous.document, documents.dump(draft.based_on.record))
+        update = updates.apply_update(document, previous.document if previous else {}, description.document)
         if not force:
             _refuse_lost_edits(draft, update.overwritten, by=by)
         document = update.document
@@ -113,6 +113,10 @@ def apply(
         saved_draft.lock_version += 1
         saved_draft.save(update_fields=("lock_version",))
     return saved_draft
+
+
+def _load_by_name(revision: Revision) -> dict[str, Description]:
+    return {description.name: description for description in Description.objects.for_revision(revision)}
 
 
 def _refuse_lost_edits(draft: Revision, overwritten_paths: list[str], *, by: Person) -> None:

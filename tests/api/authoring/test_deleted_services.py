@@ -4,9 +4,11 @@ import json
 
 import pytest
 
+from registry.design.record import documents
 from registry.formats.importers.reading import archives
-from registry.models import Integration
+from registry.models import Integration, Revision
 from registry.services.accounts import tokens
+from registry.services.authoring import revisions
 from registry.services.review import submitting
 from tests import states
 from tests.registry.services.authoring.test_verdicts import API, submit
@@ -85,6 +87,20 @@ def test_deleted_file_is_breaking_until_it_returns(sync, approve, first_name, se
     again = sync(GATES, second_name)
     assert (again["changed"], again["breaking_changes"]) == (False, update["breaking_changes"])
     assert sync(GATES | LIFTS, second_name)["breaking_changes"] == []
+
+
+def test_file_that_returns_gets_its_approved_settings_back(sync, approve, ann):
+    sync(GATES | LIFTS, "api")
+    draft = Revision.objects.get()
+    document = documents.dump(draft.record)
+    for contract in document["contracts"]:
+        contract["policy"] = {"timeouts": {"read_ms": 1_234}}
+    revisions.save(draft, document, by=ann, if_match=draft.etag)
+    approve()
+    sync(LIFTS, "api")
+    sync(GATES | LIFTS, "api")
+    in_force, next_draft = Revision.objects.order_by("number")
+    assert next_draft.record.contracts == in_force.record.contracts
 
 
 def test_deleted_file_that_an_earlier_release_stored_is_breaking(sync, approve, without_triggers):
