@@ -24,10 +24,16 @@ SECRET = re.compile(
     r"eyJ[A-Za-z0-9_-]{10,}\.[A-Za-z0-9_-]{5,}|AKIA[0-9A-Z]{16}|gh[pousr]_[A-Za-z0-9]{20,}|xox[abprs]-[A-Za-z0-9-]{10,}|"
     r"sk_live_[A-Za-z0-9]{10,}|-----BEGIN [A-Z ]*PRIVATE KEY|://[^/\s:@]+:[^/\s:@{<]+@|"
     # An address without a user, as for Redis, or with a colon in its password. Quotes end an address in JSON.
-    r"://[^/\s:@\"']*:[^/\s@{<\"',]+@"
+    r"://[^/\s:@\"']*:[^/\s@{<\"',]+@|"
+    # An address without its scheme. A digit in the password and a path or port tell it from mailto:ann@example.com.
+    r"(?<=\w:)(?=[^\s@]{0,99}\d)[\w!%*+~-]{6,100}@[\w.-]{1,200}(?:/|:\d)|"
+    # A parameter of an address or a connection string. A digit or mixed case tells a value from a placeholder.
+    r"[?&;](?i:password|passwd|pwd|(?:client_?)?secret|api[_-]?key|access_token|accountkey|sharedaccesskey)="
+    r"(?=[^\s&;\"']{0,99}(?:\d|[a-z][A-Z]))[^\s&;\"'<{$*][^\s&;\"']{5,}"
 )
 SECRET_RULE = "secret-in-record"  # noqa: S105 - the code of a rule
 PLACEHOLDER_FIX = "Write a placeholder such as <token>."
+DRAFT_FIX = f"{PLACEHOLDER_FIX} If it is real, change it too, because others can read drafts."
 SAFE_DOMAINS = re.compile(r"(?:^|[.@])(?:example(?:\.(?:com|org|net))?|test|invalid|localhost)$", re.IGNORECASE)
 _MAIL = re.compile(r"[A-Za-z0-9._%+-]{1,64}@((?:[A-Za-z0-9-]{1,63}\.){1,8}[A-Za-z]{2,20})")
 _CARD = re.compile(r"(?<!\d)\d(?:[ -]?\d){12,18}(?!\d)")
@@ -117,7 +123,7 @@ def check_secret_in_record(place: Place[DesignRecord]) -> RuleResults:
     """
     for pointer, text in pointers.iter_texts(place.record):
         if SECRET.search(text):
-            yield pointer, "Contains what looks like a real key, token or password.", PLACEHOLDER_FIX
+            yield pointer, "Contains what looks like a real key, token or password.", DRAFT_FIX
 
 
 def mark_leaked_secrets(

@@ -1848,7 +1848,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "secret-in-record",
                 "contracts[payments-api].authentication.header",
                 "Contains what looks like a real key, token or password.",
-                "Write a placeholder such as <token>.",
+                "Write a placeholder such as <token>. If it is real, change it too, because others can read drafts.",
             )
         ],
     ),

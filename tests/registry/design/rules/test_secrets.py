@@ -11,6 +11,7 @@ from registry.services.authoring import revisions
 from tests import states
 
 ADDRESS = "sftp://shop:Secr3tPass@sftp.example.com/out"
+DRAFT_FIX = "Write a placeholder such as <token>. If it is real, change it too, because others can read drafts."
 
 
 def list_secret_paths(record):
@@ -55,6 +56,13 @@ def test_a_secret_in_a_list_of_texts_is_found():
     [
         ("redis://:Secr3tPass@cache:6379", True),
         ("amqp://shop:Secr3t:Pass@broker", True),
+        ("jdbc:postgresql://db/x?user=app&password=Zx81kqpwT7mQ", True),
+        ("Server=db;User Id=app;Pwd=correctHorse;", True),
+        ("https://maps.example.com/x?apiKey=4f9c2b7e11", True),
+        ("bob:Zx81kqpw@wiki.example.com/x", True),
+        ("https://example.com/x?password=<password>&api_key=YOUR_API_KEY&secret=${SECRET_2}", False),
+        ("https://example.com/orders?page_token=4f9c2b7e11", False),
+        ("mailto:oncall2@example.com", False),
         ("sftp://shop@sftp.example.com:22/out", False),
         ("sftp://shop:<password>@sftp.example.com", False),
         ("sftp://shop:${PASSWORD}@sftp.example.com", False),
@@ -74,7 +82,7 @@ def test_a_secret_that_was_signed_has_to_be_changed(draft, ann, sign, monkeypatc
         return [finding.fix for finding in revisions.list_findings(revision) if finding.code == "secret-in-record"]
 
     draft = save_purpose(draft, ADDRESS)
-    assert list_fixes(draft) == ["Write a placeholder such as <token>."]
+    assert list_fixes(draft) == [DRAFT_FIX]
     with monkeypatch.context() as earlier_release:
         earlier_release.setattr(privacy, "SECRET", re.compile(r"(?!)"))
         sign(states.submit(draft, by=ann))
@@ -87,4 +95,4 @@ def test_a_secret_that_was_signed_has_to_be_changed(draft, ann, sign, monkeypatc
     next_draft = revisions.start_draft(draft.integration, by=ann)
     assert list_fixes(next_draft) == [leaked_fix]
     next_draft = save_purpose(next_draft, ADDRESS.replace("Secr3t", "Other"))
-    assert list_fixes(next_draft) == ["Write a placeholder such as <token>."]
+    assert list_fixes(next_draft) == [DRAFT_FIX]
