@@ -1,0 +1,1 @@
+"""The pages. A view parses a request, reads models or calls one service, and renders a template."""

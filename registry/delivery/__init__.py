@@ -1,1 +1,1 @@
-"""Live settings, compiled from approved design records."""
+"""What services are served and what they report: live settings, their feed, and shares of limits."""

@@ -1,0 +1,1 @@
+"""What `manage.py` runs, and what its commands share."""

@@ -1,0 +1,1 @@
+"""The commands, with one module each. They parse their options and call services."""
