@@ -85,7 +85,7 @@ addEventListener("load", async () => {
 document.addEventListener("submit", (event) => {
   if (!event.target.closest("#sign") && event.submitter?.name !== "act") return;
   const unsentForm = [...document.querySelectorAll(".say-here, .say form, .reply")].find(hasComment);
-  if (!unsentForm || confirm("You have typed a comment that is not sent. Continue without it?")) return;
+  if (!unsentForm || confirm("You have typed a comment that is not sent. Once the version is approved, it is lost. Continue without it?")) return;
   event.preventDefault();
   unsentForm.elements.text.focus();
 }, { capture: true });

@@ -53,7 +53,9 @@ def test_requesting_changes_asks_about_a_half_written_comment(visit):
     page.on("dialog", lambda dialog: questions.append(dialog.message))
     page.on("dialog", lambda dialog: dialog.dismiss())
     page.get_by_role("button", name="Request changes").click()
-    assert questions == ["You have typed a comment that is not sent. Continue without it?"]
+    assert questions == [
+        "You have typed a comment that is not sent. Once the version is approved, it is lost. Continue without it?"
+    ]
     assert Review.objects.open().filter(integration__slug="payment-status-live").exists()
 
 
