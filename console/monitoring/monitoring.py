@@ -29,6 +29,7 @@ from registry.services.monitoring import (
 )
 from registry.services.monitoring.current import EnvironmentHealth
 from registry.services.monitoring.service_levels import Performance
+from registry.services.promql import ServerError
 
 CHANNELS = {"pagerduty": "PagerDuty", "slack": "Slack", "email": "E-mail", "webhook": "Webhook"}
 
@@ -105,7 +106,7 @@ def _build_metrics_context(design: Subject, environments: list[Environment]) -> 
     metrics: list[Metric] = [metric for metric in design.record.monitoring.metrics if metric.name]
     try:
         current_values = prometheus.fetch_current_values(design.slug, [metric.name or "" for metric in metrics])
-    except prometheus.PrometheusError as error:
+    except ServerError as error:
         return {"prometheus_problem": str(error)}
     if current_values is None:
         return {}

@@ -30,6 +30,10 @@ class BlockedAddressError(Exception):
 class RequestError(Exception):
     """There was no valid response. The message says what happened."""
 
+    def __init__(self, message: str, cause: Exception | None = None) -> None:
+        super().__init__(message)
+        self.cause = cause
+
 
 @dataclass(frozen=True, slots=True)
 class Response:
@@ -74,12 +78,14 @@ def send(
     tls: ssl.SSLContext | None = None,
     max_size: int = MAX_RESPONSE_SIZE,
     ends_at: float = math.inf,
+    is_from_settings: bool = False,
 ) -> Response:
-    """Send a request. Doesn't follow redirects, and only connects to public addresses or to `allowed` networks.
+    """Send a request. Doesn't follow redirects, and only connects to public addresses or to `allowed` networks. A
+    URL from the operator's settings may have any address.
 
-    Raises Refused or Failed, also if the body still arrives at the monotonic time `ends_at`.
+    Raises BlockedAddressError or RequestError, also if the body still arrives at the monotonic time `ends_at`.
     """
-    backend = _GuardedBackend(tuple(allowed))
+    backend = _choose_unguarded_backend(url) if is_from_settings else _GuardedBackend(tuple(allowed))
     tls = tls or _create_tls_context(url)
     timeout = dict.fromkeys(("connect", "read", "write", "pool"), timeout_s or TIMEOUT_S)
     with httpcore.ConnectionPool(ssl_context=tls, network_backend=backend, retries=0, max_connections=1) as pool:
@@ -96,13 +102,11 @@ def send(
         except BlockedAddressError:
             raise
         except (httpcore.NetworkError, httpcore.TimeoutException, httpcore.ProtocolError, OSError, ValueError) as error:
-            raise RequestError(f"{type(error).__name__}: {error}"[:500]) from None
+            raise RequestError(f"{type(error).__name__}: {error}"[:500], error) from None
 
 
-def open_configured_pool(url: str) -> httpcore.ConnectionPool:
-    """Return connections to a URL from the operator's settings, which may have any address."""
-    backend = _ProxyBackend() if outgoing_routes.current.choose_proxy(url) else None
-    return httpcore.ConnectionPool(ssl_context=_create_tls_context(url), network_backend=backend)
+def _choose_unguarded_backend(url: str) -> httpcore.NetworkBackend:
+    return _ProxyBackend() if outgoing_routes.current.choose_proxy(url) else httpcore.SyncBackend()
 
 
 def _create_tls_context(url: str) -> ssl.SSLContext | None:
@@ -156,9 +160,10 @@ class _GuardedBackend(httpcore.NetworkBackend):
 
 
 def resolve_allowed_address(host: str, port: int, allowed: tuple[Network, ...]) -> str:
-    """Return the address to connect to, if all addresses of the host are allowed. Raises Refused or Failed.
+    """Return the address to connect to, if all addresses of the host are allowed.
 
-    A name that the operator trusts the proxy to resolve is returned as it is.
+    A name that the operator trusts the proxy to resolve is returned as it is. Raises BlockedAddressError or
+    RequestError.
     """
     routes = outgoing_routes.current
     if routes.is_resolved_by_proxy(host):

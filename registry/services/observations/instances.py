@@ -11,7 +11,7 @@ from django.db.models import F
 from registry.formats.monitoring.telemetry import INSTANCE_LABELS, Measure, Source
 from registry.models import InstanceReport, Measurement, Rollout, TelemetryServer
 from registry.models.live.instances import SILENT_AFTER
-from registry.services.observations.client import Client, QueryError
+from registry.services.promql import Client, QueryError
 from registry.telemetry.readings import SourceReading
 
 WINDOW = "2m"

@@ -15,8 +15,8 @@ from registry.formats.monitoring.telemetry import Source
 from registry.models import ObservedDay, ObservedPair, TelemetryServer
 from registry.services.monitoring.sources import list_sources
 from registry.services.observations import charts, instances
-from registry.services.observations.client import Client, QueryError, ServerError
 from registry.services.observations.rows import upsert
+from registry.services.promql import Client, QueryError, ServerError
 from registry.services.validation import truncate
 from registry.telemetry.readings import PairReading, SourceReading
 from registry.telemetry.summary import Summary
@@ -66,7 +66,8 @@ def _fetch(server: TelemetryServer, now: datetime) -> Reading:
     elapsed_s = (now - server.read_at).total_seconds() if server.read_at else WINDOW_S
     reading = Reading(now, min(max(elapsed_s, 0), MAX_GAP_S), has_gap=elapsed_s > MAX_GAP_S)
     window = f"{max(round(reading.seconds), WINDOW_S)}s"
-    client, sources = Client(server, now.timestamp()), list_sources(server)
+    client = Client(server, now.timestamp())
+    sources = list_sources(server)
     for source in sources.values():
         report = {"name": source.name, "label": source.label, "pairs": 0, "problem": "", "remarks": []}
         try:
@@ -108,7 +109,8 @@ def _store(server: TelemetryServer, reading: Reading) -> None:
     pair_ids = _store_pairs(server, reading)
     day = now.astimezone(UTC).date()
     stored = dict(ObservedDay.objects.filter(pair__server=server, day=day).values_list("pair_id", "summary"))
-    chart_growth, days = charts.Growth(server.environment_id, now), []
+    chart_growth = charts.Growth(server.environment_id, now)
+    days = []
     for key, pair in reading.pairs.items():
         if pair.is_unusable:
             continue
@@ -128,12 +130,15 @@ def _store(server: TelemetryServer, reading: Reading) -> None:
         server.complete_since = None
     elif reading.has_gap or server.complete_since is None:
         server.complete_since = now
-    server.read_at, server.problem, server.sources = now, "", reading.sources
+    server.read_at = now
+    server.problem = ""
+    server.sources = reading.sources
     server.save(update_fields=("read_at", "problem", "sources", "complete_since"))
 
 
 def _store_pairs(server: TelemetryServer, reading: Reading) -> dict[PairKey, int]:
-    now, key_columns = reading.at, ("source", "client_name", "server_name")
+    now = reading.at
+    key_columns = ("source", "client_name", "server_name")
     stored = server.pairs.values_list(*key_columns, "first_seen_at", "quiet_since", "called_at")
     times_by_key = {row[:3]: row[3:] for row in stored}
     if len(times_by_key.keys() | reading.pairs.keys()) > MAX_STORED_PAIRS:

@@ -1,32 +1,22 @@
 """Reading values from Prometheus: what is refused, and what a page shows without an answer."""
 
 from typing import Any
-from urllib.parse import unquote_plus
 
-import httpcore
 import pytest
 from django.core.cache import cache
 from django.urls import reverse
 
 from registry.models import Integration, Person
 from registry.services.monitoring import prometheus
+from registry.services.promql import ServerError
 from tests.console.browsing import browse, text
 from tests.registry.dead_letters.brokers.servers import find_free_port
+from tests.telemetry import run_canned_server
 
 
-def stub_prometheus(monkeypatch: pytest.MonkeyPatch, status: int, body: str) -> list[dict[str, Any]]:
-    """Let Prometheus respond like this, and return the requests."""
-    requests: list[dict[str, Any]] = []
-
-    def request(pool: httpcore.ConnectionPool, method: str, url: str, **kwargs: Any) -> httpcore.Response:
-        requests.append(kwargs)
-        response = httpcore.Response(status, content=body.encode())
-        response.read()
-        return response
-
-    monkeypatch.setattr(httpcore.ConnectionPool, "request", request)
+@pytest.fixture(autouse=True)
+def empty_cache() -> None:
     cache.clear()
-    return requests
 
 
 @pytest.mark.parametrize(
@@ -34,27 +24,40 @@ def stub_prometheus(monkeypatch: pytest.MonkeyPatch, status: int, body: str) -> 
     [(503, ""), (200, "<html>Sign in</html>"), (200, '{"data": []}'), (200, '{"data": {"result": [{"value": 1}]}}')],
     ids=["status", "sign-in page", "list", "no metric"],
 )
-def test_malformed_response_raises_no_answer(
-    settings: Any, monkeypatch: pytest.MonkeyPatch, status: int, body: str
-) -> None:
-    settings.PROMETHEUS_URL = "http://prometheus.example.com"
-    stub_prometheus(monkeypatch, status, body)
-    with pytest.raises(prometheus.PrometheusError):
+def test_malformed_response_raises_no_answer(settings: Any, status: int, body: str) -> None:
+    with (
+        run_canned_server(lambda _: (status, body.encode())) as (settings.PROMETHEUS_URL, _),
+        pytest.raises(ServerError, match=r"responded 503|something else than values"),
+    ):
         prometheus.fetch_current_values("orders", ["orders_lag"])
 
 
-def test_only_metric_names_are_sent_and_responses_are_cached(settings: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    settings.PROMETHEUS_URL, settings.PROMETHEUS_TOKEN = "http://prometheus.example.com/", "secret"
-    value = '{"metric": {"__name__": "orders_lag", "environment": "production"}, "value": [1, "%s"]}'
-    requests = stub_prometheus(monkeypatch, 200, f'{{"data": {{"result": [{value % 7}, {value % "NaN"}]}}}}')
-    for _ in range(2):
-        assert prometheus.fetch_current_values("orders", ["orders_lag", '"} or up{a="']) == {
-            ("orders_lag", "production"): 7
-        }
-    [request] = requests
-    assert b"up" not in request["content"]
-    assert request["headers"]["Authorization"] == "Bearer secret"
-    assert prometheus.fetch_current_values("orders", ["no metric"]) == {}
+def test_only_metrics_of_the_integration_are_asked_for_and_responses_are_cached(settings: Any) -> None:
+    series = '{"metric": {"__name__": "lag", "environment": "production"}, "value": [1, "%s"]}'
+    queries = []
+
+    def answer(query: str) -> tuple[int, bytes]:
+        queries.append(query)
+        return 200, f'{{"data": {{"result": [{series % 7}, {series % "NaN"}]}}}}'.encode()
+
+    settings.TELEMETRY_NETWORKS = ()
+    settings.PROMETHEUS_TOKEN = "secret"
+    with run_canned_server(answer) as (url, requests):
+        settings.PROMETHEUS_URL = f"{url}/"
+        for _ in range(2):
+            assert prometheus.fetch_current_values("orders", ["lag", '"} or up{a="']) == {("lag", "production"): 7}
+        assert prometheus.fetch_current_values("orders", ["no metric"]) == {}
+    assert queries == ['max by (__name__, environment) ({__name__=~"lag", integration=~"orders|"})']
+    assert requests[0]["Authorization"] == "Bearer secret"
+
+
+def test_a_token_that_cannot_be_sent_is_not_repeated(settings: Any) -> None:
+    settings.PROMETHEUS_TOKEN = "secret\n"
+    with (
+        run_canned_server(lambda _: (200, b"")) as (settings.PROMETHEUS_URL, _),
+        pytest.raises(ServerError, match=r"^Prometheus does not respond \(LocalProtocolError\)\.$"),
+    ):
+        prometheus.fetch_current_values("orders", ["lag"])
 
 
 def test_the_page_opens_without_an_answer(
@@ -71,13 +74,5 @@ def test_the_page_opens_without_an_answer(
 @pytest.mark.parametrize("url", ["prometheus:9090", "prometheus", "http://localhost:port", "http://localhost/é"])
 def test_an_invalid_address_is_named_as_the_problem(settings: Any, url: str) -> None:
     settings.PROMETHEUS_URL = url
-    cache.clear()
-    with pytest.raises(prometheus.PrometheusError, match="PROMETHEUS_URL is not an address"):
+    with pytest.raises(ServerError, match="PROMETHEUS_URL is not an address"):
         prometheus.fetch_current_values("orders", ["orders_lag"])
-
-
-def test_only_the_values_of_the_integration_are_requested(settings: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    settings.PROMETHEUS_URL = "http://prometheus.example.com"
-    requests = stub_prometheus(monkeypatch, 200, '{"data": {"result": []}}')
-    prometheus.fetch_current_values("orders", ["lag"])
-    assert '{__name__=~"lag", integration=~"orders|"}' in unquote_plus(requests[0]["content"].decode())

@@ -8,7 +8,8 @@ from django.db import connection
 from django.test.utils import CaptureQueriesContext
 
 from registry.models import Event, ObservedPair, TelemetryServer
-from registry.services.observations import client, reading
+from registry.services import promql
+from registry.services.observations import reading
 from registry.support.errors import Invalid
 from server.launching.processes import find_free_port
 from tests import telemetry
@@ -42,8 +43,8 @@ def test_a_bad_server_has_a_clear_state_and_causes_no_finding(approved, monkeypa
     telemetry.observe(Calls(per_minute=0), minutes_ago=(90, 45, 1))
     assert list_entries("silent", "subject") == ["payments-api"]
     if answer is answer_slowly:
-        monkeypatch.setattr(client, "QUERY_TIMEOUT_S", 0.1)
-    monkeypatch.setattr(client, "MAX_ANSWER_SIZE", 1_000)
+        monkeypatch.setattr(promql, "QUERY_TIMEOUT_S", 0.1)
+    monkeypatch.setattr(promql, "MAX_ANSWER_SIZE", 1_000)
     monkeypatch.setattr(reading, "MAX_PAIRS", 2)
     with run_canned_server(answer) as (url, _):
         TelemetryServer.objects.update(url=url)

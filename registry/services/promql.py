@@ -1,4 +1,4 @@
-"""Runs PromQL queries on a telemetry server."""
+"""Runs PromQL queries on a telemetry server, or on the Prometheus that PROMETHEUS_URL names."""
 
 import base64
 import json
@@ -8,6 +8,7 @@ from http import HTTPStatus
 from typing import Any
 from urllib.parse import urlencode
 
+import httpcore
 from cryptography.fernet import InvalidToken
 from django.conf import settings
 
@@ -18,7 +19,10 @@ from registry.telemetry.readings import Series
 
 QUERY_TIMEOUT_S = 20.0
 READING_TIMEOUT_S = 100.0
+PAGE_TIMEOUT_S = 2.0
 MAX_ANSWER_SIZE = 64_000_000
+_MALFORMED = (ValueError, KeyError, TypeError, IndexError, AttributeError, RecursionError)
+_INVALID_URL = "PROMETHEUS_URL is not an address such as http://prometheus.example.com:9090."
 _NOT_PROMETHEUS = (
     "The answer is not from the API of Prometheus. Check the address, and whether a sign-in page is in front."
 )
@@ -36,8 +40,10 @@ class Client:
     """The queries of one reading. They are all evaluated for the same time, and share a time limit."""
 
     def __init__(self, server: TelemetryServer, at_s: float) -> None:
-        self.url, self.at_s = f"{server.url}/api/v1/query", at_s
-        self.headers, self.tls = _build_headers(server), _create_tls_context(server)
+        self.url = server.url
+        self.at_s = at_s
+        self.headers = _build_headers(server)
+        self.tls = _create_tls_context(server)
         self.ends_at = time.monotonic() + READING_TIMEOUT_S
 
     def query(self, expression: str) -> list[Series]:
@@ -48,7 +54,7 @@ class Client:
             raise ServerError(f"The server refuses the credentials or the tenant ({response.status}).")
         try:
             return _parse_answer(json.loads(response.body))
-        except (ValueError, KeyError, TypeError, IndexError, AttributeError, RecursionError):
+        except _MALFORMED:
             is_ok = response.status == HTTPStatus.OK
             raise ServerError(
                 _NOT_PROMETHEUS if is_ok else f"The server answers with status {response.status}."
@@ -58,23 +64,48 @@ class Client:
         timeout_s = min(QUERY_TIMEOUT_S, self.ends_at - time.monotonic())
         if timeout_s <= 0:
             raise ServerError(f"The server needs more than {READING_TIMEOUT_S:.0f} seconds for one reading.")
-        body = urlencode({"query": expression, "time": f"{self.at_s:.3f}"}).encode()
         try:
-            return outgoing_http.send(
-                "POST",
+            return _post_query(
                 self.url,
-                body,
+                {"query": expression, "time": f"{self.at_s:.3f}"},
                 self.headers,
                 allowed=settings.TELEMETRY_NETWORKS,
                 timeout_s=timeout_s,
                 tls=self.tls,
-                max_size=MAX_ANSWER_SIZE,
                 ends_at=time.monotonic() + timeout_s,
             )
         except outgoing_http.BlockedAddressError as error:
             raise ServerError(f"{error}. An operator can add its network to TELEMETRY_NETWORKS.") from None
         except outgoing_http.RequestError as error:
             raise ServerError(f"The server doesn't answer ({error}).") from None
+
+
+def query_prometheus(expression: str) -> list[Series]:
+    """Ask the Prometheus that PROMETHEUS_URL names, while a page waits. Raises ServerError."""
+    url = settings.PROMETHEUS_URL.rstrip("/")
+    headers = {"Authorization": f"Bearer {settings.PROMETHEUS_TOKEN}"} if settings.PROMETHEUS_TOKEN else {}
+    try:
+        response = _post_query(url, {"query": expression}, headers, timeout_s=PAGE_TIMEOUT_S, is_from_settings=True)
+    except (httpcore.UnsupportedProtocol, TypeError, ValueError):  # httpcore raises TypeError for other than ASCII
+        raise ServerError(_INVALID_URL) from None
+    except outgoing_http.RequestError as error:
+        if isinstance(error.cause, ValueError):
+            raise ServerError(_INVALID_URL) from None
+        # Everyone can read this message, and httpcore's own text can repeat the token.
+        reason = error.cause if isinstance(error.cause, OSError) else type(error.cause).__name__
+        raise ServerError(f"Prometheus does not respond ({reason}).") from None
+    if response.status != HTTPStatus.OK:
+        raise ServerError(f"Prometheus responded {response.status}.")
+    try:
+        return _parse_series(json.loads(response.body.decode(errors="replace")))
+    except _MALFORMED:
+        raise ServerError("Prometheus returned something else than values.") from None
+
+
+def _post_query(url: str, form: dict[str, str], headers: dict[str, str], **options: Any) -> outgoing_http.Response:
+    headers = {"Content-Type": "application/x-www-form-urlencoded", **headers}
+    body = urlencode(form).encode()
+    return outgoing_http.send("POST", f"{url}/api/v1/query", body, headers, max_size=MAX_ANSWER_SIZE, **options)
 
 
 def _parse_answer(answer: Any) -> list[Series]:
@@ -86,6 +117,10 @@ def _parse_answer(answer: Any) -> list[Series]:
         raise QueryError(f"The server's answer is incomplete. {' '.join(warnings)[:300]}".strip())
     if answer["data"]["resultType"] != "vector":
         raise QueryError("A query doesn't return series.")
+    return _parse_series(answer)
+
+
+def _parse_series(answer: Any) -> list[Series]:
     return [(_check_labels(series["metric"]), float(series["value"][1])) for series in answer["data"]["result"]]
 
 
@@ -96,9 +131,7 @@ def _check_labels(labels: dict[str, str]) -> dict[str, str]:
 
 
 def _build_headers(server: TelemetryServer) -> dict[str, str]:
-    headers = {"Content-Type": "application/x-www-form-urlencoded"}
-    if server.tenant:
-        headers[server.tenant_header] = server.tenant
+    headers = {server.tenant_header: server.tenant} if server.tenant else {}
     try:
         secret = (
             sealing.get_cipher(sealing.TELEMETRY).decrypt(server.sealed_secret).decode() if server.sealed_secret else ""
