@@ -160,3 +160,8 @@ def collect(source: DeadLetterSource, *messages: BrokerMessage) -> list[DeadLett
     seen = set(DeadLetter.objects.values_list("pk", flat=True))
     message_store.store(reader, messages)
     return list(DeadLetter.objects.exclude(pk__in=seen).order_by("id"))
+
+
+def count_imbalance() -> int:
+    """Return the number of inconsistencies in all sources; 0 means that nothing was lost or duplicated."""
+    return sum(balance.imbalance for balance in ledger.list_balances())

@@ -85,14 +85,10 @@ def list_balances() -> list[Balance]:
         return [Balance(*row) for row in cursor.fetchall()]
 
 
-def count_imbalance() -> int:
-    """Return the number of inconsistencies in all sources; 0 means that nothing was lost or duplicated."""
-    return sum(balance.imbalance for balance in list_balances())
-
-
 def check() -> int:
     """Run the consistency check, store its result, and log an error if it fails."""
-    now, balances = timezone.now(), list_balances()
+    now = timezone.now()
+    balances = list_balances()
     states: dict[int, dict[str, int]] = {}
     counts = DeadLetter.objects.order_by().values_list("source", "state").annotate(Count("pk"))
     for source, state, count in counts:
@@ -116,5 +112,5 @@ def check() -> int:
     )
     for balance in balances:
         if balance.imbalance:
-            log.error("the books of source %s do not add up: %s", balance.source_id, balance)
+            log.error("the consistency check of source %s fails: %s", balance.source_id, balance)
     return sum(balance.imbalance for balance in balances)

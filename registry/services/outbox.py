@@ -5,7 +5,7 @@ once.
 import functools
 import json
 import logging
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from datetime import datetime, timedelta
 from typing import Any
 
@@ -136,8 +136,3 @@ SENDERS: dict[str, Callable[[dict[str, Any]], None]] = {
     "mail": _send_mail,
     "secret_mail": _send_secret_mail,
 }
-
-
-def select_undelivered() -> Iterable[OutboxMessage]:
-    """Return undelivered messages, for the console and for metrics."""
-    return OutboxMessage.objects.filter(delivered_at__isnull=True)

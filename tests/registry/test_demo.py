@@ -16,7 +16,6 @@ from django.contrib.auth.hashers import PBKDF2PasswordHasher
 from django.core.management import CommandError, call_command
 from django.utils import timezone
 
-from registry.dead_letters import ledger
 from registry.demo import files, letters, services
 from registry.demo.access_file import write_access_file
 from registry.demo.files import Step, Story
@@ -47,6 +46,7 @@ from registry.services.accounts import tokens
 from registry.services.audit import integrity
 from registry.services.live import board, instances
 from registry.services.monitoring import health_history
+from tests.letters import count_imbalance
 
 STORIES = files.load_stories()
 STEPS = [(story, step) for story in STORIES for step in story.steps]
@@ -175,7 +175,7 @@ def assert_letters_collected() -> None:
     )
     source = DeadLetterSource.objects.get()
     assert (source.depth, source.harvested, source.trouble) == (110, 110, "")
-    assert ledger.count_imbalance() == 0
+    assert count_imbalance() == 0
     odd = DeadLetter.objects.exclude(schema_problem="")
     assert {letter.error_class.rpartition(".")[2] for letter in odd} >= {"InvalidFormatException"}
 

@@ -20,6 +20,7 @@ from registry.models import DeadLetter, DeadLetterSource, DepthReading, Environm
 from registry.services.authoring import integrations
 from tests import letters
 from tests.console.browsing import browse, form, markup, text
+from tests.letters import count_imbalance
 from tests.states import shared_fixture
 
 pytestmark = pytest.mark.usefixtures("ann_in_team")
@@ -246,7 +247,7 @@ def test_letters_are_parked_opened_archived_and_discarded(source: DeadLetterSour
     assert [letter.state for letter in source.letters.order_by("pk")] == ["discarded", "discarded", "open"]
     post_action(client, source, "take", dead_letters[2])
     assert source.letters.get(pk=dead_letters[2].pk).assignee == oncall
-    assert ledger.count_imbalance() == 0
+    assert count_imbalance() == 0
 
 
 def test_refused_action_shows_the_reason_and_changes_nothing(source: DeadLetterSource, oncall: Person) -> None:

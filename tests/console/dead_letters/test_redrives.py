@@ -24,6 +24,7 @@ from registry.models import (
 )
 from tests import letters
 from tests.console.browsing import form, text
+from tests.letters import count_imbalance
 from tests.on_call import ops_on_call as ops_on_call
 from tests.registry.dead_letters.redrives import redriving
 from tests.states import shared_fixture
@@ -254,7 +255,7 @@ def test_redrive_is_paused_resumed_and_cancelled_with_feedback(
     cancelled_page = client.post(address, {"act": "cancel", "note": "Another way"}, follow=True)
     assert "are open again." in text(cancelled_page)
     assert "every 3s" not in cancelled_page.content.decode()
-    assert ledger.count_imbalance() == 0
+    assert count_imbalance() == 0
 
 
 def test_page_with_form_errors_keeps_input_and_stops_refreshing(

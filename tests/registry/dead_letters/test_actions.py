@@ -13,6 +13,7 @@ from registry.models import DeadLetter, DeadLetterSource, Environment, Event, In
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
 from tests import letters as factories
+from tests.letters import count_imbalance
 from tests.on_call import ops_on_call as ops_on_call
 from tests.states import shared_fixture
 
@@ -22,7 +23,7 @@ State = DeadLetter.State
 @pytest.fixture(autouse=True)
 def _books_balance(db: None) -> Iterator[None]:
     yield
-    assert ledger.count_imbalance() == 0
+    assert count_imbalance() == 0
 
 
 @shared_fixture

@@ -6,11 +6,12 @@ from typing import Any
 
 import pytest
 
-from registry.dead_letters import actions, bulk_actions, ledger
+from registry.dead_letters import actions, bulk_actions
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, Payload, Person
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
 from tests import letters as letters
+from tests.letters import count_imbalance
 from tests.on_call import ops_on_call as ops_on_call
 from tests.states import shared_fixture
 
@@ -20,7 +21,7 @@ State = DeadLetter.State
 @pytest.fixture(autouse=True)
 def _books_balance(db: None) -> Iterator[None]:
     yield
-    assert ledger.count_imbalance() == 0
+    assert count_imbalance() == 0
 
 
 @shared_fixture

@@ -11,13 +11,13 @@ import pytest
 from django.db import DataError
 from django.utils import timezone
 
-from registry.dead_letters import ledger
 from registry.dead_letters.brokers import Place
 from registry.dead_letters.brokers.rabbitmq import RabbitMQ
 from registry.dead_letters.collection import collecting, leases, message_store
 from registry.dead_letters.connecting import connections
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from tests import letters
+from tests.letters import count_imbalance
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import QuorumWorld
 
@@ -76,7 +76,7 @@ def test_identical_letters_survive_a_kill_before_commit(
             collecting.collect(queue.pk)
     assert DeadLetter.objects.count() == 0
     assert collect_after_lease_expiry(queue) == TWINS
-    assert (DeadLetter.objects.count(), ledger.count_imbalance()) == (TWINS, 0)
+    assert (DeadLetter.objects.count(), count_imbalance()) == (TWINS, 0)
 
 
 def test_identical_letters_survive_a_kill_between_commit_and_acknowledgement(
@@ -85,7 +85,7 @@ def test_identical_letters_survive_a_kill_between_commit_and_acknowledgement(
     with pytest.raises(SimulatedKill):
         commit_and_crash(queue, 5)
     assert collect_after_lease_expiry(queue) == TWINS - 5
-    assert (DeadLetter.objects.count(), ledger.count_imbalance()) == (TWINS, 0)
+    assert (DeadLetter.objects.count(), count_imbalance()) == (TWINS, 0)
     assert len({letter.wire_id for letter in DeadLetter.objects.all()}) == TWINS
 
 
@@ -98,7 +98,7 @@ def test_known_message_id_identifies_a_redelivered_batch_after_many_kills(
     for _ in range(3):
         expect_and_crash(queue)
     assert collect_after_lease_expiry(queue) == 0
-    assert (DeadLetter.objects.count(), ledger.count_imbalance()) == (TWINS + 1, 0)
+    assert (DeadLetter.objects.count(), count_imbalance()) == (TWINS + 1, 0)
 
 
 def test_letters_identical_to_an_acknowledged_batch_are_new(queue: DeadLetterSource, world: QuorumWorld) -> None:
@@ -108,7 +108,7 @@ def test_letters_identical_to_an_acknowledged_batch_are_new(queue: DeadLetterSou
     for _ in range(5):
         world.put_bare(get_queue_place(queue), b"the same")
     assert collect_after_lease_expiry(queue) == 5
-    assert (DeadLetter.objects.count(), ledger.count_imbalance()) == (TWINS + 6, 0)
+    assert (DeadLetter.objects.count(), count_imbalance()) == (TWINS + 6, 0)
 
 
 def test_second_failure_with_the_same_id_and_headers_is_stored(
@@ -122,7 +122,7 @@ def test_second_failure_with_the_same_id_and_headers_is_stored(
     world.put(get_queue_place(queue), message)
     assert collect_after_lease_expiry(queue) == 1
     rows = DeadLetter.objects.filter(wire_id="evt-1").order_by("pk").values_list("state", "parent")
-    assert (list(rows), ledger.count_imbalance()) == ([("returned", None), ("parked", first.pk)], 0)
+    assert (list(rows), count_imbalance()) == ([("returned", None), ("parked", first.pk)], 0)
 
 
 def test_killed_readers_messages_are_redelivered_in_order(queue: DeadLetterSource, world: QuorumWorld) -> None:

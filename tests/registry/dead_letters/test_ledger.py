@@ -9,6 +9,7 @@ from django.utils import timezone
 from registry.dead_letters import ledger
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from tests import letters
+from tests.letters import count_imbalance
 from tests.states import shared_fixture
 
 State = DeadLetter.State
@@ -117,7 +118,7 @@ def test_only_one_letter_per_key_is_in_flight(source: DeadLetterSource) -> None:
 def test_ledger_balances_until_a_letter_is_lost(source: DeadLetterSource) -> None:
     for _ in range(3):
         letters.create_letter(source)
-    assert ledger.count_imbalance() == 0
+    assert count_imbalance() == 0
     DeadLetterSource.objects.update(harvested=5)
     [balance] = ledger.list_balances()
     assert (balance.harvested, balance.total, balance.missing, balance.imbalance) == (5, 3, 2, 2)
@@ -127,7 +128,7 @@ def test_sending_without_an_attempt_unbalances_the_ledger(source: DeadLetterSour
     letter = letters.create_letter(source)
     for state in (State.QUEUED, State.PUBLISHING):
         ledger.move(letter, state)
-        assert ledger.count_imbalance() == 1
+        assert count_imbalance() == 1
 
 
 def test_many_letters_move_at_once(source: DeadLetterSource, ops: Person) -> None:

@@ -13,7 +13,6 @@ import pytest
 from django.db import OperationalError, connection
 from django.utils import timezone
 
-from registry.dead_letters import ledger
 from registry.dead_letters.brokers import BrokerError, Place
 from registry.dead_letters.collection import collecting, leases, message_store
 from registry.dead_letters.connecting import connections
@@ -21,6 +20,7 @@ from registry.dead_letters.content import payloads
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from tests import letters
 from tests.faults.redrive.world import PERSIST_DELAY_S
+from tests.letters import count_imbalance
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import ClassicWorld, Message, QuorumWorld, SqsWorld, World, wait_until
 
@@ -108,7 +108,7 @@ def collect_rest(source: DeadLetterSource) -> int:
             break
         DeadLetterSource.objects.filter(pk=source.pk).update(lease_until=None)
     assert source.trouble == ""
-    assert ledger.count_imbalance() == 0
+    assert count_imbalance() == 0
     return DeadLetter.objects.filter(source=source).count()
 
 

@@ -12,13 +12,13 @@ import pytest
 from django.urls import reverse
 
 from registry import tasks
-from registry.dead_letters import ledger
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import sending
 from registry.models import DeadLetterSource, RedriveJob, Team
 from tests import tools
 from tests.console.browsing import browse, form, text
 from tests.file_host import file_host as file_host
+from tests.letters import count_imbalance
 from tests.on_call import ops_on_call as ops_on_call
 from tests.registry.dead_letters.brokers import servers, worlds
 from tests.registry.dead_letters.brokers.test_round_trip import create_topics
@@ -101,7 +101,7 @@ class Incident:
             return job.state == "finished"
 
         wait_for(is_finished)
-        assert ledger.count_imbalance() == 0
+        assert count_imbalance() == 0
         return job
 
 

@@ -36,7 +36,7 @@ from registry.models import (
     RedriveAttempt,
 )
 from tests import letters
-from tests.letters import collect
+from tests.letters import collect, count_imbalance
 
 TIMEOUT_HEADERS = {
     "dead-letter-exception-class-name": "TimeoutError",
@@ -104,7 +104,7 @@ def test_letters_are_copied_once_and_stay_in_the_stream(stream: DeadLetterSource
     )
     stream.refresh_from_db()
     assert (stream.harvested, stream.trouble, stream.lease_until) == (4, "", None)
-    assert (client.xlen(stream.place), ledger.count_imbalance()) == (4, 0)
+    assert (client.xlen(stream.place), count_imbalance()) == (4, 0)
 
 
 def test_many_letters_are_collected_in_several_runs(stream: DeadLetterSource, client: Any) -> None:
@@ -159,7 +159,7 @@ def test_next_reader_resumes_after_a_killed_readers_commit(stream: DeadLetterSou
     assert collecting.collect(stream.pk) == 0
     expire_lease(stream)
     assert collecting.collect(stream.pk) == 1
-    assert (DeadLetter.objects.count(), ledger.count_imbalance()) == (4, 0)
+    assert (DeadLetter.objects.count(), count_imbalance()) == (4, 0)
 
 
 def test_reader_with_an_expired_lease_writes_nothing(stream: DeadLetterSource, client: Any) -> None:
@@ -171,7 +171,7 @@ def test_reader_with_an_expired_lease_writes_nothing(stream: DeadLetterSource, c
     with pytest.raises(leases.LostLease):
         message_store.store(slow, [build_message(position="9-9")], cursor="0-1")
     stream.refresh_from_db()
-    assert (stream.harvested, DeadLetter.objects.count(), ledger.count_imbalance()) == (4, 4, 0)
+    assert (stream.harvested, DeadLetter.objects.count(), count_imbalance()) == (4, 4, 0)
     assert stream.cursor != "0-1"
 
 
@@ -212,7 +212,7 @@ def test_concurrent_readers_collect_each_letter_once(stream: DeadLetterSource, c
         worker.join()
     counts.append(collecting.collect(stream.pk))
     assert sum(counts) == DeadLetter.objects.count() == 1_100
-    assert ledger.count_imbalance() == 0
+    assert count_imbalance() == 0
 
 
 def test_known_messages_are_not_collected_again(stream: DeadLetterSource, client: Any) -> None:
@@ -220,7 +220,7 @@ def test_known_messages_are_not_collected_again(stream: DeadLetterSource, client
     collecting.collect(stream.pk)
     DeadLetterSource.objects.update(cursor="")
     assert collecting.collect(stream.pk) == 0
-    assert (DeadLetterGroup.objects.get().letters, Payload.objects.count(), ledger.count_imbalance()) == (2, 2, 0)
+    assert (DeadLetterGroup.objects.get().letters, Payload.objects.count(), count_imbalance()) == (2, 2, 0)
 
 
 def test_unreachable_broker_is_reported_and_blocks_no_other_source(
@@ -292,7 +292,7 @@ def test_recreated_stream_is_read_from_the_start_and_reported(stream: DeadLetter
     assert stream.made_anew_at is not None
     assert DeadLetter.objects.values("identity").distinct().count() == 10
     assert [json.loads(event_data)["generation"] for event_data in list_event_data("source.made_anew")] == [1, 2]
-    assert ledger.count_imbalance() == 0
+    assert count_imbalance() == 0
 
 
 def list_event_data(kind: str) -> list[str]:
@@ -307,7 +307,7 @@ def test_rewound_stream_yields_no_duplicates(stream: DeadLetterSource, client: A
     fill_new_stream(client, stream, "one")
     assert collecting.collect(stream.pk) == 0
     stream.refresh_from_db()
-    assert (stream.generation, stream.harvested, ledger.count_imbalance()) == (2, 5, 0)
+    assert (stream.generation, stream.harvested, count_imbalance()) == (2, 5, 0)
 
 
 def test_recreated_stream_does_not_restore_discarded_or_expired_letters(stream: DeadLetterSource, client: Any) -> None:
@@ -321,7 +321,7 @@ def test_recreated_stream_does_not_restore_discarded_or_expired_letters(stream: 
     DeadLetterSource.objects.update(cursor="9-0 gone")
     assert collecting.collect(stream.pk) == 1, "one of another size is another"
     stream.refresh_from_db()
-    assert (stream.generation, ledger.count_imbalance()) == (1, 0)
+    assert (stream.generation, count_imbalance()) == (1, 0)
 
 
 def test_cursor_without_a_fingerprint_is_upgraded(stream: DeadLetterSource, client: Any) -> None:
@@ -510,7 +510,7 @@ def test_any_message_becomes_a_letter_with_unchanged_bytes(
         opened = payloads.decrypt(row)
         assert (opened.body, opened.key, len(opened.headers)) == (message.body, message.key, len(message.headers))
         assert [name for name, _ in opened.headers if name.isascii()] == [n for n, _ in message.headers if n.isascii()]
-    assert ledger.count_imbalance() == 0
+    assert count_imbalance() == 0
 
 
 @pytest.mark.parametrize(
@@ -549,7 +549,7 @@ def test_returned_letter_is_a_new_row_in_the_same_lineage(stream: DeadLetterSour
     )
     assert DeadLetter.objects.get(pk=attempt.letter_id).state == "returned"
     assert collect(stream, build_returned_message(attempt)) == []
-    assert ledger.count_imbalance() == 0
+    assert count_imbalance() == 0
 
 
 def test_letter_that_returns_too_often_is_parked(stream: DeadLetterSource, attempt: RedriveAttempt) -> None:
@@ -590,7 +590,7 @@ def test_identical_repeat_failure_is_parked_not_lost(stream: DeadLetterSource, o
     second_attempt = letters.create_redrive_attempt(second, by=ops)
     [third] = collect(stream, bare)
     assert (third.parent, third.root, third.identity) == (second, first, f"attempt:{second_attempt.pk}/same")
-    assert ledger.count_imbalance() == 0
+    assert count_imbalance() == 0
 
 
 @pytest.mark.parametrize(("kind", "state"), [("rabbitmq", "refused"), ("sqs", "confirmed")])

@@ -6,12 +6,13 @@ from typing import Any
 
 import pytest
 
-from registry.dead_letters import actions, edits, ledger
+from registry.dead_letters import actions, edits
 from registry.dead_letters.content import contents, payloads
 from registry.dead_letters.content.masking import HIDDEN
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, PayloadEdit, Person
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import letters as factories
+from tests.letters import count_imbalance
 from tests.on_call import ops_on_call as ops_on_call
 from tests.states import shared_fixture
 
@@ -23,7 +24,7 @@ DISPLAYED_HEADERS = [("traceparent", "00-1"), ("tenant", "blue"), ("ce_id", "evt
 @pytest.fixture(autouse=True)
 def _books_balance(db: None) -> Iterator[None]:
     yield
-    assert ledger.count_imbalance() == 0
+    assert count_imbalance() == 0
 
 
 @shared_fixture

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from registry.dead_letters import ledger
 from registry.models import DeadLetter, DeadLetterSource, Integration, Person, RedriveJob
+from tests.letters import count_imbalance
 from tests.on_call import ops_on_call as ops_on_call
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.redriving import Stream
@@ -15,7 +15,7 @@ from tests.registry.dead_letters.redrives.redriving import Stream
 @pytest.fixture(autouse=True)
 def _books_balance(db: None) -> Iterator[None]:
     yield
-    assert ledger.count_imbalance() == 0
+    assert count_imbalance() == 0
 
 
 @pytest.fixture

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from django.db import connection
 
-from registry.dead_letters import edits, ledger
+from registry.dead_letters import edits
 from registry.dead_letters.brokers import Broker
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import jobs, recovery, returns, sending, settling
@@ -23,6 +23,7 @@ from registry.services.audit import events
 from registry.support.errors import DomainError
 from tests import database
 from tests import letters as factories
+from tests.letters import count_imbalance
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream, get_future_time, list_states
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -214,7 +215,7 @@ def test_a_report_that_arrives_while_a_batch_is_settled_counts(
 
     monkeypatch.setattr(settling, "settle", settle_concurrently)
     make_worker(job)()
-    assert (set(list_states(source)), ledger.count_imbalance()) == ({"resolved"}, 0)
+    assert (set(list_states(source)), count_imbalance()) == ({"resolved"}, 0)
     job.refresh_from_db()
     assert job.state == "finished"
 
@@ -244,6 +245,6 @@ def test_retention_takes_no_letter_from_a_redrive_in_a_race(
         lambda: collecting.prune(at=get_future_time(days=31)),
     )
     job.refresh_from_db()
-    assert (job.state, ledger.count_imbalance()) == ("finished", 0)
+    assert (job.state, count_imbalance()) == ("finished", 0)
     assert ("expired" in list_states(source), len(stream.read_ids())) == (False, 40)
     assert len(set(stream.read_ids())) == len(stream.read_ids())

@@ -15,6 +15,7 @@ from registry.models import DeadLetter, DeadLetterSource, Payload, Person, Redri
 from registry.models.dead_letters.letters import select_open_since
 from registry.services.monitoring import waiting_letters
 from tests import letters as factories
+from tests.letters import count_imbalance
 from tests.registry.dead_letters.redrives.redriving import (
     StartRedrive,
     Stream,
@@ -110,7 +111,7 @@ def test_uncertain_letter_is_kept_also_after_its_redrive_has_ended(
     assert (collecting.prune(at=get_future_time(days=31)), list_states(source)) == (0, ["uncertain", "queued"])
     jobs.cancel(job, reason="Enough", by=ops_on_call)
     assert (collecting.prune(at=get_future_time(days=31)), list_states(source)) == (0, ["uncertain", "open"])
-    assert (Payload.objects.count(), ledger.count_imbalance()) == (2, 0)
+    assert (Payload.objects.count(), count_imbalance()) == (2, 0)
 
 
 @pytest.mark.parametrize("state", ["running", "paused", "awaiting_approval"])

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from django.utils import timezone
 
-from registry.dead_letters import actions, ledger
+from registry.dead_letters import actions
 from registry.dead_letters.brokers import BrokerMessage, Headers
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import gathering, jobs, leases, recovery, returns, sending, settling, waves
@@ -17,6 +17,7 @@ from registry.dead_letters.redrives.returns import NO_LINEAGE, Lineage
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveAttempt, RedriveItem, RedriveJob
 from registry.support.errors import Conflict
 from tests import letters as factories
+from tests.letters import count_imbalance
 from tests.registry.dead_letters.redrives.redriving import (
     StartRedrive,
     Stream,
@@ -200,7 +201,7 @@ def test_consumer_may_report_before_the_confirmation_is_stored(
         assert returns.resolve(
             factories.get_integration(source), [outcome.claim.attempt.pk for outcome in outcomes]
         ) == len(outcomes)
-        assert ledger.count_imbalance() == 0
+        assert count_imbalance() == 0
         settle(outcomes)
 
     first, second = factories.create_letter(source, key=b"same"), factories.create_letter(source, key=b"same")
@@ -255,7 +256,7 @@ def test_later_attempt_cannot_change_a_letter_already_reported_resolved(
 
     def settle_late(outcomes: list[settling.SendResult]) -> None:
         assert returns.resolve(factories.get_integration(source), [earlier.pk]) == 1
-        assert ledger.count_imbalance() == 0
+        assert count_imbalance() == 0
         settle([replace(send_result, outcome=settling.AttemptOutcome(outcome), reason="") for send_result in outcomes])
 
     monkeypatch.setattr(settling, "settle", settle_late)
