@@ -18,7 +18,7 @@ const autosave = {
   handleEdit(wait) {
     this.isIdle = wait !== this.LEFT;
     unsaved.mark();
-    if (sheet.dataset.state !== "clash") this.show("");
+    if (editorForm.dataset.state !== "clash") this.show("");
     this.schedule(wait);
   },
 
@@ -46,16 +46,16 @@ const autosave = {
     const focus = document.activeElement?.name ?? "";
     const body = new URLSearchParams(sent);
     body.set("focus", focus);
-    body.set("noted", sheet.elements.noted.value);
+    body.set("noted", editorForm.elements.noted.value);
     if (unsaved.hasChanges) this.show("saving");
-    const reply = await this.request(sheet.dataset.savesTo, body);
+    const reply = await this.request(editorForm.dataset.savesTo, body);
     const outcome = this[reply.state] ?? this.refused;
     outcome.call(this, reply, { sent, edits, focus });
   },
 
   // Always returns an object with a state, even after network, session or server errors.
   async request(url, body) {
-    const token = sheet.elements.csrfmiddlewaretoken.value;
+    const token = editorForm.elements.csrfmiddlewaretoken.value;
     const options = { headers: { "HX-Request": "true", "X-CSRFToken": token }, signal: AbortSignal.timeout(20000) };
     if (body) Object.assign(options, { method: "POST", body });
     try {
@@ -74,8 +74,8 @@ const autosave = {
   saved(reply, before) {
     this.failures = 0;
     const canApply = this.canApplyMerge(reply, before);
-    sheet.elements.base.value = canApply ? reply.base : reply.sent;
-    sheet.dataset.etag = canApply ? reply.etag : "";
+    editorForm.elements.base.value = canApply ? reply.base : reply.sent;
+    editorForm.dataset.etag = canApply ? reply.etag : "";
     this.savedAt = Date.now() - reply.seconds_ago * 1000;
     if (canApply) this.applyMerge(reply, before);
     if (before.edits === unsaved.edits) {
@@ -92,8 +92,8 @@ const autosave = {
     this.failures = 0;
     this.swap(reply.parts);
     if (reply.sent) {
-      sheet.elements.base.value = reply.sent;
-      sheet.dataset.etag = "";
+      editorForm.elements.base.value = reply.sent;
+      editorForm.dataset.etag = "";
       this.savedAt = Date.now();
     }
     this.show("problems", reply.said);
@@ -134,14 +134,14 @@ const autosave = {
   },
 
   showProblem() {
-    const first = sheet.querySelector(".note.is-problem")?.closest(".notes");
+    const first = editorForm.querySelector(".note.is-problem")?.closest(".notes");
     if (first) reveal(first.id.replace(/-notes$/, ""));
   },
 
   show(state, message = "") {
-    sheet.dataset.state = state;
+    editorForm.dataset.state = state;
     const line = this.state.querySelector("[data-said]");
-    const text = message + ("unkept" in sheet.dataset && message ? " (too long to be kept in this browser)" : "");
+    const text = message + ("unkept" in editorForm.dataset && message ? " (too long to be kept in this browser)" : "");
     if (line.textContent !== text) line.textContent = text;
     this.showSavedTime();
   },
@@ -172,7 +172,7 @@ const autosave = {
   applyMerge({ values, lists, parts }, { focus }) {
     for (const [id, html] of Object.entries(lists)) this.replaceList(document.getElementById(id), html);
     for (const [name, value] of Object.entries(values)) {
-      const control = sheet.elements[name];
+      const control = editorForm.elements[name];
       if (!control) continue;
       const { selectionStart, selectionEnd } = control;
       control.value = value;
@@ -218,10 +218,10 @@ const autosave = {
 
   // --- other users in the draft ---
   async pollPresence() {
-    const reply = await this.request(sheet.dataset.here);
+    const reply = await this.request(editorForm.dataset.here);
     if (reply.state === "expired") this.expired();
     if (reply.state) return;
-    if (reply.person !== sheet.dataset.person) {
+    if (reply.person !== editorForm.dataset.person) {
       this.show("refused", `Not saved. ${reply.person} is signed in now. Your text is kept in this browser for you.`);
       return;
     }
@@ -230,13 +230,13 @@ const autosave = {
     const presence = document.getElementById("presence");
     if (presence.innerHTML.trim() !== reply.others.trim()) presence.innerHTML = reply.others;
     if (!reply.etag) this.show("closed", "This version is in review or approved and can't be edited.");
-    else if (["expired", "offline", "failed", "closed"].includes(sheet.dataset.state)) this.schedule(0);
-    else if (reply.etag !== sheet.dataset.etag && !unsaved.hasChanges) this.save();
+    else if (["expired", "offline", "failed", "closed"].includes(editorForm.dataset.state)) this.schedule(0);
+    else if (reply.etag !== editorForm.dataset.etag && !unsaved.hasChanges) this.save();
   },
 };
 
 const findControl = (name) => {
-  const control = sheet.elements[name];
+  const control = editorForm.elements[name];
   return control instanceof RadioNodeList ? control[0] : control;
 };
 
@@ -256,8 +256,8 @@ function markMergedField(control) {
   }
 }
 
-if (sheet) {
-  autosave.savedAt = Date.now() - Number(sheet.dataset.savedSecondsAgo) * 1000;
+if (editorForm) {
+  autosave.savedAt = Date.now() - Number(editorForm.dataset.savedSecondsAgo) * 1000;
   autosave.showSavedTime();
   setInterval(() => autosave.showSavedTime(), 1000);
 
@@ -273,8 +273,8 @@ if (sheet) {
   });
 
   // Save, and open the next section if requested. Conflicts are resolved on a separate page.
-  sheet.addEventListener("submit", async (event) => {
-    if (sheet.dataset.state === "clash") {
+  editorForm.addEventListener("submit", async (event) => {
+    if (editorForm.dataset.state === "clash") {
       unsaved.keep();
       unsaved.isLeaving = true;
       return;
@@ -282,9 +282,9 @@ if (sheet) {
     event.preventDefault();
     const opensNext = event.submitter?.name === "next";
     const isSaved = await autosave.save();
-    if (isSaved && opensNext) location.assign(sheet.dataset.next);
-    else if (sheet.dataset.state === "clash") sheet.requestSubmit();
-    else if (sheet.dataset.state === "problems") autosave.showProblem();
+    if (isSaved && opensNext) location.assign(editorForm.dataset.next);
+    else if (editorForm.dataset.state === "clash") editorForm.requestSubmit();
+    else if (editorForm.dataset.state === "problems") autosave.showProblem();
   });
 
   // After going back in the browser, show the saved values instead of the cached page.
@@ -295,17 +295,17 @@ if (sheet) {
   setInterval(() => document.hidden || autosave.pollPresence(), autosave.PRESENCE_INTERVAL);
 }
 
-if (sheet?.dataset.savesTo) {
-  sheet.addEventListener("input", (event) => {
+if (editorForm?.dataset.savesTo) {
+  editorForm.addEventListener("input", (event) => {
     if (!event.target.name?.startsWith("pasted")) autosave.handleEdit(event.target.matches("textarea.is-code") ? autosave.CODE : autosave.IDLE);
   });
-  sheet.addEventListener("change", (event) => {
+  editorForm.addEventListener("change", (event) => {
     if (!event.target.name?.startsWith("pasted")) autosave.handleEdit(autosave.LEFT);
   });
-  sheet.addEventListener("focusin", (event) => event.target.closest(".is-brought")?.classList.remove("is-brought"));
+  editorForm.addEventListener("focusin", (event) => event.target.closest(".is-brought")?.classList.remove("is-brought"));
 
   // After adding, moving or deleting rows: if text was typed in the list in the meantime, repeat the request with it.
-  sheet.addEventListener("htmx:beforeSwap", (event) => {
+  editorForm.addEventListener("htmx:beforeSwap", (event) => {
     const { requestConfig, target, elt } = event.detail;
     const sent = requestConfig.formData;
     if (!sent?.has("act") || event.detail.xhr.status !== 200) return;
@@ -317,7 +317,7 @@ if (sheet?.dataset.savesTo) {
     htmx.ajax("POST", "", { source: elt, values });
   });
   const isSameText = (one, other) => String(one).replace(/\r\n/g, "\n") === other.replace(/\r\n/g, "\n");
-  sheet.addEventListener("htmx:afterRequest", (event) => {
+  editorForm.addEventListener("htmx:afterRequest", (event) => {
     if (!event.detail.requestConfig?.formData?.has("act")) return;
     if (event.detail.successful) autosave.handleEdit(autosave.LEFT);
     else if (event.detail.xhr.status === 401) autosave.expired();

@@ -1,7 +1,7 @@
 // Conveniences of the editor. Saving, checking, collapsing and moving also work without this file.
 "use strict";
 
-const sheet = document.getElementById("sheet");
+const editorForm = document.getElementById("sheet");
 
 // A block stores in a hidden field whether it is open, so that it is still open after the form is sent.
 document.addEventListener("toggle", (event) => {
@@ -48,14 +48,14 @@ document.addEventListener("click", (event) => {
   goToLine(link);
 });
 
-if (sheet) {
+if (editorForm) {
   // If the rail is horizontal, scroll it to the current section.
   const currentLink = document.querySelector(".rail [aria-current='page']");
   if (currentLink) currentLink.closest("ol").scrollLeft = currentLink.offsetLeft - 16;
   document.addEventListener("keydown", (event) => {
     if ((event.ctrlKey || event.metaKey) && event.key === "s") {
       event.preventDefault();
-      sheet.requestSubmit();
+      editorForm.requestSubmit();
     }
   });
   if (location.hash) reveal(location.hash.slice(1));

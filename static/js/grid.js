@@ -54,7 +54,7 @@ const grid = {
 
   undo() {
     this.queue(() => {
-      const button = [...sheet.querySelectorAll(".said button[value^='restore:']")].at(-1);
+      const button = [...editorForm.querySelectorAll(".said button[value^='restore:']")].at(-1);
       return button && this.send(button.closest("[data-list]"), button.value);
     });
   },
@@ -69,7 +69,7 @@ const grid = {
   act(verb) {
     this.queue(() => {
       const item = document.activeElement?.closest("tr[data-item], .block");
-      return item && sheet.contains(item) ? this.applyVerb(item, verb) : null;
+      return item && editorForm.contains(item) ? this.applyVerb(item, verb) : null;
     });
   },
 
@@ -89,7 +89,7 @@ const grid = {
     const listeners = new AbortController();
     return new Promise((resolve) => {
       const options = { signal: listeners.signal };
-      sheet.addEventListener("htmx:afterSettle", resolve, options);
+      editorForm.addEventListener("htmx:afterSettle", resolve, options);
       const handleResponse = (event) => setTimeout(resolve, event.detail.successful ? this.MAX_SETTLING : 0);
       document.addEventListener("htmx:afterRequest", handleResponse, options);
       htmx.ajax("POST", "", { source: list, values: { act, ...extraValues } });
@@ -139,10 +139,10 @@ const grid = {
   },
 };
 
-if (sheet) {
+if (editorForm) {
   // After deleting the row with the focus, no element has it for a moment.
   document.addEventListener("keydown", (event) => {
-    if (event.isComposing || !(sheet.contains(event.target) || event.target === document.body)) return;
+    if (event.isComposing || !(editorForm.contains(event.target) || event.target === document.body)) return;
     const verb = event.altKey && !event.ctrlKey && !event.metaKey ? grid.readVerb(event) : null;
     if (verb === "undo") {
       event.preventDefault();
@@ -164,7 +164,7 @@ if (sheet) {
       if (!event.shiftKey && !isBlank) grid.act("after");
     }
   });
-  sheet.addEventListener("paste", (event) => {
+  editorForm.addEventListener("paste", (event) => {
     if (event.target.closest?.(".edit-table td.field") && grid.isRows(event)) grid.paste(event);
   });
 }

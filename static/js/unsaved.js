@@ -2,16 +2,16 @@
 "use strict";
 
 const unsaved = {
-  key: sheet && `unsaved:${sheet.dataset.keptAs}`,
+  key: editorForm && `unsaved:${editorForm.dataset.keptAs}`,
   edits: 0,
   isLeaving: false,
   timer: 0,
 
-  get hasChanges() { return "unsaved" in sheet.dataset; },
+  get hasChanges() { return "unsaved" in editorForm.dataset; },
 
   // Returns the form's data without temporary fields.
   readForm() {
-    const form = new FormData(sheet);
+    const form = new FormData(editorForm);
     for (const name of [...form.keys()]) {
       if (/^(csrfmiddlewaretoken$|noted$|pasted|undo\.)/.test(name)) form.delete(name);
     }
@@ -21,7 +21,7 @@ const unsaved = {
   // Marks the form as edited, and stores its text after a moment.
   mark() {
     this.edits += 1;
-    sheet.dataset.unsaved = "";
+    editorForm.dataset.unsaved = "";
     clearTimeout(this.timer);
     this.timer = setTimeout(() => this.keep(), 300);
   },
@@ -33,7 +33,7 @@ const unsaved = {
 
   forget() {
     clearTimeout(this.timer);
-    delete sheet.dataset.unsaved;
+    delete editorForm.dataset.unsaved;
     this.store(this.key, null);
   },
 
@@ -41,9 +41,9 @@ const unsaved = {
     try {
       if (text === null) localStorage.removeItem(key);
       else localStorage.setItem(key, text);
-      delete sheet.dataset.unkept;
+      delete editorForm.dataset.unkept;
     } catch {
-      sheet.dataset.unkept = "";
+      editorForm.dataset.unkept = "";
     }
   },
 
@@ -93,10 +93,10 @@ const unsaved = {
     this.store(this.key, JSON.stringify(snapshot));
     const form = document.createElement("form");
     form.method = "post";
-    form.action = sheet.getAttribute("action") ?? "";
+    form.action = editorForm.getAttribute("action") ?? "";
     const body = new URLSearchParams(snapshot.body);
     body.set("check", "1");
-    body.set("csrfmiddlewaretoken", sheet.elements.csrfmiddlewaretoken.value);
+    body.set("csrfmiddlewaretoken", editorForm.elements.csrfmiddlewaretoken.value);
     for (const [name, value] of body) {
       const field = document.createElement("textarea");
       field.name = name;
@@ -110,7 +110,7 @@ const unsaved = {
   },
 };
 
-if (sheet && "keptAs" in sheet.dataset) {
+if (editorForm && "keptAs" in editorForm.dataset) {
   if (document.querySelector(".notice[data-tags~='settled']")) unsaved.store(unsaved.key, null);
   if (!unsaved.hasChanges) unsaved.offer();
   const box = document.getElementById("kept");

@@ -46,8 +46,8 @@ if (yaml.text) {
       const isUntouched = edits === unsaved.edits;
       this.savedAt = Date.now() - reply.seconds_ago * 1000;
       if (reply.merged !== null && !isUntouched) return this.schedule(1000);
-      sheet.elements.base.value = reply.base;
-      sheet.dataset.etag = reply.etag;
+      editorForm.elements.base.value = reply.base;
+      editorForm.dataset.etag = reply.etag;
       if (reply.merged !== null) yaml.replaceText(reply.merged);
       if (isUntouched) unsaved.forget();
       return this.show(isUntouched && reply.said ? "merged" : "", reply.said);
