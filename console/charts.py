@@ -11,7 +11,9 @@ from django.utils.timesince import timesince
 from registry.dead_letters.trends import DAY, LEVEL_HOURS, Level, Trend
 from registry.design.quantities.plurals import format_count
 
-STEP, BAR, HEIGHT = 4, 3, 40
+STEP = 4
+BAR = 3
+HEIGHT = 40
 ARROWS = {"rising": "\N{BLACK UP-POINTING TRIANGLE}", "falling": "\N{BLACK DOWN-POINTING TRIANGLE}", "steady": "="}
 Bar = tuple[str, int, float, int, float, str]
 """The class, x, y, width and height of a bar, and its value in words."""

@@ -26,7 +26,8 @@ def highlight_code(text: str, language: str, max_length: int = MAX_HIGHLIGHTED_L
     mark = _mark_tokens
     if language == "json":
         with suppress(ValueError):
-            text, mark = to_json(from_json(text.encode(), allow_inf_nan=False), indent=2).decode(), _mark_json_tokens
+            text = to_json(from_json(text.encode(), allow_inf_nan=False), indent=2).decode()
+            mark = _mark_json_tokens
     # Without quotes, escaping adds nothing that looks like a token. The result is for an element, not an attribute.
     escaped = escape(text, quote=False)
     return SafeString(mark(escaped) if len(text) <= max_length else escaped)

@@ -75,7 +75,8 @@ def build_context(request: PageRequest, names: Iterable[str] = CHARTS) -> dict[s
 
 
 def chart_data(request: PageRequest, slug: str) -> HttpResponse:
-    by, integration = get_user(request), subject.find(slug)
+    by = get_user(request)
+    integration = subject.find(slug)
     environment = choose_environment(request, Environment.objects.all())
     if environment is None:
         raise Http404("There is no environment.")

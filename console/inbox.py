@@ -296,7 +296,8 @@ def _build_comment_tasks(threads: Iterable[Any]) -> Iterator[Task]:
     threads = list(threads)
     comments = Comment.objects.select_related("by").in_bulk([thread.last for thread in threads])
     for thread in threads:
-        last, integration = comments[thread.last], thread.revision.integration
+        last = comments[thread.last]
+        integration = thread.revision.integration
         text = last.text or f"proposes “{as_text(last.proposal)}”"
         yield Task(
             DISCUSSION,

@@ -70,7 +70,8 @@ def render_list(
 
 
 def _build_custom_menu(definition: Definition, list_query: ListQuery) -> Menu:
-    name, options = listings.CUSTOM_PREFIX + definition.slug, [(choice, choice) for choice in definition.choices]
+    name = listings.CUSTOM_PREFIX + definition.slug
+    options = [(choice, choice) for choice in definition.choices]
     return Menu(name, definition.name, options or None, list_query.filters[name])
 
 

@@ -94,7 +94,8 @@ def _list_operating_concerns(
 
 
 def _list_design_concerns(integration: Integration) -> Iterator[Concern]:
-    current, due_on = integration.current, integration.review_due_on
+    current = integration.current
+    due_on = integration.review_due_on
     if due_on and due_on < timezone.now().date():
         text = f"The design had to be checked by {due_on:%d %B %Y}"
         yield Concern("warn", text, reverse("confirm", args=[integration.slug]))

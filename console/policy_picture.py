@@ -120,7 +120,8 @@ def _pair_operations(old: Contract, new: Contract) -> Iterator[tuple[Contract, C
 
 def build_timeline(contract: Contract, label: str = "") -> Timeline | None:
     policy = contract.policy
-    attempt_ms, waits = _get_attempt_ms(policy), policy.retry.waits_ms()
+    attempt_ms = _get_attempt_ms(policy)
+    waits = policy.retry.waits_ms()
     if attempt_ms is None and not policy.retry.max_retries:
         return None
     if attempt_ms is None or (waits is None and policy.retry.max_retries):
@@ -145,7 +146,8 @@ def _get_attempt_ms(policy: Policy) -> int | None:
 
 def _iter_segments(policy: Policy, attempt_ms: int, waits: tuple[int, ...]) -> Iterator[Segment]:
     """A retry whose wait would end after the total timeout isn't made. A short list of waits repeats its last."""
-    limit_ms, start_ms = policy.timeouts.total_ms, 0
+    limit_ms = policy.timeouts.total_ms
+    start_ms = 0
     for number in range(policy.retry.attempts or 1):
         if number and waits:
             wait_ms = waits[min(number, len(waits)) - 1]
@@ -161,7 +163,8 @@ def _iter_segments(policy: Policy, attempt_ms: int, waits: tuple[int, ...]) -> I
 
 def _describe_load(contract: Contract) -> str:
     """Attempts that fail at once aren't limited by the total timeout."""
-    attempts, expected = contract.policy.retry.attempts or 1, contract.expected_requests_per_minute
+    attempts = contract.policy.retry.attempts or 1
+    expected = contract.expected_requests_per_minute
     if attempts == 1:
         return ""
     if percent := contract.policy.retry_budget.share_percent:

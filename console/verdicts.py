@@ -36,7 +36,8 @@ def build_list(effects: Iterable[Effect]) -> EffectList:
         by_subject.setdefault((effect.subject, effect.reason), []).append(effect)
     members = list(by_subject.values())
     groups = [_build_group(group_effects) for group_effects in members[:MAX_GROUPS]]
-    count, left_out = sum(map(len, members)), sum(map(len, members[MAX_GROUPS:]))
+    count = sum(map(len, members))
+    left_out = sum(map(len, members[MAX_GROUPS:]))
     return EffectList(count, groups[:MAX_OPEN_GROUPS], groups[MAX_OPEN_GROUPS:], left_out)
 
 

@@ -50,7 +50,8 @@ def _parse_view(request: PageRequest) -> tuple[str, Sequence[str]]:
 
 
 def _iter_rows(classifications: Sequence[str]) -> Iterator[list_exports.Row]:
-    integrations, last_key = data_flows.select_integrations(classifications).order_by("pk"), 0
+    integrations = data_flows.select_integrations(classifications).order_by("pk")
+    last_key = 0
     while batch := list(integrations.filter(pk__gt=last_key)[:EXPORT_BATCH_SIZE]):
         last_key = batch[-1].pk
         for approval in data_flows.load_approvals(batch, classifications):
@@ -58,7 +59,8 @@ def _iter_rows(classifications: Sequence[str]) -> Iterator[list_exports.Row]:
 
 
 def _serialize(approval: data_flows.Approval, flow: data_flows.Flow) -> list_exports.Row:
-    integration, in_force = approval.integration, approval.integration.in_force
+    integration = approval.integration
+    in_force = approval.integration.in_force
     assert in_force is not None
     return {
         "integration": integration.slug,

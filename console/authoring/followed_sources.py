@@ -47,7 +47,8 @@ class SourceForm(forms.Form):
 
 @require_http_methods(["GET", "HEAD", "POST"])
 def follow(request: PageRequest, slug: str) -> HttpResponse:
-    integration, by = subject.find(slug), get_user(request)
+    integration = subject.find(slug)
+    by = get_user(request)
     permissions.require_writer(by, integration)
     existing_source = next(
         (

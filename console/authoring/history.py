@@ -50,7 +50,8 @@ def restore(request: PageRequest, slug: str) -> HttpResponse:
     permissions.require_writer(get_user(request), integration)
     if request.method != "POST":
         return _render_restore_page(request, integration, version)
-    sections, etag = request.POST.getlist("section"), request.POST.get("etag", "")
+    sections = request.POST.getlist("section")
+    etag = request.POST.get("etag", "")
     if not sections:
         return _render_restore_page(request, integration, version, "Choose at least one section.", status=422)
     try:

@@ -39,7 +39,8 @@ def deprecate(request: PageRequest, slug: str) -> HttpResponse:
 @require_http_methods(["GET", "HEAD", "POST"])
 def retire(request: PageRequest, slug: str) -> HttpResponse:
     """Show what retiring does and who still uses the integration. Ask for a reason, or for an approver's decision."""
-    by, integration = get_user(request), subject.find(slug)
+    by = get_user(request)
+    integration = subject.find(slug)
     if integration.retirement_requested_at is not None:
         return _handle_retirement_request(request, integration)
     integration = _get_changeable(request, slug)
@@ -59,7 +60,9 @@ def retire(request: PageRequest, slug: str) -> HttpResponse:
 @require_http_methods(["GET", "HEAD", "POST"])
 def confirm(request: PageRequest, slug: str) -> HttpResponse:
     """Ask whether the version in force is still correct."""
-    integration, by, problem = subject.find(slug), get_user(request), None
+    integration = subject.find(slug)
+    by = get_user(request)
+    problem = None
     if integration.in_force is None:
         return redirect("integration", slug)
     if request.method == "POST":
@@ -98,7 +101,8 @@ def _get_changeable(request: PageRequest, slug: str) -> Integration:
 
 def _handle_retirement_request(request: PageRequest, integration: Integration) -> HttpResponse:
     """Let an approver agree to or decline a request to retire the integration."""
-    by, action = get_user(request), request.POST.get("act", "")
+    by = get_user(request)
+    action = request.POST.get("act", "")
     if action == "agree":
         lifecycle.agree_to_retire(integration, by=by)
         messages.success(request, f"{integration.name} is retired.")
@@ -113,7 +117,8 @@ def _handle_retirement_request(request: PageRequest, integration: Integration) -
 def _render_page(
     request: PageRequest, integration: Integration, action: str, problem: Invalid | None = None
 ) -> HttpResponse:
-    by, is_about_end = get_user(request), problem is not None and problem.problems[0].path == "ends_on"
+    by = get_user(request)
+    is_about_end = problem is not None and problem.problems[0].path == "ends_on"
     context: dict[str, Any] = {
         "integration": integration,
         "act": action,

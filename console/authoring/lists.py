@@ -26,7 +26,8 @@ def views(request: PageRequest, page: str) -> HttpResponse:
 @require_POST
 def view(request: PageRequest, page: str, key: int) -> HttpResponse:
     """Rename, share or delete a view."""
-    by, listing = get_user(request), _get_listing(page)
+    by = get_user(request)
+    listing = _get_listing(page)
     saved_view = get_object_or_404(SavedView.objects.open_to(by, page), pk=key)
     if request.POST.get("act") == "delete":
         lists.delete(saved_view, by=by)
@@ -45,7 +46,8 @@ def view(request: PageRequest, page: str, key: int) -> HttpResponse:
 @require_POST
 def set_default(request: PageRequest, page: str) -> HttpResponse:
     """Set the user's default view of a list. Without a view, the list starts unfiltered."""
-    by, listing = get_user(request), _get_listing(page)
+    by = get_user(request)
+    listing = _get_listing(page)
     key = request.POST.get("view", "")
     saved_view = get_object_or_404(SavedView.objects.open_to(by, page), pk=parse_number(key) or 0) if key else None
     lists.make_default(page, saved_view, by=by)
@@ -57,7 +59,8 @@ def set_default(request: PageRequest, page: str) -> HttpResponse:
 @require_POST
 def set_columns(request: PageRequest, page: str) -> HttpResponse:
     """Show these columns and remember them."""
-    by, listing = get_user(request), _get_listing(page)
+    by = get_user(request)
+    listing = _get_listing(page)
     list_query = ListQuery.parse(listing, QueryDict(request.POST.get("query", "")))
     selected_columns = listing.pick_columns([] if "usual" in request.POST else request.POST.getlist("column"))
     new_query = ListQuery(listing, list_query.filters, list_query.order, selected_columns, "")
@@ -68,7 +71,8 @@ def set_columns(request: PageRequest, page: str) -> HttpResponse:
 def _save(request: PageRequest, listing: Listing) -> HttpResponse:
     """Save the list's query from the form as a view."""
     list_query = ListQuery.parse(listing, QueryDict(request.POST.get("query", "")))
-    name, is_shared = request.POST.get("name", ""), "is_shared" in request.POST
+    name = request.POST.get("name", "")
+    is_shared = "is_shared" in request.POST
     try:
         saved = lists.save(
             page=listing.page, name=name, query=list_query.query, is_shared=is_shared, by=get_user(request)

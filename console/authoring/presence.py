@@ -37,7 +37,8 @@ class Visitor:
 
 def arrive(draft: Revision, section: str, person: Person) -> list[Visitor]:
     """Record that this user is in this section, and return the other users in the draft, the nearest sections first."""
-    key, now = f"registry:presence:{draft.pk}", time.time()
+    key = f"registry:presence:{draft.pk}"
+    now = time.time()
     member = json.dumps([person.pk, person.name, section])
     try:
         with _get_client(settings.REDIS_URL).pipeline(transaction=False) as pipe:

@@ -91,12 +91,13 @@ class EditConflict(Exception):
     @property
     def sealed(self) -> str:
         """The conflict as a value for a form field, kept while the user chooses."""
-        base, theirs = self.work.base, self.theirs
+        base = self.work.base
+        theirs = self.theirs
         return seal([base.etag, theirs.etag, base.document, self.work.document, theirs.document])
 
 
 def save(work: SaveRequest) -> SaveResult:
-    """Save the change, merged with changes of others. Raises Clash if both sides changed the same fields."""
+    """Save the change, merged with changes of others. Raises EditConflict if both sides changed the same fields."""
     etag, document, was_merged = work.base.etag, work.document, False
     for _ in range(MAX_MERGES):
         try:

@@ -133,7 +133,8 @@ def _respond(source: YamlState, state: str, message: str = "", **extra: Any) -> 
 
 
 def _resolve_conflict(source: YamlState) -> HttpResponse:
-    request, integration = source.request, source.integration
+    request = source.request
+    integration = source.integration
     conflict = saving.unseal_conflict(source.draft, "", request.POST["clash"], by=get_user(request))
     if conflict is None:
         return _render_page(replace(source, notice=INCOMPLETE), status=400)

@@ -23,7 +23,8 @@ MAX_CHOICES = 200
 
 
 def landscape(request: PageRequest) -> HttpResponse:
-    filters, system = _parse_filters(request), _get_param(request, "system")
+    filters = _parse_filters(request)
+    system = _get_param(request, "system")
     view = maps.build_view(filters, system)
     has_more_observed = False
     if not view.by_team and (view.focus or not system):

@@ -13,7 +13,8 @@ from registry.models import HealthPoint
 STEP_SECONDS = 60
 WINDOW = timedelta(minutes=5)
 STALE_AFTER = timedelta(seconds=90)
-WARNING_PERCENT, FAILING_PERCENT = 1, 10
+WARNING_PERCENT = 1
+FAILING_PERCENT = 10
 NO_REPORTS = LineStatus("unknown", "no reports")
 
 

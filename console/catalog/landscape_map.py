@@ -33,11 +33,13 @@ from registry.models import landscape as rows
 from registry.models.landscape import MapFilters
 
 log = logging.getLogger(__name__)
-MAX_AGREEMENTS, MAX_TEAM_AGREEMENTS = 150, 600
+MAX_AGREEMENTS = 150
+MAX_TEAM_AGREEMENTS = 600
 MAX_PLACES = 90
 MAX_LINKS = 180
 MAX_AROUND = 45
-DAY_SECONDS, MINUTE_SECONDS = 86_400, 60
+DAY_SECONDS = 86_400
+MINUTE_SECONDS = 60
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,7 +131,7 @@ def _count_team_uses(filters: MapFilters) -> tuple[list[tuple[str, str, int]], d
 
 
 def draw(view: MapView, url_for: Callable[[Place | Link], str], statuses: dict[str, LineStatus | None]) -> str:
-    """Return the SVG. Raises NotArranged if Graphviz failed, and TimedOut if it found no layout in time."""
+    """Return the SVG. Raises LayoutError if Graphviz failed, and LayoutTimeout if it found no layout in time."""
     layout = _find_layout(build_layout_request(view.graph))
     focus = view.focus.key if view.focus else ""
     return render_landscape_svg(

@@ -74,7 +74,8 @@ def _match_with_fewest_edits(old: Sequence[str], new: Sequence[str], budget: Bud
     """Find the shortest edit script with Myers' algorithm. Return no matches if it is too long."""
     if not old or not new:
         return []
-    reach, steps = {1: 0}, []
+    reach = {1: 0}
+    steps = []
     for edits in range(min(MAX_EDITS, len(old) + len(new)) + 1):
         steps.append(dict(reach))
         for diagonal in range(-edits, edits + 1, 2):

@@ -107,7 +107,8 @@ def _fold(lines: list[Line]) -> Iterator[Hunk]:
 
 def render(hunks: Sequence[Hunk], *, side_by_side: bool, budget: Budget, room: LineBudget) -> SafeString:
     """Render the stretches, either with both texts side by side (`side_by_side`) or in one column."""
-    pieces, omitted_count = [], 0
+    pieces = []
+    omitted_count = 0
     for hunk in hunks:
         fitting = hunk.lines[: room.left]
         room.left -= len(fitting)

@@ -29,7 +29,8 @@ MAX_MERGE_CHOICES = 100
 
 
 def cause(request: PageRequest, source: int, group: int) -> HttpResponse:
-    by, letter_source = get_user(request), get_object_or_404(select_sources(), pk=source)
+    by = get_user(request)
+    letter_source = get_object_or_404(select_sources(), pk=source)
     groups: Any = DeadLetterGroup.objects.filter(source=letter_source)
     letter_group = get_object_or_404(
         groups.annotate(opened=count_capped(select_undecided("group"), up_to=MAX_COUNT)), pk=group
@@ -93,7 +94,8 @@ def _list_changes_before(source: DeadLetterSource, group: DeadLetterGroup) -> li
     """Return what happened in this environment in the day before the first failure, newest first."""
     if source.integration_id is None:
         return []
-    environment, until = source.broker.environment, group.first_at
+    environment = source.broker.environment
+    until = group.first_at
     return timeline.list_latest(
         source.integration_id, environment=environment, since=until - LOOKBACK, until=until, limit=MAX_CHANGES
     )

@@ -48,7 +48,8 @@ class DestinationForm(forms.Form):
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
 def source_destinations(request: PageRequest, source: int) -> HttpResponse:
-    by, letter_source = get_user(request), get_object_or_404(select_sources(), pk=source)
+    by = get_user(request)
+    letter_source = get_object_or_404(select_sources(), pk=source)
     is_adding = request.method == "POST" and not {"confirm", "remove"} & request.POST.keys()
     initial = {name: request.GET.get(name, "") for name in ("origin", "consumer")}
     form = DestinationForm(request.POST if is_adding else None, broker=letter_source.broker, initial=initial)

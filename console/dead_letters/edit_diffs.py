@@ -59,7 +59,8 @@ def describe_edits(
     letter: DeadLetter, edits: Iterable[PayloadEdit], diffs: Mapping[int, EditDiff], hidden: HiddenValues
 ) -> list[EditDisplay]:
     """Return the edits of a message in the given order, which must be newest first."""
-    budget, wire_id = Budget(), letter.wire_id
+    budget = Budget()
+    wire_id = letter.wire_id
     with suppress(Conflict):
         wire_id = payloads.decrypt_wire_id(letter)
     return [

@@ -51,7 +51,8 @@ class QueueForm(forms.Form):
         team.queryset = permissions.select_teams_for_sources(by)
         team.initial = by.memberships.values_list("team__slug", flat=True).first()
         if not has_list:
-            self.fields["place"].label, self.fields["place"].required = "Queue, stream or topic", True
+            self.fields["place"].label = "Queue, stream or topic"
+            self.fields["place"].required = True
         if kind_field := build_kind_field(broker, BROKERS[broker.kind].place_kinds):
             kind_field.required = kind_field.required and not has_list
             self.fields["place_kind"] = kind_field
@@ -96,7 +97,8 @@ def pick_queue(request: PageRequest, key: int) -> HttpResponse:
 @require_http_methods(["GET", "HEAD", "POST"])
 def look(request: PageRequest, source: int) -> HttpResponse:
     """Say what a look changes. A POST request shows the first messages, and puts them back."""
-    by, letter_source = get_user(request), get_object_or_404(select_sources(), pk=source)
+    by = get_user(request)
+    letter_source = get_object_or_404(select_sources(), pk=source)
     permissions.require_looker(by, letter_source.owner)
     context: dict[str, Any] = {
         "source": letter_source,
@@ -120,7 +122,8 @@ def look(request: PageRequest, source: int) -> HttpResponse:
 
 @require_POST
 def start_design(request: PageRequest, source: int) -> HttpResponse:
-    by, letter_source = get_user(request), get_object_or_404(select_sources(), pk=source)
+    by = get_user(request)
+    letter_source = get_object_or_404(select_sources(), pk=source)
     integration = design_drafts.start_design(letter_source, origins=request.POST.getlist("origin"), by=by)
     messages.success(
         request,

@@ -223,7 +223,8 @@ class SourceForm(SourceSettingsForm):
 
     def __init__(self, *args: Any, topics: list[str], **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
-        broker, topic = self.fields["broker"], self.fields["topic"]
+        broker = self.fields["broker"]
+        topic = self.fields["topic"]
         assert isinstance(broker, forms.ModelChoiceField)
         assert isinstance(topic, forms.ChoiceField)
         broker.queryset = Broker.objects.filter(is_active=True).select_related("environment")

@@ -80,8 +80,10 @@ def letter(request: PageRequest, letter: int) -> HttpResponse:
         ),
         pk=letter,
     )
-    revealed, refusal = "", None
-    posted, reason = request.POST, request.POST.get("why", "")
+    revealed = ""
+    refusal = None
+    posted = request.POST
+    reason = request.POST.get("why", "")
     if request.method == "POST":
         try:
             match posted.get("act"):
@@ -124,7 +126,9 @@ def edit(request: PageRequest, letter: int) -> HttpResponse:
 
 def _save_edit(request: PageRequest, dead_letter: DeadLetter, by: Person) -> HttpResponse:
     """Save the edit. If it is refused, show the form again with the typed values and the problems."""
-    posted, headers, body = request.POST, _parse_headers(request.POST), request.POST.get("body")
+    posted = request.POST
+    headers = _parse_headers(request.POST)
+    body = request.POST.get("body")
     base, seen = (parse_number(posted.get(name, "")) or edits.ORIGINAL for name in ("base", "seen"))
     try:
         edits.edit(
@@ -176,7 +180,8 @@ def _build_download(dead_letter: DeadLetter, body: bytes) -> HttpResponse:
 
 def _apply_action(request: PageRequest, dead_letter: DeadLetter, by: Person) -> HttpResponse:
     """Apply the requested action to one message. Raises DomainError."""
-    posted, action = request.POST, request.POST.get("act", "")
+    posted = request.POST
+    action = request.POST.get("act", "")
     reason = posted.get("why", "")
     if action == "note":
         actions.add_note(dead_letter, text=posted.get("text", ""), by=by)
@@ -272,7 +277,8 @@ def _build_form_context(
     fields = [FormRow(header.name, header.value, header.fixed_because, header.is_locked) for header in start.headers]
     body = normalize_like_browser(start.payload.body)
     if posted is not None:
-        fields_by_index, left_out = dict(enumerate(fields)), posted.getlist("leave")
+        fields_by_index = dict(enumerate(fields))
+        left_out = posted.getlist("leave")
         fields = [
             replace(fields_by_index.get(index, BLANK), name=name, value=value, is_left_out=str(index) in left_out)
             for index, (name, value) in enumerate(_parse_rows(posted))

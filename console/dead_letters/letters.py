@@ -49,7 +49,9 @@ from registry.support.errors import DomainError, Invalid, NotAllowed
 MAX_SOURCES = 200
 MAX_COUNT = 1_000
 GROUPS_PER_PAGE = 25
-HOUR, DAY, WEEK = timedelta(hours=1), timedelta(days=1), timedelta(weeks=1)
+HOUR = timedelta(hours=1)
+DAY = timedelta(days=1)
+WEEK = timedelta(weeks=1)
 AGES = (
     ("Under an hour", HOUR, None),
     ("Under a day", DAY, HOUR),
@@ -95,16 +97,19 @@ def dead_letters(request: PageRequest) -> HttpResponse:
 
 def source(request: PageRequest, source: int) -> HttpResponse:
     """Show one source: how it is read, its number of messages, their causes, and its redrives."""
-    by, letter_source = get_user(request), get_object_or_404(select_sources(), pk=source)
+    by = get_user(request)
+    letter_source = get_object_or_404(select_sources(), pk=source)
     cursor = clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
-    column, is_by_time = request.GET.get("by", ""), request.GET.get("sort") == "latest"
+    column = request.GET.get("by", "")
+    is_by_time = request.GET.get("sort") == "latest"
     newest = DeadLetter.objects.filter(group=OuterRef("pk"), state=State.OPEN).order_by("-died_at", "-pk").values("pk")
     all_groups: Any = DeadLetterGroup.objects.filter(source=letter_source, letters__gt=0)
     groups = all_groups.annotate(
         opened=count_capped(select_undecided("group"), up_to=MAX_COUNT), newest=Subquery(newest[:1])
     )
     page = paginate(groups, order="-last_at" if is_by_time else "-open_letters", cursor=cursor, size=GROUPS_PER_PAGE)
-    route, levels = load_route(letter_source), trends.load_source_levels(letter_source)
+    route = load_route(letter_source)
+    levels = trends.load_source_levels(letter_source)
     states, ages = _count_letters(letter_source)
     peak = max(count for _, count in ages)
     context = {
@@ -154,7 +159,8 @@ def letter_list(request: PageRequest, source: int) -> HttpResponse:
     filters = LetterFilters.from_query(request.GET, letter_source)
     cursor = clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
     listing = _load_listing(letter_source, filters, by, cursor)
-    group, may_redrive = None, permissions.may_redrive(by)
+    group = None
+    may_redrive = permissions.may_redrive(by)
     if key := parse_number(filters.texts["group"]):
         group = DeadLetterGroup.objects.filter(source=letter_source, pk=key).first()
     context = {
@@ -263,7 +269,8 @@ def _apply_action(
     request: PageRequest, letter_source: DeadLetterSource, by: Person, *, return_url: str
 ) -> HttpResponse:
     """Apply the requested action to the selected messages and report their number. Raises DomainError."""
-    keys, reason = _parse_selected_keys(request), request.POST.get("why", "")
+    keys = _parse_selected_keys(request)
+    reason = request.POST.get("why", "")
     action = request.POST.get("act", "")
     if not keys:
         raise DomainError("No messages selected.", "Select messages, then choose an action.")

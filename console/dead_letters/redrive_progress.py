@@ -58,7 +58,9 @@ def build_outcomes(progress: Progress) -> tuple[Segment, ...]:
 
 def build_waves(job: RedriveJob, progress: Progress) -> list[Wave]:
     """Return the waves, each with its progress. Waves without messages are left out."""
-    started, start, waves = progress.total - progress.waiting - progress.cancelled, 0, []
+    started = progress.total - progress.waiting - progress.cancelled
+    start = 0
+    waves = []
     for index, end in enumerate((*WAVES, progress.total)):
         total = max(0, min(end, progress.total) - start)
         started_in_wave = max(0, min(started - start, total))
@@ -80,7 +82,8 @@ def draw_bar(segments: tuple[Segment, ...]) -> SafeString:
     visible = [segment for segment in segments if segment.state != "skipped" and segment.count]
     total = sum(segment.count for segment in visible)
     description = ", ".join(f"{segment.count:,} {segment.label.lower()}" for segment in visible) or "nothing yet"
-    shares, x = [], 0.0
+    shares = []
+    x = 0.0
     for segment in visible:
         width = round(segment.count / total * WIDTH, 2)
         shares.append((segment.state, round(x, 2), width, HEIGHT))

@@ -56,11 +56,10 @@ Action = Callable[[RedriveJob, Person, str], str]
 @require_http_methods(["GET", "HEAD", "POST"])
 def new(request: PageRequest, source: int) -> HttpResponse:
     """Show the plan. A POST request recalculates it, or starts the redrive if the plan has not changed."""
-    by, letter_source = get_user(request), _get_source(source)
-    selector, posted = (
-        LetterFilters.from_query(request.GET, letter_source).build_selector(letter_source, by),
-        request.POST,
-    )
+    by = get_user(request)
+    letter_source = _get_source(source)
+    selector = LetterFilters.from_query(request.GET, letter_source).build_selector(letter_source, by)
+    posted = request.POST
     override = _collapse_whitespace(posted.get("override_reason", ""))
     destination = clean_param(posted.get("destination") or request.GET.get("destination", ""), max_length=300)
     plan = make_plan(letter_source, selector, by=by, sends_forbidden=bool(override), destination=destination)
@@ -149,7 +148,8 @@ def _describe_selection(source: DeadLetterSource, selector: Selector) -> list[tu
 
 def _apply_rate(source: DeadLetterSource, plan: Plan, rate_text: str) -> tuple[Plan, list[Problem]]:
     """Return the plan with the typed rate, or the original plan with a problem if that rate is not allowed."""
-    max_rate, rate = plan.rate_limit or jobs.MAX_RATE, parse_number(rate_text.strip())
+    max_rate = plan.rate_limit or jobs.MAX_RATE
+    rate = parse_number(rate_text.strip())
     if not rate_text.strip():
         return plan, []
     if rate is None or not 1 <= rate <= max_rate:
@@ -201,7 +201,8 @@ def _list_edits(source: DeadLetterSource, selector: Selector, topic: str) -> lis
 
 def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> dict[str, Any]:
     progress = jobs.get_progress(job)
-    parts, outcomes = redrive_progress.build_segments(progress), redrive_progress.build_outcomes(progress)
+    parts = redrive_progress.build_segments(progress)
+    outcomes = redrive_progress.build_outcomes(progress)
     labels = {segment.state: segment.label for segment in (*parts, *outcomes)} | {EDITED: "Edited"}
     show = request.GET.get("show", "") if request.GET.get("show") in labels else ""
     items = RedriveItem.objects.filter(job=job).select_related("letter", "edit__by")
@@ -211,7 +212,8 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
         items = edited
     elif show:
         items = items.filter(jobs.PROGRESS_FILTERS[show])
-    is_over, now = job.state in jobs.ENDED, timezone.now()
+    is_over = job.state in jobs.ENDED
+    now = timezone.now()
     outlook = jobs.load_outlook(job) if is_over else jobs.Outlook(0, None)
     until = outlook.presumed_at
     awaits_approval = job.state == RedriveJob.State.AWAITING_APPROVAL
@@ -291,11 +293,13 @@ def _collapse_whitespace(text: str) -> str:
 
 def _apply_action(job: RedriveJob, by: Person, posted: QueryDict) -> str:
     """Apply the requested action and describe its result. Raises DomainError."""
-    action, note = posted.get("act", ""), _collapse_whitespace(posted.get("note", ""))
+    action = posted.get("act", "")
+    note = _collapse_whitespace(posted.get("note", ""))
     if action in SETTLE_ACTIONS:
         return _settle(job, by, action, posted.get("letter", ""), note)
     if action in SETTLE_ALL_ACTIONS:
-        arrived, seen = action == "all_arrived", parse_number(posted.get("seen", "")) or 0
+        arrived = action == "all_arrived"
+        seen = parse_number(posted.get("seen", "")) or 0
         count = actions.settle_all_uncertain(job, arrived=arrived, seen=seen, reason=note, by=by)
         return f"{count:,} messages are marked as {'delivered' if arrived else 'not delivered'}."
     if action not in _ACTIONS:

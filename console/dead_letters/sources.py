@@ -45,7 +45,8 @@ class ModeOption:
 
 def sources(request: PageRequest, slug: str) -> HttpResponse:
     """List the integration's sources, and those that its design proposes."""
-    by, integration = get_user(request), subject.find(slug)
+    by = get_user(request)
+    integration = subject.find(slug)
     queryset = DeadLetterSource.objects.filter(integration=integration).select_related("broker__environment")
     context = subject.build_head_context(integration, by=by, tab="dead-letters") | {
         "sources": queryset.annotate(opened=count_capped(select_undecided("source"), up_to=MAX_COUNT)),
@@ -60,7 +61,8 @@ def sources(request: PageRequest, slug: str) -> HttpResponse:
 @require_http_methods(["GET", "HEAD", "POST"])
 def new(request: PageRequest, slug: str) -> HttpResponse:
     """Define where a topic's failed messages are stored. They are only counted until another mode is agreed."""
-    by, integration = get_user(request), subject.find(slug)
+    by = get_user(request)
+    integration = subject.find(slug)
     permissions.require_source_keeper(by, integration)
     record = integration.in_force.record if integration.in_force else None
     topics = [topic.name for topic in record.topics if topic.name] if record else []
@@ -70,7 +72,8 @@ def new(request: PageRequest, slug: str) -> HttpResponse:
         request.POST or None, topics=topics, initial=initial | {"broker": parse_number(initial["broker"])}
     )
     if request.method == "POST" and form.is_valid():
-        arguments, requested_at = form.to_arguments(), timezone.now()
+        arguments = form.to_arguments()
+        requested_at = timezone.now()
         try:
             source = keeping.define(integration, arguments.pop("broker"), **arguments, by=by)
         except (Invalid, Conflict) as error:
@@ -142,7 +145,8 @@ def _save(source: DeadLetterSource, form: EditSourceForm, posted: QueryDict, by:
 
 
 def _list_mode_options(source: DeadLetterSource, posted: QueryDict) -> list[ModeOption]:
-    possible, agreed = reading_modes.list_modes(source), posted.getlist("agreed")
+    possible = reading_modes.list_modes(source)
+    agreed = posted.getlist("agreed")
     selected = posted.get("mode") if posted.get("mode") in possible else source.mode
     modes = (DeadLetterSource.Mode(value) for value in possible)
     return [

@@ -62,7 +62,8 @@ def parse_header(spec: Spec, cells: Sequence[str]) -> Header | None:
     by_field = {reader.field: reader for reader in readers.values() if isinstance(reader, FieldParser)}
     columns = []
     for cell, word in zip(cells, words, strict=True):
-        column_spec, parser = specs_by_label.get(normalize_label(cell)), readers.get(word)
+        column_spec = specs_by_label.get(normalize_label(cell))
+        parser = readers.get(word)
         if column_spec is None and isinstance(parser, FieldParser):
             column_spec = specs_by_name[parser.field]
         columns.append(Column(cell, column_spec, parser or by_field.get(column_spec.name if column_spec else "")))

@@ -127,7 +127,8 @@ def _find_nearest(pointer: str, names_by_pointer: Mapping[str, str]) -> str | No
 
 
 def _build_field(spec: Spec, text: Text, value: Any, name: str, pointer: str, notes: FieldState) -> Field:
-    problem, findings = notes.problems.get(name), notes.findings.get(name, ())
+    problem = notes.problems.get(name)
+    findings = notes.findings.get(name, ())
     if isinstance(text, dict):
         return _build_group(spec, text, value, name, pointer, notes)
     if isinstance(text, list):

@@ -149,7 +149,8 @@ def parse_text(section: str, text: Text) -> ParsedSection:
 
 def _explain_problem(problem: Problem, section: str, data: Any) -> Problem:
     """Add the possible meanings of the value to a problem of a field with a unit."""
-    spec, node = get_section_spec(section), data
+    spec = get_section_spec(section)
+    node = data
     for step in problem.location:
         node = node[step]
         if isinstance(step, str) and step != section:

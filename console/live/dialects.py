@@ -41,7 +41,8 @@ def dialect_list(request: PageRequest, slug: str) -> HttpResponse:
 def dialect_detail(request: PageRequest, slug: str, name: str) -> HttpResponse:
     """Show the configuration file for one library, and the settings that it handles differently."""
     integration = subject.find(slug)
-    selection, dialect = _select_settings(request, integration), _get_dialect(name)
+    selection = _select_settings(request, integration)
+    dialect = _get_dialect(name)
     if selection is None:
         raise Http404("There are no environments.")
     [conversion] = library_settings.convert(selection.settings, [dialect])
@@ -56,7 +57,8 @@ def dialect_detail(request: PageRequest, slug: str, name: str) -> HttpResponse:
 def download(request: PageRequest, slug: str, name: str) -> HttpResponse:
     """Download the configuration file."""
     integration = subject.find(slug)
-    selection, dialect = _select_settings(request, integration), _get_dialect(name)
+    selection = _select_settings(request, integration)
+    dialect = _get_dialect(name)
     if selection is None:
         raise Http404("There are no environments.")
     return HttpResponse(

@@ -77,7 +77,8 @@ class Group:
 @require_http_methods(["GET", "HEAD", "POST"])
 def begin(request: PageRequest, slug: str) -> HttpResponse:
     """Start an override. Empty fields keep the value of the design."""
-    by, integration = get_user(request), subject.find(slug)
+    by = get_user(request)
+    integration = subject.find(slug)
     permissions.require_overrider(by)
     environment, before, contracts, contract = _find_target(request, integration)
     operation, target = _find_operation(request, contract)
@@ -130,7 +131,8 @@ def begin(request: PageRequest, slug: str) -> HttpResponse:
 @require_http_methods(["GET", "HEAD", "POST"])
 def override(request: PageRequest, slug: str, key: int) -> HttpResponse:
     """Show what an override changes, who started it and why. It can be ended and reviewed here."""
-    by, integration = get_user(request), subject.find(slug)
+    by = get_user(request)
+    integration = subject.find(slug)
     people = ("begun_by", "ended_by", "reviewed_by", "environment")
     current_override = get_object_or_404(Override.objects.select_related(*people), integration=integration, pk=key)
     refusal: DomainError | None = None

@@ -132,7 +132,8 @@ def release(request: PageRequest, slug: str) -> HttpResponse:
 def _submit_release(
     request: PageRequest, integration: Integration, environment: Environment, revision: Revision, by: Any
 ) -> HttpResponse:
-    reason, seen = request.POST.get("reason", ""), parse_number(request.POST.get("seen", ""))
+    reason = request.POST.get("reason", "")
+    seen = parse_number(request.POST.get("seen", ""))
     if request.POST.get("when") == "gradually":
         started = rollouts.start(
             revision, environment, _parse_plan(request.POST), by=by, reason=reason, seen_release=seen
@@ -163,12 +164,15 @@ def roll_back(request: PageRequest, slug: str) -> HttpResponse:
     integration = subject.find(slug)
     environment = _get_environment(request.GET.get("environment", ""))
     target = _get_release(integration, environment, request.GET.get("to", ""))
-    by, problem, status = get_user(request), None, HTTPStatus.OK
+    by = get_user(request)
+    problem = None
+    status = HTTPStatus.OK
     permissions.require_releaser(by)
     before = releases.get_in_force(integration, environment)
     assert before is not None
     if request.method == "POST":
-        reason, seen = request.POST.get("reason", ""), parse_number(request.POST.get("seen", ""))
+        reason = request.POST.get("reason", "")
+        seen = parse_number(request.POST.get("seen", ""))
         try:
             new_release = releases.roll_back(target, by=by, reason=reason, seen_release=seen)
         except DomainError as error:

@@ -28,7 +28,8 @@ def rollout(request: PageRequest, slug: str, key: int) -> HttpResponse:
         if not current_rollout.is_running:
             return HttpResponseClientRefresh()
         return render(request, "console/live/rollout_progress.html", {"rollout": current_rollout})
-    by, status = get_user(request), HTTPStatus.OK
+    by = get_user(request)
+    status = HTTPStatus.OK
     problems: list[Problem] = []
     if request.method == "POST":
         is_completed = request.POST.get("act") == "complete"

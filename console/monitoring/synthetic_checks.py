@@ -52,18 +52,21 @@ HELP = {
 @require_http_methods(["GET", "HEAD", "POST"])
 def edit(request: PageRequest, slug: str, environment: str, contract: str) -> HttpResponse:
     """Start the check of a contract in one environment, change what it requests, or stop it."""
-    by, integration = get_user(request), subject.find(slug)
+    by = get_user(request)
+    integration = subject.find(slug)
     permissions.require_check_keeper(by, integration)
     if integration.in_force is None:
         raise Http404("No version is approved yet.")
     target = synthetic_checks.find(integration, environment, contract)
     if target is None:
         raise Http404("The approved version has no such contract in this environment.")
-    path, secret = target.path, target.check.secret if target.check else ""
+    path = target.path
+    secret = target.check.secret if target.check else ""
     problems: list[Problem] = []
     status = HTTPStatus.OK
     if request.method == "POST":
-        path, secret = request.POST.get("path", ""), request.POST.get("secret", "")
+        path = request.POST.get("path", "")
+        secret = request.POST.get("secret", "")
         try:
             if request.POST.get("act") == "stop" and target.check:
                 synthetic_checks.stop(target.check, by=by)

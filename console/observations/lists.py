@@ -22,7 +22,8 @@ MAX_OF_INTEGRATION = 200
 
 
 def observations(request: PageRequest) -> HttpResponse:
-    by, state = get_user(request), request.GET.get("state", "")
+    by = get_user(request)
+    state = request.GET.get("state", "")
     environments = list(Environment.objects.select_related("telemetry_server"))
     chosen = next((place for place in environments if place.slug == request.GET.get("environment")), None)
     entries = Observation.objects.current().filter(environment=chosen) if chosen else Observation.objects.current()

@@ -103,7 +103,9 @@ def _end_review(
     request: PageRequest, integration: Integration, rounds: list[Review], selected_round: Review
 ) -> HttpResponse:
     """Request changes, or withdraw or restart the review. The form names the round that it applies to."""
-    by, action, text = get_user(request), request.POST.get("act", ""), request.POST.get("words", "")
+    by = get_user(request)
+    action = request.POST.get("act", "")
+    text = request.POST.get("words", "")
     target = next((candidate for candidate in rounds if str(candidate.pk) == request.POST.get("review")), None)
     if target is None or action not in ("request-changes", "withdraw", "restart"):
         notice = "The form was incomplete. Nothing was changed. Try again."
@@ -144,7 +146,8 @@ def _render_review_page(
     comment_problem: str = "",
     status: int = 200,
 ) -> HttpResponse:
-    by, record = get_user(request), selected_round.record
+    by = get_user(request)
+    record = selected_round.record
     selected_round.integration = selected_round.revision.integration = integration
     base = selected_round.revision.based_on
     is_newest = selected_round.pk == rounds[0].pk
@@ -188,7 +191,8 @@ def _build_signing_context(
     request: PageRequest, selected_round: Review, rounds: list[Review], verdict: verdicts.Verdict
 ) -> dict[str, Any]:
     """Return who has signed, what this user can sign, and whether they can end the review."""
-    by, is_open = get_user(request), selected_round.is_open
+    by = get_user(request)
+    is_open = selected_round.is_open
     signers = list_signers(selected_round, selected_round.minimums)
     remaining = coverage.assess(selected_round, signers) if is_open else coverage.Coverage(())
     seats = _build_seats(by, selected_round, rounds, signers, remaining)
@@ -379,5 +383,6 @@ def _list_changed_sections(selected_round: Review, sign_offs: list[SignOff]) -> 
     """Return the titles of the sections that changed since the newest of these signatures."""
     if not sign_offs or sign_offs[0].review_id == selected_round.pk:
         return ()
-    old_hashes, hashes = sign_offs[0].section_hashes, selected_round.get_hashes_to_sign(sign_offs[0].role)
+    old_hashes = sign_offs[0].section_hashes
+    hashes = selected_round.get_hashes_to_sign(sign_offs[0].role)
     return tuple(labels.format_field(name) for name in hashes | old_hashes if hashes.get(name) != old_hashes.get(name))

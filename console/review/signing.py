@@ -98,7 +98,8 @@ def _sign(
     carried: bool,
     identity: Identity | None = None,
 ) -> HttpResponse:
-    by, password = get_user(request), request.POST.get("password", "")
+    by = get_user(request)
+    password = request.POST.get("password", "")
     sign_review = reviews.carry_over if carried else reviews.sign
     try:
         sign_off = sign_review(

@@ -29,7 +29,8 @@ def begin(request: PageRequest, slug: str) -> HttpResponse:
     revision = integration.current
     assert revision is not None
     revision.integration = integration
-    path, text = request.POST.get("path", ""), request.POST.get("text", "")
+    path = request.POST.get("path", "")
+    text = request.POST.get("text", "")
     value = threads.MISSING
     typed = request.POST.get("value", "")
     if "propose" in request.POST or typed.strip():
@@ -52,7 +53,8 @@ def begin(request: PageRequest, slug: str) -> HttpResponse:
 @require_POST
 def comments(request: PageRequest, slug: str) -> HttpResponse:
     """Send the collected comments, or delete one of them."""
-    integration, by = subject.find(slug), get_user(request)
+    integration = subject.find(slug)
+    by = get_user(request)
     revision = integration.current
     assert revision is not None
     revision.integration = integration

@@ -55,13 +55,15 @@ class ConnectForm(forms.Form):
 @require_http_methods(["GET", "HEAD", "POST"])
 def connect(request: PageRequest, slug: str) -> HttpResponse:
     """Show the lines to paste. A new token appears in this response only."""
-    integration, by = subject.find(slug), get_user(request)
+    integration = subject.find(slug)
+    by = get_user(request)
     if request.method == "POST":
         permissions.require_token_issuer(by)
     context = subject.build_head_context(integration, by=by, tab="live")
     if integration.in_force is None:
         return render(request, "console/set_up/connect.html", context)
-    record, secret = integration.in_force.record, ""
+    record = integration.in_force.record
+    secret = ""
     form = ConnectForm(request.POST if request.method == "POST" else None, integration=integration, record=record)
     if form.is_valid():
         days = form.cleaned_data["days"]

@@ -212,7 +212,8 @@ def shares(parts: tuple[redrive_progress.Segment, ...]) -> SafeString:
 @register.filter
 def seconds_in_words(seconds: int | None) -> str:
     """Return a number of seconds in its two largest units, such as "1 hour 25 minutes"."""
-    remaining, parts = seconds or 0, list[str]()
+    remaining = seconds or 0
+    parts = list[str]()
     for size, unit in [pair for pair in _UNITS if max(remaining, 1) >= pair[0]][:2]:
         count, remaining = divmod(remaining, size)
         if count or not parts:
@@ -236,7 +237,8 @@ def _render_time(exact: datetime, label: str) -> SafeString:
 
 
 def _format_relative(age: timedelta, at: datetime) -> str:
-    is_future, seconds = age < timedelta(0), abs(age).total_seconds()
+    is_future = age < timedelta(0)
+    seconds = abs(age).total_seconds()
     if seconds < 45:
         return "in a moment" if is_future else "just now"
     if seconds > 60 * 86_400:

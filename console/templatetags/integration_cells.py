@@ -35,7 +35,9 @@ def _render_cell(row: Any, column: Column) -> str:
 
 
 def _render_name(row: Any) -> str:
-    slug, name, url = escape(row.slug), escape(row.name), navigation.get_url("integrations")
+    slug = escape(row.slug)
+    name = escape(row.name)
+    url = navigation.get_url("integrations")
     badge = f' <span class="badge is-bad">{render_icon("warning")}Overridden</span>' if row.overridden else ""
     return (
         f'<td class="choose"><input type="checkbox" name="chosen" value="{slug}" aria-label="Choose {name}"></td>\n'
@@ -74,7 +76,8 @@ def _render_badge(tone: str, text: str) -> SafeString:
 
 
 def _render_version(row: Any) -> str:
-    version, badge = f"{row.current__major}.{row.current__minor}", state_badge(row.current__state)
+    version = f"{row.current__major}.{row.current__minor}"
+    badge = state_badge(row.current__state)
     return f'<span class="paired"><span class="version">{version}</span> {badge}</span>'
 
 

@@ -17,7 +17,8 @@ register = template.Library()
 def main_navigation(context: dict[str, Any], *, with_pages: bool = False) -> SafeString:
     """Render the main navigation with the current entry marked. With `with_pages`, include the pages of each entry."""
     request = context["request"]
-    current_entry, is_restricted = navigation.find_entry(request.path), request.user.is_restricted
+    current_entry = navigation.find_entry(request.path)
+    is_restricted = request.user.is_restricted
     is_first = (
         current_entry is not None and current_entry.list_pages(is_restricted=is_restricted)[0].url == request.path
     )

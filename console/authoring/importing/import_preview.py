@@ -452,7 +452,8 @@ def _format_counts(fields: Counter[str], items: list[str]) -> tuple[str, ...]:
     field_labels = [
         f"{word} ({count} times)" if count > 1 else word for word, count in fields.most_common(MAX_ITEMS) if count
     ]
-    first_items, hidden_count = ", ".join(items[:3]), len(items) - 3
+    first_items = ", ".join(items[:3])
+    hidden_count = len(items) - 3
     return (
         *field_labels,
         *([f"{first_items} and {hidden_count} more" if hidden_count > 0 else first_items] if items else []),

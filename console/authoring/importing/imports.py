@@ -33,7 +33,8 @@ from registry.support.errors import Conflict, DomainError, Invalid
 MAX_SYSTEMS = 500
 MAX_LENGTH_TO_FIX = 200_000
 """The maximum length, in characters, of an invalid file that is returned in the text box to be fixed there."""
-LINES_BEFORE, LINES_AFTER = 12, 60
+LINES_BEFORE = 12
+LINES_AFTER = 60
 STALE = "Someone saved this draft in the meantime. This is the updated preview. Confirm again."
 
 
@@ -59,7 +60,8 @@ class UploadResult:
 
 def receive_upload(request: PageRequest) -> UploadResult:
     """Store the uploaded file or the pasted text."""
-    text, file_format = request.POST.get("text", "").replace("\r\n", "\n"), request.POST.get("format", "")
+    text = request.POST.get("text", "").replace("\r\n", "\n")
+    file_format = request.POST.get("format", "")
     filename, content = "", b""
     try:
         filename, content = read_upload(request) or ("", text.encode("utf-8", "surrogatepass"))
@@ -214,7 +216,9 @@ def into_draft(request: PageRequest, slug: str, upload: uuid.UUID) -> HttpRespon
 
 def _save_import(request: PageRequest, preview: Preview, draft: Revision) -> HttpResponse:
     """Save the import like any edit. Nothing is saved if the draft changed after the preview."""
-    changes, slug, by = preview.changes, draft.integration.slug, get_user(request)
+    changes = preview.changes
+    slug = draft.integration.slug
+    by = get_user(request)
     try:
         with transaction.atomic():
             attachments.store_imported(preview.parsed.attachments, preview.record)
@@ -339,10 +343,8 @@ def source(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
     stored_upload = _find_upload(request, upload)
     if stored_upload is None:
         return _render_expired(request, reverse("integration-new"))
-    requested_line, draft = (
-        request.GET.get("line", "1"),
-        import_preview.suggest_slug(request.GET.get("draft", "")[:100]),
-    )
+    requested_line = request.GET.get("line", "1")
+    draft = import_preview.suggest_slug(request.GET.get("draft", "")[:100])
     parsed = uploads.read(bytes(stored_upload.content), stored_upload.filename, stored_upload.format)
     file = request.GET.get("file") or next(iter(parsed.main_files), "")
     lines = FileLines(bytes(stored_upload.content)).get(file)
