@@ -33,10 +33,10 @@ def fetch_current_values(slug: str, names: Sequence[str]) -> Values | None:
         return {}
     query = f'max by (__name__, environment) ({{__name__=~"{"|".join(metric_names)}", {match_service_metrics(slug)}}})'
     cache_key = f"prometheus-values-{hashlib.sha256(query.encode()).hexdigest()}"
-    values: Values | None
     try:
-        if (values := cache.get(cache_key)) is not None:
-            return values
+        cached_values: Values | None = cache.get(cache_key)
+        if cached_values is not None:
+            return cached_values
     except RedisError:
         log.warning("values of Prometheus are not cached: the cache does not respond")
     values = {
