@@ -57,7 +57,9 @@ class SettingsProtocol(HttpToolsProtocol):
     waits_for: tuple[Scope, bytes, Any] | None = None
     is_pipelined = False
     was_answered = False
-    is_in_head = has_ended_head = is_in_message = False
+    is_in_head = False
+    has_ended_head = False
+    is_in_message = False
     descriptor = 0
     head_bytes = 0
     idle_sweeps = 0
@@ -87,8 +89,11 @@ class SettingsProtocol(HttpToolsProtocol):
             and self._answer_repeated(last_request[1], last_request[2])
         ):
             return
-        was_in_head, self.has_ended_head = self.is_in_head, False
-        was_between, self.started_requests, self.last_request = not self.is_in_message, 0, None
+        was_in_head = self.is_in_head
+        was_between_messages = not self.is_in_message
+        self.has_ended_head = False
+        self.started_requests = 0
+        self.last_request = None
         try:
             self.parser.feed_data(data)
         except httptools.HttpParserError:
@@ -102,7 +107,9 @@ class SettingsProtocol(HttpToolsProtocol):
                 self._refuse_head()
         if self.following is not None:
             self._free_memory()
-        elif was_between and self.started_requests == 1 and not self.is_in_message and self.reader is not None:
+            return
+        is_one_whole_request = was_between_messages and self.started_requests == 1 and not self.is_in_message
+        if is_one_whole_request and self.reader is not None:
             self.last_request = (data, *self.reader)
 
     def on_message_begin(self) -> None:
@@ -127,7 +134,8 @@ class SettingsProtocol(HttpToolsProtocol):
         self.headers.append((name, value))
 
     def on_headers_complete(self) -> None:
-        self.is_in_head, self.has_ended_head = False, True
+        self.is_in_head = False
+        self.has_ended_head = True
         self.head_bytes = self.idle_sweeps = 0
         if self.parked or self.transport.is_closing():
             # The request was pipelined behind a pending response. The client has to repeat it on a new connection.
@@ -176,7 +184,8 @@ class SettingsProtocol(HttpToolsProtocol):
 
     def _answer(self) -> bool:
         """Answer the request now or later. Returns False if another process has to answer it."""
-        state, parser = self.state, self.parser
+        state = self.state
+        parser = self.parser
         method = parser.get_method()
         if method not in (b"GET", b"HEAD") or parser.get_http_version() != "1.1" or not state.snapshot.is_loaded:
             return False
@@ -214,7 +223,8 @@ class SettingsProtocol(HttpToolsProtocol):
 
     def _send_fast(self, prepared: PreparedResponse, grant: Grant) -> None:
         grant.was_used = True
-        client_etag, state = self.client_etag, self.state
+        client_etag = self.client_etag
+        state = self.state
         if client_etag is not None and (
             client_etag == prepared.etag or is_unchanged(client_etag.decode("latin-1"), prepared.etag.decode())
         ):
@@ -391,7 +401,8 @@ class SettingsProtocol(HttpToolsProtocol):
     # --- everything else ----------------------------------------------------------------------------------------
 
     def _delegate_to_uvicorn(self) -> None:
-        url, headers = self.url, self.headers
+        url = self.url
+        headers = self.headers
         if len(url) + sum(len(name) + len(value) for name, value in headers) > MAX_HEAD_LENGTH:
             self.was_answered = True
             self._refuse_head()
@@ -428,5 +439,5 @@ REFUSALS = {
 
 
 def bind_protocol(state: FrontState) -> type[SettingsProtocol]:
-    """Return the protocol class bound to this desk."""
+    """Return the protocol class bound to this state."""
     return type("FrontProtocol", (SettingsProtocol,), {"state": state})

@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from typing import Any
+from typing import Any, NamedTuple
 
 from django.db import IntegrityError, transaction
 from django.db.models import Count, Exists, Max, OuterRef, Q, QuerySet, Value
@@ -25,11 +25,27 @@ from registry.support.sealing import SourceCipher
 WINDOW = 200
 MAX_CATCH_UP = timedelta(seconds=5)
 """How far a delayed redrive may exceed its rate to catch up."""
-Age = tuple[datetime, int]
-"""The time a message failed, and its key. Messages with the same ordering key are ordered by it."""
 LetterState = DeadLetter.State
 ItemState = RedriveItem.State
 JobState = RedriveJob.State
+
+
+class Age(NamedTuple):
+    """Orders the messages that have the same ordering key."""
+
+    died_at: datetime
+    letter_id: int
+
+
+@dataclass(frozen=True, slots=True)
+class Candidate:
+    """An item that may be sent next."""
+
+    item_id: int
+    position: int
+    state: str
+    ordering_key: str
+    age: Age
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,7 +96,8 @@ def _claim_batch(lease: Lease, resends: bool) -> list[Claim]:
     contents = _decrypt_items(job, items)
     if not contents:
         return []
-    now, histories = timezone.now(), _load_histories(items)
+    now = timezone.now()
+    histories = _load_histories(items)
     attempts = RedriveAttempt.objects.bulk_create(
         RedriveAttempt(
             pk=messages.generate_attempt_number(),
@@ -101,7 +118,8 @@ def _claim_batch(lease: Lease, resends: bool) -> list[Claim]:
     RedriveItem.objects.filter(pk__in=[item.pk for item, _ in contents]).update(state=ItemState.SENDING)
     starts_at = max(job.next_send_at or now, now - MAX_CATCH_UP)
     job.next_send_at = starts_at + timedelta(minutes=1) * len(contents) / lease.rate_per_minute
-    job.trouble, job.setbacks = lease.slowdown_reason, 0
+    job.trouble = lease.slowdown_reason
+    job.setbacks = 0
     job.save(update_fields=("next_send_at", "trouble", "setbacks"))
     return [
         Claim(
@@ -126,23 +144,34 @@ def _choose_sendable(job: RedriveJob, items: QuerySet[RedriveItem], limit: int) 
     """
     chosen_ids: list[int] = []
     passed_keys: set[str] = set()
-    after, columns = -1, ("pk", "position", "state", "letter__ordering_key", "letter__died_at", "letter")
+    last_position = -1
     while len(chosen_ids) < limit:
-        remaining_items = items.filter(position__gt=after).exclude(letter__ordering_key__in=passed_keys)
-        window = list(remaining_items.order_by("position").values_list(*columns)[:WINDOW])
-        blockers = _load_blockers(job, {key for *_, key, _, _ in window if key})
-        for item, after, state, key, *age in window:  # noqa: B007 - the next window begins after it
+        window = _load_window(items.filter(position__gt=last_position).exclude(letter__ordering_key__in=passed_keys))
+        blockers = _load_blockers(job, {candidate.ordering_key for candidate in window if candidate.ordering_key})
+        for candidate in window:
+            key = candidate.ordering_key
             if key in passed_keys:
                 continue
-            if state == ItemState.WAITING and blockers.has_older_refusal(key, *age):
+            if candidate.state == ItemState.WAITING and blockers.has_older_refusal(candidate):
                 _reopen_newer(job, key, blockers.refused[key])
-            elif len(chosen_ids) < limit and not blockers.blocks(key, state, *age):
-                chosen_ids.append(item)
-            passed_keys |= {key} - {""}
+            elif len(chosen_ids) < limit and not blockers.blocks(candidate):
+                chosen_ids.append(candidate.item_id)
+            if key:
+                passed_keys.add(key)
         if len(window) < WINDOW:
             break
+        last_position = window[-1].position
     chosen_items = items.model._default_manager.filter(pk__in=chosen_ids).select_related("letter__payload", "edit")
     return list(chosen_items.order_by("position"))
+
+
+def _load_window(items: QuerySet[RedriveItem]) -> list[Candidate]:
+    columns = ("pk", "position", "state", "letter__ordering_key", "letter__died_at", "letter")
+    rows = items.order_by("position").values_list(*columns)[:WINDOW]
+    return [
+        Candidate(item_id, position, state, key, Age(died_at, letter_id))
+        for item_id, position, state, key, died_at, letter_id in rows
+    ]
 
 
 @dataclass(frozen=True, slots=True)
@@ -160,15 +189,18 @@ class Blockers:
     refused: dict[str, Age]
     """The oldest message per key that was refused and is open."""
 
-    def blocks(self, key: str, state: str, *age: Any) -> bool:
-        is_in_flight = any(other_key == key and letter != age[1] for other_key, letter in self.in_flight)
+    def blocks(self, candidate: Candidate) -> bool:
+        key = candidate.ordering_key
+        age = candidate.age
+        is_in_flight = any(other_key == key and letter_id != age.letter_id for other_key, letter_id in self.in_flight)
         # The oldest uncertain message is sent again before the others: after a restore, all messages of a key may be
         # uncertain.
-        is_in_doubt = key in self.uncertain and (state == ItemState.WAITING or self.uncertain[key] < age)
+        is_in_doubt = key in self.uncertain and (candidate.state == ItemState.WAITING or self.uncertain[key] < age)
         return is_in_flight or is_in_doubt or (key in self.waiting and self.waiting[key] < age)
 
-    def has_older_refusal(self, key: str, *age: Any) -> bool:
-        return key in self.refused and self.refused[key] < age
+    def has_older_refusal(self, candidate: Candidate) -> bool:
+        refused_age = self.refused.get(candidate.ordering_key)
+        return refused_age is not None and refused_age < candidate.age
 
 
 def _load_blockers(job: RedriveJob, keys: set[str]) -> Blockers:
@@ -186,16 +218,16 @@ def _load_blockers(job: RedriveJob, keys: set[str]) -> Blockers:
     letters_by_kind = {"waiting": waiting, "refused": refused_letters, "uncertain": uncertain}
     parts = [_select_ages(_select_oldest(queryset), kind) for kind, queryset in letters_by_kind.items()]
     blockers = Blockers({}, set(), {}, {})
-    for kind, key, *age in _select_ages(in_flight, "away").union(*parts, all=True):
+    for kind, key, died_at, letter_id in _select_ages(in_flight, "in_flight").union(*parts, all=True):
         match kind:
-            case "away":
-                blockers.in_flight.add((key, age[1]))
+            case "in_flight":
+                blockers.in_flight.add((key, letter_id))
             case "uncertain":
-                blockers.uncertain[key] = (age[0], age[1])
+                blockers.uncertain[key] = Age(died_at, letter_id)
             case "waiting":
-                blockers.waiting[key] = (age[0], age[1])
+                blockers.waiting[key] = Age(died_at, letter_id)
             case _:
-                blockers.refused[key] = (age[0], age[1])
+                blockers.refused[key] = Age(died_at, letter_id)
     return blockers
 
 
@@ -214,7 +246,8 @@ def _reopen_newer(job: RedriveJob, key: str, refused_age: Age) -> None:
     younger = Q(letter__died_at__gt=at) | Q(letter__died_at=at, letter__gt=letter)
     newer_items = select_waiting_items(job).filter(younger, letter__ordering_key=key)
     keys = list(newer_items.values_list("letter_id", flat=True))
-    now, reason = timezone.now(), f"Message {letter} of the same key is older, was refused, and is open."
+    now = timezone.now()
+    reason = f"Message {letter} of the same key is older, was refused, and is open."
     ledger.move_all(keys, LetterState.QUEUED, LetterState.OPEN, reason=reason, at=now)
     RedriveItem.objects.filter(job=job, letter__in=keys).update(state=ItemState.SKIPPED, note=reason, settled_at=now)
 
@@ -244,7 +277,8 @@ def _decrypt_items(job: RedriveJob, items: Iterable[RedriveItem]) -> list[tuple[
 
 def _decrypt_content(item: RedriveItem, cipher: SourceCipher, destination: str) -> Content:
     """Raises Conflict if the message must not be sent."""
-    source, original = item.letter.source, payloads.decrypt(item.letter, cipher=cipher)
+    source = item.letter.source
+    original = payloads.decrypt(item.letter, cipher=cipher)
     origin = messages.find_origin(source, original)
     if origin.conflict:
         conflict = bind_mask(source, original).redact(origin.conflict)

@@ -165,11 +165,9 @@ class _PostmanConverter:
     def iter_responses(self, entry: _Request) -> Iterator[tuple[str, dict[str, Any]]]:
         seen = set()
         for index, response in enumerate(map(as_dict, as_list(entry.item.get("response")))):
-            path, status, body = (
-                (*entry.path, "response", index),
-                as_text(response.get("code")).removesuffix(".0"),
-                as_text(response.get("body")),
-            )
+            path = (*entry.path, "response", index)
+            status = as_text(response.get("code")).removesuffix(".0")
+            body = as_text(response.get("body"))
             if status in seen:
                 self.report.note_skipped(path, "A response has one example: the first with this status is used.")
                 continue
@@ -193,13 +191,22 @@ class _PostmanConverter:
 def _format_url(url: Any) -> str:
     if not isinstance(url, dict) or url.get("raw"):
         return as_text(as_dict(url).get("raw") or url).strip()
-    host, path = (
-        as_text(url.get(name)) or sign.join(map(as_text, as_list(url.get(name))))
-        for name, sign in (("host", "."), ("path", "/"))
-    )
-    scheme, port = as_text(url.get("protocol")), as_text(url.get("port"))
+    host = _join_parts(url.get("host"), ".")
+    path = _join_parts(url.get("path"), "/")
+    if not host and not path:
+        return ""
+    origin = host
+    if scheme := as_text(url.get("protocol")):
+        origin = f"{scheme}://{origin}"
+    if port := as_text(url.get("port")):
+        origin = f"{origin}:{port}"
     query = "&".join(_read_pairs(url.get("query")))
-    return f"{scheme and f'{scheme}://'}{host}{port and f':{port}'}/{path.lstrip('/')}?{query}" if host or path else ""
+    return f"{origin}/{path.lstrip('/')}?{query}"
+
+
+def _join_parts(parts: Any, separator: str) -> str:
+    """Postman writes a host or a path either as text or as a list of its parts."""
+    return as_text(parts) or separator.join(map(as_text, as_list(parts)))
 
 
 def _convert_headers(request: dict[str, Any]) -> Iterator[dict[str, Any]]:
