@@ -122,18 +122,18 @@ GAUGES: dict[str, tuple[str, tuple[str, ...], str]] = {
     "registry_ledger_checked_seconds": (
         "Time since the dead-letter ledger was checked, for the source that was checked longest ago.",
         (),
-        """SELECT extract(epoch FROM clock_timestamp() - min(coalesce(books.at, source.created_at)))
+        """SELECT extract(epoch FROM clock_timestamp() - min(coalesce(reading.at, source.created_at)))
         FROM registry_deadlettersource source
-        LEFT JOIN registry_ledgerreading books ON books.source_id = source.id""",
+        LEFT JOIN registry_ledgerreading reading ON reading.source_id = source.id""",
     ),
     "registry_dead_letters": (
         "Dead letters in the ledger, by state, when last checked.",
         ("integration", "environment", "state"),
         """SELECT coalesce(integration.slug, 'team/' || team.slug), environment.slug, counted.state,
             sum(counted.letters::bigint)
-        FROM registry_ledgerreading books
-        CROSS JOIN LATERAL jsonb_each_text(books.states) AS counted(state, letters)
-        JOIN registry_deadlettersource source ON source.id = books.source_id
+        FROM registry_ledgerreading reading
+        CROSS JOIN LATERAL jsonb_each_text(reading.states) AS counted(state, letters)
+        JOIN registry_deadlettersource source ON source.id = reading.source_id
         LEFT JOIN registry_integration integration ON integration.id = source.integration_id
         LEFT JOIN registry_team team ON team.id = source.team_id
         JOIN registry_broker broker ON broker.id = source.broker_id

@@ -125,8 +125,8 @@ def read_all(database: Database, state: FeedState) -> FeedState:
 
 
 def require_same_history(database: Database, state: FeedState, marks: Marks) -> None:
-    """Raise Older if the database lacks releases that were already read from it, unless a higher epoch shows that it
-    was restored.
+    """Raise DatabaseBehindError if the database lacks releases that were already read from it, unless a higher epoch
+    shows that it was restored.
     """
     for environment, before in state.marks.environments.items():
         current = marks.environments.get(environment)

@@ -55,10 +55,10 @@ def paginate_search(
     `scan_condition` is the condition for checking a single row, and `index_condition` the same condition in a form that
     uses the index.
 
-    Frequent matches are found by checking the next NEARBY rows in order. If these don't fill the page, matches are
-    rare, and the index of the condition is searched and its result sorted. PostgreSQL doesn't choose between the two,
-    because a wrong estimate would cost more the larger the table is. One slow case remains: thousands of matches, none
-    of them nearby. The caller must therefore limit the duration of the query.
+    Frequent matches are found by checking the next MAX_SCANNED_ROWS rows in order. If these don't fill the page,
+    matches are rare, and the index of the condition is searched and its result sorted. PostgreSQL doesn't choose
+    between the two, because a wrong estimate would cost more the larger the table is. One slow case remains: thousands
+    of matches, none of them nearby. The caller must therefore limit the duration of the query.
     """
     position = _Position.from_cursor(queryset.model, order, cursor)
     remaining_rows = position.select_rows(queryset)
@@ -113,7 +113,8 @@ class _Position:
 
     @classmethod
     def from_cursor(cls, model: type[models.Model], order: str, cursor: str) -> "_Position":
-        field, reverse = order.removeprefix("-"), order.startswith("-")
+        field = order.removeprefix("-")
+        reverse = order.startswith("-")
         backward, anchor = _decode_cursor(cursor, model, field, order) if cursor else (False, None)
         return cls(order, field, backward, reverse != backward, anchor)
 

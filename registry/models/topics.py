@@ -42,7 +42,7 @@ class TopicSummary:
     groups: list[str]
     integrations: int
     differing: list[str]
-    """The fields of COMPARED that differ between the records."""
+    """The COMPARED_FIELDS that differ between the records."""
 
 
 @dataclass(frozen=True, slots=True)

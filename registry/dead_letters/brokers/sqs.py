@@ -194,7 +194,7 @@ class SQS(Broker):
 
 
 class _Lease:
-    """Messages that are invisible to other consumers until they are deleted or returned, or CUSTODY_S has passed."""
+    """Messages that are invisible to other consumers until they are deleted or returned, or LEASE_S has passed."""
 
     def __init__(self, queue: SQS) -> None:
         self.queue = queue

@@ -290,7 +290,7 @@ def _build_url(broker: Broker, address: Address, secret: str) -> str:
 
 
 def _parse_address(broker: Broker) -> Address:
-    """Parse the broker's address, which may have been saved under older, less strict rules. Raises Refused."""
+    """Parse the broker's address, which may have been saved under older, less strict rules."""
     try:
         return addresses.parse(broker.kind, broker.url if "://" in broker.url else f"{broker.kind}://{broker.url}")
     except InvalidAddress as error:

@@ -326,7 +326,7 @@ def format_header_value(value: Value) -> str:
 
 
 def decode_if_mostly_text(raw: bytes) -> str:
-    """Decode bytes as text if at most one character in MAX_ODD is invalid; else return ""."""
+    """Decode bytes as text if at most one character in CHARS_PER_INVALID is invalid; else return ""."""
     decoded_text = raw.decode(errors="replace")
     return decoded_text if decoded_text.count("\ufffd") * CHARS_PER_INVALID <= len(decoded_text) else ""
 

@@ -29,7 +29,8 @@ def _build_arguments(contract: Contract) -> dict[str, Any]:
 
 def _build_retry(contract: Contract) -> dict[str, Any]:
     retries = contract.retries
-    statuses, on_errors = contract.take("retry.retry_on_statuses") or [], contract.take("retry.retry_on_network_errors")
+    statuses = contract.take("retry.retry_on_statuses") or []
+    on_errors = contract.take("retry.retry_on_network_errors")
     contract.note_default("retry.max_retries", "urllib3 retries failed connections 3 times, requests doesn't.")
     if retries is None:
         return {}
@@ -53,7 +54,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
 
 
 def _heeds_retry_after(contract: Contract, statuses: list[int]) -> bool:
-    """Whether to follow Retry-After headers, in which case urllib3 retries all statuses in RETRIED_AS_ASKED."""
+    """Whether to follow Retry-After headers, in which case urllib3 retries all statuses in RETRY_AFTER_STATUSES."""
     listed_statuses = RETRY_AFTER_STATUSES & set(statuses)
     if not listed_statuses >= COMMON_STATUSES:
         if listed_statuses:
@@ -71,7 +72,8 @@ def _heeds_retry_after(contract: Contract, statuses: list[int]) -> bool:
 
 def _build_backoff(contract: Contract) -> dict[str, Any]:
     """Return the backoff. The first retry is immediate, the second waits for twice the factor, and so on."""
-    waits, jitter_kind = contract.waits, contract.take("retry.jitter")
+    waits = contract.waits
+    jitter_kind = contract.take("retry.jitter")
     contract.take("retry.delays_ms")
     if not waits:
         contract.note_default("retry.delays_ms", "Retries immediately.")

@@ -339,7 +339,7 @@ class LedgerReading(models.Model):
     """The number of messages in each state. `parked_by_registry` is a part of `parked`."""
 
     def __str__(self) -> str:
-        return f"books of {self.source_id} at {self.at:%H:%M}"
+        return f"consistency check of {self.source_id} at {self.at:%H:%M}"
 
 
 class Payload(models.Model):

@@ -40,7 +40,7 @@ class Access:
         return file if file.is_file() else None
 
     def resolve_address(self, url: str) -> tuple[str, int]:
-        """Return the IP address and the port to connect to. Raises Refused or Failed."""
+        """Return the IP address and the port to connect to. Raises BlockedAddressError or RequestError."""
         port = get_port(url)
         return resolve_allowed_address(urlsplit(url).hostname or "", port, self.networks), port
 
