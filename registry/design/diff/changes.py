@@ -1,6 +1,7 @@
 """Lists all differences between two records, field by field."""
 
 import functools
+import json
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any, Literal
@@ -8,7 +9,8 @@ from typing import Any, Literal
 from ..record import DesignRecord, labels, pointers
 from ..record.base import Duration, Part, get_unit
 from ..record.documents import dump
-from .code import is_equivalent
+from ..record.findings import InvalidRecord
+from ..untrusted import parse_untrusted
 from .matching import find_moved, match
 
 Kind = Literal["added", "removed", "changed", "reformatted", "renamed", "moved"]
@@ -87,7 +89,8 @@ def list_fields(part: type[Part]) -> tuple[FieldFacts, ...]:
     fields = []
     for name, info in part.model_fields.items():
         extra = info.json_schema_extra if isinstance(info.json_schema_extra, dict) else {}
-        widget, language = str(extra.get("widget", "")), str(extra.get("language", ""))
+        widget = str(extra.get("widget", ""))
+        language = str(extra.get("language", ""))
         if not widget and "Literal[" in str(info.annotation):
             widget = "choice"
         elif info.annotation == Duration | None:
@@ -113,7 +116,9 @@ def _compare_parts(old: Part, new: Part, place: _Place, *, skip_field: str | Non
 
 
 def _compare_items(old: tuple[Part, ...], new: tuple[Part, ...], place: _Place) -> Iterator[Change]:
-    old_steps, new_steps, pairs = pointers.list_item_steps(old), pointers.list_item_steps(new), match(old, new)
+    old_steps = pointers.list_item_steps(old)
+    new_steps = pointers.list_item_steps(new)
+    pairs = match(old, new)
     moved_indexes = find_moved(pairs)
     for index, part in enumerate(new):
         if index not in pairs:
@@ -122,7 +127,8 @@ def _compare_items(old: tuple[Part, ...], new: tuple[Part, ...], place: _Place) 
             )
             continue
         origin = pairs[index]
-        item_place, before = place.enter_item(part, new_steps[index], old_steps[origin]), old[origin]
+        item_place = place.enter_item(part, new_steps[index], old_steps[origin])
+        before = old[origin]
         is_renamed = _is_renamed(before, part)
         if is_renamed:
             yield item_place.change("renamed", before.item_key, part.item_key)
@@ -150,9 +156,33 @@ def _classify_change(before: Any, after: Any, language: str) -> Kind:
         return "added"
     if after in (None, ()):
         return "removed"
-    return "reformatted" if language and is_equivalent(before, after, language) else "changed"
+    return "reformatted" if language and _is_equivalent_code(before, after, language) else "changed"
 
 
 def _infer_widget(before: Any, after: Any) -> str:
     text = after if isinstance(after, str) else before
     return "prose" if isinstance(text, str) and (" " in text or "\n" in text) else "line"
+
+
+def _is_equivalent_code(before: str, after: str, language: str) -> bool:
+    """Whether only the formatting differs: in JSON the order of keys and whitespace, otherwise indentation and blank
+    lines.
+    """
+    if language == "markdown":
+        return False
+    if language != "json":
+        return _normalize_lines(before) == _normalize_lines(after)
+    meaning = _normalize_json(before)
+    return meaning is not None and meaning == _normalize_json(after)
+
+
+def _normalize_lines(text: str) -> list[str]:
+    return [line for raw_line in text.splitlines() if (line := raw_line.strip())]
+
+
+def _normalize_json(text: str) -> str | None:
+    """Return normalized JSON as text, because `true` equals 1 in Python. Return None if the text isn't valid JSON."""
+    try:
+        return json.dumps(parse_untrusted(text), sort_keys=True)
+    except InvalidRecord:
+        return None

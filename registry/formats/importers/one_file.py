@@ -5,9 +5,11 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from registry.design.definitions.schemas import limit_validation
-from registry.design.record import characters
+from registry.design.definitions import schemas
+from registry.design.definitions.bodies import WITH_JSON, get_body, validate_example
+from registry.design.record import characters, documents, pointers
 from registry.design.record.findings import InvalidRecord, Problem
+from registry.design.rules.base import iter_places
 
 from .base import Importer, ImportOptions, ImportResult, Note
 from .descriptions.asyncapi import ASYNCAPI
@@ -18,7 +20,6 @@ from .descriptions.postman import POSTMAN
 from .descriptions.proto import PROTO
 from .design_record import DESIGN_RECORD
 from .documents.design_document import MARKDOWN
-from .examples import drop_wrong_examples
 from .formats import detect_importer, strip_code_fence
 from .reading.files import refuse
 
@@ -48,10 +49,10 @@ def read(
     if len(cleaned) > importer.max_length:
         message = f"is {len(cleaned):,} characters long; the limit for this format is {importer.max_length:,}"
         refuse(message, "Leave out what is not needed.")
-    with limit_validation(nodes=MAX_NODES, steps=MAX_STEPS):
+    with schemas.limit_validation(nodes=MAX_NODES, steps=MAX_STEPS):
         imported = importer.read(cleaned, options)
     if imported.reference is not None:
-        imported = drop_wrong_examples(imported)
+        imported = _drop_wrong_examples(imported)
     return replace(imported, left_out=(*report_hidden_characters(readable), *imported.left_out))
 
 
@@ -84,3 +85,26 @@ def _ensure_readable(text: str) -> str:
         )
         raise InvalidRecord([Problem("", message, "Remove it.")])
     return text.removeprefix("\ufeff")
+
+
+def _drop_wrong_examples(imported: ImportResult) -> ImportResult:
+    """Remove the examples that the rules would refuse, so that a valid description causes no errors.
+
+    The importers check examples within a small limit. This goes as far as the rules do, in their order.
+    """
+    record = documents.parse_stored(imported.document)
+    places = [place for place in iter_places(record, None) if isinstance(place.part, WITH_JSON)]
+    if not any(get_body(place.part).example for place in places):
+        return imported
+    notes = []
+    with schemas.limit_validation(steps=2 * schemas.MAX_TOTAL_STEPS):
+        for place in places:
+            body = get_body(place.part)
+            if body.schema and body.example is None:
+                schemas.reserve_nodes(body.schema)
+            elif (comparison := validate_example(body)) and comparison.wrong:
+                pointer = pointers.join(place.pointer, body.example_field)
+                record = documents.replace_value(record, pointer, None)
+                text = f"Example does not match its schema: {comparison.wrong[0][:200]}."
+                notes.append(Note(None, "", pointer, text, "left"))
+    return replace(imported, document=documents.dump(record), left_out=(*imported.left_out, *notes))

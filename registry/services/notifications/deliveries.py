@@ -5,7 +5,8 @@ import hashlib
 import hmac
 import random
 import time
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
+from email.utils import parsedate_to_datetime
 
 from cryptography.fernet import InvalidToken
 from django.conf import settings
@@ -13,7 +14,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.models import Delivery, DeliveryAttempt, Webhook
-from registry.outgoing import outgoing_http, retry_after
+from registry.outgoing import outgoing_http
 from registry.services.audit import events
 from registry.services.notifications import notices
 from registry.support.errors import Conflict
@@ -27,6 +28,7 @@ MAX_REQUESTED_DELAY = timedelta(days=1)
 """The maximum delay a receiver can request."""
 HTTP_GONE = 410
 RETENTION = timedelta(days=30)
+MAX_RETRY_AFTER_S = 10**9
 
 
 def deliver(*, limit: int = 200) -> int:
@@ -129,10 +131,13 @@ def _switch_off(webhook: Webhook) -> None:
 
 def _attempt(webhook: Webhook, delivery: Delivery) -> tuple[int | None, str, timedelta]:
     """Send a delivery. Return the response status, the error ("" for none), and the delay the receiver requested."""
-    body, now, no_delay = delivery.body.encode(), timezone.now(), timedelta()
+    body = delivery.body.encode()
+    now = timezone.now()
+    no_delay = timedelta()
     try:
         if webhook.is_chat:
-            url, headers = _decrypt(webhook.sealed_url), {"Content-Type": "application/json; charset=utf-8"}
+            url = _decrypt(webhook.sealed_url)
+            headers = {"Content-Type": "application/json; charset=utf-8"}
         else:
             old_secrets = _list_replaced_secrets(webhook, now)
             url = webhook.url
@@ -147,7 +152,7 @@ def _attempt(webhook: Webhook, delivery: Delivery) -> tuple[int | None, str, tim
     if 200 <= response.status < 300:
         return response.status, "", no_delay
     excerpt = response.body.decode("utf-8", "replace").replace("\x00", "").strip()[:200]
-    requested_delay = min(retry_after.parse(response.retry_after, now), MAX_REQUESTED_DELAY)
+    requested_delay = min(_parse_retry_after(response.retry_after, now), MAX_REQUESTED_DELAY)
     return response.status, f"Answered {response.status}. {excerpt}".strip(), requested_delay
 
 
@@ -170,3 +175,15 @@ def _compute_backoff(attempts: int) -> timedelta:
     """Return the delay before the next attempt. It doubles each time, with up to 10% random jitter."""
     base_delay = min(timedelta(seconds=5 * 2 ** min(attempts, 16)), MAX_WAIT)
     return base_delay * random.uniform(1, 1.1)  # noqa: S311 - no secret
+
+
+def _parse_retry_after(value: str, now: datetime) -> timedelta:
+    """Return how long to wait, from seconds or a date. Zero if the value is missing or invalid."""
+    text = value.strip()
+    if text.isascii() and text.isdigit():
+        return timedelta(seconds=min(int(text[:10]), MAX_RETRY_AFTER_S))
+    try:
+        until = parsedate_to_datetime(text)
+    except (TypeError, ValueError):
+        return timedelta()
+    return max(timedelta(), (until if until.tzinfo else until.replace(tzinfo=UTC)) - now)

@@ -1,5 +1,6 @@
 """Parses JSON or YAML of other tools, with the line of each value."""
 
+import json
 import re
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -11,12 +12,12 @@ from registry.design.untrusted import MAX_LONG_DIGITS, Lines, parse_long_yaml, p
 from ..base import OTHER_FILE, Path
 from ..report import ImportReport, to_json_pointer
 from .files import MAX_FILE_SIZE
-from .json_lines import JsonLines
 
 __all__ = ["Source", "format_reference", "is_json", "read_source", "read_yaml", "strip_comments"]
 
 MAX_LINE_DEPTH = 9
-LONG_TEXT, MAX_LINE_DEPTH_IN_LONG_TEXT = 2_000_000, 4
+LONG_TEXT = 2_000_000
+MAX_LINE_DEPTH_IN_LONG_TEXT = 4
 MAX_REFERENCES_IN_A_ROW = 20
 MAX_DETOURS = 5
 """How many other references a reference may pass through, as in #/channels/a/messages/b with a in another file."""
@@ -27,6 +28,48 @@ _JSON_EXTRAS = re.compile(
     rf'(?P<string>"[^"\\]*(?:\\.[^"\\]*)*"?)|(?:{_COMMENT})(?:[ \n]*+(?:{_COMMENT}))*+|,(?=(?:\s|{_COMMENT})*+[\]}}])',
     re.DOTALL,
 )
+MAX_MEMBERS = 200_000
+_SEPARATORS = re.compile(r"[\s,:]*")
+# Discarding objects at once keeps skipped values from taking memory.
+_DECODER = json.JSONDecoder(object_pairs_hook=len)
+Member = tuple[int, int, int]
+"""The line where a member begins, and the line and position of its value."""
+
+
+class JsonLines:
+    """Finds the lines of values in valid JSON. Only the lists and objects that are asked about are looked into."""
+
+    def __init__(self, text: str) -> None:
+        self._text = text
+        self._members: dict[int, dict[str | int, Member]] = {}
+
+    def get(self, path: Path) -> int | None:
+        """Return the line of a location, or None if it doesn't exist."""
+        position = self._skip_separators(0)
+        member: Member | None = (1, self._text.count("\n", 0, position) + 1, position)
+        for step in path:
+            member = member and self._scan_members(*member[1:]).get(step)
+        return member[0] if member else None
+
+    def _scan_members(self, line: int, start: int) -> dict[str | int, Member]:
+        text = self._text
+        if start in self._members or text[start] not in "[{":
+            return self._members.get(start, {})
+        members = self._members[start] = {}
+        counted_to = start
+        position = self._skip_separators(start + 1)
+        while text[position] not in "]}" and len(members) < MAX_MEMBERS:
+            line += text.count("\n", counted_to, position)
+            counted_to = position
+            key, end = _DECODER.raw_decode(text, position) if text[start] == "{" else (len(members), position)
+            value = self._skip_separators(end)
+            members[key] = (line, line + text.count("\n", position, value), value)
+            position = self._skip_separators(_DECODER.raw_decode(text, value)[1])
+        return members
+
+    def _skip_separators(self, position: int) -> int:
+        match = _SEPARATORS.match(self._text, position)
+        return match.end() if match else position
 
 
 class Source:
@@ -69,9 +112,13 @@ class Source:
         """Return the target of a local `$ref`, such as #/components/schemas/Pet, and its location."""
         if reference != "#" and not reference.startswith("#/"):
             return None
-        node, path, steps = self.value, list[str | int](), reference.split("/")[1:]
+        node = self.value
+        path = list[str | int]()
+        steps = reference.split("/")[1:]
         if len(steps) > 2 and steps[0] == OTHER_FILE and (other := self.others.get(_unescape(steps[1]))):
-            node, path, steps = other.value, [*map(_unescape, steps[:3])], steps[3:]
+            node = other.value
+            path = [*map(_unescape, steps[:3])]
+            steps = steps[3:]
         for index, raw in enumerate(steps):
             step: str | int = _unescape(raw)
             if isinstance(node, list) and raw.isdecimal() and len(raw) < 6 and int(raw) < len(node):
