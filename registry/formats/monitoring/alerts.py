@@ -5,12 +5,13 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from decimal import Decimal, InvalidOperation
 
+from registry.design.record import DesignRecord
 from registry.design.record.base import format_duration, to_seconds
 from registry.design.record.monitoring import Metric
+from registry.design.record.policy import Policy
 from registry.design.record.sla import ServiceLevels
 
 from . import observed_rules
-from .breaker_delays import list_delays
 from .signals import BY_CONTRACT, CUSTOM, SIGNALS, SYNTHETIC_CHECK, Signal, build_error_ratio, find_signal
 from .subject import Subject
 
@@ -77,7 +78,7 @@ def list_alerts(subject: Subject) -> Iterator[Alert | Omission]:
     metric_alerts = list(_list_metric_alerts(subject))
     yield from metric_alerts
     delays = [alert.for_seconds for alert in metric_alerts if isinstance(alert, Alert) and alert.is_open_breaker]
-    if not delays and any(delay.seconds for delay in list_delays(subject.record)):
+    if not delays and any(delay.seconds for delay in _list_breaker_delays(subject.record)):
         reason = "It needs a metric named integration_…_circuit_open with the condition “equals 1”."
         yield Omission("alert of open circuit breakers", reason)
     yield from _list_burn_rate_alerts(subject, min(max(delays, default=0), MAX_BUDGET_DELAY_S))
@@ -105,7 +106,7 @@ def _list_metric_alerts(subject: Subject) -> Iterator[Alert | Omission]:
 def _split_by_delay(subject: Subject, alert: Alert) -> Iterator[Alert]:
     """Yield the alert of open breakers once for each delay, because a rule has only one."""
     comparison = f"{SIGNS[alert.condition]} {format_decimal(alert.threshold)}"
-    for delay in list_delays(subject.record, at_least=alert.for_seconds):
+    for delay in _list_breaker_delays(subject.record, at_least=alert.for_seconds):
         meaning = alert.signal.title
         if delay.labels:
             meaning += " of " + " in ".join(value for _, value in delay.labels)
@@ -161,7 +162,9 @@ def _check_name(name: str, seen: set[str]) -> str:
 
 
 def _build_alert(subject: Subject, metric: Metric, name: str) -> Alert | Omission:
-    signal, condition, unit = find_signal(name), metric.condition or "", metric.unit or ""
+    signal = find_signal(name)
+    condition = metric.condition or ""
+    unit = metric.unit or ""
     threshold = _parse_decimal(metric.threshold)
     if condition not in SIGNS or threshold is None:
         return Omission(f"alert of {name}", "It needs a condition and a threshold that is a number.")
@@ -269,3 +272,50 @@ def _parse_decimal(text: str | None) -> Decimal | None:
     except InvalidOperation:
         return None
     return number if number.is_finite() else None
+
+
+@dataclass(frozen=True, slots=True)
+class BreakerDelay:
+    """The delay of the breakers that the PromQL matchers select. Without matchers, that of all breakers."""
+
+    seconds: int
+    labels: tuple[tuple[str, str], ...] = ()
+    """The labels that all these breakers have, with their values."""
+    exclusion: str = ""
+    """A matcher that leaves out the breakers with a delay of their own."""
+
+    @property
+    def matchers(self) -> list[str]:
+        matchers = [f'{name}="{value}"' for name, value in self.labels]
+        return [*matchers, self.exclusion] if self.exclusion else matchers
+
+
+def _list_breaker_delays(record: DesignRecord, *, at_least: int = 0) -> list[BreakerDelay]:
+    """Return delays from `alert_after_seconds`, so that every breaker has exactly one."""
+    policies = {contract.name: contract.policy for contract in record.contracts if contract.name}
+    delays = [delay for name, policy in policies.items() for delay in _list_contract_delays(name, policy, at_least)]
+    durations = {delay.seconds for delay in delays}
+    if len(durations) <= 1:
+        return [BreakerDelay(max(durations, default=at_least))]
+    # An environment may still serve an older version, with contracts that this one doesn't have.
+    return [*delays, BreakerDelay(at_least, exclusion=_exclude("contract", list(policies)))]
+
+
+def _list_contract_delays(contract: str, policy: Policy, at_least: int) -> list[BreakerDelay]:
+    default_seconds = max(policy.circuit_breaker.alert_after_seconds or 0, at_least)
+    exceptions: dict[str, int] = {}
+    for override in policy.environments:
+        seconds = max(override.circuit_breaker.alert_after_seconds or default_seconds, at_least)
+        if override.environment and seconds != default_seconds:
+            exceptions.setdefault(override.environment, seconds)
+    delays = [BreakerDelay(default_seconds, (("contract", contract),), _exclude("environment", list(exceptions)))]
+    for environment, seconds in exceptions.items():
+        delays.append(BreakerDelay(seconds, (("contract", contract), ("environment", environment))))
+    return delays
+
+
+def _exclude(label: str, slugs: list[str]) -> str:
+    if not slugs:
+        return ""
+    pattern = "|".join(slug.replace(".", "[.]") for slug in slugs)
+    return f'{label}!~"{pattern}"'

@@ -1,6 +1,7 @@
 """Compares the calls in one environment with the contracts."""
 
-from collections.abc import Iterator
+from collections import defaultdict
+from collections.abc import Iterator, Mapping
 from datetime import datetime, timedelta
 from functools import partial
 from typing import Any
@@ -11,7 +12,6 @@ from registry.models import InstanceReport, Measurement, TelemetryServer
 from registry.services.observations.designs import OTHER_THAN_HTTP, Design, Designs
 from registry.services.observations.entries import Entry, State
 from registry.services.observations.rows import upsert
-from registry.services.observations.silence import Silence
 from registry.services.observations.traffic import SAME_TIME, Names, Traffic, load_traffic
 from registry.telemetry import differences
 from registry.telemetry.proposals import MIN_CALLS
@@ -19,11 +19,65 @@ from registry.telemetry.wording import describe_basis, format_p99, format_percen
 
 SETTLED_AFTER_S = 3_600
 STILL_IN_USE = timedelta(days=1)
+SEEN_BY_ALL_SOURCES = ("rest", "graphql", "soap")
+MAX_NAMED = 3
+
+
+class Silence:
+    """Decides whether a contract without calls is silent, or only not observed."""
+
+    def __init__(
+        self, server: TelemetryServer, traffic_by_pair: Mapping[tuple[str, str], Traffic], names: Names, now: datetime
+    ) -> None:
+        self.server = server
+        self.traffic_by_pair = traffic_by_pair
+        self.cutoff = (server.read_at or now) - timedelta(minutes=server.silent_after_minutes)
+        self.reporting_since: dict[str, datetime] = {}
+        self.unknown_callees: dict[str, list[Traffic]] = defaultdict(list)
+        self.unknown_callers: dict[str, list[Traffic]] = defaultdict(list)
+        for (consumer, provider), traffic in traffic_by_pair.items():
+            if traffic.reported_at == server.read_at:
+                self.reporting_since[consumer] = min(traffic.first_seen_at, self.reporting_since.get(consumer, now))
+            if traffic.quiet_since <= self.cutoff or names.is_ignored(consumer, provider):
+                continue
+            if provider in traffic.unknown_names:
+                self.unknown_callees[consumer].append(traffic)
+            if consumer in traffic.unknown_names:
+                self.unknown_callers[provider].append(traffic)
+
+    def explain_doubt(self, consumer: str, provider: str, design: Design) -> str:
+        """Return why it can't be said that the contract had no calls for the set time. Empty if it can."""
+        traffic = self.traffic_by_pair.get((consumer, provider))
+        server = self.server
+        if server.state != "working" or server.complete_since is None:
+            return "The telemetry of this environment isn't read completely."
+        if consumer not in self.reporting_since:
+            return f"The telemetry has no calls from {consumer} to anything."
+        if traffic is None and design.protocol not in SEEN_BY_ALL_SOURCES:
+            return "The telemetry may not cover its protocol."
+        if names := self._list_possible_aliases(consumer, provider, traffic):
+            return f"Its calls may be among those of names that match no system: {', '.join(names[:MAX_NAMED])}."
+        since = (
+            traffic.quiet_since if traffic else max(self.reporting_since[consumer], design.approved_at or self.cutoff)
+        )
+        if max(since, server.complete_since) > self.cutoff:
+            return "No calls so far, but it hasn't been watched for the set time yet."
+        return ""
+
+    def _list_possible_aliases(self, consumer: str, provider: str, traffic: Traffic | None) -> list[str]:
+        candidates = [*self.unknown_callees.get(consumer, ()), *self.unknown_callers.get(provider, ())]
+        if traffic:
+            # A name that was already in use next to this one didn't replace it.
+            candidates = [other for other in candidates if other.first_seen_at > traffic.quiet_since - SAME_TIME]
+        return sorted({name or "(no name)" for other in candidates for name in other.unknown_names})
 
 
 class CallComparison:
     def __init__(self, server: TelemetryServer, names: Names, designs: Designs, now: datetime) -> None:
-        self.environment, self.names, self.designs, self.now = server.environment, names, designs, now
+        self.environment = server.environment
+        self.names = names
+        self.designs = designs
+        self.now = now
         self.traffic_by_pair = load_traffic(server, names, designs, now)
         self.silence = Silence(server, self.traffic_by_pair, names, now)
         self.silent_for = format_period(60 * server.silent_after_minutes)
@@ -38,7 +92,8 @@ class CallComparison:
         Measurement.objects.filter(pk__in=[row[0] for row in stored if row[1:] not in current]).delete()
 
     def _build_measurement(self, traffic: Traffic) -> dict[str, Any] | None:
-        contracts, summary = self._list_calls_in_force(traffic.consumer, traffic.provider), traffic.summary
+        contracts = self._list_calls_in_force(traffic.consumer, traffic.provider)
+        summary = traffic.summary
         if not (traffic.consumer and traffic.provider and (summary.calls or contracts)):
             return None
         integration_ids = {design.integration_id for design in contracts}
@@ -126,7 +181,8 @@ class CallComparison:
             yield from self._compare(traffic, design, build_entry)
 
     def _compare(self, traffic: Traffic, design: Design, build_entry: partial[Entry]) -> Iterator[Entry]:
-        record, summary = design.parse(), traffic.summary
+        record = design.parse()
+        summary = traffic.summary
         [contract] = record.contracts
         contradictions = list(differences.compare_policy(contract, self.environment.slug, summary))
         if self.environment.is_production:
