@@ -1,10 +1,11 @@
 """All settings of Django and the project. With MODE=production, secrets must come from the environment."""
 
+import atexit
+import gc
 import sys
 from pathlib import Path
 from typing import Any
 
-from server import garbage_collection
 from server.config import outgoing, single_sign_on
 from server.config.connection_urls import parse_database_url, parse_mail_url, parse_redis_url
 from server.config.environment import (
@@ -20,9 +21,10 @@ from server.config.environment import (
 )
 from server.places import DEMO_ACCESS_FILE, PROJECT, get_servers_folder, get_socket_folder, get_state_folder
 
-garbage_collection.tune()
+# A process starts and ends about a third faster if it collects garbage less often, and not at all at exit.
+gc.set_threshold(50_000)
+atexit.register(gc.freeze)
 
-BASE_DIR = PROJECT
 MODE = env("MODE", "development")
 if MODE not in {"development", "production", "test"}:
     raise BadEnvironment(f"MODE is {MODE!r}; write development or production.")
@@ -334,7 +336,7 @@ CELERY_BEAT_SCHEDULE = {
     "continue searches in dead letters": schedule_every(10.0, "continue_searches"),
     "count how far consumers are behind": schedule_every(60.0, "count_consumer_lags"),
     "count dead letters": schedule_every(60.0, "count_depths"),
-    "check the books of dead letters": schedule_every(60.0, "check_books"),
+    "check the ledger of dead letters": schedule_every(60.0, "check_books"),
     "prune dead letters": schedule_every(60.0 * 10, "prune_letters"),
     "forget instances that are gone": schedule_every(60.0 * 10, "prune_instances"),
     "prune the results of test scenarios": schedule_every(60.0 * 60, "prune_scenario_results"),
