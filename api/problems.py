@@ -65,7 +65,10 @@ class ApiError(Exception):
 
     def __init__(self, name: str, detail: str = "", *, fix: str = "", errors: "Iterable[Problem]" = ()) -> None:
         super().__init__(detail)
-        self.name, self.detail, self.fix, self.errors = name, detail, fix, list(errors)
+        self.name = name
+        self.detail = detail
+        self.fix = fix
+        self.errors = list(errors)
 
 
 def read_only(view: Callable[..., HttpResponseBase]) -> Callable[..., HttpResponseBase]:

@@ -101,7 +101,8 @@ def _manage(command: str, arguments: list[str]) -> int:
     from django.db import DatabaseError
 
     if command == "migrate" and set(arguments) <= {"--no-input", "--noinput"}:
-        command, arguments = "upgrade_database", []
+        command = "upgrade_database"
+        arguments = []
     try:
         execute_from_command_line(["integration-registry", command, *arguments])
     except DatabaseError as error:

@@ -102,7 +102,8 @@ def get_demo_marker() -> Path:
 
 def prepare_static_files(*, clear: bool = True) -> None:
     """Collect the static files if any has changed. Hashing and compressing them takes longer than all other steps."""
-    fingerprint, collected = hash_static_files(), Path(settings.STATE_DIR) / "static-collected"
+    fingerprint = hash_static_files()
+    collected = Path(settings.STATE_DIR) / "static-collected"
     manifest = Path(settings.STATIC_ROOT) / "staticfiles.json"
     if collected.exists() and collected.read_text(encoding="ascii") == fingerprint and manifest.exists():
         return

@@ -33,7 +33,8 @@ class AttachmentList(Endpoint):
     )
     def post(self, request: Request, slug: str) -> Response:
         """Attach the file in the request body to the draft. It replaces an attachment with the same name."""
-        draft, filename = get_revision(slug, "draft"), query_params.parse(request, {"filename": ()})["filename"]
+        draft = get_revision(slug, "draft")
+        filename = query_params.parse(request, {"filename": ()})["filename"]
         [(name, file)] = attachments.attach(draft, {filename: imports.read_file(request)}, by=get_person(request))
         url = reverse("api-attachment", args=[file.sha256])
         shape = shapes.Attachment(name=name, sha256=file.sha256, size=file.size, media_type=file.media_type, url=url)

@@ -126,7 +126,8 @@ class DescriptionList(Endpoint):
     )
     def post(self, request: Request, slug: str) -> Response:
         """Send an API description as a file or zip archive. If it has changed, the change is saved to a draft."""
-        by, owner = get_person(request), get_integration(slug)
+        by = get_person(request)
+        owner = get_integration(slug)
         permissions.require_writer(by, owner)
         params = query_params.parse(
             request, {"filename": (), "main": (), "contract": (), "only": (), "force": BOOLEANS}

@@ -65,7 +65,8 @@ class Export(Endpoint):
         exporter = exporters.find(name)
         if exporter is None:
             raise ApiError("not-found", "There is no such export.", fix=f"Valid values: {', '.join(NAMES)}.")
-        owner, params = get_integration(slug), query_params.parse(request, {"version": (), "contract": ()})
+        owner = get_integration(slug)
+        params = query_params.parse(request, {"version": (), "contract": ()})
         version = get_version(owner, params["version"] or ("in-force" if owner.in_force_id else "draft"))
         file = exports.build_download(version, exporter, params["contract"])
         if file is None:

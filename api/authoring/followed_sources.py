@@ -87,7 +87,8 @@ class FollowedSourceList(Endpoint):
     )
     def post(self, request: Request, slug: str) -> Response:
         """Read a source and follow it. If the address is already followed, its settings and credential are replaced."""
-        by, owner = get_person(request), get_integration(slug)
+        by = get_person(request)
+        owner = get_integration(slug)
         permissions.require_writer(by, owner)
         body = bodies.parse_body(request, NewFollowedSource)
         selection = Selection(body.contract, tuple(body.only), body.main_file)

@@ -250,7 +250,8 @@ def _serialize_step(step: plans.Step) -> PlanStep:
     ]
     old = to_version(step.current) if step.current else None
     in_force = step.current.integration.in_force if step.current else None
-    verdict, difference = verdicts.Verdict(), None
+    verdict = verdicts.Verdict()
+    difference = None
     if step.file:
         record = step.file.record
         verdict = verdicts.judge_draft(in_force, step.current, record) if step.current else verdict

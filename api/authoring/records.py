@@ -285,7 +285,8 @@ class RevisionRestore(Endpoint):
 
         If there is a draft, send its ETag as If-Match. The copied sections replace those of the draft.
         """
-        by, owner = get_person(request), get_integration(slug)
+        by = get_person(request)
+        owner = get_integration(slug)
         source = find_version(owner, version)
         if source is None:
             raise Http404

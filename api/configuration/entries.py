@@ -55,7 +55,8 @@ class EntryList(ResourceEndpoint):
         return Response(query_params.serialize_page(request, self._load_page(request), self.serialize))
 
     def post(self, request: Request) -> Response:
-        resource, by = self.resource, get_person(request)
+        resource = self.resource
+        by = get_person(request)
         resource.require_writer(by)
         fields = parse_entry(resource.entry, bodies.parse_object(request, bodies.JSON_OR_YAML))
         with transaction.atomic():
@@ -78,7 +79,8 @@ class EntryDetail(ResourceEndpoint):
         return Response(self.serialize(self.get_row(address)))
 
     def patch(self, request: Request, **address: Any) -> Response:
-        resource, by = self.resource, get_person(request)
+        resource = self.resource
+        by = get_person(request)
         resource.require_writer(by)
         resource.require_reader(by)
         body = bodies.parse_object(request, bodies.JSON_OR_YAML)
@@ -123,7 +125,8 @@ def _build_view(endpoint: type[ResourceEndpoint], resource: Resource[Any]) -> Ca
 
 
 def _describe_methods(resource: Resource[Any]) -> dict[type[ResourceEndpoint], dict[str, Any]]:
-    shapes, noun = derive_shapes(resource), resource.noun
+    shapes = derive_shapes(resource)
+    noun = resource.noun
 
     def describe_method(verb: str, text: str, response_type: Any, *problems: str, **options: Any) -> Any:
         subject = resource.name if verb == "list" else noun
@@ -132,7 +135,8 @@ def _describe_methods(resource: Resource[Any]) -> dict[type[ResourceEndpoint], d
         return describe(response_type, *problems, operation_id=operation_id, description=text, **options)
 
     paging = () if resource.name in UNPAGED else PAGING_PARAMETERS
-    problems, deletion = ("not-found", *BODY_PROBLEMS), f"{resource.deletion.capitalize()} the {noun}."
+    problems = ("not-found", *BODY_PROBLEMS)
+    deletion = f"{resource.deletion.capitalize()} the {noun}."
     return {
         EntryList: {
             "get": describe_method("list", f"List all {resource.name}.", shapes.page, "invalid", parameters=paging),

@@ -19,7 +19,8 @@ class Configuration(Endpoint):
     @describe(ConfigurationFiles, operation_id="read_configuration")
     def get(self, request: Request) -> Response:
         """Get teams, systems, people and all other lists as the files that `plan` and `apply` take, without secrets."""
-        texts, not_allowed = {}, []
+        texts = {}
+        not_allowed = []
         for name, resource in RESOURCES.items():
             try:
                 resource.require_reader(get_person(request))

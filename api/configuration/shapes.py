@@ -26,7 +26,8 @@ class Shapes:
 
 @cache
 def derive_shapes(resource: Resource[Any]) -> Shapes:
-    name, summary = resource.entry.__name__.removesuffix("Entry"), resource.entry.__doc__
+    name = resource.entry.__name__.removesuffix("Entry")
+    summary = resource.entry.__doc__
     fields = _copy_fields(resource.entry)
     required_fields = _copy_fields(resource.facts, required=True) | _copy_fields(resource.entry, required=True)
     stored: Any = create_model(name, __base__=Shape, __doc__=summary, **required_fields)

@@ -118,7 +118,9 @@ class LetterList(Endpoint):
     )
     def get(self, request: Request, key: int) -> Response:
         """List the dead letters of a source, the latest failure first, without bodies and headers."""
-        by, source, params = get_person(request), get_source(key), query_params.parse(request, FILTERS)
+        by = get_person(request)
+        source = get_source(key)
+        params = query_params.parse(request, FILTERS)
         if not permissions.may_read_messages(by, key):
             raise Http404
         cursor, size = query_params.pop_paging(params)
@@ -146,7 +148,8 @@ class SearchControl(Endpoint):
     )
     def post(self, request: Request, key: int) -> Response:
         """Stop or continue the search that listing dead letters with `body` has started."""
-        by, source = get_person(request), get_source(key)
+        by = get_person(request)
+        source = get_source(key)
         if not permissions.may_read_messages(by, key):
             raise Http404
         action = bodies.parse_body(request, shapes.SearchAct)
@@ -197,7 +200,8 @@ class RedriveList(Endpoint):
     )
     def get(self, request: Request, key: int) -> Response:
         """List the redrives of a source with their current progress, newest first."""
-        source, params = get_source(key), query_params.parse(request, query_params.PAGING)
+        source = get_source(key)
+        params = query_params.parse(request, query_params.PAGING)
         queryset = RedriveJob.objects.filter(source=source).select_related("requested_by", "approved_by")
         cursor, size = query_params.pop_paging(params, default=20, limit=100)
         page = paginate(queryset, order="-requested_at", cursor=cursor, size=size)
@@ -215,7 +219,8 @@ class RedriveList(Endpoint):
     )
     def post(self, request: Request, key: int) -> Response:
         """Create a redrive. `plan` says what it will do. Nothing is sent until you start it. On-call engineers only."""
-        by, source = get_person(request), get_source(key)
+        by = get_person(request)
+        source = get_source(key)
         permissions.require_redriver(by)
         body = bodies.parse_body(request, shapes.NewRedrive)
         criteria = body.model_dump(
@@ -250,7 +255,8 @@ class RedriveDetail(Endpoint):
     )
     def post(self, request: Request, key: int) -> Response:
         """Start, approve, pause, resume or cancel a redrive."""
-        by, job = get_person(request), get_redrive(key)
+        by = get_person(request)
+        job = get_redrive(key)
         permissions.require_redrive_canceller(by, job)
         body = bodies.parse_body(request, shapes.RedriveAct)
         ACTIONS[body.act](job, by, body.reason)
@@ -276,7 +282,8 @@ class ResolvedReports(APIView):
         Needs a service token of a system that is named in the approved design. Only messages of the token's environment
         count.
         """
-        report, by = bodies.parse_body(request, shapes.Resolved), request.user
+        report = bodies.parse_body(request, shapes.Resolved)
+        by = request.user
         assert isinstance(by, ServiceCaller)
         assert by.token.system is not None
         integration = Integration.objects.filter(slug=report.integration.replace("\x00", "")).first()

@@ -47,7 +47,9 @@ class BadQuery(ValueError):
 
     def __init__(self, name: str, message: str, fix: str) -> None:
         super().__init__(message)
-        self.name, self.message, self.fix = name, message, fix
+        self.name = name
+        self.message = message
+        self.fix = fix
 
 
 def parse_wait(query: str) -> Wait | None:

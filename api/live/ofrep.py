@@ -62,7 +62,8 @@ class BulkEvaluation(Evaluation):
     """
 
     def post(self, request: HttpRequest) -> HttpResponse:
-        grant, flags = self.grant, []
+        grant = self.grant
+        flags = []
         for release in grant.releases:
             settings = protocol_clients.parse_settings(release)
             flags += [

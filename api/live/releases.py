@@ -49,7 +49,8 @@ class RollBack(Endpoint):
     @describe(shapes.Release, *PROBLEMS, status=201, request=shapes.RollBack, operation_id="roll_back")
     def post(self, request: Request, slug: str) -> Response:
         """Create a release with the settings of an older one. Approvers only."""
-        by, owner = get_person(request), get_integration(slug)
+        by = get_person(request)
+        owner = get_integration(slug)
         permissions.require_releaser(by)
         body = bodies.parse_body(request, shapes.RollBack)
         target = select_releases(owner, get_environment(body.environment)).filter(number=body.to).first()
@@ -72,7 +73,8 @@ class Promote(Endpoint):
     @describe(shapes.Release, *PROBLEMS, status=201, request=shapes.Promotion, operation_id="promote_release")
     def post(self, request: Request, slug: str) -> Response:
         """Release the version that the previous environment serves. Approvers only."""
-        by, owner = get_person(request), get_integration(slug)
+        by = get_person(request)
+        owner = get_integration(slug)
         permissions.require_releaser(by)
         body = bodies.parse_body(request, shapes.Promotion)
         release = releases.promote(
@@ -99,7 +101,8 @@ class OverrideList(Endpoint):
         `patch` is a JSON merge patch of `{"contracts": {name: {"retry": …, "circuit_breaker": …, "rate_limit": …,
         "timeouts": …}}}`. The design record's limits and rules apply. The override ends automatically.
         """
-        by, owner = get_person(request), get_integration(slug)
+        by = get_person(request)
+        owner = get_integration(slug)
         permissions.require_overrider(by)
         body = bodies.parse_body(request, shapes.NewOverride)
         override = overrides.begin(
@@ -120,7 +123,8 @@ class EndOverride(Endpoint):
     @describe(shapes.Override, *PROBLEMS, request=shapes.EndOfOverride, operation_id="end_override")
     def post(self, request: Request, slug: str, key: int) -> Response:
         """End an override early. On-call engineers and approvers only."""
-        by, override = get_person(request), Override.objects.filter(integration__slug=slug, pk=key).first()
+        by = get_person(request)
+        override = Override.objects.filter(integration__slug=slug, pk=key).first()
         if override is None:
             raise Http404
         permissions.require_override_ender(by)

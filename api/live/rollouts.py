@@ -32,7 +32,8 @@ class RolloutList(Endpoint):
 
         After `minutes`, it is released to all instances. If errors rise, it is rolled back automatically.
         """
-        by, owner = get_person(request), get_integration(slug)
+        by = get_person(request)
+        owner = get_integration(slug)
         permissions.require_releaser(by)
         body = bodies.parse_body(request, shapes.NewRollout)
         major, minor = map(int, body.revision.split("."))
@@ -63,7 +64,8 @@ class CompleteRollout(Endpoint):
     @describe(shapes.Rollout, *PROBLEMS, request=shapes.EndOfRollout, operation_id="complete_rollout")
     def post(self, request: Request, slug: str, key: int) -> Response:
         """Release the version to all instances now. Approvers only."""
-        by, rollout = get_person(request), _get_rollout(slug, key)
+        by = get_person(request)
+        rollout = _get_rollout(slug, key)
         permissions.require_releaser(by)
         return build_json_response(
             _serialize_rollout(
@@ -78,7 +80,8 @@ class RollBackRollout(Endpoint):
     @describe(shapes.Rollout, *PROBLEMS, request=shapes.EndOfRollout, operation_id="roll_back_rollout")
     def post(self, request: Request, slug: str, key: int) -> Response:
         """Return all instances to the previous version. On-call engineers and approvers only."""
-        by, rollout = get_person(request), _get_rollout(slug, key)
+        by = get_person(request)
+        rollout = _get_rollout(slug, key)
         permissions.require_rollout_stopper(by)
         return build_json_response(
             _serialize_rollout(

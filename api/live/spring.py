@@ -209,7 +209,8 @@ def _nest(flat: dict[str, Any]) -> dict[str, Any]:
 
 
 def _split_levels(name: str) -> list[str]:
-    levels, depth = [""], 0
+    levels = [""]
+    depth = 0
     for char in name:
         if char == "." and not depth:
             levels.append("")

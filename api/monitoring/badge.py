@@ -10,7 +10,8 @@ from registry.services.live import release_checks
 from registry.services.monitoring import badges
 
 GOOD, BAD = "#1a7f37", "#cf222e"
-CHARACTER_WIDTH, MARGIN = 6.6, 12
+CHARACTER_WIDTH = 6.6
+MARGIN = 12
 
 
 @read_only

@@ -110,7 +110,8 @@ class ScenarioResultList(Endpoint):
         Needs a personal token of a team member, architect or approver, or a service token of a system that takes part
         in the integration. CI can use `python -m integration_registry report`, which is part of the SDK.
         """
-        owner, by = get_integration(slug), _get_reporter(request)
+        owner = get_integration(slug)
+        by = _get_reporter(request)
         try:
             permissions.require_result_reporter(by, owner)
         except NotAllowed:

@@ -114,7 +114,8 @@ class SyntheticCheckDetail(Endpoint):
     )
     def put(self, request: Request, slug: str, environment: str, contract: str) -> Response:
         """Start a check, or change its path and secret. Administrators and leads of the integration's teams only."""
-        by, owner = get_person(request), get_integration(slug)
+        by = get_person(request)
+        owner = get_integration(slug)
         permissions.require_check_keeper(by, owner)
         target_environment = Environment.objects.filter(slug=environment).first()
         if target_environment is None or owner.in_force is None:
@@ -126,7 +127,8 @@ class SyntheticCheckDetail(Endpoint):
     @describe(SyntheticCheckResult, "not-found", operation_id="stop_synthetic_check")
     def delete(self, request: Request, slug: str, environment: str, contract: str) -> Response:
         """Stop a check. Its results are kept. Administrators and leads of the integration's teams only."""
-        by, owner = get_person(request), get_integration(slug)
+        by = get_person(request)
+        owner = get_integration(slug)
         permissions.require_check_keeper(by, owner)
         checks = SyntheticCheck.objects.select_related("integration")
         check = checks.filter(integration=owner, environment__slug=environment, contract=contract).first()
@@ -144,7 +146,8 @@ def _load_result(owner: Integration, environment: str, contract: str) -> Synthet
 
 
 def _serialize_result(target: CheckTarget) -> SyntheticCheckResult:
-    check, request = target.check, target.request
+    check = target.check
+    request = target.request
     return SyntheticCheckResult(
         environment=target.environment.slug,
         contract=target.contract,

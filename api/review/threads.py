@@ -109,7 +109,8 @@ class ThreadList(Endpoint):
     @describe(CommentThread, *PROBLEMS, status=201, request=NewThread, operation_id="open_thread")
     def post(self, request: Request, slug: str, version: str) -> Response:
         """Comment on a draft, or on a version in review."""
-        by, revision = get_person(request), get_revision(slug, version)
+        by = get_person(request)
+        revision = get_revision(slug, version)
         permissions.require_commenter(by)
         body = bodies.parse_body(request, NewThread)
         thread = threads.open_thread(revision, path=body.path, text=body.text, proposal=body.get_proposal(), by=by)
@@ -122,7 +123,8 @@ class Reply(Endpoint):
     @describe(CommentThread, *PROBLEMS, status=201, request=NewComment, operation_id="reply_in_thread")
     def post(self, request: Request, slug: str, key: int) -> Response:
         """Add a comment to a thread. A resolved thread is opened again."""
-        by, thread = get_person(request), _get_thread(slug, key)
+        by = get_person(request)
+        thread = _get_thread(slug, key)
         permissions.require_commenter(by)
         body = bodies.parse_body(request, NewComment)
         threads.reply(thread, text=body.text, proposal=body.get_proposal(), by=by)

@@ -28,7 +28,8 @@ def main() -> int:
         state.mkdir(parents=True, exist_ok=True, mode=0o700)
         redis_url = parse_redis_url(env("REDIS_URL")).client
         database_url = env("FRONT_DATABASE_URL", "") or env("DATABASE_URL")
-        primary_url, interval_s = env("DATABASE_URL", ""), env_int("REPORT_EVERY_SECONDS", default=30, minimum=30)
+        primary_url = env("DATABASE_URL", "")
+        interval_s = env_int("REPORT_EVERY_SECONDS", default=30, minimum=30)
         writer = ReportWriter(primary_url, interval_s) if primary_url else None
         front_state = FrontState(database_url=database_url, redis_url=redis_url, folder=state, writer=writer)
         config = build_config(front_state, env("WEB_SOCKET", str(get_web_socket(state))))

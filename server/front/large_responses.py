@@ -34,7 +34,8 @@ class LargeResponses:
     def send(self, prepared: PreparedResponse, transport: WriteTransport, socket: int) -> None:
         """Send the response. The transport gets what the socket doesn't take at once, and handles all errors."""
         file = self._files.get(prepared.etag)
-        size, sent_bytes = len(self._preamble) + len(prepared.whole), 0
+        size = len(self._preamble) + len(prepared.whole)
+        sent_bytes = 0
         if file is None:
             self._count(prepared)
         elif not transport.get_write_buffer_size():

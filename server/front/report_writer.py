@@ -22,7 +22,8 @@ class ReportWriter:
     """Writes from its own thread over one connection. Its other methods run in the event loop."""
 
     def __init__(self, database_url: str, interval_s: int) -> None:
-        self.database_url, self.interval_s = database_url, interval_s
+        self.database_url = database_url
+        self.interval_s = interval_s
         self._waiting: list[Waiting] = []
         self._task: asyncio.Task[None] | None = None
         self._thread = ThreadPoolExecutor(1, thread_name_prefix="reports")
