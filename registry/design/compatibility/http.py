@@ -83,8 +83,12 @@ class _OperationComparer:
     def __init__(
         self, old: HttpOperation, new: HttpOperation, documents: tuple[Document, Document], schemas: SchemaComparison
     ) -> None:
-        self.old, self.new, self.documents, self.schemas = old, new, documents, schemas
-        self.name, self.reaches = old.name, old.reaches
+        self.old = old
+        self.new = new
+        self.documents = documents
+        self.schemas = schemas
+        self.name = old.name
+        self.reaches = old.reaches
         self.request, self.response = (WEBHOOK, WEBHOOK_REPLY) if old.is_webhook else (REQUEST, RESPONSE)
 
     def compare(self) -> Iterator[Effect]:
@@ -260,7 +264,8 @@ def _index_parameters(operation: HttpOperation) -> _Values:
         for index, name in enumerate(placeholders)
     }
     for parameter in operation.parameters:
-        location, name = str(parameter.get("in", "")), str(parameter.get("name", parameter.get("$ref", "")))
+        location = str(parameter.get("in", ""))
+        name = str(parameter.get("name", parameter.get("$ref", "")))
         if location == "path" and name in placeholders:
             values[location, str(placeholders.index(name))] = f"path parameter {name}", parameter | {"required": True}
         elif location == "header" and name.lower() not in _IGNORED_HEADERS:

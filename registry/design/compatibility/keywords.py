@@ -34,7 +34,9 @@ class KeywordComparer:
     """Compares schemas without alternatives, for one direction."""
 
     def __init__(self, old: Shapes, new: Shapes, direction: Direction) -> None:
-        self.old, self.new, self.direction = old, new, direction
+        self.old = old
+        self.new = new
+        self.direction = direction
         self.documents = (old.document, new.document)
 
     def compare(self, old: Shape, new: Shape) -> Iterator[Difference | Inner]:

@@ -121,7 +121,8 @@ class _MessageComparer:
         yield from self._compare_bindings(old.value.get("bindings"), new.value.get("bindings"), old.name, reaches)
 
     def _compare_payloads(self, message: Message, new: Payload | None, reaches: tuple[str, ...]) -> Iterator[Effect]:
-        old, name = message.payload, message.name
+        old = message.payload
+        name = message.name
         if old is None or new is None:
             if old is not None:
                 yield Effect("breaking", name, "the payload was removed", "Consumers that read it can fail")

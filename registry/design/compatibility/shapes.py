@@ -134,7 +134,9 @@ class Shapes:
 
     def _flatten(self, schemas: list[Any]) -> tuple[list[Part], str]:
         """Return the schemas with all that they refer to or include, and the first name among these."""
-        parts, seen, first_name = [], set(), ""
+        parts = []
+        seen = set()
+        first_name = ""
         pending = [(schema, "") for schema in schemas]
         for schema, name in pending:
             if schema is False:

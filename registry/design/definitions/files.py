@@ -65,7 +65,8 @@ def read(pattern: str) -> FilePattern:
     for match in _PARTS.finditer(pattern):
         kind = match.lastgroup or "plain"
         if match["place"] is not None or match["angle"] is not None:
-            kind, text = "place", (match["name"] if match["place"] is not None else match["word"]).strip()
+            kind = "place"
+            text = (match["name"] if match["place"] is not None else match["word"]).strip()
         else:
             text = match[0]
         parts.append((kind, text))

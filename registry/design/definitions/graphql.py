@@ -319,7 +319,8 @@ def _apply_rules(
 
 def _count_selections(definition: Node) -> int:
     """Count all selected fields and fragments in a definition, at all levels."""
-    count, stack = 0, [definition]
+    count = 0
+    stack = [definition]
     while stack:
         selection_set = getattr(stack.pop(), "selection_set", None)
         if selection_set is not None:

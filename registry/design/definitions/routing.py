@@ -12,7 +12,8 @@ _MATCHES = ("all", "any", "all-with-x", "any-with-x")
 
 def find_problems(definition: Definition) -> Iterator[tuple[str, str, str]]:
     """Yield the problems: the field, the message and the fix."""
-    key, kind = definition.routing_key, definition.exchange_type
+    key = definition.routing_key
+    kind = definition.exchange_type
     if key is not None:
         yield from _check_key(key, kind)
     if kind == "topic" and key is None and definition.exchange is not None:

@@ -138,7 +138,8 @@ def is_too_large(text: str) -> bool:
 
 
 def _measure_depth(value: Any) -> int:
-    depth, level = 0, [value]
+    depth = 0
+    level = [value]
     while level := [child for node in level for child in _list_children(node)]:
         depth += 1
     return depth
@@ -194,7 +195,8 @@ class Comparison:
 
 def compare(schema_text: str, example_text: str, part: str = "") -> Comparison:
     """Validate the example, or only its member `part`. Both texts must be valid JSON."""
-    budget, key = _budget.get(), (schema_text, example_text, part)
+    budget = _budget.get()
+    key = (schema_text, example_text, part)
     if budget is None:
         return _compare(*key)[0]
     if key not in budget.comparisons:
@@ -221,7 +223,8 @@ def validate_value(
     schema = read(schema_text).value
     remaining = [steps]
     skipped_patterns: list[str] = []
-    token, patterns_token = _remaining_steps.set(remaining), _skipped_patterns.set(skipped_patterns)
+    token = _remaining_steps.set(remaining)
+    patterns_token = _skipped_patterns.set(skipped_patterns)
     try:
         errors = list(
             itertools.islice(_BoundedValidator(schema, registry=SPECIFICATIONS).iter_errors(value), MAX_ERRORS)
@@ -330,7 +333,8 @@ def _check_additional_properties(
     """Replaces the library's check, which also matches patterns and could take forever with a risky one."""
     if not isinstance(instance, dict):
         return
-    properties, patterns = schema.get("properties", {}), schema.get("patternProperties", {})
+    properties = schema.get("properties", {})
+    patterns = schema.get("patternProperties", {})
     extra = [
         name for name in instance if name not in properties and not any(_matches(regex, name) for regex in patterns)
     ]

@@ -52,7 +52,8 @@ def _format_percent(number: float) -> str:
 
 
 def _compute_peak_load(policy: Policy) -> int | None:
-    allowed, attempts = policy.rate_limit.requests_per_minute, policy.retry.attempts
+    allowed = policy.rate_limit.requests_per_minute
+    attempts = policy.retry.attempts
     return None if allowed is None or attempts is None else allowed * attempts
 
 
@@ -135,7 +136,8 @@ class Side:
     @property
     def retries_unsafely(self) -> bool:
         """Whether a write is retried that may have succeeded, and the provider can't detect the duplicate."""
-        retry, contract = self.policy.retry, self.contract
+        retry = self.policy.retry
+        contract = self.contract
         writes = any(operation.method in ("POST", "PATCH") for operation in list_ordinary_operations(contract))
         in_doubt = retry.retry_on_network_errors is not False or set(retry.retry_on_statuses) - {429}
         detects_duplicates = contract.idempotent and contract.idempotency_header
@@ -143,7 +145,8 @@ class Side:
 
     @property
     def overloads(self) -> bool:
-        load, accepted = _compute_peak_load(self.policy), self.policy.rate_limit.provider_requests_per_minute
+        load = _compute_peak_load(self.policy)
+        accepted = self.policy.rate_limit.provider_requests_per_minute
         return load is not None and accepted is not None and load > accepted
 
     @property
@@ -259,11 +262,11 @@ def _assess_behavior(old: Side, new: Side, path: str) -> Iterator[Consequence]:
 
 
 def _assess_retries(old: Retry, new: Retry, retry_path: str) -> Iterator[Consequence]:
-    before, after, path = old.retry_on_statuses, new.retry_on_statuses, f"{retry_path}.retry_on_statuses"
+    before = old.retry_on_statuses
+    after = new.retry_on_statuses
+    path = f"{retry_path}.retry_on_statuses"
     yield from compare_lists("", "now tried again after", "no longer tried again after", before, after, path=path)
-    old_flag, new_flag, path = (
-        old.retry_on_network_errors,
-        new.retry_on_network_errors,
-        f"{retry_path}.retry_on_network_errors",
-    )
+    old_flag = old.retry_on_network_errors
+    new_flag = new.retry_on_network_errors
+    path = f"{retry_path}.retry_on_network_errors"
     yield from compare_choice("", "tried again after network errors", old_flag, new_flag, path=path)

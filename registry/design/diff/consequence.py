@@ -41,7 +41,8 @@ def format_ratio(old: float | None, new: float | None) -> str:
     """Format the relative change: +50 %, −20 %, × 3."""
     if not old or not new or NEVER in (old, new):
         return ""
-    factor, sign = new / old, "+" if new > old else "−"
+    factor = new / old
+    sign = "+" if new > old else "−"
     if 0.5 <= factor < 2:
         percent = abs(factor - 1) * 100
         return f"{sign}{percent:.0f} %" if percent >= 1 else f"{sign}{percent:.1g} %"

@@ -43,9 +43,11 @@ def _to_consequence(effect: Effect) -> Consequence:
 
 
 def _assess_contracts(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence]:
-    pairs, steps = match(old.contracts, new.contracts), pointers.list_item_steps(new.contracts)
+    pairs = match(old.contracts, new.contracts)
+    steps = pointers.list_item_steps(new.contracts)
     for index, contract in enumerate(new.contracts):
-        name, path = contract.name or "An unnamed contract", f"contracts{steps[index]}"
+        name = contract.name or "An unnamed contract"
+        path = f"contracts{steps[index]}"
         new_side = Side(contract, contract.policy, new.sla.latency_p99_ms)
         if index not in pairs:
             yield from assess_new_contract(new_side, name, path)

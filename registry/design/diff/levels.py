@@ -54,7 +54,8 @@ def assess_levels(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence]
 def _assess_availability(old: str | None, new: str | None) -> Iterator[Consequence]:
     """Compare availability as allowed downtime, which is easier to understand than a percentage."""
     downtimes = [None if percent is None else (100 - float(percent)) * 30 * 864_000 for percent in (old, new)]
-    what, path = "unavailable at most, in 30 days", "sla.availability_percent"
+    what = "unavailable at most, in 30 days"
+    path = "sla.availability_percent"
     yield from compare_quantity(
         LEVELS, what, *downtimes, formatter=lambda ms: format_ms(round(ms)), path=path, if_higher="worse"
     )

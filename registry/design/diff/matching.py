@@ -23,7 +23,8 @@ P = TypeVar("P", bound=Part)
 def match(old: Sequence[Part], new: Sequence[Part]) -> dict[int, int]:
     """Map the index of each item in `new` to the index of the same item in `old`, in the order of `new`."""
     old_steps = {step: index for index, step in enumerate(pointers.list_item_steps(old))}
-    pairs, unmatched = {}, {}
+    pairs = {}
+    unmatched = {}
     for index, step in enumerate(pointers.list_item_steps(new)):
         if step in old_steps and not step.startswith("[#"):
             pairs[index] = old_steps.pop(step)
@@ -48,7 +49,8 @@ def partition(old: Sequence[P], new: Sequence[P]) -> tuple[list[MatchedPair[P]],
     """
     if old == new:
         return [], [], []
-    pairs, steps = match(old, new), pointers.list_item_steps(new)
+    pairs = match(old, new)
+    steps = pointers.list_item_steps(new)
     matched = [MatchedPair(old[origin], new[index], steps[index]) for index, origin in pairs.items()]
     origins = set(pairs.values())
     added = [part for index, part in enumerate(new) if index not in pairs]
@@ -154,7 +156,8 @@ def find_longest_increasing(numbers: Sequence[int]) -> list[int]:
         predecessors.append(end_positions[length - 1] if length else -1)
         ends[length : length + 1] = [number]
         end_positions[length : length + 1] = [position]
-    positions, position = [], end_positions[-1] if end_positions else -1
+    positions = []
+    position = end_positions[-1] if end_positions else -1
     while position >= 0:
         positions.append(position)
         position = predecessors[position]

@@ -51,7 +51,8 @@ def _assess_events(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence
         names = format_names(event.name or "?" for event in removed)
         yield Consequence("Events", f"no longer published: {names}", verdict="worse", path="events")
     for before, after, step in matched:
-        about, path = after.name or "An unnamed event", f"events{step}"
+        about = after.name or "An unnamed event"
+        path = f"events{step}"
         for field, what in (("type", "published with the type"), ("source", "published with the source")):
             yield from compare_text(about, what, getattr(before, field), getattr(after, field), path=f"{path}.{field}")
         yield from compare_text(
@@ -88,7 +89,8 @@ def _assess_topic(old: Topic, new: Topic, name: str, topic_path: str) -> Iterato
         name, "messages are kept", old.retention, new.retention, path=path, if_longer="better", note=note
     )
     yield from _assess_partitions(old, new, name, f"{topic_path}.partitions")
-    copies, path = (old.replication_factor, new.replication_factor), f"{topic_path}.replication_factor"
+    copies = (old.replication_factor, new.replication_factor)
+    path = f"{topic_path}.replication_factor"
     yield from compare_quantity(
         name, "copies of each message", *copies, formatter=format_integer, path=path, if_higher="better"
     )
@@ -164,7 +166,8 @@ def _assess_deduplication(old: Deduplication, new: Deduplication) -> Iterator[Co
     note = (
         f"a duplicate that comes later than {base.format_duration(new.window)} takes effect again" if new.window else ""
     )
-    what, path = "messages are remembered for", "deduplication.window"
+    what = "messages are remembered for"
+    path = "deduplication.window"
     yield from compare_duration(about, what, old.window, new.window, path=path, if_longer="better", note=note)
 
 
@@ -184,7 +187,8 @@ def _assess_consistency(old: Consistency, new: Consistency) -> Iterator[Conseque
             if old.model and new.model
             else consequence
         )
-    what, path = "both sides may differ for", "consistency.max_lag_seconds"
+    what = "both sides may differ for"
+    path = "consistency.max_lag_seconds"
     lags = old.max_lag_seconds, new.max_lag_seconds
     yield from compare_quantity(
         "Consistency",

@@ -29,7 +29,8 @@ def compute_longest_ms(policy: Policy) -> int | None:
 
 def compute_first_failure_ms(policy: Policy) -> int | None:
     """Return the maximum time until the first attempt fails."""
-    timeouts, attempt = policy.timeouts, policy.retry.attempt_timeout_ms
+    timeouts = policy.timeouts
+    attempt = policy.retry.attempt_timeout_ms
     if attempt is None and timeouts.read_ms is not None:
         attempt = timeouts.read_ms + (timeouts.connect_ms or 0)
     return min((limit for limit in (attempt, timeouts.total_ms) if limit is not None), default=None)

@@ -79,7 +79,8 @@ class Quantity:
             return None
         if len(entries) == 1 and (split_entries := self._split_grouped_digits(entries[0])):
             entries = split_entries
-        unit, values = "", []
+        unit = ""
+        values = []
         for entry in reversed(entries):
             match = _NUMBER_AND_UNIT.fullmatch(entry)
             unit = match[2] if match and match[2] else unit
@@ -97,7 +98,8 @@ class Quantity:
         parts = re.split(r"[, ]", match[1]) if match else []
         if match is None or len(parts) < 2:
             return []
-        entries, single_values = [part + match[2] for part in parts], _list_values(self._list_readings(text))
+        entries = [part + match[2] for part in parts]
+        single_values = _list_values(self._list_readings(text))
         in_range = [value for value in single_values if self._is_in_range(value) and value.denominator == 1]
         if in_range and all(
             self._is_in_range(value) for entry in entries for value in _list_values(self._list_readings(entry))

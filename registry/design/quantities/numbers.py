@@ -56,7 +56,8 @@ class UnclearQuantity(ValueError):
 
     def __init__(self, message: str, fix: str = "Write the one you mean.") -> None:
         super().__init__(message)
-        self.message, self.fix = message, fix
+        self.message = message
+        self.fix = fix
 
     @classmethod
     def from_readings(cls, readings: list[str]) -> "UnclearQuantity":
@@ -90,7 +91,8 @@ def parse_number(text: str) -> Number | None:
         return Number(Fraction(text))
     if text.lower() in _WORD_VALUES:
         return Number(Fraction(_WORD_VALUES[text.lower()]))
-    grouped, decimal = _GROUPED.fullmatch(text), _DECIMAL.fullmatch(text)
+    grouped = _GROUPED.fullmatch(text)
+    decimal = _DECIMAL.fullmatch(text)
     if grouped and grouped["sign"] != grouped["point"] and not text.startswith("0"):
         integer_part = re.sub("[^0-9]", "", text[: grouped.start("point")] if grouped["point"] else text)
         value = Fraction(f"{integer_part}.{grouped['rest'] or 0}")

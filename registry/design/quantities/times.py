@@ -52,7 +52,8 @@ def get_unit_seconds(word: str) -> Fraction | None:
 
 def parse_lengths(text: str) -> list[tuple[Fraction, str]]:
     """Return the possible durations in seconds, each with a description. The English one comes first."""
-    items, position = [], 0
+    items = []
+    position = 0
     while position < len(text):
         match = _ITEM.match(text, position)
         parsed = parse_number(match[1]) if match else None

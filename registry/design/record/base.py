@@ -240,7 +240,8 @@ def to_seconds(duration: str) -> int:
 
 def format_duration(duration: str) -> str:
     """Format a duration, such as `PT90M` as "1 hour 30 minutes"."""
-    remaining, parts = to_seconds(duration), []
+    remaining = to_seconds(duration)
+    parts = []
     for unit, length in (("day", 86_400), ("hour", 3_600), ("minute", 60), ("second", 1)):
         count, remaining = divmod(remaining, length)
         if count:

@@ -70,7 +70,8 @@ def iter_texts(root: Part) -> Iterator[tuple[str, str]]:
 
 def split(pointer: str) -> list[str]:
     """Split a pointer into its steps: field names, and list items in brackets. Raises ValueError if it is malformed."""
-    steps, end = [], 0
+    steps = []
+    end = 0
     for match in _STEP.finditer(pointer):
         if match.start() != end:
             break

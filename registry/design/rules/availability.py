@@ -19,7 +19,8 @@ def check_rto_breaks_availability(place: Place[ServiceLevels]) -> RuleResults:
 
     Shorten the RTO, or promise a lower availability.
     """
-    rto, share = place.part.rto, place.part.availability_percent
+    rto = place.part.rto
+    share = place.part.availability_percent
     if rto is None or share is None:
         return
     allowed_seconds = int(MONTH * (100 - Decimal(share)) / 100)

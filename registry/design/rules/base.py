@@ -142,7 +142,8 @@ def _build_finding(rule: Rule, pointer: str, outcome: tuple[Any, ...]) -> Findin
 
 def iter_places(record: DesignRecord, catalog: Catalog | None = None) -> Iterator[Place[Part]]:
     """Every part of a record. A policy comes once as written and once more for each environment and operation."""
-    contract, skipped = NO_CONTRACT, None
+    contract = NO_CONTRACT
+    skipped = None
     for pointer, part in pointers.walk(record):
         if isinstance(part, Contract):
             contract = part
@@ -165,12 +166,14 @@ def _iter_operation_places(place: Place[Policy]) -> Iterator[Place[Part]]:
         root = f"{place.pointer}.operations{step}"
         yield Place(contract.policy, root, place.record, place.catalog, contract, place.pointer)
         for name in OPERATION_PARTS:
-            part, common = getattr(contract.policy, name), f"{place.pointer}.{name}"
+            part = getattr(contract.policy, name)
+            common = f"{place.pointer}.{name}"
             yield Place(part, f"{root}.{name}", place.record, place.catalog, contract, common)
 
 
 def _iter_environment_places(place: Place[Policy]) -> Iterator[Place[Part]]:
-    policy, seen = place.part, set()
+    policy = place.part
+    seen = set()
     for step, overrides in zip(pointers.list_item_steps(policy.environments), policy.environments, strict=True):
         if overrides.environment is None or overrides.environment in seen:
             continue
@@ -193,7 +196,8 @@ class _Positions:
 
     def __call__(self, path: str) -> tuple[int, ...]:
         value: Any = self._record
-        pointer, position = "", []
+        pointer = ""
+        position = []
         for step in pointers.split(path):
             if step.startswith("["):
                 index = self._index_steps(pointer, value)[step]

@@ -97,7 +97,9 @@ class Network:
 
     def _extend_chain(self, stage: int, systems: tuple[str, ...], product: int, calls: Chain) -> Iterator[_Partial]:
         """The partial chains that follow: one call longer, or content with this end."""
-        first, last, remaining = systems[0], systems[-1], MAX_CHAIN_LENGTH - len(calls)
+        first = systems[0]
+        last = systems[-1]
+        remaining = MAX_CHAIN_LENGTH - len(calls)
         if stage == _FORWARD:
             before = self._compute_max_product(first, remaining, ahead=False)
             yield -product * before, -_BACKWARD, -len(calls), systems, product, calls
@@ -141,7 +143,8 @@ class Network:
         if key not in self._neighbors:
             by_system: dict[str, tuple[Call, int]] = {}
             for call in (self.outgoing if ahead else self.incoming).get(system, ()):
-                name, factor = call.provider if ahead else call.consumer, self.count_attempts(call)
+                name = call.provider if ahead else call.consumer
+                factor = self.count_attempts(call)
                 if name not in by_system or factor > by_system[name][1]:
                     by_system[name] = (call, factor)
             self._neighbors[key] = [(name, *edge) for name, edge in by_system.items()]

@@ -269,7 +269,8 @@ REQUIREMENTS = (
 
 def get_severity(requirement: Requirement, record: DesignRecord, contract: Contract = NO_CONTRACT) -> Severity | None:
     """How bad it is that this record lacks it. While type or criticality are open, only what every record needs counts."""
-    kind, criticality = record.overview.type, contract.criticality or record.overview.criticality
+    kind = record.overview.type
+    criticality = contract.criticality or record.overview.criticality
     if (TYPES[kind] not in requirement.types) if kind else (requirement.types != "SABF"):
         return None
     return _SEVERITIES.get(requirement.levels[CRITICALITIES.index(criticality or "low")])

@@ -29,7 +29,8 @@ def check_protocol_mismatch(place: Place[Contract]) -> RuleResults:
 
     Correct the type or the protocol.
     """
-    kind, protocol = place.record.overview.type, place.part.protocol
+    kind = place.record.overview.type
+    protocol = place.part.protocol
     mismatches = {"synchronous": ("amqp", "file"), "asynchronous": ("file",), "file_based": ("amqp",)}
     if kind is not None and protocol in mismatches.get(kind, ()):
         yield "protocol", f"The integration is {kind}, but the protocol is {protocol}.", "Correct one of the two."
@@ -398,7 +399,8 @@ def check_error_action_ineffective(place: Place[ErrorRow]) -> RuleResults:
 
     Choose an action that can solve the problem.
     """
-    status, action = place.part.status or "", place.part.action
+    status = place.part.status or ""
+    action = place.part.action
     if not status[:1].isdigit() or action not in (
         *ASK_FOR_RETRY,
         "refresh_credentials_and_retry_once",

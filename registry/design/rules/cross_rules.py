@@ -105,7 +105,8 @@ def check_chain_budget(landscape: Landscape, facts: Facts) -> Iterator[Remark]:
 
 def _find_overrun(network: Network, call: Call) -> tuple[str, int, int, Chain] | None:
     """How long a call waits, and what takes longer below it."""
-    timeout_ms, slowest = network.numbers[call].waits_ms, network.find_slowest_below(call)
+    timeout_ms = network.numbers[call].waits_ms
+    slowest = network.find_slowest_below(call)
     if timeout_ms is None or slowest is None or slowest[0] <= timeout_ms:
         return None
     return network.environment, timeout_ms, *slowest
@@ -159,7 +160,8 @@ def check_chain_circle(landscape: Landscape, facts: Facts) -> Iterator[Remark]:
     Replace one of the calls with an event or a copy of the data. If these operations never call each other, say so when
     you submit. Within one bidirectional integration, whose two sides both sign, this is only a suggestion.
     """
-    network, reported = landscape.networks[0], set[frozenset[Call]]()
+    network = landscape.networks[0]
+    reported = set[frozenset[Call]]()
     for call in facts.calls:
         circle = network.find_circle(call) if call.is_call else None
         if circle is None or frozenset(circle) in reported:

@@ -84,7 +84,8 @@ class Condition(BaseModel):
             return "is missing" if self.present else ""
         if self.present is False:
             return "must not be set"
-        text, number = _to_text(value), _to_number(value)
+        text = _to_text(value)
+        number = _to_number(value)
         low, high = _to_number(self.min), _to_number(self.max)
         demands = (
             (
@@ -168,7 +169,8 @@ def parse_rule(definition: dict[str, Any]) -> HouseRule:
 
 def _convert_error(error: ValidationError) -> InvalidRecord:
     first = error.errors()[0]
-    path, message = ".".join(map(str, first["loc"])), first["msg"].removeprefix("Value error, ")
+    path = ".".join(map(str, first["loc"]))
+    message = first["msg"].removeprefix("Value error, ")
     return InvalidRecord([Problem(path, message, "Correct the rule.", first["loc"])])
 
 

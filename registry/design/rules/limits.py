@@ -164,7 +164,8 @@ def check_retries_above_provider(place: Place[Policy]) -> RuleResults:
 
     Lower the limit or the retries, or agree on a higher limit.
     """
-    limit, attempts = place.part.rate_limit, place.part.retry.attempts
+    limit = place.part.rate_limit
+    attempts = place.part.retry.attempts
     allowed, accepted = limit.requests_per_minute, limit.provider_requests_per_minute
     if allowed is None or accepted is None or attempts is None or allowed > accepted or allowed * attempts <= accepted:
         return
@@ -184,7 +185,8 @@ def check_limit_unhandled(place: Place[RateLimit]) -> RuleResults:
 
     Add 429 to the error table.
     """
-    limit, contract = place.part, place.contract
+    limit = place.part
+    contract = place.contract
     rejects = {limit.requests_per_minute_action, limit.burst_action, limit.daily_action} & set(REJECTIONS)
     if rejects and contract.protocol in HTTP and contract.errors and contract.find_error_row(429) is None:
         yield (
@@ -204,7 +206,8 @@ def check_wait_above_total(place: Place[Policy]) -> RuleResults:
 
     Reject calls with Retry-After, or only wait for the burst limit.
     """
-    action, total = place.part.rate_limit.requests_per_minute_action, place.part.timeouts.total_ms
+    action = place.part.rate_limit.requests_per_minute_action
+    total = place.part.timeouts.total_ms
     if action == "wait" and total is not None and total < 60_000:
         yield (
             "rate_limit.requests_per_minute_action",

@@ -93,7 +93,8 @@ def check_error_alert_below_promise(place: Place[Metric]) -> RuleResults:
 
     Set the threshold above the promised error rate, or promise a lower error rate.
     """
-    metric, promised = place.part, place.record.sla.error_rate_percent
+    metric = place.part
+    promised = place.record.sla.error_rate_percent
     if metric.threshold is None or metric.condition != "above" or promised is None or metric.unit != "%":
         return
     is_error_rate = re.search(r"error|fail", metric.name or "", re.IGNORECASE) is not None
@@ -114,7 +115,8 @@ def check_alert_after_rto(place: Place[Metric]) -> RuleResults:
 
     Alert after a small part of the RTO.
     """
-    metric, rto = place.part, place.record.sla.rto
+    metric = place.part
+    rto = place.record.sla.rto
     if metric.severity != "critical" or metric.lasting is None or rto is None:
         return
     if to_seconds(metric.lasting) >= to_seconds(rto) > 0:
@@ -304,7 +306,8 @@ def check_alert_target_form(place: Place[AlertRoute]) -> RuleResults:
 
     Correct the recipient.
     """
-    channel, target = place.part.channel, place.part.target
+    channel = place.part.channel
+    target = place.part.target
     if target is None:
         return
     if channel == "email" and not re.fullmatch(r"[^@\s]+@[^@\s]+\.[^@\s]+", target):

@@ -99,7 +99,8 @@ def check_party_unused(place: Place[Party]) -> RuleResults:
 
     Add the party to a contract, event or topic, or remove it.
     """
-    record, name = place.record, place.part.system
+    record = place.record
+    name = place.part.system
     used_systems = {system for contract in record.contracts for system in (contract.consumer, contract.provider)}
     used_systems |= {system for event in record.events for system in (event.published_by, *event.consumed_by)}
     used_systems |= {topic.producer for topic in record.topics}
@@ -198,7 +199,8 @@ def check_team_not_owner(place: Place[Party]) -> RuleResults:
 
     Name the owner, or ask an administrator to correct the catalog.
     """
-    system, team = place.part.system, place.part.team
+    system = place.part.system
+    team = place.part.team
     if place.catalog is None or system is None or team not in place.catalog.teams:
         return
     owner = place.catalog.owners.get(system, team)

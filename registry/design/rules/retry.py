@@ -213,7 +213,8 @@ def check_unsafe(place: Place[Retry]) -> RuleResults:
     Make the provider support an idempotency key and state it in the contract, or set max retries to 0. Retrying only on
     429 is also safe, because such a call was refused before it was processed.
     """
-    retry, contract = place.part, place.contract
+    retry = place.part
+    contract = place.contract
     if contract.idempotent is not False or not _may_repeat_completed_call(retry):
         return
     writes = _list_writes(contract)
@@ -234,7 +235,8 @@ def check_without_key(place: Place[Retry]) -> RuleResults:
     Name the header that contains the key. If a field of the body identifies the request, such as an order number with a
     unique index, say so when you submit.
     """
-    retry, contract = place.part, place.contract
+    retry = place.part
+    contract = place.contract
     writes = _list_writes(contract)
     if contract.idempotent and not contract.idempotency_header and writes and _may_repeat_completed_call(retry):
         yield (
@@ -288,7 +290,8 @@ def check_credentials(place: Place[Retry]) -> RuleResults:
 
     Remove 401 from the retry list.
     """
-    retry, row = place.part, place.contract.find_error_row(401)
+    retry = place.part
+    row = place.contract.find_error_row(401)
     refreshes = row is not None and row.action == "refresh_credentials_and_retry_once"
     if 401 in retry.retry_on_statuses and retry.max_retries and retry.max_retries + refreshes > 1:
         once_more = " and once more with new credentials" if refreshes else "; new credentials are tried once"

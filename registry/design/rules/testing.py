@@ -42,7 +42,8 @@ def check_error_scenario_missing(place: Place[Testing]) -> RuleResults:
     Add the scenario with its expected result. For critical and high integrations this is a warning, for others a
     suggestion.
     """
-    kind, criticality = place.record.overview.type, place.record.overview.criticality
+    kind = place.record.overview.type
+    criticality = place.record.overview.criticality
     if kind is None or not place.part.scenarios:
         return
     severity = Severity.WARNING if criticality in ("critical", "high") else Severity.HINT

@@ -20,7 +20,8 @@ def check_budget_exceeded(place: Place[Policy]) -> RuleResults:
     total timeout than you do.
     """
     retry, total = place.part.retry, place.part.timeouts.total_ms
-    longest, waits = retry.compute_longest_ms(), retry.waits_ms()
+    longest = retry.compute_longest_ms()
+    waits = retry.waits_ms()
     if not retry.max_retries or longest is None or waits is None or total is None or longest <= total:
         return
     yield (

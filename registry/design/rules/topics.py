@@ -193,7 +193,8 @@ def check_ordering_uncovered(place: Place[Topic]) -> RuleResults:
 
     State the ordering, even if it is “none”.
     """
-    name, record = place.part.name, place.record
+    name = place.part.name
+    record = place.record
     if (
         name
         and record.ordering
@@ -233,7 +234,8 @@ def check_strict_scope_differs(place: Place[Ordering]) -> RuleResults:
 
     Use the same field for the scope and the key.
     """
-    row, topic = place.part, find_topic(place.record, place.part.topic)
+    row = place.part
+    topic = find_topic(place.record, place.part.topic)
     if row.guarantee != "strict" or row.scope is None or topic is None or (topic.partitions or 1) == 1:
         return
     if row.scope.lower() == "global":

@@ -86,7 +86,8 @@ def apply_defaults(
         filled["monitoring"].setdefault("alert_routes", [route])
     if kind in ("asynchronous", "bidirectional"):
         filled |= _fill_topics(filled, defaults["topics"])
-    original, record = documents.parse(document), documents.parse(filled)
+    original = documents.parse(document)
+    record = documents.parse(filled)
     filled = documents.dump(record)
     for pointer in questions:
         _remove_defaults(filled, record, original, pointer)

@@ -103,7 +103,9 @@ class _DataBuilder:
             yaml.AliasEvent: self.expand_alias,
             yaml.DocumentStartEvent: self.refuse_second_document,
         }
-        next_event, scalar_type, end_type = loader.get_event, yaml.ScalarEvent, yaml.StreamEndEvent
+        next_event = loader.get_event
+        scalar_type = yaml.ScalarEvent
+        end_type = yaml.StreamEndEvent
         try:
             while (kind := (event := next_event()).__class__) is not end_type:
                 if kind is scalar_type:

@@ -119,7 +119,8 @@ class _FileChecker:
     def check_numbers(self, message: Message) -> Iterator[SyntaxProblem]:
         by_number: dict[int, Field] = {}
         names = {name for name, _ in message.reserved.names}
-        reserved, extensible = _Ranges(message.reserved.ranges), _Ranges(message.extensible)
+        reserved = _Ranges(message.reserved.ranges)
+        extensible = _Ranges(message.extensible)
         used = {field.number for field in message.fields}
         candidates = (number + 1 for number in (0, *used, *reserved.ends, *extensible.ends))
         free = min((n for n in candidates if n not in used and n not in reserved and n not in extensible), default=0)

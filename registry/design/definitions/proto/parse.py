@@ -143,7 +143,9 @@ class _Body:
 class _Parser(_TokenCursor):
     def __init__(self, tokens: list[Token]) -> None:
         super().__init__(tokens)
-        self.syntax, self.package, self.package_position = "proto2", "", START
+        self.syntax = "proto2"
+        self.package = ""
+        self.package_position = START
         self.imports: list[Import] = []
         self.services: list[Service] = []
         self.top = _Body()
@@ -347,7 +349,8 @@ class _Parser(_TokenCursor):
                     f"{format_token(start)} has no label",
                     "Write optional, required or repeated before the type.",
                 )
-            key, type_ = "", self.parse_type()
+            key = ""
+            type_ = self.parse_type()
         name = self.read_name("a field's name")
         self.expect("=")
         number_position = self.token.at

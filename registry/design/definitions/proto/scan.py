@@ -42,7 +42,9 @@ class _Scanner:
     def __init__(self, text: str) -> None:
         self.text = text
         self.tokens: list[Token] = []
-        self.line, self.line_start, self.position = 1, 0, 0
+        self.line = 1
+        self.line_start = 0
+        self.position = 0
         self.comment: list[str] = []
         self.gap = 0
         while self.position < len(text):
@@ -65,7 +67,8 @@ class _Scanner:
             raise ParseError(
                 SyntaxProblem(self.at, message, "Close it with a quotation mark." if sign in "\"'" else DEFAULT_FIX)
             )
-        kind, word = match.lastgroup or "", match[0]
+        kind = match.lastgroup or ""
+        word = match[0]
         match kind:
             case "space":
                 self.position = match.end()
@@ -95,7 +98,8 @@ class _Scanner:
                 )
             )
         self.tokens.append(Token(kind, word, self.at, "\n".join(self.comment).strip()))
-        self.comment, self.gap = [], 0
+        self.comment = []
+        self.gap = 0
 
     def _take_comment(self, word: str) -> None:
         start = self.at

@@ -53,7 +53,8 @@ EXTENSIBLE = frozenset({*OPTION_MESSAGES.values(), "google.protobuf.FeatureSet"}
 """Messages in these files that can be extended, with field numbers from 1,000."""
 DEFINING_OPTIONS = EXTENSIBLE - {"google.protobuf.FeatureSet"}
 
-BOOL, TEXT = "bool", "string"
+BOOL = "bool"
+TEXT = "string"
 _DEPRECATED = {"deprecated": BOOL}
 OPTIONS: dict[Target, dict[str, str]] = {
     "file": _DEPRECATED
