@@ -33,7 +33,8 @@ LIMITS = (
 def _render(targets: list[Target]) -> str:
     blocks = [SERVICE]
     for number, (contract, address) in enumerate(targets, 1):
-        name, forced = contract.name.replace(".", "_"), contract.take_forced()
+        name = contract.name.replace(".", "_")
+        forced = contract.take_forced()
         backend = [
             f"url: '{address.origin}{address.safe_path}'",
             "protocol: 'http'",
@@ -93,7 +94,8 @@ def _build_forwarding(contract: Contract) -> Element:
     contract.take("timeouts.read_ms")
     if not get_idle_timeout(contract):
         contract.note_default("timeouts.read_ms", "Waits 300 s for the response headers.", Severity.HINT)
-    fragment, retry = Element("fragment"), _build_retry(contract)
+    fragment = Element("fragment")
+    retry = _build_retry(contract)
     options = {
         "timeout-ms": str(get_idle_timeout(contract) or 300_000),
         "buffer-request-body": "true" if retry else "false",

@@ -259,7 +259,8 @@ class Contract:
         """Return the time limit of the whole call in milliseconds. Without retries, the limit of one attempt also
         applies.
         """
-        total, attempt = self.take("timeouts.total_ms"), self.peek("retry.attempt_timeout_ms")
+        total = self.take("timeouts.total_ms")
+        attempt = self.peek("retry.attempt_timeout_ms")
         if not is_retried:
             self.handled.add("retry.attempt_timeout_ms")
         return min((limit for limit in (total, None if is_retried else attempt) if limit), default=None)
@@ -368,7 +369,8 @@ def parse_address(contract: Contract) -> Address | None:
         url = urlsplit(str(contract.peek("endpoint") or ""))
         port = url.port or (443 if url.scheme == "https" else 80)
     except ValueError:
-        url, port = urlsplit(""), 0
+        url = urlsplit("")
+        port = 0
     if not url.hostname or not port:
         if "endpoint" in contract.handled:
             return None

@@ -40,7 +40,8 @@ def write(settings: Settings) -> Rendering:
 
 def _build_resource(contract: Contract, consumer: str | None, provider: str) -> dict[str, Any]:
     contract.lose_part("rate_limit", "Has no rate limit for outgoing calls.")
-    retry, attempt = _build_retry(contract), contract.take("retry.attempt_timeout_ms")
+    retry = _build_retry(contract)
+    attempt = contract.take("retry.attempt_timeout_ms")
     if retry["maxRetries"]:
         contract.lose("timeouts.total_ms", "No timeout for all attempts together.")
     else:

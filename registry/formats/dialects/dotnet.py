@@ -14,7 +14,10 @@ from .units import format_timespan
 from .waits import fit_curve, take_jitter
 
 LIBRARY = ".NET"
-MIN_MS, DEFAULT_ATTEMPT_MS, DEFAULT_TOTAL_MS, DEFAULT_SAMPLING_MS = 10, 10_000, 30_000, 30_000
+MIN_MS = 10
+DEFAULT_ATTEMPT_MS = 10_000
+DEFAULT_TOTAL_MS = 30_000
+DEFAULT_SAMPLING_MS = 30_000
 
 
 def write(settings: Settings) -> Rendering:
@@ -106,10 +109,8 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
 def _build_breaker(contract: Contract, attempt: int) -> dict[str, Any]:
     percent = contract.take("circuit_breaker.failure_percent")
     minimum = contract.get_within_limits("circuit_breaker.minimum_calls", 2, None, LIBRARY)
-    window, open_seconds = (
-        contract.take("circuit_breaker.window_seconds"),
-        contract.take("circuit_breaker.open_seconds"),
-    )
+    window = contract.take("circuit_breaker.window_seconds")
+    open_seconds = contract.take("circuit_breaker.open_seconds")
     half_open_calls = contract.take("circuit_breaker.half_open_calls")
     if half_open_calls not in (None, 1):
         contract.lose("circuit_breaker.half_open_calls", "One trial call.")

@@ -295,7 +295,8 @@ def _build_retry_policy(contract: Contract) -> dict[str, Any]:
 
 
 def _build_rate_limit(contract: Contract) -> dict[str, Any]:
-    rpm, burst = contract.peek("rate_limit.requests_per_minute"), contract.peek("rate_limit.burst_per_second")
+    rpm = contract.peek("rate_limit.requests_per_minute")
+    burst = contract.peek("rate_limit.burst_per_second")
     contract.lose("rate_limit.daily_quota", "A token bucket can't count calls per day.")
     contract.handled |= {"rate_limit.daily_action"}
     for path in ("requests_per_minute_action", "burst_action"):

@@ -66,7 +66,8 @@ def _build_budget_policies(targets: list[Target]) -> list[dict[str, Any]]:
     """Return one retry budget per Service."""
     policies: dict[str, dict[str, Any]] = {}
     for contract, _ in targets:
-        service, percent = _get_service_name(contract), contract.peek("retry_budget.share_percent")
+        service = _get_service_name(contract)
+        percent = contract.peek("retry_budget.share_percent")
         if not percent:
             continue
         if service in policies:
@@ -134,7 +135,8 @@ def _build_tls_policies(targets: list[Target]) -> list[dict[str, Any]]:
 def _pick_timeouts(contract: Contract) -> dict[str, int | None]:
     """Return the time limits of the whole call and of one attempt, which must not be longer."""
     is_retried = contract.is_retried()
-    attempt, total = contract.take("retry.attempt_timeout_ms"), contract.take_deadline_ms(is_retried=is_retried)
+    attempt = contract.take("retry.attempt_timeout_ms")
+    total = contract.take_deadline_ms(is_retried=is_retried)
     if not is_retried:
         return {"request": total}
     if attempt and total and attempt > total:

@@ -64,7 +64,8 @@ def _render_retries(contract: Contract) -> list[str]:
 
 
 def _render_timeouts(contract: Contract) -> list[str]:
-    connect, pause = contract.take("timeouts.connect_ms") or 10_000, get_idle_timeout(contract) or 60_000
+    connect = contract.take("timeouts.connect_ms") or 10_000
+    pause = get_idle_timeout(contract) or 60_000
     contract.note_default("timeouts.connect_ms", "Waits 10 s for a connection.", Severity.HINT)
     contract.note_difference("timeouts.read_ms", f"Ends an attempt after {pause:,} ms without data.", Severity.HINT)
     contract.lose("retry.attempt_timeout_ms", "An attempt can continue as long as data arrives.")

@@ -26,7 +26,8 @@ MAX_SECONDS = 65_535
 def write(settings: Settings) -> Rendering:
     """Write the settings as kong.yml."""
     contracts, skipped = split_supported(settings, "Kong", lambda contract: contract.speaks_http)
-    services, upstreams = [], []
+    services = []
+    upstreams = []
     for contract in contracts:
         service, upstream = _build_service(contract)
         services.append(service)
@@ -102,7 +103,8 @@ def _build_tls(contract: Contract, provider: Address) -> dict[str, Any]:
 
 def _build_health_checks(contract: Contract) -> dict[str, Any]:
     """Return the health checks: passive ones remove a target, and only an active one can restore it."""
-    percent, minimum = contract.peek("circuit_breaker.failure_percent"), contract.peek("circuit_breaker.minimum_calls")
+    percent = contract.peek("circuit_breaker.failure_percent")
+    minimum = contract.peek("circuit_breaker.minimum_calls")
     if contract.peek("circuit_breaker.forced") == "closed":
         contract.take("circuit_breaker.forced")
         contract.leave("circuit_breaker")

@@ -49,10 +49,12 @@ def _render_contract(contract: Contract) -> str:
     if provider is None:
         return ""
     target = _render_target(contract, provider)
-    jumps, locations = ["return 503;"] * is_forced_open, ""
+    jumps = ["return 503;"] * is_forced_open
+    locations = ""
     # A location can't be chosen by method, so each operation is rewritten to an internal one.
     for number, operation in enumerate(take_operations(contract), 1):
-        path, call = f"/.operation-{number}", f"^{operation.method or '[A-Z]+'} {operation.build_regex()}$"
+        path = f"/.operation-{number}"
+        call = f"^{operation.method or '[A-Z]+'} {operation.build_regex()}$"
         jumps += ['set $call "$request_method $uri";'] * (number == 1)
         jumps.append(f'if ($call ~ "{call}") {{ rewrite ^(.*)$ {path}$1 last; }}')
         own = [*_render_retries(operation.contract), *_render_timeouts(operation.contract)]
@@ -102,10 +104,8 @@ def _render_tls(provider: Address) -> list[str]:
 
 def _render_server(contract: Contract, provider: Address) -> str:
     directive = f"server {provider.in_url}:{provider.port}"
-    percent, open_seconds = (
-        contract.peek("circuit_breaker.failure_percent"),
-        contract.take("circuit_breaker.open_seconds"),
-    )
+    percent = contract.peek("circuit_breaker.failure_percent")
+    open_seconds = contract.take("circuit_breaker.open_seconds")
     if contract.peek("circuit_breaker.forced") == "closed":
         contract.leave("circuit_breaker")
         open_seconds = None
@@ -122,7 +122,8 @@ def _render_server(contract: Contract, provider: Address) -> str:
 
 def _render_retries(contract: Contract) -> list[str]:
     retries = contract.retries
-    statuses, on_errors = contract.take("retry.retry_on_statuses") or [], contract.take("retry.retry_on_network_errors")
+    statuses = contract.take("retry.retry_on_statuses") or []
+    on_errors = contract.take("retry.retry_on_network_errors")
     total = contract.peek("timeouts.total_ms")
     contract.lose("timeouts.total_ms", "Only connecting and pauses have a timeout.")
     if retries is None:
@@ -171,7 +172,8 @@ def get_idle_timeout(contract: Contract) -> int | None:
 
 
 def _render_limits(contract: Contract) -> tuple[list[str], list[str]]:
-    rpm, burst = contract.take("rate_limit.requests_per_minute"), contract.take("rate_limit.burst_per_second")
+    rpm = contract.take("rate_limit.requests_per_minute")
+    burst = contract.take("rate_limit.burst_per_second")
     waits = contract.take("rate_limit.requests_per_minute_action") == "wait"
     for name in ("requests_per_minute_action", "burst_action"):
         if contract.take(f"rate_limit.{name}") not in (None, "wait", "reject_immediately"):

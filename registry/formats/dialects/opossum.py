@@ -22,13 +22,13 @@ def write(settings: Settings) -> Rendering:
 
 
 def _build_options(contract: Contract) -> dict[str, Any]:
-    window, open_seconds = (
-        contract.take("circuit_breaker.window_seconds"),
-        contract.take("circuit_breaker.open_seconds"),
-    )
-    attempt, total = contract.take("retry.attempt_timeout_ms"), contract.take("timeouts.total_ms")
+    window = contract.take("circuit_breaker.window_seconds")
+    open_seconds = contract.take("circuit_breaker.open_seconds")
+    attempt = contract.take("retry.attempt_timeout_ms")
+    total = contract.take("timeouts.total_ms")
     if contract.peek("retry.max_retries") == 0:
-        attempt, total = None, contract.take_deadline_ms(is_retried=False)
+        attempt = None
+        total = contract.take_deadline_ms(is_retried=False)
     if attempt:
         contract.lose("timeouts.total_ms", "Its timeout applies to an attempt; your retry code has to limit the total.")
     elif total:

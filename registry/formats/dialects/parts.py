@@ -49,7 +49,8 @@ def take_breaker(contract: Contract) -> Breaker | None:
 
 def take_concurrent_budget(contract: Contract) -> tuple[int, int] | None:
     """Return the percentage and the minimum of a retry budget for Envoy, which counts the retries that are open."""
-    percent, minimum = contract.peek("retry_budget.share_percent"), contract.peek("retry_budget.minimum_retries")
+    percent = contract.peek("retry_budget.share_percent")
+    minimum = contract.peek("retry_budget.minimum_retries")
     if not percent:
         return None
     contract.leave("retry_budget")

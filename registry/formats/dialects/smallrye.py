@@ -82,13 +82,15 @@ def _list_wait_properties(contract: Contract, total: int | None) -> Iterator[tup
 
 def _fit_backoff(contract: Contract) -> tuple[int, int, int, int]:
     """Return the first wait, its jitter, the growth factor and the maximum wait. Times are in milliseconds."""
-    backoff, jitter_kind = fit_curve(contract, integer_factor=True), contract.take("retry.jitter")
+    backoff = fit_curve(contract, integer_factor=True)
+    jitter_kind = contract.take("retry.jitter")
     if backoff is None:
         contract.note_default("retry.delays_ms", "Waits up to 200 ms.", Severity.HINT)
         return 0, 200, 1, 200
     # Jitter is defined around the middle of the random range.
     spread = {"full": backoff.first // 2, "equal": backoff.first // 4}.get(jitter_kind, 0)
-    delay, factor = backoff.first - spread, int(backoff.factor) if backoff.grows else 1
+    delay = backoff.first - spread
+    factor = int(backoff.factor) if backoff.grows else 1
     if spread and backoff.grows:
         contract.lose("retry.jitter", "Uses the jitter of the first delay for each.", Severity.HINT)
         if not contract.is_lost("retry.delays_ms"):
@@ -99,7 +101,8 @@ def _fit_backoff(contract: Contract) -> tuple[int, int, int, int]:
 
 
 def _list_breaker_properties(contract: Contract) -> Iterator[tuple[str, Any]]:
-    percent, minimum = contract.take("circuit_breaker.failure_percent"), contract.take("circuit_breaker.minimum_calls")
+    percent = contract.take("circuit_breaker.failure_percent")
+    minimum = contract.take("circuit_breaker.minimum_calls")
     forced = contract.peek("circuit_breaker.forced")
     if forced == "closed":
         contract.take("circuit_breaker.forced")
@@ -124,7 +127,8 @@ def _list_breaker_properties(contract: Contract) -> Iterator[tuple[str, Any]]:
 
 
 def _list_limit_properties(contract: Contract) -> Iterator[tuple[str, Any]]:
-    limit, burst = contract.take("rate_limit.requests_per_minute"), contract.peek("rate_limit.burst_per_second")
+    limit = contract.take("rate_limit.requests_per_minute")
+    burst = contract.peek("rate_limit.burst_per_second")
     if limit:
         yield "rate-limit.value", limit
         yield "rate-limit.window", 60

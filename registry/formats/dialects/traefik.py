@@ -20,7 +20,8 @@ def _render(targets: list[Target]) -> str:
     http: dict[str, dict[str, Any]] = {"routers": {}, "middlewares": {}, "services": {}, "serversTransports": {}}
     for contract, address in targets:
         # In names, a dot would start a new level.
-        name, forced = contract.name.replace(".", "_"), contract.take_forced()
+        name = contract.name.replace(".", "_")
+        forced = contract.take_forced()
         kinds = {
             "rateLimit": _build_rate_limit(contract),
             "circuitBreaker": {} if forced else _build_breaker(contract),
@@ -86,7 +87,8 @@ def _build_timeouts(contract: Contract) -> dict[str, str]:
     contract.note_default("timeouts.connect_ms", "Waits 30 s for a connection.", Severity.HINT)
     contract.lose("retry.attempt_timeout_ms", "The body of a response has no time limit.")
     contract.take("timeouts.read_ms")
-    connect, headers = contract.take("timeouts.connect_ms") or 30_000, get_idle_timeout(contract)
+    connect = contract.take("timeouts.connect_ms") or 30_000
+    headers = get_idle_timeout(contract)
     return {"dialTimeout": units.format_simple(connect)} | (
         {"responseHeaderTimeout": units.format_simple(headers)} if headers else {}
     )

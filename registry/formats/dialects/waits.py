@@ -17,7 +17,8 @@ class Curve:
     cap: int
 
     def waits(self, count: int) -> list[int]:
-        waits, wait = [], float(self.first)
+        waits = []
+        wait = float(self.first)
         for _ in range(count):
             waits.append(int(min(wait + 0.5, self.cap)))
             wait = min(wait * self.factor, self.cap)

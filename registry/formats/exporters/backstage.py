@@ -39,7 +39,9 @@ def write_backstage(record: DesignRecord, cover: Cover) -> str:
 
 class _EntityBuilder:
     def __init__(self, record: DesignRecord, cover: Cover) -> None:
-        self._record, self._cover, self._system = record, cover, to_identifier(cover.slug)
+        self._record = record
+        self._cover = cover
+        self._system = to_identifier(cover.slug)
         self._teams = {party.system: to_identifier(party.team) for party in record.parties if party.team}
         self._names: defaultdict[str, set[str]] = defaultdict(set)
         self._relations: dict[str, dict[str, list[str]]] = {

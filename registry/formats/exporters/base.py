@@ -19,7 +19,8 @@ class CannotExport(Exception):
 
     def __init__(self, message: str, fix: str) -> None:
         super().__init__(f"{message} {fix}")
-        self.message, self.fix = message, fix
+        self.message = message
+        self.fix = fix
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,9 +9,16 @@ from .svg_text import Text, escape_xml, format_coord
 Shape = Literal["box", "store", "queue", "files", "pill"]
 Point = tuple[float, float]
 
-TITLE, DETAIL, LABEL = 13.0, 11.0, 11.0
+TITLE = 13.0
+DETAIL = 11.0
+LABEL = 11.0
 LINE = 15.0
-PAD, ROW_GAP, COLUMN_GAP, ZONE_PAD, HEADER, MARGIN = 11.0, 26.0, 24.0, 15.0, 40.0, 2.0
+PAD = 11.0
+ROW_GAP = 26.0
+COLUMN_GAP = 24.0
+ZONE_PAD = 15.0
+HEADER = 40.0
+MARGIN = 2.0
 ROW_HEIGHT = 62.0
 TRACK = 9.0
 
@@ -208,7 +215,8 @@ class Grid:
     """The columns in three zones, and the heights of the rows."""
 
     def __init__(self, columns: dict[str, Column], zones: dict[str, tuple[str, ...]]) -> None:
-        self.columns, self.zones = columns, zones
+        self.columns = columns
+        self.zones = zones
         self.heights: list[float] = []
         self.gaps: dict[str, float] = {}
         self.boxes: dict[str, Box] = {}
@@ -241,7 +249,8 @@ class Grid:
         """Calculate the position of every box. `gaps` are the widths between zones, which are at least as wide as their
         titles.
         """
-        x, gap_widths = MARGIN, iter(gaps)
+        x = MARGIN
+        gap_widths = iter(gaps)
         for zone, names in self.zones.items():
             used = [name for name in names if self.columns[name].nodes]
             if not used:

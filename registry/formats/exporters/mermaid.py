@@ -64,7 +64,8 @@ def _write_side(flow: Flow, side: Side, chart: Mermaid) -> Iterator[str]:
         yield f"        {chart.write_node('service ' + service.key, service.title)}"
     for call in _iter_contract_sides(flow):
         if call[1] == side:
-            name, contract = call[0], call[2]
+            name = call[0]
+            contract = call[2]
             if facts := summarize_breaker(contract.policy.circuit_breaker):
                 yield f"        {chart.write_node('breaker ' + name, 'Circuit Breaker', *facts)}"
             if facts := summarize_retry(contract.policy.retry):

@@ -23,7 +23,9 @@ def write_openapi(record: DesignRecord, cover: Cover) -> str:
     contracts = [contract for contract in record.contracts if contract.protocol == "rest"]
     if not contracts:
         return ""
-    paths, schemes, is_alone = _Paths(), dict[str, Any](), len(contracts) == 1
+    paths = _Paths()
+    schemes = dict[str, Any]()
+    is_alone = len(contracts) == 1
     for contract in contracts:
         access = _build_access(contract, schemes)
         paths.add(contract, {} if is_alone else {"tags": [to_identifier(contract.name)], **access})
@@ -57,7 +59,8 @@ def _build_access(contract: Contract, schemes: dict[str, Any]) -> dict[str, Any]
         access["security"] = [{name: list(contract.authentication.scopes)}]
         if second_scheme := _build_scheme(Authentication(type=contract.authentication.second_type)):
             second_name = to_identifier(contract.name, schemes)
-            schemes[second_name], access["security"][0][second_name] = second_scheme, []
+            schemes[second_name] = second_scheme
+            access["security"][0][second_name] = []
     elif contract.authentication.type == "none":
         access["security"] = []
     return access

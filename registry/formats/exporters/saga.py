@@ -14,9 +14,14 @@ from .svg_text import Text, format_coord
 
 __all__ = ["render_saga_svg", "write_saga_mermaid"]
 
-MARGIN, HEAD, NOTE = 8.0, 38.0, 28.0
-MIN_WIDTH, MAX_WIDTH, LOOP = 160.0, 320.0, 34.0
-MAX_NAME_WIDTH, LOOP_ROOM = 200.0, 200.0
+MARGIN = 8.0
+HEAD = 38.0
+NOTE = 28.0
+MIN_WIDTH = 160.0
+MAX_WIDTH = 320.0
+LOOP = 34.0
+MAX_NAME_WIDTH = 200.0
+LOOP_ROOM = 200.0
 NO_COMPENSATION = ("", "none", "none needed", "nothing")
 
 
@@ -70,7 +75,8 @@ def _needs_undoing(step: SagaStep) -> bool:
 def _iter_messages(saga: Saga) -> Iterator[Message]:
     leader = _get_orchestrator(saga)
     for step in saga.steps:
-        service, last = _get_service(step, saga), step is saga.steps[-1]
+        service = _get_service(step, saga)
+        last = step is saga.steps[-1]
         yield Message(leader, service, step.name or "step", step.action or "")
         if service != leader:
             yield Message(service, leader, "fails" if last else "done", kind="failed" if last else "done")
@@ -85,7 +91,8 @@ def _iter_messages(saga: Saga) -> Iterator[Message]:
 
 
 def _render_svg(saga: Saga) -> str:
-    names, messages = _list_participants(saga), list(_iter_messages(saga))
+    names = _list_participants(saga)
+    messages = list(_iter_messages(saga))
     places = _place_lifelines(names, messages)
     heads = [_build_head(name) for name in names]
     top = MARGIN + HEAD + 18
@@ -163,7 +170,9 @@ def _render_message(message: Message, count: int, y: float, places: dict[str, fl
 
 def _render_loop(message: Message, count: int, y: float, x: float, right: float) -> Iterator[str]:
     """Draw a step that the coordinator performs itself."""
-    far, top, bottom = x + LOOP, y - 20, y - 2
+    far = x + LOOP
+    top = y - 20
+    bottom = y - 2
     yield Edge(((x, top), (far, top), (far, bottom), (x, bottom)), f"is-{message.kind}").svg()
     room = max(right - far - 16, LOOP_ROOM - 8)
     label = Text(f"{count}. {message.text}", "topo-label", 12, bold=True)

@@ -28,7 +28,8 @@ class Schemas:
 
     def __init__(self, location: str, *, is_draft_7: bool = False) -> None:
         self.by_name: dict[str, Any] = {}
-        self._location, self._is_draft_7 = location, is_draft_7
+        self._location = location
+        self._is_draft_7 = is_draft_7
         self._names: dict[str, str] = {}
 
     def build_reference(self, text: str, name: str) -> dict[str, str]:
@@ -38,7 +39,9 @@ class Schemas:
 
     def add(self, text: str, name: str) -> str:
         """Store a schema, and return the name that it got."""
-        schema, key, own_id = parse_json(text, name), to_identifier(name, self.by_name), ""
+        schema = parse_json(text, name)
+        key = to_identifier(name, self.by_name)
+        own_id = ""
         if isinstance(schema, dict):
             own_id = str(schema.get("$id", ""))
             schema = {keyword: value for keyword, value in schema.items() if keyword not in ("$id", "$schema")}
@@ -64,10 +67,8 @@ class Schemas:
             elif keyword not in DATA_KEYWORDS:
                 relocated[keyword] = self._relocate(value, location, own_id)
         if self._is_draft_7 and "prefixItems" in relocated:
-            relocated["additionalItems"], relocated["items"] = (
-                relocated.get("items", True),
-                relocated.pop("prefixItems"),
-            )
+            relocated["additionalItems"] = relocated.get("items", True)
+            relocated["items"] = relocated.pop("prefixItems")
         return relocated
 
 

@@ -38,7 +38,8 @@ SHAPES: dict[str, Shape] = {"gateway": "box", "exchange": "queue", "files": "fil
 DEAD_LETTER_HEIGHT = 46.0
 WIDTHS = ((1_300.0, " is-very-wide"), (1_120.0, " is-wide"), (864.0, ""), (0.0, " is-small"))
 """Minimum widths of a diagram with their CSS classes, which limit how far it shrinks with the page."""
-ALERT_HEIGHT, ALERT_GAP = 34.0, 34.0
+ALERT_HEIGHT = 34.0
+ALERT_GAP = 34.0
 MAX_TITLE_WIDTH = 260.0
 
 
@@ -125,7 +126,8 @@ class _Drawing:
                 shape = SHAPES[call.through.kind]
                 node = Node(key, f"is-{call.through.kind}", call.through.title, call.through.details, shape)
                 self._place("middle", node, row)
-                middle, above = (key,), (call.through, key)
+                middle = (key,)
+                above = (call.through, key)
             self._place_service(call.caller, row)
             self._place_service(call.callee, row)
             self._add_call_strand(call, row, policies, middle)
@@ -139,7 +141,8 @@ class _Drawing:
 
     def _add_call_strand(self, call: Call, row: int, policies: tuple[str, ...], middle: tuple[str, ...]) -> None:
         forward = call.caller.side == "consumer"
-        near, far = (call.caller.key, *policies), call.callee.key
+        near = (call.caller.key, *policies)
+        far = call.callee.key
         keys = (*near, *middle, far) if forward else (far, *middle, *reversed(near))
         if call.contract.protocol == "file" and middle:
             caller_keys, callee_keys = (*near, *middle), (*middle, far)
@@ -337,10 +340,12 @@ class _Drawing:
         """Return the line between two boxes at height `y`, with a corner if a box does not reach that height."""
         start, end = [(left_box.right, y)], [(right_box.x, y)]
         if not left_box.y < y < left_box.bottom:
-            port, x = self._get_port(left_box, y), left_box.right + self._claim_track(left_box.right)
+            port = self._get_port(left_box, y)
+            x = left_box.right + self._claim_track(left_box.right)
             start = [(left_box.right, port), (x, port), (x, y)]
         if not right_box.y < y < right_box.bottom:
-            port, x = self._get_port(right_box, y), right_box.x - self._claim_track(right_box.x)
+            port = self._get_port(right_box, y)
+            x = right_box.x - self._claim_track(right_box.x)
             end = [(x, y), (x, port), (right_box.x, port)]
         return [*start, *end]
 
@@ -355,7 +360,8 @@ class _Drawing:
     def _add_labels(self, strand: _Strand, gap: int, y: float) -> None:
         zones = list(self.grid.zone_bounds.values())
         left, right = zones[gap][1], zones[gap + 1][0]
-        x, room = (left + right) / 2, right - left - 8
+        x = (left + right) / 2
+        room = right - left - 8
         labels = self._build_labels(strand)
         above = labels[: len(strand.above)]
         self.label_svgs += [
@@ -406,7 +412,8 @@ class _Drawing:
         """Return the line from a circuit breaker to the alert system, down the channel next to the breaker."""
         assert self.alert
         left_side = self._find_zone(breaker.node.key) == "consumer"
-        x, turn = breaker.center[0], breaker.bottom + 12
+        x = breaker.center[0]
+        turn = breaker.bottom + 12
         bus = breaker.right + 12 if left_side else breaker.x - 12
         down = ((x, breaker.bottom), (x, turn), (bus, turn))
         if self.alert.x + 8 < bus < self.alert.right - 8:

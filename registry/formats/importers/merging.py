@@ -42,7 +42,8 @@ class _Merger:
         merged = {}
         for name, info in type(current).model_fields.items():
             title = info.title or labels.format_field(name)
-            field_pointer, field_label = pointers.join(pointer, name), f"{label} › {title}" if label else title
+            field_pointer = pointers.join(pointer, name)
+            field_label = f"{label} › {title}" if label else title
             merged[name] = self.merge_value(
                 getattr(current, name), getattr(incoming, name), info.annotation, field_pointer, field_label
             )
@@ -64,7 +65,8 @@ class _Merger:
         self, current: tuple[Part, ...], incoming: tuple[Part, ...], pointer: str, label: str
     ) -> tuple[Part, ...]:
         """Merge items by their key. Those without a unique key are added, unless an equal one exists."""
-        merged, steps = list(current), pointers.list_item_steps(current)
+        merged = list(current)
+        steps = pointers.list_item_steps(current)
         indexes = {part.item_key: index for index, part in reversed(list(enumerate(current))) if part.item_key}
         for part in incoming:
             position = indexes.pop(part.item_key, None) if part.item_key else None

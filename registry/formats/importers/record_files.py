@@ -34,7 +34,8 @@ def read_record(text: str) -> RecordFile:
     if not isinstance(source.value, dict):
         raise InvalidRecord([Problem("", "is not a design record", "Write sections such as overview and parties.")])
     document = {key: value for key, value in source.value.items() if key != "$schema"}
-    name, reasons = document.pop("name", ""), document.pop("justifications", None) or {}
+    name = document.pop("name", "")
+    reasons = document.pop("justifications", None) or {}
     try:
         if not isinstance(name, str):
             raise InvalidRecord([Problem("name", "is not text", "Put it in quotes.", ("name",))])

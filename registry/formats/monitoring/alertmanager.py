@@ -44,7 +44,8 @@ def build_configuration(subjects: Iterable[Subject], *, with_shared_slack: bool 
     routes: list[dict[str, Any]] = []
     comments: list[str] = []
     for subject in subjects:
-        alert_plan, has_shared_secret = build_plan(subject), with_shared_slack and subject.has_shared_slack_secret
+        alert_plan = build_plan(subject)
+        has_shared_secret = with_shared_slack and subject.has_shared_slack_secret
         comments += (format_comment(f"{subject.slug}: {left_out}") for left_out in alert_plan.unrouted)
         for route in alert_plan.routes:
             receivers[_name_receiver(route)] = _build_receiver(route, has_shared_secret=has_shared_secret)

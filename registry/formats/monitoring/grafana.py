@@ -13,7 +13,8 @@ from .subject import Subject
 
 SOURCE = {"type": "prometheus", "uid": "${source}"}
 SCHEMA_VERSION = 36
-WIDTH, HEIGHT = 12, 8
+WIDTH = 12
+HEIGHT = 8
 
 
 def render_grafana(subjects: Iterable[Subject]) -> Iterator[str]:

@@ -19,7 +19,8 @@ def list_observed_rules(subject: Subject) -> Iterator[dict[str, object]]:
 
 
 def _list_expressions(observed: ObservedCalls) -> Iterator[tuple[str, str]]:
-    source, selectors = observed.source, observed.selectors
+    source = observed.source
+    selectors = observed.selectors
     calls = f"sum({source.build_rate('calls', WINDOW, selectors)})"
     yield CALLS, calls
     # Until the first failure, there is no series that counts failures.

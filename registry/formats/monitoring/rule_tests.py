@@ -84,7 +84,8 @@ def _format_selector(series_labels: dict[str, str]) -> str:
 
 def _pick_example_values(alert: Alert) -> tuple[Decimal, Decimal]:
     """Return a value that raises the alert and one that doesn't."""
-    limit, signal = alert.threshold, alert.signal
+    limit = alert.threshold
+    signal = alert.signal
     if signal is SIGNALS["circuit_open"]:
         is_above, is_equal = alert.condition == "above", alert.condition == "equals"
         is_open = (is_above and limit < 1) or (is_equal and limit == 1)

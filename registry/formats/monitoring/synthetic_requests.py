@@ -102,7 +102,8 @@ def build_synthetic_request(
     request = SyntheticRequest("GET", base, *_get_credential_header(contract), limit_ms)
     match contract.protocol:
         case "amqp":
-            url, exchange = _find_broker_url(brokers, path, environment), contract.definition.exchange or ""
+            url = _find_broker_url(brokers, path, environment)
+            exchange = contract.definition.exchange or ""
             return replace(request, method="CONNECT", url=url, probe="amqp", subject=exchange)
         case "file":
             return _build_folder_request(request, contract, path)
@@ -169,8 +170,10 @@ def _build_folder_request(request: SyntheticRequest, contract: Contract, path: s
     match = re.fullmatch(r"(\w+)://(?:[^/]*@)?([^/?#\s]+)(/.*)?", request.url or files.location or "")
     if not match or (scheme := match[1].lower()) not in FILE_PROBES:
         raise CannotCheck("The location must start with sftp://, ftps://, ftp://, s3:// or https://.")
-    url, probe = _join_url(f"{scheme}://{match[2]}", path or match[3] or ""), FILE_PROBES[scheme]
-    pattern, schedule = files.file_pattern or "", files.schedule or ""
+    url = _join_url(f"{scheme}://{match[2]}", path or match[3] or "")
+    probe = FILE_PROBES[scheme]
+    pattern = files.file_pattern or ""
+    schedule = files.schedule or ""
     method = "HEAD" if probe == "http" else "LIST"
     return replace(request, method=method, url=url, probe=probe, subject=pattern, schedule=schedule)
 

@@ -19,7 +19,8 @@ TIMEOUTS = {
 
 def read_retries(contract: Contract, *, sees_methods: bool = False) -> Values:
     """`delaysMs` has the longest wait before each retry, and `jitter` is the share of it that is random."""
-    count, waits = contract.take_retries(), contract.take("retry.delays_ms") or [0]
+    count = contract.take_retries()
+    waits = contract.take("retry.delays_ms") or [0]
     if count:
         contract.note_default("retry.delays_ms", "Retries immediately.")
         contract.is_idempotent(otherwise=ONLY_SAFE if sees_methods else "Retries every call that you pass to it.")

@@ -50,7 +50,8 @@ def _read_layout(graph: Any) -> dict[str, Any]:
         x, y = _parse_numbers(text)
         return round(x, 1), round(height - y, 1)
 
-    lines, labels = {}, {}
+    lines = {}
+    labels = {}
     for start, end, key in graph.edges(keys=True):
         attributes = graph.get_edge(start, end, key).attr
         tip, *curve = attributes["pos"].removeprefix("e,").split()

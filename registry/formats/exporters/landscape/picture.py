@@ -16,7 +16,8 @@ __all__ = ["LineStatus", "build_layout_request", "render_landscape_svg", "write_
 HEIGHTS = {"system": 60.0, "topic": 40.0, "team": 46.0}
 MIN_WIDTH, MAX_WIDTH = 104.0, 220.0
 MAX_LABEL_WIDTH = 150.0
-LABEL_SIZE, LABEL_LINE = 11, 14
+LABEL_SIZE = 11
+LABEL_LINE = 14
 STATUS_WIDTHS = {"call": 84, "message": 102}
 """The space for any live state, so that the layout doesn't depend on it."""
 MARGIN = 4.0
@@ -158,7 +159,8 @@ def _render_bars(level: str, box: Box) -> str:
     """Draw four bars before the name of the level, which determines how many are filled."""
     if level not in LEVELS:
         return ""
-    x, bottom = box.center[0] - box.node.texts[-1].width / 2 - 20, box.center[1] + LINE + 4.5
+    x = box.center[0] - box.node.texts[-1].width / 2 - 20
+    bottom = box.center[1] + LINE + 4.5
     bars = (
         f'<rect x="{format_coord(x + index * 4)}" y="{format_coord(bottom - height)}" width="3" '
         f'height="{format_coord(height)}" '

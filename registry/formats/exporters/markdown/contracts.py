@@ -87,7 +87,8 @@ def _format_idempotency(contract: Contract) -> RawMarkdown:
 
 
 def _write_authentication(authentication: Authentication) -> Iterator[str]:
-    period, process = authentication.rotation_period, authentication.rotation_process
+    period = authentication.rotation_period
+    process = authentication.rotation_process
     every = f"Every {format_iso_duration(period)}" if period else ""
     rotation = " — ".join(filter(None, (every, escape_words(process, "(?i)^every") if process else "")))
     yield write_heading(4, "Authentication")
@@ -227,7 +228,9 @@ def _format_waits(values: Sequence[int]) -> RawMarkdown | None:
 
 def _write_breaker(breaker: CircuitBreaker) -> Iterator[str]:
     yield write_heading(4, "Circuit Breaker Configuration")
-    percent, window, alert = breaker.failure_percent, breaker.window_seconds, breaker.alert_after_seconds
+    percent = breaker.failure_percent
+    window = breaker.window_seconds
+    alert = breaker.alert_after_seconds
     threshold = f"{escape(percent)}% failures in {escape(window)}s window" if percent or window else None
     trials = "request" if breaker.half_open_calls == 1 else "requests"
     yield write_bullets(

@@ -43,7 +43,8 @@ unique key.
 
 def write_overview(record: DesignRecord, name: str) -> Iterator[str]:
     """Section 1: the overview and the service levels."""
-    section, sla = record.overview, record.sla
+    section = record.overview
+    sla = record.sla
     yield write_heading(2, "1. Integration Overview & Context")
     yield write_lines(("Integration Name", name), ("Type", format_choice(section.type)))
     yield write_lines(("Business Purpose", section.purpose))
@@ -228,7 +229,8 @@ _AMBIGUOUS_IN_UNIT = r"(?<!\S)(?:for|over|during)(?!\S)|^(?:[\d.,'’_]|[kKM](?!
 
 def _format_alert(metric: Metric) -> RawMarkdown:
     """Write the alert of a metric, such as `> 5% for 5 minutes (PT5M)`."""
-    sign, lasting = SIGNS.get(metric.condition or "", ""), format_iso_duration(metric.lasting)
+    sign = SIGNS.get(metric.condition or "", "")
+    lasting = format_iso_duration(metric.lasting)
     unit = escape_words(metric.unit, _AMBIGUOUS_IN_UNIT) if metric.unit else ""
     threshold = re.sub(r"\.(?=\d{3}$)", "&period;", escape(metric.threshold))
     level = threshold + unit if unit or metric.threshold is not None else ""

@@ -73,7 +73,9 @@ def build_document(record: DesignRecord, cover: Cover) -> Document:
 
 class _Writer:
     def __init__(self, record: DesignRecord, cover: Cover) -> None:
-        self.record, self.cover, self.material = record, cover, cover.load_material(record)
+        self.record = record
+        self.cover = cover
+        self.material = cover.load_material(record)
         self.values = ValueWriter(self.material)
         self.bodies = BodyWriter(record)
         # A purpose with several paragraphs comes from an API description, and is Markdown.
@@ -112,7 +114,8 @@ class _Writer:
                 yield from self.notes.write(note, level)
 
     def _write_overview(self) -> Iterator[Block]:
-        overview, names = self.record.overview, self.material.field_names
+        overview = self.record.overview
+        names = self.material.field_names
         custom_pairs = [(names.get(slug, slug), value) for slug, value in overview.custom_values.items()]
         elsewhere = ["project", "purpose"] if self.long_purposes else ["project"]
         yield from build_pairs([*self.values.list_pairs(overview, skip=elsewhere), *custom_pairs])

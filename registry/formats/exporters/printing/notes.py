@@ -75,7 +75,8 @@ class NoteWriter:
             yield from self._write_children(element, level, depth)
 
     def _write_code(self, element: Tag) -> Iterator[Block]:
-        text, is_diagram = element.get_text(), element.find(class_=MERMAID_CLASS) is not None
+        text = element.get_text()
+        is_diagram = element.find(class_=MERMAID_CLASS) is not None
         if is_diagram and text in self.diagrams:
             yield self.diagrams[text]
             return

@@ -30,7 +30,8 @@ from .pictures import render_png
 TEXT_WIDTH = Mm(178)
 CODE_STYLE = "macro"
 CONTENTS_DEPTH = 2
-RULE_COLOR, HEAD_COLOR = "DFE2E6", "F0F2F4"
+RULE_COLOR = "DFE2E6"
+HEAD_COLOR = "F0F2F4"
 NOT_XML = re.compile("[\\x00-\\x08\\x0b\\x0c\\x0e-\\x1f\\ufffe\\uffff]")
 
 
@@ -39,7 +40,8 @@ def write_word(record: DesignRecord, cover: Cover) -> bytes:
     document = _create_document(content, cover)
     _add_cover(document, content)
     _add_contents(document, content.blocks)
-    following_blocks, was_landscape = [*content.blocks[1:], None], False
+    following_blocks = [*content.blocks[1:], None]
+    was_landscape = False
     for number, (block, following) in enumerate(zip(content.blocks, following_blocks, strict=False)):
         is_landscape = block.is_landscape or (block.kind == "heading" and bool(following and following.is_landscape))
         if is_landscape != was_landscape:
@@ -55,8 +57,10 @@ def write_word(record: DesignRecord, cover: Cover) -> bytes:
 
 def _create_document(content: Document, cover: Cover) -> WordDocument:
     document = docx.Document()
-    properties, page = document.core_properties, document.sections[0]
-    properties.title, properties.author = _to_xml_text(cover.name)[:255], _to_xml_text(cover.author)[:255]
+    properties = document.core_properties
+    page = document.sections[0]
+    properties.title = _to_xml_text(cover.name)[:255]
+    properties.author = _to_xml_text(cover.author)[:255]
     properties.comments = ""
     properties.created = properties.modified = datetime.fromisoformat(cover.date)
     _set_page(page, is_landscape=False)
@@ -92,7 +96,8 @@ def _add_contents(document: WordDocument, blocks: list[Block]) -> None:
     document.add_paragraph("Contents", "TOC Heading").paragraph_format.page_break_before = True
     for level in range(1, CONTENTS_DEPTH + 1):
         style = document.styles.add_style(f"toc {level}", WD_STYLE_TYPE.PARAGRAPH, builtin=True)
-        style.base_style, style.paragraph_format.left_indent = document.styles["Normal"], Mm(5 * (level - 1))
+        style.base_style = document.styles["Normal"]
+        style.paragraph_format.left_indent = Mm(5 * (level - 1))
     entries: list[Any] = []
     for number, block in enumerate(blocks):
         if block.kind == "heading" and block.level <= CONTENTS_DEPTH:
@@ -161,7 +166,8 @@ def _add_table(document: WordDocument, block: Block) -> None:
     for column, share in zip(table.columns, block.widths, strict=True):
         column.width = Emu(round(TEXT_WIDTH * share))
     for number, cells in enumerate(block.rows):
-        row, is_head = table.add_row(), block.kind == "table" and number == 0
+        row = table.add_row()
+        is_head = block.kind == "table" and number == 0
         if is_head:
             row._tr.get_or_add_trPr().append(_build_element("tblHeader"))
         for cell, runs in zip(row.cells, cells, strict=True):
@@ -180,7 +186,9 @@ def _add_table(document: WordDocument, block: Block) -> None:
 def _add_runs(paragraph: Paragraph, runs: Cell, size: Pt | None = None) -> None:
     for source_run in runs:
         run = paragraph.add_run(_to_xml_text(source_run.text))
-        run.bold, run.italic, run.font.size = source_run.is_bold or None, source_run.is_italic or None, size
+        run.bold = source_run.is_bold or None
+        run.italic = source_run.is_italic or None
+        run.font.size = size
         if source_run.is_code:
             run.font.name = "Consolas"
         if source_run.url:

@@ -312,7 +312,8 @@ class _AsyncApiReader:
 
     def _guess_broker(self, channel: Channel, topic: str) -> str | None:
         """Return the only server, or the host that several servers share."""
-        servers, target = self.get_channel_servers(channel), f"topics[{topic}].broker"
+        servers = self.get_channel_servers(channel)
+        target = f"topics[{topic}].broker"
         if len(servers) == 1:
             return to_line(next(iter(servers)))
         path: Path = (*channel.path, "servers") if "servers" in channel.value else ("servers",)
@@ -351,7 +352,8 @@ class _AsyncApiReader:
 
     def _add_amqp_contract(self, channel: Channel, amqp: dict[str, Any], queue: str) -> None:
         binding = as_dict(amqp.get("exchange"))
-        exchange, kind = to_line(binding.get("name")), to_choice(ExchangeType, binding.get("type"))
+        exchange = to_line(binding.get("name"))
+        kind = to_choice(ExchangeType, binding.get("type"))
         used_names = {existing["name"] for existing in self.amqp}
         name = make_unique(to_slug(channel.address) or to_slug(queue) or "queue", used_names)
         sends = any(use.sends for use in channel.uses)

@@ -115,7 +115,8 @@ class _AvroConverter:
 
     def declare(self, schema: dict[str, Any]) -> str:
         """Return the full name, using the type's own namespace or that of the enclosing type."""
-        name, namespace = schema.get("name"), schema.get("namespace")
+        name = schema.get("name")
+        namespace = schema.get("namespace")
         if not isinstance(name, str):
             raise ValueError("a type without a name")
         own_namespace = namespace if isinstance(namespace, str) else self.namespace

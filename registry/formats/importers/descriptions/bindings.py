@@ -105,7 +105,8 @@ def _read_jms(settings: dict[str, Any]) -> Iterator[Fact]:
 
 
 def _read_ibmmq(settings: dict[str, Any]) -> Iterator[Fact]:
-    queue, topic = as_dict(settings.get("queue")), as_dict(settings.get("topic"))
+    queue = as_dict(settings.get("queue"))
+    topic = as_dict(settings.get("topic"))
     yield Fact((), "name", to_line(queue.get("objectName")) or to_line(topic.get("string")))
 
 

@@ -161,7 +161,8 @@ class _EventReader:
     def build_event(self, name: str, schema: dict[str, Any], domain: str, name_parts: list[str]) -> dict[str, Any]:
         """Return an event for the schema of its data, with the type, source and example that CloudEvents require."""
         self.guess_system(name_parts)
-        sides, pointer = self.get_sides(), f"events[{name}]"
+        sides = self.get_sides()
+        pointer = f"events[{name}]"
         event = {"name": name, **sides, "data_schema": self.schemas.dump_schema(schema, ())}
         self.report.note_taken((), pointer, f"Schema {name[:100]}")
         publisher = as_text(sides.get("published_by"))

@@ -14,7 +14,8 @@ from ..documents.retries import list_retried_statuses
 
 __all__ = ["find_policy_hints"]
 
-_WAIT, _COUNT = Quantity("whole", "ms"), Quantity("whole")
+_WAIT = Quantity("whole", "ms")
+_COUNT = Quantity("whole")
 Hint = tuple[str, str, Any]
 """The part of the policy, the field, and the value."""
 

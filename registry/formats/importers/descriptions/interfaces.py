@@ -29,8 +29,10 @@ def _build_document(source: Source) -> Document:
 
 def build_http_api(source: Source, operations: list[Operation], only: tuple[str, ...]) -> DescribedApi:
     report = ImportReport()
-    schemas, selected_ids = Schemas(source, report), set(map(id, select_operations(operations, only)))
-    converted, unselected = [], set()
+    schemas = Schemas(source, report)
+    selected_ids = set(map(id, select_operations(operations, only)))
+    converted = []
+    unselected = set()
     for operation in operations:
         converted.append(parent := _convert_operation(operation, source))
         converted += [
@@ -94,14 +96,16 @@ class MessageApiBuilder:
     """Collects the channels of an AsyncAPI description."""
 
     def __init__(self, source: Source, messages: Messages) -> None:
-        self._source, self._messages = source, messages
+        self._source = source
+        self._messages = messages
         self._document = _build_document(source)
         self._channels: dict[tuple[str, str], Channel] = {}
 
     def add(
         self, address: str, value: dict[str, Any], use: Use, servers: list[dict[str, Any]], *, is_socket: bool
     ) -> None:
-        action, operation = "send" if use.sends else "receive", self._apply_traits(use.operation)
+        action = "send" if use.sends else "receive"
+        operation = self._apply_traits(use.operation)
         parameters = as_dict(value.get("parameters"))
         securities = [operation.get("security"), *(server.get("security") for server in servers)]
         channel = Channel(

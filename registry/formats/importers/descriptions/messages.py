@@ -91,7 +91,8 @@ class Messages:
         key = as_dict(as_dict(as_dict(message.get("bindings")).get("kafka")).get("key"))
         if key and not topic.get("key"):
             topic["key"] = pick_value(key)
-            key_path, target = (*path, "bindings", "kafka", "key"), f"topics[{topic['name']}].key"
+            key_path = (*path, "bindings", "kafka", "key")
+            target = f"topics[{topic['name']}].key"
             if topic["key"]:
                 self.report.note_taken(key_path, target, f"Message key: {topic['key'][:100]}")
             elif description := to_line(key.get("description"), 150):
@@ -133,11 +134,14 @@ class Messages:
 
     def find_payload(self, message: dict[str, Any], path: Path) -> tuple[Payload | None, Path]:
         """Return the schema of the payload with its language, and its location."""
-        schema, schema_path = message.get("payload"), (*path, "payload")
+        schema = message.get("payload")
+        schema_path = (*path, "payload")
         kind = as_text(message.get("schemaFormat"))
         if "schemaFormat" in as_dict(self.schemas.follow(schema, schema_path)[0]):
             holder, holder_path = self.schemas.follow(schema, schema_path)
-            kind, schema, schema_path = as_text(holder["schemaFormat"]), holder.get("schema"), (*holder_path, "schema")
+            kind = as_text(holder["schemaFormat"])
+            schema = holder.get("schema")
+            schema_path = (*holder_path, "schema")
         target, target_path = self.schemas.follow(schema, schema_path)
         if target is None:
             return None, target_path
@@ -200,7 +204,8 @@ class Messages:
         domain = self.options.domain or guess_domain(mail, [identifier, *hosts])
         for count, (path, event) in enumerate(self.events.items()):
             is_publisher = "published_by" in event
-            publisher, pointer = self.app if is_publisher else self.options.sides.other, f"events[{event['name']}]"
+            publisher = self.app if is_publisher else self.options.sides.other
+            pointer = f"events[{event['name']}]"
             if not event.get("type") and (guessed_type := build_event_type(domain, publisher, event["name"])):
                 event["type"] = guessed_type
                 self.report.note_guessed(
@@ -219,7 +224,8 @@ class Messages:
     def _build_example(self, event: dict[str, Any], path: Path, target: str) -> str | None:
         """Return the file's example in an envelope if that is valid, or else one generated from the schema."""
         kind = as_text(self.value.get("defaultContentType")) or "application/json"
-        schema, payload = event.get("data_schema"), self.payloads.get(event["name"])
+        schema = event.get("data_schema")
+        payload = self.payloads.get(event["name"])
         if payload is not None:
             text = self.schemas.dump_value(build_envelope(event, payload, kind), (*path, "examples"), "example")
             mismatch = find_example_problem(schema, text, "data") if text else ""

@@ -189,9 +189,15 @@ class _ContractReader:
         selected: list[Operation],
         root: dict[str, Any],
     ) -> None:
-        self.source, self.report, self.schemas = reader.source, reader.report, reader.schemas
-        self.system, self.tracing = reader.system, reader.tracing
-        self.name, self.all, self.selected, self.root = name, offered, selected, root
+        self.source = reader.source
+        self.report = reader.report
+        self.schemas = reader.schemas
+        self.system = reader.system
+        self.tracing = reader.tracing
+        self.name = name
+        self.all = offered
+        self.selected = selected
+        self.root = root
         self.at = f"contracts[{name}]"
         self.idempotency: str | None = None
         self.credential = self.read_authentication()
@@ -279,7 +285,9 @@ class _ContractReader:
             )
 
     def _read_operation(self, source_operation: Operation, used_names: set[str]) -> dict[str, Any]:
-        verb, operation, path = source_operation.verb, source_operation.value, source_operation.path
+        verb = source_operation.verb
+        operation = source_operation.value
+        path = source_operation.path
         label = source_operation.name or source_operation.template
         name = make_unique(
             to_kebab_case(operation.get("operationId")) or to_slug(f"{verb}-{label}") or verb, used_names
@@ -307,7 +315,8 @@ class _ContractReader:
 
     def _read_parameters(self, parameters: list[dict[str, Any]]) -> Iterator[dict[str, Any]]:
         for parameter in parameters:
-            name, location = to_line(parameter.get("name")), as_text(parameter.get("in")).strip().lower()
+            name = to_line(parameter.get("name"))
+            location = as_text(parameter.get("in")).strip().lower()
             if name and location in get_args(ParameterLocation):
                 kind = as_dict(self.source.follow(parameter.get("schema"))).get("type")
                 yield {
@@ -322,7 +331,8 @@ class _ContractReader:
         seen = set()
         for raw in parameters:
             parameter = as_dict(self.schemas.follow(raw, (*path, "parameters"))[0])
-            name, location = to_line(parameter.get("name"), 100), as_text(parameter.get("in")).strip().lower()
+            name = to_line(parameter.get("name"), 100)
+            location = as_text(parameter.get("in")).strip().lower()
             if name and location == "header" and name not in seen:
                 seen.add(name)
                 value = to_line(parameter.get("description")) or to_line(as_dict(parameter.get("schema")).get("type"))
@@ -449,9 +459,11 @@ class _ContractReader:
 
 
 def _convert_security_scheme(scheme: dict[str, Any], scopes: tuple[str, ...]) -> dict[str, Any]:
-    kind, http_scheme = scheme.get("type"), as_text(scheme.get("scheme")).lower()
+    kind = scheme.get("type")
+    http_scheme = as_text(scheme.get("scheme")).lower()
     if kind == "apiKey":
-        where, name = as_text(scheme.get("in")), as_text(scheme.get("name"))
+        where = as_text(scheme.get("in"))
+        name = as_text(scheme.get("name"))
         return {"type": "api_key", "header": to_line(name if where == "header" else f"{where} parameter {name}")}
     if kind == "http" and http_scheme == "bearer":
         return {"type": "bearer_jwt", "header": "Authorization: Bearer <token>"}

@@ -96,7 +96,8 @@ class _OperationFinder:
 
     def resolve_item(self, name: str, raw: Any) -> tuple[dict[str, Any], Path]:
         """Return a path item, including the content of its reference. Fields next to the reference take precedence."""
-        item, path = as_dict(raw), (*self.section, name)
+        item = as_dict(raw)
+        path = (*self.section, name)
         if not isinstance(item.get("$ref"), str):
             return item, path
         if not item["$ref"].startswith("#"):

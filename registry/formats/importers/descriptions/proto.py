@@ -49,7 +49,8 @@ class _ProtoReader:
         self.report_missing_imports()
         files = [file.parsed for file in self.files]
         if any(file.services for file in files if file.package == self.parsed.package):
-            document, events = self.read_contract(), None
+            document = self.read_contract()
+            events = None
         else:
             document = self.read_events(options)
             events = {event["name"]: event["proto_message"] for event in document["events"]}
@@ -63,7 +64,8 @@ class _ProtoReader:
 
     def read_events(self, options: ImportOptions) -> dict[str, Any]:
         """Each message that no other one contains is an event."""
-        source, sides = self.build_source("events"), options.sides
+        source = self.build_source("events")
+        sides = options.sides
         parts = {
             field.type.rpartition(".")[2]
             for message in self.parsed.walk()

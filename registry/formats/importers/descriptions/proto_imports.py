@@ -79,7 +79,10 @@ def join_sources(files: list[ProtoSource]) -> str:
 
 def _remove_statements(text: str, keywords: tuple[str, ...]) -> str:
     """Remove the top-level statements that begin with one of the keywords."""
-    pieces, kept_from, depth, keyword = [], 0, 0, ""
+    pieces = []
+    kept_from = 0
+    depth = 0
+    keyword = ""
     for token in _TOKENS.finditer(text):
         word = token[0]
         if not keyword and not word.startswith("/"):
@@ -88,5 +91,6 @@ def _remove_statements(text: str, keywords: tuple[str, ...]) -> str:
                 pieces.append(text[kept_from : token.start()])
         depth += (word == "{") - (word == "}")
         if depth == 0 and (word == ";" or (word == "}" and keyword != "option")):
-            kept_from, keyword = token.end() if keyword in keywords else kept_from, ""
+            kept_from = token.end() if keyword in keywords else kept_from
+            keyword = ""
     return re.sub(r"\n{3,}", "\n\n", "".join([*pieces, text[kept_from:]])).strip()

@@ -167,7 +167,8 @@ class _Inliner:
 
     def _include_properties(self, value: dict[str, Any], chain: tuple[str, ...], depth: int) -> dict[str, Any]:
         """Read `properties: {$ref: …}`, which bundlers accept."""
-        reference, properties = value["$ref"], self._source.follow_with_path(value, ())[0]
+        reference = value["$ref"]
+        properties = self._source.follow_with_path(value, ())[0]
         if not isinstance(properties, dict) or "$ref" in properties or reference in chain or self.nodes > MAX_NODES:
             self._report.note_left_out(
                 self._path, f"The properties in {format_reference(reference)[:200]} could not be included."

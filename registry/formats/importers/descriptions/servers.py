@@ -26,7 +26,8 @@ def read_base_urls(
             report.note_skipped(
                 path, f"No operation is at {to_line(_expand_url(server), 200)}: they have their own servers."
             )
-        main_servers, operation_servers = operation_servers[0], []
+        main_servers = operation_servers[0]
+        operation_servers = []
     for servers in operation_servers:
         path, first = servers[0]
         note = (

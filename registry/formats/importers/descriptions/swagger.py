@@ -18,7 +18,8 @@ def upgrade(source: Source) -> None:
     value = source.value
     schemes = as_list(value.get("schemes")) or ["https"]
     scheme = "https" if "https" in schemes else as_text(schemes[0])
-    host, base = as_text(value.get("host")), as_text(value.get("basePath")).rstrip("/")
+    host = as_text(value.get("host"))
+    base = as_text(value.get("basePath")).rstrip("/")
     if host or base:
         value["servers"] = [{"url": f"{scheme}://{host}{base}" if host else base}]
     security = {

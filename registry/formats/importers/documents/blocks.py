@@ -104,7 +104,8 @@ BlockFinder = Callable[[list[str], int], tuple[list[Block], int] | None]
 def split_blocks(text: str, find_extra: BlockFinder = lambda lines, index: None) -> Iterator[Block]:
     """Yield the blocks of `text` in order."""
     lines = text.split("\n")
-    index, front_matter_end = 0, _find_front_matter_end(lines)
+    index = 0
+    front_matter_end = _find_front_matter_end(lines)
     while index < len(lines):
         line = lines[index].rstrip()
         if fence := _FENCE.fullmatch(line):

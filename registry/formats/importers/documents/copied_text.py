@@ -74,7 +74,8 @@ def _read_space_table(
 ) -> tuple[list[Block], int]:
     """Read rows up to an empty line. A row that cannot be split becomes text, which is reported as not understood."""
     end = _find_end(lines, index, lambda text: not text.strip())
-    rows, others = [], list[Block]()
+    rows = []
+    others = list[Block]()
     for number in range(index + 1, end):
         line = " ".join(lines[number].split())
         if len(line) <= MAX_VALUE_LENGTH and (match := row.fullmatch(line)):

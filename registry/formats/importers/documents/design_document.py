@@ -100,7 +100,8 @@ def _read_fields(blocks: Sequence[Block], *, is_template: bool, is_export: bool)
             reader.read_block(block)
         return reader
 
-    headings, joined_blocks = _list_headings(blocks), list(join_continued_values(blocks))
+    headings = _list_headings(blocks)
+    joined_blocks = list(join_continued_values(blocks))
     first_reader = read_without(())
     return read_without(first_reader.doubtful_lines) if first_reader.doubtful_lines else first_reader
 

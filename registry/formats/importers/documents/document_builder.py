@@ -112,7 +112,8 @@ class DocumentBuilder:
 
     def begin_operation(self, item: Values, name: str | None = None) -> None:
         item["name"] = name
-        self.operation, self.response = item, None
+        self.operation = item
+        self.response = None
         self.contract.setdefault("operations", []).append(self.operation)
         self.place = "operation"
 

@@ -113,7 +113,8 @@ def place_by_number(headings: Iterable[Heading]) -> dict[int, str]:
     """Return the parts of reworded headings by line, or nothing if the document numbers its sections differently."""
     places: dict[int, str] = {}
     for heading in headings:
-        expected, by_title = NUMBERS.get(heading.number), find_place(heading.title)
+        expected = NUMBERS.get(heading.number)
+        by_title = find_place(heading.title)
         if expected and by_title and by_title != expected:
             return {}
         if expected and not by_title:

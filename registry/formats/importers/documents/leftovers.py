@@ -51,7 +51,8 @@ def collect_leftovers(lines: Sequence[str], places: Sequence[Place], used_lines:
     places_by_line = {place.line: place for place in places}
     leftovers = [Leftover(Place(1, LOWEST_LEVEL, FIRST_TITLE, is_structure=True))]
     for number, line in enumerate(lines, 1):
-        place, current = places_by_line.get(number), leftovers[-1]
+        place = places_by_line.get(number)
+        current = leftovers[-1]
         if place and _starts_note(place, current.place):
             if current.place.is_structure and not current.text:
                 leftovers.pop()

@@ -111,8 +111,10 @@ class MarkdownReader(DocumentBuilder):
             self.left_lines.add(block.line)
 
     def _enter_place(self, block: Heading) -> None:
-        title, self.heading = block.title, f"{block.number} {block.title}".strip()
-        self.caption, place = "", find_place(block.title)
+        title = block.title
+        self.heading = f"{block.number} {block.title}".strip()
+        self.caption = ""
+        place = find_place(block.title)
         if not self.is_template:
             self.place = "cover" if block == self.title else place or "other"
             return
@@ -149,17 +151,20 @@ class MarkdownReader(DocumentBuilder):
             case "Integration" if block.number.startswith("3.") or self.place == "contracts":
                 self.contract = self.add("contracts", item, parse_name(text))
                 self.policy = self.contract.setdefault("policy", {})
-                self.operation, self.place = {}, "contract"
+                self.operation = {}
+                self.place = "contract"
             case "Request Contract" if self.contract:
                 self.begin_operation(item, parse_name(text))
             case "Different in" if self.contract:
                 item["environment"] = parse_name(text)
                 self.contract.setdefault("policy", {}).setdefault("environments", []).append(item)
-                self.policy, self.place = item, "different"
+                self.policy = item
+                self.place = "different"
             case "Different for" if self.contract:
                 item["operation"] = parse_name(text)
                 self.contract.setdefault("policy", {}).setdefault("operations", []).append(item)
-                self.policy, self.place = item, "different"
+                self.policy = item
+                self.place = "different"
             case "Event" if ":" in block.title:
                 self.event = self.add("events", item, text)
                 self.place = "event"
@@ -208,7 +213,8 @@ class MarkdownReader(DocumentBuilder):
                 self.note_taken(line, self.resolve_pointer(rule[0]), f"It belongs to {block.label}.")
             self.frames.append(Frame(block.more, (block.line,)))
         elif not block.value:
-            self.caption, self.caption_line = label, block.line
+            self.caption = label
+            self.caption_line = block.line
             if rule or self.is_export or (label == "headers" and self.operation):
                 self.note_taken(block.line, self.get_target(), f"{block.label}:")
         else:
@@ -259,7 +265,8 @@ class MarkdownReader(DocumentBuilder):
         place = TABLES_BY_FIRST_COLUMN.get(head[0], self.place) if head and self.place == "contract" else self.place
         row_lines = tuple(line for line, _ in block.rows)
         if place == "operation" and block.head and to_template_label(block.head[0]) == "parameter":
-            place, head = "parameters", tuple(to_template_columns("parameters", block.head))
+            place = "parameters"
+            head = tuple(to_template_columns("parameters", block.head))
         if place == "cover":
             self._read_rows(
                 block,
@@ -451,7 +458,8 @@ class MarkdownReader(DocumentBuilder):
             self.pass_over(block.line, self.place, "The registry generates this diagram from the record.")
             return
         for node, text in re.findall(r"\b(\w{1,40})\[\(?([^\[\]()]{1,300})\)?\]", block.text):
-            field, title = NODES.get(node.lower()), text.split("\\n")[-1].strip(' "')
+            field = NODES.get(node.lower())
+            title = text.split("\\n")[-1].strip(' "')
             if field and title and not PLACEHOLDER.search(title):
                 self.resolve_part("topology").setdefault(field, title)
         self.pass_over(
@@ -513,7 +521,8 @@ class MarkdownReader(DocumentBuilder):
 
 def _resolve_delays(retry: Values) -> None:
     """Use listed delays only if nothing else in the document defines how the waits increase."""
-    delays, explicit_delays = retry.pop("delays_ms", None), retry.pop("listed", None)
+    delays = retry.pop("delays_ms", None)
+    explicit_delays = retry.pop("listed", None)
     if explicit_delays:
         retry["delays_ms"] = explicit_delays
     if not delays or ("base_delay_ms" in retry and retry.get("strategy") != "explicit"):
@@ -523,4 +532,5 @@ def _resolve_delays(retry: Values) -> None:
         retry["base_delay_ms"] = delays[0]
         retry["multiplier"] = f"{next(iter(growth), 2):g}"
     else:
-        retry["strategy"], retry["delays_ms"] = "explicit", delays
+        retry["strategy"] = "explicit"
+        retry["delays_ms"] = delays

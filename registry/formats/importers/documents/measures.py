@@ -139,7 +139,9 @@ def parse_alert_condition(raw: str) -> dict[str, Any] | None:
     match = _ALERT.fullmatch(f"over {first}" if sign_first else first)
     if not match or (match["unit"].strip() and not match["threshold"]) or (first and parse_identifier(first) is None):
         return None
-    sign, unit, lasting = match["sign"], strip_markdown(match["unit"]), others[0] if others else None
+    sign = match["sign"]
+    unit = strip_markdown(match["unit"])
+    lasting = others[0] if others else None
     if sign in ("<=", ">=", "≤", "≥"):
         raise UnclearQuantity("is neither above nor below nor equal", f"Write {_STRICT[sign]} and the next number.")
     lasting_iso = parse_duration(to_short_text(lasting)) if lasting else None

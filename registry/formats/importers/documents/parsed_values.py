@@ -12,7 +12,8 @@ class AnnotatedValues(dict[str, Any]):
 
     def __init__(self, values: dict[str, Any] | None = None, *, left_out: str = "", guessed: str = "") -> None:
         super().__init__(values or {})
-        self.left_out, self.guessed = left_out, guessed
+        self.left_out = left_out
+        self.guessed = guessed
 
 
 class ExplicitItem(dict[str, Any]):

@@ -61,7 +61,8 @@ def parse_retry_on(text: str) -> AnnotatedValues | None:
     statuses = [code for code in candidates if code not in exceptions]
     if status_texts and not statuses:
         return None
-    values, guesses = AnnotatedValues({"retry_on_statuses": statuses} if statuses else {}), []
+    values = AnnotatedValues({"retry_on_statuses": statuses} if statuses else {})
+    guesses = []
     if ranges:
         guesses.append(f"the statuses were taken as {', '.join(map(str, statuses))}")
     if sentence["no_network"]:

@@ -27,9 +27,11 @@ def read(
     landscape = Landscape(Names(systems), Names(teams), custom_fields or {})
     files = archives.unpack(content) if archives.is_zip(content) else {}
     folder = Folder(files if files and not tables.is_workbook(files) else {filename: content})
-    catalogs, all_tables = [], list[tables.Table]()
+    catalogs = []
+    all_tables = list[tables.Table]()
     for path, file_content in sorted(folder.files.items()):
-        is_alone, name = path == folder.main, path.lower()
+        is_alone = path == folder.main
+        name = path.lower()
         if (is_alone or name.endswith(CATALOGS)) and backstage.is_catalog(file_content):
             catalogs.append(path)
         elif name.endswith(SHEETS) or (is_alone and not name.endswith(CATALOGS)):

@@ -110,7 +110,9 @@ def _format_identifier(key: Key) -> str:
 
 class _CatalogReader:
     def __init__(self, folder: Folder, entities: dict[Key, _Entity], landscape: Landscape) -> None:
-        self.folder, self.entities, self.landscape = folder, entities, landscape
+        self.folder = folder
+        self.entities = entities
+        self.landscape = landscape
         self.slugs: dict[Key, str] = {}
         self.size_left = MAX_DEFINITIONS_SIZE
 
@@ -140,7 +142,8 @@ class _CatalogReader:
                 self.landscape.note(entity.place, "Tags, labels, annotations, links and members are not imported.")
 
     def add_system(self, entity: _Entity) -> None:
-        owner, team = next(entity.iter_references("owner", "group"), None), ""
+        owner = next(entity.iter_references("owner", "group"), None)
+        team = ""
         if owner and owner[0] == "group":
             team = self.landscape.add_team(_format_identifier(owner), entity.place)
         elif owner:
@@ -190,14 +193,10 @@ class _CatalogReader:
         return integration
 
     def add_contract(self, consumer: _Entity, provider: str, api: _Entity) -> None:
-        integration, sides = (
-            self.add_integration(consumer, provider),
-            Sides(provider, self.slugs[consumer.key], "provider"),
-        )
-        protocol, name = (
-            match_choice(as_text(api.spec.get("type")), PROTOCOLS),
-            require_slug(_format_identifier(api.key), api.place),
-        )
+        integration = self.add_integration(consumer, provider)
+        sides = Sides(provider, self.slugs[consumer.key], "provider")
+        protocol = match_choice(as_text(api.spec.get("type")), PROTOCOLS)
+        name = require_slug(_format_identifier(api.key), api.place)
         overview = {"type": TYPE_OF_PROTOCOL.get(protocol), "purpose": to_prose(api.metadata.get("description"))}
         self.landscape.fill(integration.document["overview"], overview, integration.name, api.place)
         contract = {"name": name, "protocol": protocol, "consumer": sides.consumer, "provider": provider}

@@ -78,7 +78,8 @@ def _read_rows(table: Table, start: int, landscape: Landscape) -> Iterator[tuple
     for place, cells in table.rows[start:]:
         filled = [cell for cell in cells if cell]
         if not header or (is_after_gap and score_header(cells) > max(1, len(filled) / 2)):
-            header, columns = cells, _map_columns(cells, place, landscape)
+            header = cells
+            columns = _map_columns(cells, place, landscape)
         elif filled and cells != header:
             if _REMARK.fullmatch(filled[0]) or (
                 len(filled) == 1 < len(columns) and _is_sentence(filled[0], is_after_gap)
@@ -221,10 +222,8 @@ def _read_choices(row: Row, place: Place, landscape: Landscape) -> tuple[str, st
         {column: match_choice(row[column], meanings) for column in ("protocol", "type")}
         for meanings in (spellings.PROTOCOLS, spellings.TYPES)
     )
-    protocol, criticality = (
-        protocols["protocol"] or protocols["type"],
-        match_choice(row["criticality"], spellings.CRITICALITIES),
-    )
+    protocol = protocols["protocol"] or protocols["type"]
+    criticality = match_choice(row["criticality"], spellings.CRITICALITIES)
     for name, meaning, valid in (
         (
             "protocol",

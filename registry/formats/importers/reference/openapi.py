@@ -24,7 +24,8 @@ def iter_entries(source: Source, operations: list[Operation]) -> Iterator[Entry]
 
 
 def _build_operation_entry(operation: Operation, schemas: SchemaTables) -> Entry:
-    value, source = operation.value, schemas.source
+    value = operation.value
+    source = schemas.source
     security = as_list(value.get("security", source.value.get("security")))
     tables = {
         "Parameters": [_build_parameter_row(parameter, schemas) for parameter in operation.list_parameters(source)],

@@ -102,7 +102,8 @@ class SchemaTables:
 
 def build_overview_entry(source: Source) -> Entry:
     """Return the introduction of OpenAPI or AsyncAPI, with its servers and security schemes."""
-    info, servers = as_dict(source.value.get("info")), source.value.get("servers")
+    info = as_dict(source.value.get("info"))
+    servers = source.value.get("servers")
     server_values = [
         as_dict(source.follow_with_path(server, ())[0]) for server in (*as_list(servers), *as_dict(servers).values())
     ]
