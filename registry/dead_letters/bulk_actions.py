@@ -150,7 +150,8 @@ def apply(preview: BulkPreview, confirmation: Confirmation, *, reason: str, by: 
     keys = list(_select_keys(letters)[: min(max(confirmation.count, 0), MAX_AT_ONCE)])
     if not keys:
         raise Conflict("None of the selected messages can be changed this way.", "Reload the page.")
-    run, count = BULK_ACTIONS[preview.act].do, 0
+    run = BULK_ACTIONS[preview.act].do
+    count = 0
     for start in range(0, len(keys), BATCH):
         try:
             count += run(preview, keys[start : start + BATCH], reason, by)

@@ -12,7 +12,8 @@ from registry.services.deletion import delete_row, refuse_if_used
 @transaction.atomic
 def delete_broker(broker: Broker, *, by: Person) -> None:
     permissions.require_broker_editor(by)
-    broker, name = Broker.objects.select_for_update().get(pk=broker.pk), f"The broker {broker.slug}"
+    name = f"The broker {broker.slug}"
+    broker = Broker.objects.select_for_update().get(pk=broker.pk)
     fix = "Delete them first, or set is_active to false."
     refuse_if_used(name, broker.sources.all(), "dead-letter sources", fix, label="place")
     delete_row(broker, name, fix)

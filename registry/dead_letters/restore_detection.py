@@ -37,7 +37,8 @@ def pause_if_restored() -> bool:
 
 @transaction.atomic
 def _record_new_mark() -> bool:
-    mark, now = _read_mark(), timezone.now()
+    mark = _read_mark()
+    now = timezone.now()
     stored_mark, is_first = DatabaseMark.objects.get_or_create(pk=1, defaults={"mark": mark, "since": now})
     stored_mark = DatabaseMark.objects.select_for_update().get(pk=1)
     if is_first or stored_mark.mark == mark:

@@ -209,7 +209,8 @@ def change_mode(source: DeadLetterSource, mode: str, *, agreed: bool = False, by
 
 
 def _set_mode(locked_source: DeadLetterSource, mode: str, *, by: Person) -> None:
-    before, now = locked_source.mode, timezone.now()
+    before = locked_source.mode
+    now = timezone.now()
     consent = {"consented_by": by, "consented_at": now} if mode != Mode.COUNTS else {}
     # The new fence prevents a worker that still reads in the old mode from storing messages.
     _write(locked_source, {"mode": mode, "fence": locked_source.fence + 1, "lease_until": None, **consent})
@@ -302,10 +303,8 @@ def _validate_settings(
     unknown_policy: str,
     returns_within_seconds: int,
 ) -> dict[str, Any]:
-    masked_names, searchable_names = (
-        _validate_names(validator, "masked", masked),
-        _validate_names(validator, "searchable", searchable),
-    )
+    masked_names = _validate_names(validator, "masked", masked)
+    searchable_names = _validate_names(validator, "searchable", searchable)
     if overlap := [name for name in searchable_names if Mask(masked_names).covers(name)]:
         validator.add_error(
             "searchable",

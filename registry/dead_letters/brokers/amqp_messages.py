@@ -27,10 +27,12 @@ class ExactMessage(amqp.Message):  # type: ignore[misc]
 
     def __init__(self, body: bytes, table: Headers, types: dict[str, Value], **properties: Any) -> None:
         super().__init__(body, **properties)
-        self.table, self.types = table, types
+        self.table = table
+        self.types = types
 
     def _serialize_properties(self) -> bytes:
-        flags, values = 0, []
+        flags = 0
+        values = []
         for index, (name, code) in enumerate(self.PROPERTIES):
             if name == "application_headers":
                 values.append(amqp_tables.write_table(self.table, self.types))

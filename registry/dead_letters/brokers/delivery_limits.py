@@ -15,7 +15,8 @@ def find_hazard(queue: Mapping[str, Any], version: tuple[int, int] | None) -> st
     """Any limit is a hazard: a message's delivery count is only known once it is delivered, which is too late."""
     if queue.get("type") == CLASSIC:
         return ""
-    arguments, policy = queue.get("arguments"), queue.get("effective_policy_definition")
+    arguments = queue.get("arguments")
+    policy = queue.get("effective_policy_definition")
     policy = {} if policy == [] else policy
     if queue.get("type") != QUORUM or not isinstance(arguments, dict) or not isinstance(policy, dict) or not version:
         return f"{UNREAD} The management API names a queue's policy only with statistics, and some seconds late."

@@ -16,7 +16,8 @@ class InvalidAddress(ValueError):
 
     def __init__(self, message: str, fix: str) -> None:
         super().__init__(message, fix)
-        self.what, self.fix = message, fix
+        self.what = message
+        self.fix = fix
 
 
 class Option(NamedTuple):

@@ -81,7 +81,9 @@ def _is_text(value: Any) -> bool:
 
 def _repair_properties(payload: bytes) -> bytes:
     """Keep the readable properties, and move each unreadable one into a header of its name, as bytes."""
-    properties, headers, unread = {}, b"", dict[str, bytes]()
+    properties = {}
+    headers = b""
+    unread = dict[str, bytes]()
     for name, kind, value in _split_properties(payload):
         if name == HEADERS:
             for entry in _split_table(value[4:]):

@@ -177,7 +177,8 @@ class Kafka(LogBroker, Broker):
         return offsets if any(offset >= 0 for offset in offsets.values()) else None
 
     def read_since(self, since: datetime) -> Generator[BrokerMessage]:
-        bounds, milliseconds = self._fetch_bounds(), int(since.timestamp() * 1000)
+        bounds = self._fetch_bounds()
+        milliseconds = int(since.timestamp() * 1000)
         try:
             firsts = self.consumer.offsets_for_times(
                 [TopicPartition(self.name, partition, milliseconds) for partition in bounds], TIMEOUT_S
@@ -200,7 +201,8 @@ class Kafka(LogBroker, Broker):
         return len(self._list_partitions())
 
     def fetch_retention_ms(self) -> int:
-        admin, topic = self._open_admin(), ConfigResource(ResourceType.TOPIC, self.name)
+        admin = self._open_admin()
+        topic = ConfigResource(ResourceType.TOPIC, self.name)
         try:
             config = admin.describe_configs([topic], request_timeout=TIMEOUT_S)[topic].result()
         except KafkaException as error:
@@ -216,7 +218,8 @@ class Kafka(LogBroker, Broker):
         return admin
 
     def list_readers(self) -> list[str]:
-        partitions, admin = self._list_partitions(), self._open_admin()
+        partitions = self._list_partitions()
+        admin = self._open_admin()
         try:
             listing = admin.list_consumer_groups(request_timeout=TIMEOUT_S).result()
             if listing.errors or len(listing.valid) > MAX_GROUPS:
@@ -232,7 +235,8 @@ class Kafka(LogBroker, Broker):
         return [group for group, positions in offsets.items() if any(position.offset >= 0 for position in positions)]
 
     def peek(self, cursor: str, limit: int) -> PeekResult:
-        old_cursors, bounds = _parse_cursor(cursor), self._fetch_bounds()
+        old_cursors = _parse_cursor(cursor)
+        bounds = self._fetch_bounds()
         if any(position.next > bounds.get(partition, (0, 0))[1] for partition, position in old_cursors.items()):
             return LOG_RECREATED
         skipped = any(
@@ -468,7 +472,8 @@ def _read_headers(message: Message) -> Headers:
 
 
 def _convert_message(message: Message) -> BrokerMessage:
-    headers, body = _read_headers(message), message.value()
+    headers = _read_headers(message)
+    body = message.value()
     kind, milliseconds = message.timestamp()
     # Producers may write any number as a timestamp, including microseconds.
     has_timestamp = kind != TIMESTAMP_NOT_AVAILABLE and 0 <= milliseconds <= LATEST_MS

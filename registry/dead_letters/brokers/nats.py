@@ -185,7 +185,8 @@ class JetStream(LogBroker, Broker):
 
     def peek(self, cursor: str, limit: int) -> PeekResult:
         position, _, created = cursor.partition(" ")
-        after, state = int(position or 0), self._wait(self._fetch_state())
+        after = int(position or 0)
+        state = self._wait(self._fetch_state())
         if after > state.last_seq or created not in ("", state.created):
             return LOG_RECREATED
         messages, last_read = self._wait(self._fetch_messages(after, state.last_seq, limit))

@@ -185,7 +185,8 @@ class RabbitMQ(Broker):
     def _iter_stream(self, start: int | str | datetime, limit: int) -> Generator[BrokerMessage]:
         """Yield the messages one by one, so that they don't have to be kept in memory."""
         min_offset = start if isinstance(start, int) else 0
-        received, count = deque[BrokerMessage](), 0
+        received = deque[BrokerMessage]()
+        count = 0
         with self._open_channel() as channel, _raise_recursion_limit():
             channel.basic_qos(0, min(limit, MAX_IN_TRANSIT), False)
 
@@ -503,7 +504,8 @@ def _compute_legacy_trace(message: BrokerMessage) -> str:
 
 
 def _build_connection(place: Place) -> Any:
-    parts, tls = urlsplit(place.url), place.tls
+    parts = urlsplit(place.url)
+    tls = place.tls
     # Without the expected host name, any valid certificate would be accepted.
     tls_options = {"server_hostname": parts.hostname, "ca_certs": tls.authority_file}
     tls_options |= {"certfile": tls.certificate_file, "keyfile": tls.key_file}

@@ -124,7 +124,9 @@ class RedisStreams(LogBroker, Broker):
             last = messages[-1].position
 
     def list_places(self) -> list[ListedPlace]:
-        names, cursor, deadline = set[bytes](), 0, time.monotonic() + TIMEOUT_S
+        names = set[bytes]()
+        cursor = 0
+        deadline = time.monotonic() + TIMEOUT_S
         while time.monotonic() < deadline:
             cursor, keys = self._call(self.redis.scan, cursor, count=5_000, _type="stream")
             names.update(keys)
@@ -157,7 +159,9 @@ class RedisStreams(LogBroker, Broker):
         request.
         """
         messages: list[BrokerMessage] = []
-        size, largest, count = 0, 1, 1
+        size = 0
+        largest = 1
+        count = 1
         while size < MAX_BYTES and len(messages) < limit:
             count = min(count, limit - len(messages), (MAX_BYTES - size) // largest + 1)
             batch = self._read_range(f"({last}" if last else "-", "+", count)
@@ -167,7 +171,8 @@ class RedisStreams(LogBroker, Broker):
                     size += len(message.body)
             if len(batch) < count:
                 break
-            last, largest = messages[-1].position, max(largest, *(len(message.body) for message in batch))
+            last = messages[-1].position
+            largest = max(largest, *(len(message.body) for message in batch))
             count = min(count * 2, MAX_BATCH)
         return messages
 
@@ -230,7 +235,8 @@ class RedisStreams(LogBroker, Broker):
             fields.remove((self.field.encode(), body))
             headers = _read_headers(fields)
         elif self.field == ALL_FIELDS:
-            body, headers = _write_members(fields), []
+            body = _write_members(fields)
+            headers = []
         else:
             registry_fields = [field for field in fields if field[0].startswith(REGISTRY_PREFIX.encode())]
             body = _write_members([field for field in fields if field not in registry_fields])

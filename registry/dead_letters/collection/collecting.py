@@ -58,7 +58,11 @@ def collect(source_pk: int, *, limit: int = MAX_AT_ONCE) -> int:
     reader = claim(source_pk)
     if reader is None:
         return 0
-    source, count, trouble, is_end, pause = reader.source, 0, "", False, None
+    source = reader.source
+    count = 0
+    trouble = ""
+    is_end = False
+    pause = None
     try:
         design_sync.sync(source)
         with connections.open(source.broker, source.place, source.place_kind) as broker:

@@ -37,8 +37,10 @@ class SourceLease:
         if current.fence != self.fence or not current.is_active:
             raise LostLease
         # If the owner hides more while a batch is being read, the batch must respect it.
-        self.source.searchable, self.source.masked = current.searchable, current.masked
-        self.source.origin_aliases, self.source.partitioner = current.origin_aliases, current.partitioner
+        self.source.searchable = current.searchable
+        self.source.masked = current.masked
+        self.source.origin_aliases = current.origin_aliases
+        self.source.partitioner = current.partitioner
         self.source.allowed_destinations = current.allowed_destinations
         for name in ("error_class_header", "error_message_header", "stack_header"):
             setattr(self.source, name, getattr(current, name))
@@ -61,7 +63,8 @@ def claim(key: int) -> SourceLease | None:
     )
     if source is None:
         return None
-    source.fence, source.lease_until = source.fence + 1, now + LEASE
+    source.fence = source.fence + 1
+    source.lease_until = now + LEASE
     source.save(update_fields=("fence", "lease_until"))
     design = TopicDesign.load(source)
     return SourceLease(source, source.fence, design)
@@ -73,7 +76,8 @@ def release(lease: SourceLease, trouble: str, *, through: datetime | None, pause
     Does nothing if the lease was lost.
     """
     leased_row = DeadLetterSource.objects.filter(pk=lease.source.pk, fence=lease.fence)
-    now, extra_fields = timezone.now(), {"read_through_at": through} if through else {}
+    now = timezone.now()
+    extra_fields = {"read_through_at": through} if through else {}
     leased_row.update(
         lease_until=now + pause if pause else None, looked_at=now, trouble=truncate(trouble, 500), **extra_fields
     )

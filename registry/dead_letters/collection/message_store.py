@@ -64,7 +64,8 @@ def store(
     """Store a batch together with the position reached, or with the fact that the source is empty. Raises LostLease if
     another worker has the lease.
     """
-    locked_source, now = lease.lock_source(), timezone.now()
+    locked_source = lease.lock_source()
+    now = timezone.now()
     source = lease.source
     redelivered = find_redelivered(source, messages, is_all=is_all)
     copied_positions = find_already_copied(lease, messages, now)
@@ -110,7 +111,8 @@ def _build_letters(
     lease: SourceLease, messages: Sequence[BrokerMessage], at: datetime
 ) -> list[tuple[DeadLetter, BrokerMessage]]:
     """Return unsaved, numbered rows for these messages. Messages that the registry sent are linked to their origin."""
-    source, design = lease.source, lease.design
+    source = lease.source
+    design = lease.design
     design.steps = parsing.MAX_STEPS
     attempts = match_own_attempts(source, messages)
     letters = [
@@ -136,7 +138,9 @@ def _link_to_parent(
         lineage = returns.record_return(source, message, at)
     else:
         lineage = returns.record_unchanged_return(attempt, at)
-    letter.parent, letter.root, letter.redrive_count = lineage.parent, lineage.root, lineage.redrive_count
+    letter.parent = lineage.parent
+    letter.root = lineage.root
+    letter.redrive_count = lineage.redrive_count
     letter.why = truncate(lineage.parked_reason or lineage.ignored_reason, 500)
     if lineage.parked_reason:
         letter.state = State.PARKED

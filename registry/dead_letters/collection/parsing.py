@@ -29,7 +29,9 @@ from registry.support.sealing import SourceCipher
 
 MAX_STEPS = 300_000
 """The maximum number of schema validation steps per batch. Later messages aren't validated."""
-MAX_ID_LENGTH, MAX_KEY_LENGTH, MAX_FACT_LENGTH = 500, 300, 300
+MAX_ID_LENGTH = 500
+MAX_KEY_LENGTH = 300
+MAX_FACT_LENGTH = 300
 MAX_ATTEMPTS = 2**31 - 1
 ID = ("ce_id", "ce-id", "cloudevents:id", "cloudevents_id")
 TYPE = ("ce_type", "ce-type", "cloudevents:type", "cloudevents_type")
@@ -126,7 +128,8 @@ def build_dead_letter(
     known.
     """
     payload = design.decode(message)
-    body, mask = parse_decoded_body(payload), design.mask.bind(payload)
+    body = parse_decoded_body(payload)
+    mask = design.mask.bind(payload)
     failure = failure_headers.parse(mask_headers(message, design), source.error_headers)
     id_kind, identity = identify(source, message, attempt)
     letter = DeadLetter(

@@ -70,7 +70,8 @@ def request_named_schemas(design: TopicDesign) -> None:
 
 def refresh_all() -> int:
     """Refresh the stale messages of all sources for a few seconds. Return how many were refreshed."""
-    deadline, total = time.monotonic() + MAX_RUN_S, 0
+    deadline = time.monotonic() + MAX_RUN_S
+    total = 0
     stale = DeadLetter.objects.filter(is_stale=True).order_by("source_id")
     source_id = 0
     while source_id := stale.filter(source__gt=source_id).values_list("source", flat=True).first() or 0:
@@ -137,7 +138,8 @@ def _compute_columns(
     letter: DeadLetter, original: PlainPayload, payload: DecodedPayload, design: TopicDesign, mask: Mask
 ) -> dict[str, Any]:
     body = parsing.parse_decoded_body(payload)
-    key, schema_problem = letter.ordering_key, letter.schema_problem
+    key = letter.ordering_key
+    schema_problem = letter.schema_problem
     if letter.has_unread_fields and body.has_fields and payload.layers:
         if not key and letter.state != DeadLetter.State.PUBLISHING:
             key = parsing.build_key_from_body(letter.source, payload, body, design)

@@ -29,7 +29,8 @@ def count_lags() -> int:
     last_counted: dict[BrokerTopic, datetime] = {}
     for (broker, topic, _), row in rows.items():
         last_counted[broker, topic] = min(row.counted_at, last_counted.get((broker, topic), row.counted_at))
-    deadline, count = time.monotonic() + MAX_RUN_S, 0
+    deadline = time.monotonic() + MAX_RUN_S
+    count = 0
     for broker_topic in sorted(groups_by_topic, key=lambda key: (last_counted.get(key, NEVER), key)):
         if time.monotonic() > deadline:
             break

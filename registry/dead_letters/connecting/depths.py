@@ -27,7 +27,8 @@ def count_depths() -> int:
 
 def _count(source: DeadLetterSource) -> bool:
     """Count the messages at one source. Return whether that was possible."""
-    trouble, depth = "", None
+    trouble = ""
+    depth = None
     try:
         with connections.open(source.broker, source.place, source.place_kind) as broker:
             depth = broker.measure_depth(reads=source.reads)

@@ -44,7 +44,8 @@ def find_audience(route: Route, letters: QuerySet[DeadLetter]) -> Audience:
     source = route.source
     if places.is_queue(source.broker, route.kind):
         return Audience(is_queue=True)
-    is_exchange, listed_names = route.kind == places.EXCHANGE, source.readers.get(route.name)
+    is_exchange = route.kind == places.EXCHANGE
+    listed_names = source.readers.get(route.name)
     names = set(listed_names or ())
     # The queues of an exchange have other names than the design's groups.
     if not (is_exchange and listed_names):

@@ -12,7 +12,8 @@ from registry.dead_letters.connecting.addresses import Address
 TIMEOUT_S = 3
 ALERT_WAIT_S = 0.5
 """With TLS 1.3, a server refuses a client certificate after the handshake."""
-EXPIRED, NAME_MISMATCHES = 10, (62, 64)
+EXPIRED = 10
+NAME_MISMATCHES = (62, 64)
 UNKNOWN_AUTHORITIES = (2, 18, 19, 20, 21)
 """OpenSSL's codes for a certificate that fails verification."""
 

@@ -27,7 +27,8 @@ def read_due() -> None:
     rows = {(row.broker_id, row.name): row for row in ObservedTopic.objects.only("broker", "name", "read_at")}
     ObservedTopic.objects.filter(pk__in=[row.pk for key, row in rows.items() if key not in kinds]).delete()
     read_times = {key: rows[key].read_at if key in rows else NEVER for key in kinds}
-    deadline, outages = time.monotonic() + MAX_RUN_S, dict[int, str]()
+    deadline = time.monotonic() + MAX_RUN_S
+    outages = dict[int, str]()
     for (broker_id, name), read_at in sorted(read_times.items(), key=lambda entry: entry[1]):
         if time.monotonic() > deadline or read_at > timezone.now() - MAX_AGE:
             break

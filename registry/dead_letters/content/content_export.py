@@ -46,7 +46,8 @@ def export(
 
 
 def _add_contents(source: DeadLetterSource, rows: Iterable[Row]) -> Iterator[Row]:
-    cipher, schemas = SourceCipher(source.sealed_key), SourceSchemas(source)
+    cipher = SourceCipher(source.sealed_key)
+    schemas = SourceSchemas(source)
     for batch in _split_by_size(rows):
         stored_payloads = Payload.objects.in_bulk([row["id"] for row in batch])
         for row in batch:

@@ -17,7 +17,8 @@ class ContentMatcher:
     """Matches a text anywhere, ignoring case. `field=value` also matches a field or header with exactly that value."""
 
     def __init__(self, text: str, mask: Mask) -> None:
-        self.text, self.mask = text.casefold(), mask
+        self.text = text.casefold()
+        self.mask = mask
         field_match = _FIELD_AND_VALUE.fullmatch(self.text)
         self.field, self.value = (field_match[1], field_match[2].strip("\"'")) if field_match else ("", self.text)
         self.path = tuple(self.field.split("."))

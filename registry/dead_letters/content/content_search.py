@@ -24,7 +24,8 @@ from registry.support.sealing import DecryptionError, SourceCipher
 
 TASK = "registry.tasks.continue_searches"
 BATCH = 500
-FIRST_RUN_S, WORKER_RUN_S = 0.5, 10
+FIRST_RUN_S = 0.5
+WORKER_RUN_S = 10
 MAX_MATCHES = 10_000
 MAX_RUNNING = 10
 """The maximum number of running searches in one source. Another one stops the oldest."""
@@ -127,7 +128,8 @@ def _advance(key: int) -> LetterSearch | None:
 
 
 def _examine(search: LetterSearch, letters: list[DeadLetter]) -> None:
-    cipher, schemas = SourceCipher(search.source.sealed_key), SourceSchemas(search.source)
+    cipher = SourceCipher(search.source.sealed_key)
+    schemas = SourceSchemas(search.source)
     matcher = ContentMatcher(cipher.open(search.sealed_text, "search").decode(), Mask(search.source.masked))
     stored_payloads = Payload.objects.only("body", "headers", "key").in_bulk([letter.pk for letter in letters])
     for letter in letters:

@@ -153,7 +153,9 @@ def _split(text: str) -> Iterator[_Member]:
     """Yield the members of a valid object or list."""
     end = 1
     while (start := _skip_separators(text, end)) < len(text) - 1:
-        separator, name, value_start = text[end:start], "", start
+        separator = text[end:start]
+        name = ""
+        value_start = start
         if text[0] == "{":
             name, name_end = _DECODER.raw_decode(text, start)
             value_start = _skip_separators(text, name_end)

@@ -39,7 +39,8 @@ class HiddenValues:
 
     def redact(self, text: str) -> str:
         """Return the text with dots in place of each value."""
-        parts, position = [], 0
+        parts = []
+        position = 0
         for start, end in sorted(self._find(text)):
             if start >= position:
                 parts += [text[position:start], HIDDEN]

@@ -66,7 +66,8 @@ class DecodedPayload(PlainPayload):
 
 def decode(payload: PlainPayload, schemas: SchemaFinder) -> DecodedPayload:
     """Never fails, whatever the payload contains."""
-    decoder, problem = _BodyDecoder(payload.body, payload.headers, schemas), None
+    decoder = _BodyDecoder(payload.body, payload.headers, schemas)
+    problem = None
     try:
         decoder.remove_layers()
     except DecodeError as error:
@@ -84,7 +85,9 @@ def decode(payload: PlainPayload, schemas: SchemaFinder) -> DecodedPayload:
 
 class _BodyDecoder:
     def __init__(self, body: bytes, headers: Headers, schemas: SchemaFinder) -> None:
-        self.body, self.headers, self.schemas = body, headers, schemas
+        self.body = body
+        self.headers = headers
+        self.schemas = schemas
         self.layers: list[Layer] = []
 
     def remove_layers(self) -> None:
@@ -129,7 +132,8 @@ def _decode_binary(body: bytes, headers: Headers, schemas: SchemaFinder) -> Deco
         return None if _is_text(body) else _decode_with_design(Frame("", body, is_in_header=True), schemas)
     if frame.content.startswith((b"{", b"[")) and _is_json(frame.content):
         is_avro = get_header(headers, "apicurio.value.encoding") == "JSON"
-        text, layer = frame.content, Layer("Avro as JSON" if is_avro else "JSON Schema", bytes)
+        text = frame.content
+        layer = Layer("Avro as JSON" if is_avro else "JSON Schema", bytes)
     elif schema := schemas.find_registered(frame.schema_id):
         text, layer = _decode_with(schema, frame)
     elif decoded := _decode_with_design(frame, schemas):

@@ -15,7 +15,9 @@ from registry.dead_letters.brokers import Headers, get_header
 
 from .base import CONTENT_ENCODING, MAX_EXPANDED_SIZE, Decoded, DecodeError, Layer
 
-GZIP_START, ZSTD_START, GZIP_IN_BASE64_START = b"\x1f\x8b\x08", b"\x28\xb5\x2f\xfd", b"H4sI"
+GZIP_START = b"\x1f\x8b\x08"
+ZSTD_START = b"\x28\xb5\x2f\xfd"
+GZIP_IN_BASE64_START = b"H4sI"
 ZLIB_STARTS = (b"\x78\x01", b"\x78\x5e", b"\x78\x9c", b"\x78\xda")
 UNSUPPORTED = frozenset({"br", "brotli", "bzip2", "bz2", "lz4", "lzma", "snappy"})
 RAW_DEFLATE = -zlib.MAX_WBITS

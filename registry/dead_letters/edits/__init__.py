@@ -116,10 +116,8 @@ def edit(
     if newest and newest.pk != seen:
         raise EditedMeanwhile(newest)
     base_payload = _load_base(locked_letter, base)
-    before, mask = (
-        base_payload.opened,
-        Mask(locked_letter.source.masked).bind(base_payload.original, base_payload.opened),
-    )
+    before = base_payload.opened
+    mask = Mask(locked_letter.source.masked).bind(base_payload.original, base_payload.opened)
     after = replace(
         before,
         body=before.body
@@ -184,7 +182,8 @@ def _get_newest(letter: DeadLetter) -> PayloadEdit | None:
 
 
 def _load_base(letter: DeadLetter, base: int) -> BasePayload:
-    schemas, original = SourceSchemas(letter.source), payloads.decrypt(letter)
+    schemas = SourceSchemas(letter.source)
+    original = payloads.decrypt(letter)
     decoded_original = schemas.decode(original)
     if base == ORIGINAL:
         return BasePayload(decoded_original, payloads.decrypt_wire_id(letter), decoded_original, original.body)

@@ -93,7 +93,8 @@ def clean_body(validator: Validator, before: bytes, text: str, mask: Mask, is_ne
         validator.add_error("body", f"is longer than {MAX_BODY_SIZE:,} bytes", "Shorten it.")
         return before
     mask = mask.bind(PlainPayload(before))
-    content, old_text = masking.mask_payload(PlainPayload(before), mask), before.decode(errors="replace")
+    content = masking.mask_payload(PlainPayload(before), mask)
+    old_text = before.decode(errors="replace")
     if text in (normalize_like_browser(content.body), normalize_like_browser(old_text)):
         return before
     if reason := explain_read_only_body(content):

@@ -9,7 +9,9 @@ from functools import cache
 
 from registry.dead_letters.brokers.base import Headers, Value
 
-MAX_TEXT_LENGTH, MAX_STACK_LENGTH, MAX_NAME_LENGTH = 2_000, 20_000, 100
+MAX_TEXT_LENGTH = 2_000
+MAX_STACK_LENGTH = 20_000
+MAX_NAME_LENGTH = 100
 MAX_HEADERS = 2_000
 """The maximum number of headers that are parsed, counted from the last one. Earlier ones are stored, but not parsed."""
 MAX_DETAILS = 20

@@ -17,7 +17,8 @@ from .base import (
     unwrap_error_class,
 )
 
-BUS, INFO = "NServiceBus.", "NServiceBus.ExceptionInfo."
+BUS = "NServiceBus."
+INFO = "NServiceBus.ExceptionInfo."
 _EXCEPTION = re.compile(r"\b([A-Za-z_][\w.+`]{0,200}Exception)(?: \([^)\n]{0,100}\))?: ", re.ASCII)
 _WIRE_FORMAT = re.compile(r"(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d):(\d{6}) Z", re.ASCII)
 

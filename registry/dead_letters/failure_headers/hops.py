@@ -110,7 +110,8 @@ def read_hops(headers: Headers, broker_kind: str) -> list[Hop]:
 def _read_origin_headers(values: dict[str, list[Value]], origin_headers: tuple[OriginHeader, ...]) -> list[Hop]:
     hops = []
     for header in origin_headers:
-        names, partitions = values.get(header.name, []), values.get(header.partition, [])
+        names = values.get(header.name, [])
+        partitions = values.get(header.partition, [])
         if len(partitions) != len(names):
             partitions = []
         pairs = list(zip_longest(names, partitions))

@@ -22,9 +22,13 @@ from .base import (
     unwrap_error_class,
 )
 
-CONNECT, STREAMS, SHARED = "__connect.errors.", "__streams.errors.", "__dlq.errors."
+CONNECT = "__connect.errors."
+STREAMS = "__streams.errors."
+SHARED = "__dlq.errors."
 DELAYED = "delayed-retry-"
-DEAD, RETRY, BINDER = "kafka_dlt-original-", "kafka_original-", "x-original-"
+DEAD = "kafka_dlt-original-"
+RETRY = "kafka_original-"
+BINDER = "x-original-"
 CLOCKS = {"CreateTime": "its producer", "LogAppendTime": "the broker"}
 PACKED: dict[str, Sequence[int]] = {
     **{f"{prefix}partition": INT_SIZE for prefix in (DEAD, RETRY, BINDER)},

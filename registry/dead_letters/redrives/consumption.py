@@ -35,7 +35,8 @@ def record_reading(job: RedriveJob) -> datetime | None:
     positions = dict(unread_items.order_by("position").values_list("pk", stored_at)[:MAX_CHECKED])
     if not positions:
         return None
-    source, designed_groups = job.source, load_route(job.source, job.destination).consumer_groups
+    source = job.source
+    designed_groups = load_route(job.source, job.destination).consumer_groups
     try:
         with connections.open(source.broker, job.topic, job.topic_kind) as client:
             groups = _list_groups(client, designed_groups)

@@ -58,11 +58,9 @@ def _gather_chunk(lease: Lease, route: Route) -> bool:
     if not letters:
         _finish_gathering(job, route)
         return False
-    now, position, newest_edits = (
-        timezone.now(),
-        RedriveItem.objects.filter(job=job).count(),
-        _load_newest_edits(letters),
-    )
+    now = timezone.now()
+    position = RedriveItem.objects.filter(job=job).count()
+    newest_edits = _load_newest_edits(letters)
     items = [
         _build_item(job, letter, position + step, newest_edits.get(letter.pk), route, now)
         for step, letter in enumerate(letters)
@@ -89,12 +87,18 @@ def _build_item(
     item = RedriveItem(job=job, letter=letter, position=position, edit_id=edit)
     if letter.origin_conflict:
         note = messages.describe_conflict(job.source, letter.origin_conflict)
-        item.state, item.note, item.settled_at = ItemState.SKIPPED, note, now
+        item.state = ItemState.SKIPPED
+        item.note = note
+        item.settled_at = now
     elif letter.destination != job.destination:
         note = messages.describe_other_destination(job.source, letter.destination)
-        item.state, item.note, item.settled_at = ItemState.SKIPPED, note, now
+        item.state = ItemState.SKIPPED
+        item.note = note
+        item.settled_at = now
     elif clause:
-        item.state, item.note, item.settled_at = ItemState.SKIPPED, str(clause)[:500], now
+        item.state = ItemState.SKIPPED
+        item.note = str(clause)[:500]
+        item.settled_at = now
     return item
 
 

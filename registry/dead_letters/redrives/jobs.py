@@ -262,7 +262,8 @@ def load_outlook(job: RedriveJob) -> Outlook:
     """Reads `job.source`."""
     awaited = RedriveItem.objects.filter(job=job, state=ItemState.SENT, letter__state=DeadLetter.State.PUBLISHED)
     totals = awaited.aggregate(last_read_at=Max("read_at"), unread=Count("pk", filter=Q(read_at__isnull=True)))
-    last_read_at, returns_within = totals["last_read_at"], timedelta(seconds=job.source.returns_within_seconds)
+    last_read_at = totals["last_read_at"]
+    returns_within = timedelta(seconds=job.source.returns_within_seconds)
     return Outlook(totals["unread"], last_read_at + returns_within if last_read_at else None)
 
 

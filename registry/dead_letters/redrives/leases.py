@@ -85,5 +85,6 @@ def renew(lease: Lease, *states: str) -> RedriveJob:
     job.lease_until = timezone.now() + timedelta(seconds=_get_lease_seconds())
     job.save(update_fields=("lease_until",))
     job.source = lease.job.source
-    lease.job, lease.ends_at = job, ends_at
+    lease.job = job
+    lease.ends_at = ends_at
     return job

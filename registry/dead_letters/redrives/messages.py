@@ -14,7 +14,8 @@ from registry.dead_letters.failure_headers.hops import read_hops
 from registry.dead_letters.origins import Destination, Origin, choose_destination
 from registry.models import DeadLetterSource, RedriveAttempt
 
-ROOT, NUMBER = "x-registry-root", "x-registry-no"
+ROOT = "x-registry-root"
+NUMBER = "x-registry-no"
 ATTEMPT_NUMBERS = range(10**14, 10**15)
 """The range of attempt numbers: too large to guess, and short enough for the SDKs and for exact representation as a
 float.
@@ -30,7 +31,8 @@ def generate_attempt_number() -> int:
 
 def find_origin(source: DeadLetterSource, payload: PlainPayload) -> Origin:
     """Choose among the source's destinations by the origin in an unedited payload."""
-    kind, headers = source.broker.kind, payload.headers
+    kind = source.broker.kind
+    headers = payload.headers
     if BROKERS[kind].has_headers_in_body(source.place_kind, headers):
         # The fields about the failure are part of the body.
         with suppress(ValueError, RecursionError):
@@ -71,7 +73,8 @@ def build_outgoing(
     payload: PlainPayload, attempt: RedriveAttempt, origin: Origin, *, deliveries: int
 ) -> OutgoingMessage:
     """Build the message for this attempt. `deliveries` is how often this dead letter was sent and then reopened."""
-    letter, source = attempt.letter, attempt.letter.source
+    letter = attempt.letter
+    source = attempt.letter.source
     registry_headers: Headers = (
         (ATTEMPT, str(attempt.pk)),
         (ROOT, str(letter.root_id or letter.pk)),

@@ -226,7 +226,8 @@ def make_plan(
         audience = readers.find_audience(route, sendable)
         others = _count_capped(selection.exclude(state=State.OPEN).order_by())
     sending = counts.pop("letters")
-    origins, stale = _sum_conflicts(tallies), sum(tally.stale for tally in tallies)
+    origins = _sum_conflicts(tallies)
+    stale = sum(tally.stale for tally in tallies)
     from_elsewhere = sum(origin.letters for origin in origins)
     sender = messages.replace_topic(source, route.name, route.kind)
     common_differences = [Difference(text, sending) for text in differences.describe_common_differences(sender)]

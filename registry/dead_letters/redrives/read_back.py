@@ -46,7 +46,8 @@ class Search:
         deadline = time.monotonic() + MAX_SEARCH_S
         for message in messages:
             self.message_count += 1
-            number, root = returns.parse_attempt_number(message.headers), get_header(message.headers, ROOT)
+            number = returns.parse_attempt_number(message.headers)
+            root = get_header(message.headers, ROOT)
             if number is not None and number in self.item_by_attempt:
                 self.positions.setdefault(number, message.full_position)
                 self.missing_items.discard(self.item_by_attempt[number])
@@ -72,7 +73,8 @@ def select_unsearched(now: datetime) -> QuerySet[RedriveItem]:
 
 def search_destination(job: RedriveJob) -> None:
     """Confirm the uncertain messages that are in the destination, and note at the others what was searched."""
-    now, source = timezone.now(), job.source
+    now = timezone.now()
+    source = job.source
     rows = select_uncertain().filter(job=job).values_list("pk", "letter__root", "letter")
     root_by_item = {key: str(root or letter) for key, root, letter in rows}
     if not root_by_item:

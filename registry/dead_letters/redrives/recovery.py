@@ -39,7 +39,8 @@ def presume_resolved(*, at: datetime | None = None) -> int:
     The time starts when their consumers have read them, and the dead letter queue must have been read to its end after
     it. If the source isn't read any more, its messages stay "sent" until their retention is over.
     """
-    now, count = at or timezone.now(), 0
+    now = at or timezone.now()
+    count = 0
     last_item = RedriveItem.objects.filter(letter=OuterRef("pk"), state=ItemState.SENT).order_by("-pk")[:1]
     for source in DeadLetterSource.objects.filter(Exists(_select_published().filter(source=OuterRef("pk")))):
         returns_within = timedelta(seconds=source.returns_within_seconds)

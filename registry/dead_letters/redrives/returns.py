@@ -196,7 +196,9 @@ def _mark_returned(attempt: RedriveAttempt, parent: DeadLetter, at: datetime) ->
     nothing.
     """
     if attempt.state != AttemptState.RETURNED:
-        attempt.state, attempt.settled_at, attempt.why = AttemptState.RETURNED, at, "It failed again."
+        attempt.state = AttemptState.RETURNED
+        attempt.settled_at = at
+        attempt.why = "It failed again."
         attempt.save(update_fields=("state", "settled_at", "why"))
     correct_delivered([attempt], at)
     parent = DeadLetter.objects.select_for_update(no_key=True).get(pk=parent.pk)

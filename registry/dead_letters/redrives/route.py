@@ -111,7 +111,8 @@ class Route:
     @cached_property
     def refusal(self) -> str:
         """Why nothing may be sent, or "". Message headers never add a destination."""
-        source, environment_name = self.source, self.source.broker.environment.name
+        source = self.source
+        environment_name = self.source.broker.environment.name
         if not self.name:
             return "These messages have no destination yet. A lead sets one, and a second person confirms it."
         if self.destination and not self.rules:

@@ -121,7 +121,8 @@ class Selector:
 
     def require_searchable(self, source: DeadLetterSource) -> Self:
         """Return the selector if the source stores the fields it filters by. Raises Invalid."""
-        searchable_names, validator = sources.list_searchable_names(source), Validator()
+        searchable_names = sources.list_searchable_names(source)
+        validator = Validator()
         for name in self.facts.keys() - set(searchable_names):
             fix = (
                 f"Choose {' or '.join(searchable_names)}."
@@ -181,10 +182,8 @@ class Selector:
         if not search_filters:
             return paginate(rows, order="-died_at", cursor=cursor, size=size)
         self._refuse_short()
-        scan_condition, index_condition = (
-            self._build_equality_filter() & self._build_scan_filter(),
-            self._build_equality_filter() & self._build_index_filter(source),
-        )
+        scan_condition = self._build_equality_filter() & self._build_scan_filter()
+        index_condition = self._build_equality_filter() & self._build_index_filter(source)
         fix = "Add a time range or a state."
         with limit_duration(MAX_MS, Problem(search_filters[0], "matches too many old messages", fix)):
             return paginate_search(

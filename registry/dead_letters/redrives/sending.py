@@ -102,7 +102,8 @@ def advance(job_pk: int, *, seconds: float = SLICE_S) -> int:
 
 def _send_waves(lease: Lease, until: float) -> int:
     """Send messages at the allowed rate until none is left or the time is over. Return how many were sent."""
-    job, sent_count = lease.job, 0
+    job = lease.job
+    sent_count = 0
     if job.state not in (JobState.CANARY, JobState.RUNNING):
         return 0
     route = load_route(job.source, job.destination)
@@ -154,7 +155,8 @@ def _compute_share(job: RedriveJob, route: Route) -> RateShare | None:
     """
     if route.limit is None:
         return None
-    source, waiting = job.source, RedriveItem.objects.filter(job=OuterRef("pk"), state=ItemState.WAITING)
+    source = job.source
+    waiting = RedriveItem.objects.filter(job=OuterRef("pk"), state=ItemState.WAITING)
     same_environment = {
         "source__integration": source.integration_id,
         "source__broker__environment": source.broker.environment_id,

@@ -80,9 +80,12 @@ def confirm_located(job: RedriveJob, positions: Mapping[int, str]) -> None:
     """Confirm the attempts whose messages were found in the destination. `positions` is by attempt number."""
     RedriveJob.objects.select_for_update(no_key=True).get(pk=job.pk)
     unknown_attempts = RedriveAttempt.objects.filter(pk__in=positions, state=AttemptState.UNKNOWN)
-    attempts, now = list(unknown_attempts.select_for_update().order_by("pk")), timezone.now()
+    attempts = list(unknown_attempts.select_for_update().order_by("pk"))
+    now = timezone.now()
     for attempt in attempts:
-        attempt.state, attempt.settled_at, attempt.why = AttemptState.CONFIRMED, now, LOCATED_REASON
+        attempt.state = AttemptState.CONFIRMED
+        attempt.settled_at = now
+        attempt.why = LOCATED_REASON
         attempt.position = positions[attempt.pk]
     RedriveAttempt.objects.bulk_update(attempts, ("state", "settled_at", "why", "position"))
     returns.correct_delivered(attempts, now)

@@ -20,7 +20,8 @@ MAX_INTERVAL_WHEN_ENDED = timedelta(minutes=10)
 
 def check_destinations() -> None:
     """Check the redrives that are due, the one that has waited longest first."""
-    now, deadline = timezone.now(), time.monotonic() + MAX_RUN_S
+    now = timezone.now()
+    deadline = time.monotonic() + MAX_RUN_S
     unsearched_ids = set(read_back.select_unsearched(now).order_by().values_list("job", flat=True).distinct())
     unread_ids = set(consumption.select_unread().order_by().values_list("job", flat=True).distinct())
     due_jobs = RedriveJob.objects.filter(

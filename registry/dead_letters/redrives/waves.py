@@ -72,10 +72,8 @@ def find_stop_reason(job: RedriveJob) -> str:
         .order_by("-settled_at", "-pk")
         .values_list("came_back", "state")[: job.stop_window]
     )
-    returned_count, refused_count = (
-        sum(came_back for came_back, _ in window),
-        sum(state == ItemState.REFUSED for _, state in window),
-    )
+    returned_count = sum(came_back for came_back, _ in window)
+    refused_count = sum(state == ItemState.REFUSED for _, state in window)
     if job.wave < len(WAVES) or (returned_count + refused_count) * 100 > job.stop_percent * len(window):
         return describe_failures(len(window), returned_count=returned_count, refused_count=refused_count)
     return ""
@@ -171,7 +169,8 @@ def skip_wait(job: RedriveJob, *, reason: str, by: Person) -> None:
     if not is_wait_skippable(locked_job):
         raise Conflict("This redrive isn't waiting for its messages now.", "Reload the page.")
     jobs.record_event("redrive.wait_skipped", locked_job, by=by, why=reason, wait=locked_job.trouble)
-    locked_job.wait_skipped_at, locked_job.trouble = timezone.now(), ""
+    locked_job.wait_skipped_at = timezone.now()
+    locked_job.trouble = ""
     locked_job.save(update_fields=("wait_skipped_at", "trouble"))
 
 
@@ -190,7 +189,10 @@ def was_read(job: RedriveJob, at: datetime) -> bool:
 
 
 def _finish(job: RedriveJob, counts: dict[str, int]) -> None:
-    job.state, job.ended_at, job.trouble, job.version = JobState.FINISHED, timezone.now(), "", job.version + 1
+    job.state = JobState.FINISHED
+    job.ended_at = timezone.now()
+    job.trouble = ""
+    job.version = job.version + 1
     job.save(update_fields=("state", "ended_at", "trouble", "version"))
     jobs.record_event("redrive.finished", job, by=None, counts=counts)
 
