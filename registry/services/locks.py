@@ -39,7 +39,8 @@ def lock_review(key: int) -> tuple[Integration, Revision, Review]:
     revision_id = Review.objects.values_list("revision_id", flat=True).get(pk=key)
     integration, revision = lock_revision(revision_id)
     review = Review.objects.select_for_update(no_key=True).get(pk=key)
-    review.integration, review.revision = integration, revision
+    review.integration = integration
+    review.revision = revision
     return integration, revision, review
 
 

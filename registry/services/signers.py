@@ -57,7 +57,8 @@ class Signers:
 
 def list_signers(review: Review, roles: Iterable[Role]) -> list[Signers]:
     """Return who can sign each of these roles, in their order. The review may be an unsaved preview."""
-    integration, author = review.integration, review.submitted_by
+    integration = review.integration
+    author = review.submitted_by
     teams = {role: review.find_teams_to_sign(role) for role in SIDES if role in review.minimums}
     groups = review.requirement.get("teams", {})
     group_teams = [group["teams"] for role_groups in groups.values() for group in role_groups]

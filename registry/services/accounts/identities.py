@@ -16,7 +16,8 @@ from registry.support.errors import NotAllowed
 EVERYONE = "*"
 GOOGLE = "accounts.google.com"
 USERNAME_CLAIMS = ("preferred_username", "email", "upn", "cognito:username", "nickname")
-MAX_NAME_LENGTH, MAX_EMAIL_LENGTH = 150, 254
+MAX_NAME_LENGTH = 150
+MAX_EMAIL_LENGTH = 254
 
 
 @dataclass(frozen=True, slots=True)

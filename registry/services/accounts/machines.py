@@ -16,7 +16,8 @@ def create(*, username: str, name: str, owner: Person | None, access: people.Acc
     permissions.require_people_manager(by)
     owner = _validate_owner(owner)
     machine = people.create(username=username, name=name, email="")
-    machine.is_machine, machine.owner = True, owner
+    machine.is_machine = True
+    machine.owner = owner
     machine.save(update_fields=("is_machine", "owner"))
     after = people.grant(machine, access).to_event_data() | {"is_machine": True, "owner": owner.username}
     events.record("person.added", by=by, subject=f"person/{machine}", data={"after": after})
@@ -26,7 +27,8 @@ def create(*, username: str, name: str, owner: Person | None, access: people.Acc
 @transaction.atomic
 def change_owner(machine: Person, owner: Person | None, *, by: Person) -> None:
     permissions.require_people_manager(by)
-    machine, owner = locks.lock_people([machine.pk])[machine.pk], _validate_owner(owner)
+    machine = locks.lock_people([machine.pk])[machine.pk]
+    owner = _validate_owner(owner)
     if machine.owner != owner:
         change = {"before": {"owner": str(machine.owner)}, "after": {"owner": owner.username}}
         machine.owner = owner

@@ -21,7 +21,8 @@ from registry.services.notifications import notices
 from registry.services.validation import Validator
 from registry.support.errors import Conflict, Invalid, NotAllowed
 
-ADMINISTRATORS, AUDITORS = "administrators", "auditors"
+ADMINISTRATORS = "administrators"
+AUDITORS = "auditors"
 
 
 @dataclass(frozen=True, slots=True)

@@ -20,7 +20,10 @@ log = logging.getLogger(__name__)
 RETENTION = timedelta(days=30)
 SESSION_CLAIMS = frozenset({"nonce", "sid", "session_state", "jti", "origin_jti", "at_hash", "c_hash", "rh", "aio"})
 """Claims that say nothing about the user, and may help to take over their session."""
-MAX_CLAIMS, MAX_DEPTH, MAX_VALUE_LENGTH, MAX_NAME_LENGTH = 100, 5, 10_000, 300
+MAX_CLAIMS = 100
+MAX_DEPTH = 5
+MAX_VALUE_LENGTH = 10_000
+MAX_NAME_LENGTH = 300
 
 
 @contextmanager

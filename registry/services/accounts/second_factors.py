@@ -139,7 +139,8 @@ def _use_recovery_code(person: Person, code: str) -> bool:
 
 def _find_time_step(secret: str, code: str) -> int | None:
     """Return the time step of a code. The device's clock may be one step off."""
-    now, generator = int(time.time()) // STEP_SECONDS, _build_totp(secret)
+    now = int(time.time()) // STEP_SECONDS
+    generator = _build_totp(secret)
     for step in (now + 1, now, now - 1):
         if secrets.compare_digest(generator.generate(step * STEP_SECONDS), code.encode()):
             return step

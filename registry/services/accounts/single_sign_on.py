@@ -197,7 +197,8 @@ def _require_admission(identity: Identity, notes: list[str]) -> None:
 
 def _merge_access(before: Access, identity: Identity) -> Access:
     """The provider decides about the roles and teams that OIDC_GROUPS names, and administrators about all others."""
-    managed_access, granted_access = _map_groups(settings.OIDC_GROUPS), _map_groups(identity.groups)
+    managed_access = _map_groups(settings.OIDC_GROUPS)
+    granted_access = _map_groups(identity.groups)
     teams = (before.teams - managed_access.teams) | granted_access.teams
     # A lead who was appointed in the registry stays one while they are in the team.
     leads = ((before.leads - managed_access.leads) & teams) | granted_access.leads

@@ -51,11 +51,13 @@ def issue_personal(
 def rotate(token: Token, *, overlap: timedelta, by: Person) -> tuple[Token, str]:
     """Issue a token with the same name, scope and lifetime. The old one works for `overlap`, or until it expires."""
     permissions.require_token_revoker(by, token)
-    old, now = Token.objects.select_for_update(no_key=True).get(pk=token.pk), timezone.now()
+    old = Token.objects.select_for_update(no_key=True).get(pk=token.pk)
+    now = timezone.now()
     if not old.can_be_rotated:
         raise Conflict("This token has expired, or was already revoked or rotated.", "Issue a new token.")
     expires_at = old.expires_at and now + (old.expires_at - old.created_at)
-    old.rotated_at, old.expires_at = now, min(now + overlap, old.expires_at or now + overlap)
+    old.rotated_at = now
+    old.expires_at = min(now + overlap, old.expires_at or now + overlap)
     old.save(update_fields=("rotated_at", "expires_at"))
     if old.person:
         new, plaintext = issue_personal(
@@ -83,7 +85,8 @@ def change(token: Token, *, name: str, expires_at: datetime | None, by: Person) 
     before = _describe_token(token)
     if expires_at != token.expires_at:
         token.expiry_announced_at = None
-    token.name, token.expires_at = _validate(name, expires_at), expires_at
+    token.name = _validate(name, expires_at)
+    token.expires_at = expires_at
     token.save(update_fields=("name", "expires_at", "expiry_announced_at"))
     if before != _describe_token(token):
         difference = {"before": before, "after": _describe_token(token)}
@@ -161,7 +164,10 @@ def _issue(
     token.name = _validate(name, expires_at)
     token.prefix = "".join(secrets.choice(_PREFIX_LETTERS) for _ in range(8))
     plaintext = f"reg_{token.prefix}_{secrets.token_urlsafe(32)}"
-    token.digest, token.created_by, token.created_at, token.expires_at = hash_token(plaintext), by, now, expires_at
+    token.digest = hash_token(plaintext)
+    token.created_by = by
+    token.created_at = now
+    token.expires_at = expires_at
     token.save()
     expiry = expires_at.isoformat() if expires_at else None
     data = {"name": token.name, "kind": str(token.kind), "scope": token.scope, "expires_at": expiry, **owner_data}

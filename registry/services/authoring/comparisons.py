@@ -92,7 +92,8 @@ def _clean(text: str) -> str:
 
 
 def _read_again(description: Description) -> importers.Description | None:
-    content, main = bytes(description.content), description.paths[0]
+    content = bytes(description.content)
+    main = description.paths[0]
     try:
         files = archives.unpack(content) if len(description.paths) > 1 else {main: content}
         imported = importers.read_folder(Folder(files, main=main), None, get_import_options(description))

@@ -32,14 +32,16 @@ class Download:
 
 def build_download(version: Version, exporter: Exporter, contract: str = "") -> Download | None:
     """Write a file. Return None if the version has no content for it."""
-    file, cover = File(exporter, contract if exporter.protocol else ""), build_cover(version.revision, version.review)
+    file = File(exporter, contract if exporter.protocol else "")
+    cover = build_cover(version.revision, version.review)
     try:
         content = file.write(version.record, cover)
     except CannotExport as error:
         raise Conflict(error.message, error.fix) from None
     media_type = exporter.media_type
     if isinstance(content, str):
-        content, media_type = content.encode(), f"{media_type}; charset=utf-8"
+        content = content.encode()
+        media_type = f"{media_type}; charset=utf-8"
     headers = {"Content-Type": media_type, "Content-Disposition": f'attachment; filename="{file.build_name(cover)}"'}
     return Download(content, headers) if content else None
 

@@ -144,7 +144,9 @@ def _apply(source: FollowedSource, descriptions: list[importers.Description], *,
 @transaction.atomic
 def _finish(source: FollowedSource, outcome: str, detail: str) -> None:
     should_notify = outcome == Outcome.CHANGED or (outcome == Outcome.FAILED and source.outcome != outcome)
-    source.outcome, source.detail, source.read_at = outcome, truncate(detail, 3_000), timezone.now()
+    source.outcome = outcome
+    source.detail = truncate(detail, 3_000)
+    source.read_at = timezone.now()
     exists = FollowedSource.objects.filter(pk=source.pk).update(
         outcome=outcome, detail=source.detail, read_at=source.read_at
     )

@@ -143,7 +143,8 @@ def _partition(
     is_unchanged: Callable[[Integration], bool],
 ) -> tuple[BulkOutcome, list[Integration]]:
     """Return the result so far, and the integrations that will be changed."""
-    outcome, to_change = BulkOutcome(), []
+    outcome = BulkOutcome()
+    to_change = []
     keys = [integration.pk for integration in integrations]
     editable = set(permissions.select_editable_integrations(by).filter(pk__in=keys).values_list("pk", flat=True))
     for integration in integrations:

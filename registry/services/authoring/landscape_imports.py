@@ -49,13 +49,15 @@ def build_plan(content: bytes, filename: str, *, by: Person) -> Plan:
     permissions.require_landscape_importer(by)
     filename = uploads.clean_filename(filename) or "file"
     system_rows = System.objects.values_list("slug", "name", "team__slug")
-    systems, owners = {slug: name for slug, name, _ in system_rows}, {slug: team for slug, _, team in system_rows}
+    systems = {slug: name for slug, name, _ in system_rows}
+    owners = {slug: team for slug, _, team in system_rows}
     teams = dict(Team.objects.values_list("slug", "name"))
     custom_fields = {subject: CustomField.load(subject) for subject in CustomField.Subject.values}
     with uploads.convert_errors(filename):
         contents = landscape.read(content, filename, systems, teams, custom_fields)
     existing = set(Integration.objects.filter(slug__in=contents.integrations).values_list("slug", flat=True))
-    may_manage, may_edit = permissions.may_manage_catalog(by), permissions.may_edit(by)
+    may_manage = permissions.may_manage_catalog(by)
+    may_edit = permissions.may_edit(by)
     notes = [*_note_other_teams(contents, owners), *_format_notes(contents)]
     if not may_manage and contents.teams.keys() - teams.keys():
         notes.insert(

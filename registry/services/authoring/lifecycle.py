@@ -61,7 +61,8 @@ def deprecate(integration: Integration, *, by: Person, reason: str = "", ends_on
     `ends_on` is its last day. For an integration that is deprecated already, that day is changed.
     """
     locked_integration = _lock_for_state_change(integration, by=by)
-    reason, today = _validate_reason(reason, required=False), timezone.now().date()
+    reason = _validate_reason(reason, required=False)
+    today = timezone.now().date()
     if ends_on and not today <= ends_on <= today + MAX_DEPRECATION:
         raise Invalid([Problem("ends_on", "is not within the next ten years", "Choose a day from today on.")])
     is_moved = locked_integration.state == Integration.State.DEPRECATED and ends_on != locked_integration.ends_on
@@ -115,11 +116,9 @@ def retire(integration: Integration, *, by: Person, reason: str) -> Integration:
         return locked_integration
     if locked_integration.retirement_requested_at is not None:
         raise Conflict(f"Retiring {locked_integration.name} was requested already.", "An approver can approve it.")
-    (
-        locked_integration.retirement_requested_at,
-        locked_integration.retirement_requested_by,
-        locked_integration.retirement_reason,
-    ) = timezone.now(), by, reason
+    locked_integration.retirement_requested_at = timezone.now()
+    locked_integration.retirement_requested_by = by
+    locked_integration.retirement_reason = reason
     _save_request(locked_integration)
     _record("integration.retirement_requested", locked_integration, {"reason": reason}, by=by)
     notices.notify_retirement_requested(locked_integration)
@@ -131,7 +130,8 @@ def agree_to_retire(integration: Integration, *, by: Person) -> Integration:
     """Retire an integration, as requested by another user."""
     locked_integration = _lock_with_request(integration)
     permissions.require_retirement_approver(by, locked_integration)
-    requested_by, reason = locked_integration.retirement_requested_by, locked_integration.retirement_reason
+    requested_by = locked_integration.retirement_requested_by
+    reason = locked_integration.retirement_reason
     assert requested_by is not None
     _clear_request(locked_integration)
     _retire(locked_integration, reason, by=by, requested_by=requested_by.username)
@@ -185,7 +185,9 @@ def _retire(integration: Integration, reason: str, *, by: Person, **extra_data: 
 
 
 def _set_state(integration: Integration, state: Integration.State, event_data: dict[str, Any], *, by: Person) -> None:
-    before, integration.state, integration.updated_at = integration.state, state, timezone.now()
+    before = integration.state
+    integration.state = state
+    integration.updated_at = timezone.now()
     integration.save(update_fields=("state", "updated_at"))
     indexing.mark_compared(integration)
     _record(
@@ -197,11 +199,9 @@ def _set_state(integration: Integration, state: Integration.State, event_data: d
 
 
 def _clear_request(integration: Integration) -> None:
-    integration.retirement_requested_at, integration.retirement_requested_by, integration.retirement_reason = (
-        None,
-        None,
-        "",
-    )
+    integration.retirement_requested_at = None
+    integration.retirement_requested_by = None
+    integration.retirement_reason = ""
     _save_request(integration)
 
 

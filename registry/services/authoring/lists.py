@@ -40,7 +40,8 @@ def change(view: SavedView, *, name: str, is_shared: bool, by: Person) -> SavedV
         permissions.require_changer(by)
     locked_view = _lock_own_view(view, by=by)
     before = _describe_view(locked_view)
-    locked_view.name, locked_view.is_shared = _validate_name(name), is_shared
+    locked_view.name = _validate_name(name)
+    locked_view.is_shared = is_shared
     try:
         with transaction.atomic():
             locked_view.save()

@@ -89,7 +89,8 @@ def build_plan(request: PlanRequest, *, by: Person) -> list[Step]:
 
 
 def _read(step: Step, text: str, *, is_unique: bool) -> RecordFile:
-    file, validator = read_record(text), Validator()
+    file = read_record(text)
+    validator = Validator()
     if validator.clean_slug("file name", step.slug, reserved=integrations.RESERVED) != step.slug or not is_unique:
         validator.add_error(
             "file name", "has spaces, or is used by another file too", "Name one file after each integration."
@@ -112,7 +113,8 @@ def _check(step: Step, file: RecordFile, rules: list[house.HouseRule]) -> None:
 
 
 def _decide(step: Step, file: RecordFile, request: PlanRequest, *, by: Person) -> None:
-    current, content_hash = step.current, documents.hash_content(file.record)
+    current = step.current
+    content_hash = documents.hash_content(file.record)
     if current is None:
         step.action = "create"
     elif current.content_hash != content_hash:

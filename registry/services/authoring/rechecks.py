@@ -44,8 +44,10 @@ def _compute_stale_cutoff() -> datetime:
 @transaction.atomic
 def _recheck(key: int) -> None:
     """Rebuild the index of one integration. Not logged, because the record doesn't change."""
-    integration, now = locks.lock_integration(key), timezone.now()
-    newest, in_force = integration.current, integration.in_force
+    integration = locks.lock_integration(key)
+    now = timezone.now()
+    newest = integration.current
+    in_force = integration.in_force
     assert newest is not None
     newest.integration = integration
     if in_force is not None and in_force.pk != newest.pk:

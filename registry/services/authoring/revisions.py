@@ -259,7 +259,9 @@ def replace(
     event_data: Mapping[str, Any] | None = None,
 ) -> Revision:
     """Replace the record of a draft whose rows the caller has locked. Nothing happens if it is unchanged."""
-    before, old_hash, old_etag = draft.record, draft.content_hash, draft.etag
+    before = draft.record
+    old_hash = draft.content_hash
+    old_etag = draft.etag
     if documents.hash_content(record) == old_hash:
         return draft
     now = timezone.now()

@@ -74,7 +74,8 @@ class _Resolver:
 
     def resolve(self, side: Side, system: System | None, team: Team | None) -> dict[str, str]:
         """Return the side as a party of the record. `system` and `team` are those that the catalog has."""
-        team_path, problem_count = f"{side.role}_team", len(self.validator.problems)
+        team_path = f"{side.role}_team"
+        problem_count = len(self.validator.problems)
         is_started = bool(side.team or side.is_external)
         system_name = self.validator.clean_line(side.role, side.system, required=is_started)
         team_name = self.validator.clean_line(team_path, side.team, required=False)

@@ -26,7 +26,8 @@ def run() -> Survey | None:
 
 
 def _run() -> Survey | None:
-    now, newest = timezone.now(), Integration.objects.aggregate(at=Max("updated_at"))["at"]
+    now = timezone.now()
+    newest = Integration.objects.aggregate(at=Max("updated_at"))["at"]
     last = Survey.objects.first()
     if last is not None and last.covers == newest and last.taken_at > now - MAX_UNSURVEYED:
         return None

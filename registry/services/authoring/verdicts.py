@@ -31,7 +31,8 @@ def judge(old: Version | None, new: Version, record: DesignRecord | None = None)
     """Judge the changes from one version to another."""
     if old is None:
         return Verdict()
-    review, changes = new.review, _list_changed_descriptions(old.revision, new.revision)
+    review = new.review
+    changes = _list_changed_descriptions(old.revision, new.revision)
     has_ended_unapproved = review is not None and review.state not in (Review.State.OPEN, Review.State.APPROVED)
     verdict = _judge(old.record, record or new.record, changes, review if has_ended_unapproved else None)
     verdict.dispute = review.dispute if review and old.revision.pk == new.revision.based_on_id else ""
@@ -75,7 +76,8 @@ def _judge(
     edits = None if expected is before else _list_edits(before, expected, after)
     verdict = diff.judge_records(expected, after, changes=edits)
     verdict.effects = merge([*own_effects, *verdict.effects])
-    verdict.described_effects, verdict.unused_effects = described, unused_effects
+    verdict.described_effects = described
+    verdict.unused_effects = unused_effects
     return verdict
 
 

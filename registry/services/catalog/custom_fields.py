@@ -89,7 +89,8 @@ def clean_system_values(validator: Validator, texts: Mapping[str, str], *, syste
         validator.add_error(f"custom_fields.{slug[:100]}", "is not a custom field of systems", "Define it first.")
     values = {}
     for slug, field in fields.items():
-        text, path = texts.get(slug, "").strip(), f"custom_fields.{slug}"
+        text = texts.get(slug, "").strip()
+        path = f"custom_fields.{slug}"
         if text and (normalized := field.normalize(text)):
             values[slug] = normalized
         elif text and text == _load_system_values(system_slug).get(slug):

@@ -24,7 +24,8 @@ from registry.services.deletion import delete_row, refuse_if_used
 @transaction.atomic
 def delete_team(team: Team, *, by: Person) -> None:
     permissions.require_catalog_editor(by)
-    team, name = Team.objects.select_for_update().get(pk=team.pk), f"The team {team.slug}"
+    name = f"The team {team.slug}"
+    team = Team.objects.select_for_update().get(pk=team.pk)
     refuse_if_used(name, team.systems.all(), "systems", "Give them to another team first.", label="slug")
     refuse_if_used(
         name, team.sources.all(), "dead-letter sources", "Delete them, or add them to a design.", label="place"
@@ -42,7 +43,8 @@ def delete_team(team: Team, *, by: Person) -> None:
 @transaction.atomic
 def delete_system(system: System, *, by: Person) -> None:
     permissions.require_catalog_editor(by)
-    system, name = System.objects.select_for_update().get(pk=system.pk), f"The system {system.slug}"
+    name = f"The system {system.slug}"
+    system = System.objects.select_for_update().get(pk=system.pk)
     _refuse_if_party(name, IndexedParty.objects.filter(system_slug=system.slug))
     _refuse_if_in_rules(name, ApprovalRule.objects.filter(systems__contains=[system.slug]))
     _delete_ended_tokens(name, Token.objects.filter(system=system))

@@ -125,7 +125,8 @@ def forecast_approval(integration: Integration, record: DesignRecord) -> Forecas
 
 
 def _compare_versions(forecast: EnvironmentForecast, record: DesignRecord, in_force_id: int) -> None:
-    release, slug = forecast.release, forecast.environment.slug
+    release = forecast.release
+    slug = forecast.environment.slug
     forecast.is_behind = release.revision_id != in_force_id if release else forecast.releases_on_approval
     if not forecast.is_behind:
         return
@@ -136,7 +137,9 @@ def _compare_versions(forecast: EnvironmentForecast, record: DesignRecord, in_fo
 
 
 def _compare_override(forecast: EnvironmentForecast, record: DesignRecord) -> None:
-    release, override, slug = forecast.release, forecast.override, forecast.environment.slug
+    release = forecast.release
+    override = forecast.override
+    slug = forecast.environment.slug
     if release is None or override is None:
         return
     served = apply_patch(release.revision.record, slug, override.patch)
@@ -152,7 +155,9 @@ def _compare_override(forecast: EnvironmentForecast, record: DesignRecord) -> No
 
 
 def _summarize(forecast: EnvironmentForecast) -> dict[str, Any]:
-    release, override, schedule = forecast.release, forecast.override, forecast.cancelled_schedule
+    release = forecast.release
+    override = forecast.override
+    schedule = forecast.cancelled_schedule
     return {
         "version": release.revision.version if release else "",
         "is_held": forecast.is_held,

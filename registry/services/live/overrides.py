@@ -121,7 +121,9 @@ def review(override: Override, *, by: Person, note: str = "") -> Override:
         raise Conflict("This override is still active.", "Review it after it has ended, or end it.")
     if locked_override.reviewed_at is not None:
         raise Conflict("This override was already reviewed.", "No action is needed.")
-    locked_override.reviewed_at, locked_override.reviewed_by, locked_override.review_note = timezone.now(), by, note
+    locked_override.reviewed_at = timezone.now()
+    locked_override.reviewed_by = by
+    locked_override.review_note = note
     locked_override.save(update_fields=("reviewed_at", "reviewed_by", "review_note"))
     subject = f"integration/{integration.slug}/{locked_override.environment.slug}/override/{locked_override.pk}"
     data = {"override": locked_override.pk, "note": note}

@@ -256,7 +256,10 @@ def _mark_replaced(rollout: Rollout, in_force: Release, at: datetime) -> None:
 
 
 def _end(rollout: Rollout, state: Rollout.State, note: str, *, by: Person | None, at: datetime) -> None:
-    rollout.state, rollout.end_note, rollout.ended_by, rollout.ended_at = state, note, by, at
+    rollout.state = state
+    rollout.end_note = note
+    rollout.ended_by = by
+    rollout.ended_at = at
     rollout.save(update_fields=("state", "end_note", "ended_by", "ended_at"))
 
 

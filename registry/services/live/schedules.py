@@ -112,7 +112,8 @@ def _release_if_due(key: int, now: datetime) -> bool:
         _finish(scheduled, ScheduledRelease.State.REFUSED, error.message[:500], by=None, at=now)
         _record_event("release.schedule_refused", scheduled, by=None)
         return False
-    releaser, kind = scheduled.scheduled_by, Release.Kind.SCHEDULED
+    releaser = scheduled.scheduled_by
+    kind = Release.Kind.SCHEDULED
     [release] = releases.issue(
         scheduled.revision, [scheduled.environment], kind=kind, by=releaser, at=now, reason=scheduled.reason
     )
@@ -176,13 +177,15 @@ def _lock_schedule(key: int) -> ScheduledRelease:
 def _finish(
     scheduled: ScheduledRelease, state: ScheduledRelease.State, note: str, *, by: Person | None, at: datetime
 ) -> None:
-    scheduled.state, scheduled.outcome_note = state, note
+    scheduled.state = state
+    scheduled.outcome_note = note
     scheduled.ended_at, scheduled.ended_by = at, by
     scheduled.save(update_fields=("state", "outcome_note", "ended_at", "ended_by", "release"))
 
 
 def _record_event(kind: str, scheduled: ScheduledRelease, *, by: Person | None) -> None:
-    integration, environment_slug = scheduled.integration, scheduled.environment.slug
+    integration = scheduled.integration
+    environment_slug = scheduled.environment.slug
     data = {
         "version": scheduled.revision.version,
         "due_at": scheduled.due_at.isoformat(),

@@ -12,7 +12,9 @@ from registry.access import permissions
 from registry.models import Alert, Environment, Integration, Person
 from registry.services.live import safeguard
 
-MAX_NAME_LENGTH, MAX_SUMMARY_LENGTH, MAX_SEVERITY_LENGTH = 300, 500, 50
+MAX_NAME_LENGTH = 300
+MAX_SUMMARY_LENGTH = 500
+MAX_SEVERITY_LENGTH = 50
 
 
 @dataclass(frozen=True, slots=True)

@@ -51,7 +51,8 @@ def compute_fingerprint(slug: str = "", environment: str = "") -> str:
 def iter_subjects(slug: str = "", environment: str = "") -> Iterator[Subject]:
     """Yield one integration or all, by slug. `environment` chooses the telemetry server that rules are written for."""
     observed = _load_observed(slug, environment)
-    environments, url = _load_environments(), settings.PUBLIC_URL.rstrip("/")
+    environments = _load_environments()
+    url = settings.PUBLIC_URL.rstrip("/")
     unused = Cast(Value(UNUSED, output_field=_NAMES), _NAMES)
     used = Func("in_force__document", unused, template="(%(expressions)s)", arg_joiner=" - ", output_field=JSONField())
     columns = ("slug", "name", "in_force__major", "in_force__minor", "in_force__format", "used", "breakers")

@@ -74,7 +74,8 @@ def read(integration: Integration) -> int:
     """
     assert integration.in_force is not None
     version = to_version(integration.in_force)
-    last_results, changed_count = scenario_results.load_last_results(version), 0
+    last_results = scenario_results.load_last_results(version)
+    changed_count = 0
     problems: list[str] = []
     for file in build_pacts(version.record):
         try:

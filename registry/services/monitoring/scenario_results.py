@@ -34,11 +34,13 @@ class Reported:
 def report(integration: Integration, version: Version, results: Sequence[Reported], *, by: Person | System) -> None:
     """Store the results, each in place of the scenario's last one. If one is invalid, none is stored."""
     permissions.require_result_reporter(by, integration)
-    now, validator = timezone.now(), Validator()
+    now = timezone.now()
+    validator = Validator()
     titles = set(list_titles(version))
     rows: dict[str, ScenarioResult] = {}
     for index, scenario_report in enumerate(results):
-        path, title = f"results.{index}", scenario_report.scenario.strip()
+        path = f"results.{index}"
+        title = scenario_report.scenario.strip()
         if title not in titles:
             message = f"names {title[:300]!r}, which is not a scenario of version {version}"
             validator.add_error(f"{path}.scenario", message, "Use a title from section 6.3 of that version.")

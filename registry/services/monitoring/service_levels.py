@@ -104,7 +104,8 @@ def estimate_percentile(buckets: list[int], percent: int) -> int | None:
     total = sum(buckets)
     if not total:
         return None
-    rank, limits = total * percent / 100, (0, *LATENCY_BUCKETS_MS)
+    rank = total * percent / 100
+    limits = (0, *LATENCY_BUCKETS_MS)
     bucket = next(index for index, count in enumerate(accumulate(buckets)) if count >= rank)
     if bucket == len(LATENCY_BUCKETS_MS):
         return LATENCY_BUCKETS_MS[-1]

@@ -35,7 +35,8 @@ from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.support.errors import Conflict
 
-DAY, MONTH = timedelta(days=1), timedelta(days=30)
+DAY = timedelta(days=1)
+MONTH = timedelta(days=30)
 _PATH = re.compile(r"/?[^\s<>\"`\\^{}|#]*")
 _SECRET = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]*")
 
@@ -79,7 +80,8 @@ def start(
             f"{locked_integration.name} has no approved version in force.", "Checks follow the approved version."
         )
     validator = Validator()
-    path, secret = path.strip(), secret.strip()
+    path = path.strip()
+    secret = secret.strip()
     if not _PATH.fullmatch(path) or "//" in path.partition("?")[0] or len(path) > 2_000:
         validator.add_error("path", "is not a path", "Write one such as /orders/ord_1, with values instead of braces.")
     if secret and (not _SECRET.fullmatch(secret) or len(secret) > 100):
@@ -115,7 +117,8 @@ def stop(check: SyntheticCheck, *, by: Person) -> None:
     locked_check = SyntheticCheck.objects.select_for_update(of=("self",)).select_related("environment").get(pk=check.pk)
     if locked_check.due_at is None:
         return
-    locked_check.due_at, locked_check.outcome = None, ""
+    locked_check.due_at = None
+    locked_check.outcome = ""
     locked_check.save(update_fields=("due_at", "outcome"))
     SyntheticCheckOutage.objects.filter(synthetic_check=locked_check, ended_at__isnull=True).update(
         ended_at=timezone.now()
@@ -140,10 +143,12 @@ def list_targets(integration: Integration, record: DesignRecord) -> list[CheckTa
     targets = []
     for contract in record.contracts:
         for slug in list_environments(contract, list(environments)):
-            environment, name = environments[slug], contract.name or ""
+            environment = environments[slug]
+            name = contract.name or ""
             check = checks.get((slug, name))
             path = check.path if check else find_default_path(contract)
-            request, reason = None, ""
+            request = None
+            reason = ""
             try:
                 request = build_synthetic_request(record, name, slug, path, brokers.get(environment.pk, ()))
             except CannotCheck as error:

@@ -24,7 +24,8 @@ from registry.outgoing import probes
 from registry.outgoing.probes import Access, Result
 from registry.services.monitoring import synthetic_checks
 
-BATCH, THREADS = 100, 25
+BATCH = 100
+THREADS = 25
 MAX_RUN_S = 50.0
 """A task ends after this time, and the next one continues."""
 SECOND_TRY_AFTER_S = 2.0
@@ -50,7 +51,8 @@ class RunPlan:
 
 def run_due() -> int:
     """Run all checks that are due, and return how many."""
-    run_count, deadline = 0, time.monotonic() + MAX_RUN_S
+    run_count = 0
+    deadline = time.monotonic() + MAX_RUN_S
     with ThreadPoolExecutor(THREADS) as pool:
         while time.monotonic() < deadline and (claimed := _claim()):
             for check, result in zip([check for check, _ in claimed], pool.map(_run_with_retry, claimed), strict=True):
@@ -123,13 +125,12 @@ def _store(check: SyntheticCheck, result: Result) -> None:
     locked_check = SyntheticCheck.objects.running().select_for_update(of=("self",)).filter(pk=check.pk).first()
     if locked_check is None:
         return
-    before, has_failed = locked_check.outcome, bool(result.problem)
+    before = locked_check.outcome
+    has_failed = bool(result.problem)
     locked_check.outcome = locked_check.Outcome.FAILED if has_failed else locked_check.Outcome.PASSED
-    locked_check.detail, locked_check.duration_ms, locked_check.checked_at = (
-        result.problem[:500],
-        result.duration_ms,
-        now,
-    )
+    locked_check.detail = result.problem[:500]
+    locked_check.duration_ms = result.duration_ms
+    locked_check.checked_at = now
     locked_check.save(update_fields=("outcome", "detail", "duration_ms", "checked_at"))
     _count(locked_check.pk, result, now.replace(minute=0, second=0, microsecond=0))
     if has_failed and before != locked_check.Outcome.FAILED:

@@ -132,7 +132,8 @@ def notify_review_restarted(old_round: Review) -> None:
 
 def notify_rolled_back(release: Release, before: Release, *, is_automatic: bool = False) -> None:
     """Notify all users responsible for the integration that an environment serves an older version again."""
-    integration, environment = release.integration, release.environment.name
+    integration = release.integration
+    environment = release.environment.name
     old_version, new_version = before.revision.version, release.revision.version
     by = release.released_by
     actor_name = "The registry" if is_automatic else by.name
@@ -147,7 +148,8 @@ def notify_rolled_back(release: Release, before: Release, *, is_automatic: bool 
 
 def notify_rollout_rolled_back(rollout: Rollout) -> None:
     """Notify the user who started a rollout, and those responsible for the integration."""
-    integration, by = rollout.integration, rollout.ended_by
+    integration = rollout.integration
+    by = rollout.ended_by
     description = f"the rollout of {rollout.revision.version} in {rollout.environment.name}"
     _notify(
         (find_responsible_people(integration) | {rollout.started_by}) - {by},
@@ -270,7 +272,9 @@ def notify_delegated(delegation: Delegation, *, has_started: bool) -> None:
 
 def notify_delegation_used(review: Review, sign_off: SignOff) -> None:
     """Notify both users that a delegation was used."""
-    holder, role, page = sign_off.authority, sign_off.get_role_display().lower(), _build_review_url(review.integration)
+    holder = sign_off.authority
+    role = sign_off.get_role_display().lower()
+    page = _build_review_url(review.integration)
     text = f"{sign_off.printed_name} signed {_format_name(review)} as {role} on your behalf."
     _notify([holder], "delegation.used", f"Signed for you: {_format_name(review)}", text, page)
     text = f"You signed {_format_name(review)} as {role} on behalf of {holder.name}."

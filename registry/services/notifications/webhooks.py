@@ -62,12 +62,14 @@ def save(
     validator.raise_if_invalid()
     secret = "" if webhook else _generate_secret()
     if seals_url := row.is_chat and not keeps_url:
-        row.sealed_url, fields["url"] = _encrypt(url), urljoin(url, f"/{HIDDEN}")
+        row.sealed_url = _encrypt(url)
+        fields["url"] = urljoin(url, f"/{HIDDEN}")
     before = {} if webhook is None else {field: getattr(row, field) for field in fields}
     for field, value in fields.items():
         setattr(row, field, value)
     if secret:
-        row.created_at, row.sealed_secret = timezone.now(), _encrypt(secret)
+        row.created_at = timezone.now()
+        row.sealed_secret = _encrypt(secret)
     if before != fields or seals_url:
         row.save()
         kind = "webhook.changed" if before else "webhook.added"
@@ -100,7 +102,8 @@ def replace_secret(webhook: Webhook, *, by: Person) -> tuple[Webhook, str]:
     both secrets.
     """
     permissions.require_webhook_editor(by)
-    locked_webhook, secret = Webhook.objects.select_for_update().get(pk=webhook.pk), _generate_secret()
+    locked_webhook = Webhook.objects.select_for_update().get(pk=webhook.pk)
+    secret = _generate_secret()
     locked_webhook.replaced_secret, locked_webhook.replaced_until = (
         locked_webhook.sealed_secret,
         timezone.now() + OVERLAP,
@@ -119,7 +122,9 @@ def redeliver(delivery: Delivery, *, by: Person) -> Delivery:
     locked_delivery = Delivery.objects.select_for_update(of=("self",)).select_related("webhook").get(pk=delivery.pk)
     if locked_delivery.state == Delivery.State.WAITING and locked_delivery.next_attempt_at <= timezone.now():
         raise Conflict("It is already being delivered.", "Check again in a moment.")
-    locked_delivery.state, locked_delivery.delivered_at, locked_delivery.attempts = Delivery.State.WAITING, None, 0
+    locked_delivery.state = Delivery.State.WAITING
+    locked_delivery.delivered_at = None
+    locked_delivery.attempts = 0
     locked_delivery.next_attempt_at = timezone.now()
     locked_delivery.save()
     events.record(

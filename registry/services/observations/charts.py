@@ -59,7 +59,8 @@ class Growth:
     """The calls that one reading adds to the integrations of an environment."""
 
     def __init__(self, environment_id: int, now: datetime) -> None:
-        self.environment_id, self.now = environment_id, now
+        self.environment_id = environment_id
+        self.now = now
         self.counts: dict[int, tuple[int, ...]] = {}
         self.sources: dict[int, set[str]] = defaultdict(set)
         self.integrations: dict[tuple[str, str, str], int] = {}

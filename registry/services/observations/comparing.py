@@ -42,7 +42,8 @@ def compare(*, at: datetime | None = None) -> None:
     now = at or timezone.now()
     new_entries = list(topics.list_entries(now))
     if servers := list(TelemetryServer.objects.select_related("environment")):
-        names, designs = Names(), Designs()
+        names = Names()
+        designs = Designs()
         for server in servers:
             comparison = CallComparison(server, names, designs, now)
             comparison.store_measurements()

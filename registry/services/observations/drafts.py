@@ -90,7 +90,8 @@ def propose_fix(observation: Observation, *, by: Person) -> Revision:
     if draft is None or integration.current_id == integration.in_force_id:
         draft = revisions.start_draft(integration, by=by)
     revisions.require_open(integration, draft)
-    document, old_hash = documents.dump(draft.record), draft.content_hash
+    document = documents.dump(draft.record)
+    old_hash = draft.content_hash
     for pointer, proposed in observation.fix.items():
         _set_value(document, draft, pointer, proposed)
     draft = revisions.save(draft, document, by=by, if_match=draft.etag)

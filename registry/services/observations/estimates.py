@@ -31,7 +31,8 @@ def load_estimates(record: DesignRecord) -> list[ContractEstimates]:
     measured = []
     for contract in contracts:
         if measurement := by_pair.get((contract.consumer or "", contract.provider or "")):
-            summary, environment = Summary.from_json(measurement.summary), measurement.environment
+            summary = Summary.from_json(measurement.summary)
+            environment = measurement.environment
             basis = (
                 f"All calls from {contract.consumer} to {contract.provider} in {environment.name} in the last 7 days"
             )

@@ -21,7 +21,8 @@ def upsert(model: type[Model], rows: Sequence[Mapping[str, Any]], *, unique: Seq
     """
     if not rows:
         return
-    table, columns = model._meta.db_table, ", ".join(rows[0])
+    table = model._meta.db_table
+    columns = ", ".join(rows[0])
     updated = [column for column in rows[0] if column not in unique]
     old_values, new_values = (", ".join(f"{row}.{column}" for column in updated) for row in (table, "excluded"))
     statement = f"""

@@ -72,7 +72,8 @@ def connect(
         server.pairs.all().delete()  # they may be another environment's
     for name in changed:
         setattr(server, name, getattr(cleaned, name))
-    server.changed_at, server.problem = timezone.now(), ""
+    server.changed_at = timezone.now()
+    server.problem = ""
     server.save()
     details = {"url": server.url, "changed": changed + ([] if secret is None else ["secret"])}
     events.record("telemetry.connected", by=by, subject=f"environment/{environment.slug}", data=details)

@@ -25,10 +25,8 @@ def list_entries(now: datetime) -> Iterator[Entry]:
     for row in rows:
         known_groups[row["broker"], row["name"]].update(row["consumer_groups"])
     for row in rows:
-        topic, integration_id = (
-            Topic.model_validate({name: row[name] for name in _FIELDS}),
-            row["revision__integration"],
-        )
+        topic = Topic.model_validate({name: row[name] for name in _FIELDS})
+        integration_id = row["revision__integration"]
         if production and not brokers[row["broker"]]:
             reason = "Its broker isn't connected in production."
             yield Entry(
@@ -55,8 +53,10 @@ def _compare(
     dead_letter_report: ObservedTopic | None,
     known_groups: set[str],
 ) -> Iterator[Entry]:
-    actual, dead_letter = _convert(report), _convert(dead_letter_report)
-    subject, evidence = topic.name or "", f"Broker {broker.slug}"
+    actual = _convert(report)
+    dead_letter = _convert(dead_letter_report)
+    subject = topic.name or ""
+    evidence = f"Broker {broker.slug}"
     for difference in differences.compare_topic(topic, actual, dead_letter, known_groups):
         yield Entry(
             State.DIFFERENT,

@@ -23,7 +23,8 @@ class Names:
     def __init__(self) -> None:
         rules = list(NameRule.objects.values_list("name", "callee", "system__slug"))
         matcher = Matcher(System.objects.values_list("slug", "name"), {name: slug for name, _, slug in rules if slug})
-        self.find_system, self.suggest_system = cache(matcher.find_system), cache(matcher.suggest_system)
+        self.find_system = cache(matcher.find_system)
+        self.suggest_system = cache(matcher.suggest_system)
         self._ignored = {(name, callee) for name, callee, slug in rules if not slug}
 
     def is_ignored(self, consumer: str, provider: str) -> bool:

@@ -17,7 +17,8 @@ from registry.services.operations import folders
 from registry.support import signing, streaming
 from registry.support.errors import Conflict
 
-KIND, FILE = "audit archive", "events.jsonl.gz"
+KIND = "audit archive"
+FILE = "events.jsonl.gz"
 Ends = dict[str, tuple[int, str]]
 """The number and hash of the last event, by chain."""
 

@@ -17,7 +17,8 @@ from psycopg.conninfo import make_conninfo
 from registry.services.operations import folders
 from registry.support.errors import Conflict
 
-KIND, DUMP = "backup", "pg-database.dump"
+KIND = "backup"
+DUMP = "pg-database.dump"
 
 
 def write(folder: Path) -> dict[str, Any]:

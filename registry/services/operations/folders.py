@@ -14,7 +14,8 @@ from django.utils import timezone
 from registry.support import signing
 from registry.support.errors import Conflict
 
-MANIFEST, SIGNATURE = "manifest.json", "manifest.signature.json"
+MANIFEST = "manifest.json"
+SIGNATURE = "manifest.signature.json"
 
 
 @contextmanager
@@ -35,7 +36,8 @@ def write_manifest(file: Path, kind: str, facts: dict[str, Any]) -> dict[str, An
     """Write the manifest beside a file, and wait until everything is on the disk."""
     manifest = {"type": kind, "made_at": timezone.now().isoformat(), "sha256": _hash_file(file), **facts}
     content = json.dumps(manifest, indent=1).encode()
-    signature, folder = signing.sign(content), file.parent
+    signature = signing.sign(content)
+    folder = file.parent
     (folder / MANIFEST).write_bytes(content)
     (folder / SIGNATURE).write_text(json.dumps({"key_id": signature.key_id, "signature": signature.signature}), "ascii")
     for path in (*folder.iterdir(), folder, folder.parent):
@@ -51,9 +53,11 @@ def verify(file: Path, kind: str) -> dict[str, Any]:
     """Return the manifest of a file, if this registry signed it and the file is unchanged."""
     folder = file.parent
     try:
-        content, signature = (folder / MANIFEST).read_bytes(), json.loads((folder / SIGNATURE).read_bytes())
+        content = (folder / MANIFEST).read_bytes()
+        signature = json.loads((folder / SIGNATURE).read_bytes())
         manifest: dict[str, Any] = json.loads(content)
-        is_known, is_signed = signature["key_id"] in signing.export_public_keys(), signing.verify(content, **signature)
+        is_known = signature["key_id"] in signing.export_public_keys()
+        is_signed = signing.verify(content, **signature)
         is_same = (manifest["type"], manifest["sha256"]) == (kind, _hash_file(file))
     except (OSError, ValueError, KeyError, TypeError) as error:
         raise Conflict(f"{folder} is not a complete {kind}: {error}.", "Check the name of the folder.") from None

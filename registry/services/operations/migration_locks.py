@@ -15,7 +15,9 @@ from psycopg.errors import DeadlockDetected, LockNotAvailable
 
 TIMEOUT = "500ms"
 """Requests queue behind a migration that waits for a lock. It gives up before PostgreSQL looks for deadlocks."""
-QUICK_TIMEOUT, QUICK_TRIES, PAUSE_S = "150ms", 20, 0.15
+QUICK_TIMEOUT = "150ms"
+QUICK_TRIES = 20
+PAUSE_S = 0.15
 
 
 def is_busy(error: OperationalError) -> bool:
@@ -33,7 +35,8 @@ class Locks:
     def __call__(self, execute: Callable[..., Any], statement: Any, *rest: Any) -> Any:
         if connection.atomic_blocks and connection.atomic_blocks[0] is not self.transaction:
             tables, self.tables_to_lock = self.tables_to_lock, []
-            self.transaction, self.seen_words = connection.atomic_blocks[0], set(tables)
+            self.transaction = connection.atomic_blocks[0]
+            self.seen_words = set(tables)
             _lock_together(tables)
         self.seen_words.update(re.findall(r"\w+", str(statement)))
         return execute(statement, *rest)

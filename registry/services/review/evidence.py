@@ -79,7 +79,8 @@ def build_folder_name(review: Review) -> str:
 
 
 def _iter_files(review: Review) -> Iterator[tuple[str, bytes]]:
-    name, version = review.integration.name, review.revision.version
+    name = review.integration.name
+    version = review.revision.version
     yield "README.md", README.format(name=name, version=version, content_hash=review.content_hash).encode()
     yield "check.py", SCRIPT.read_bytes()
     yield "record.json", _dump_json(review.document)

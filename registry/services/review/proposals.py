@@ -63,5 +63,7 @@ def _lock_proposal(comment: Comment, by: Person) -> tuple[Integration, Thread, C
 
 
 def _decide(comment: Comment, outcome: Comment.Outcome, *, by: Person) -> None:
-    comment.outcome, comment.decided_by, comment.decided_at = outcome, by, timezone.now()
+    comment.outcome = outcome
+    comment.decided_by = by
+    comment.decided_at = timezone.now()
     comment.save(update_fields=("outcome", "decided_by", "decided_at"))

@@ -141,7 +141,8 @@ def revise(review: Review, record: DesignRecord, *, by: Person, reason: str) -> 
     permissions.require_review_editor(by, locked_review)
     _end(locked_review, Review.State.WITHDRAWN, reason, by=by)
     _reopen(integration, revision, locked_review, "review.withdrawn", by=by)
-    base, old_verdict = integration.in_force, verdicts.judge_draft(integration.in_force, revision)
+    base = integration.in_force
+    old_verdict = verdicts.judge_draft(integration.in_force, revision)
     draft = revisions.replace(integration, revision, record, by=by)
     is_same_verdict = bool(locked_review.dispute) and verdicts.judge_draft(base, draft).effects == old_verdict.effects
     try:
@@ -306,10 +307,13 @@ def _approve(
     if previous is not None:
         previous.state = Revision.State.SUPERSEDED
         previous.save(update_fields=("state",))
-    revision.state, revision.approved_at, revision.updated_at = Revision.State.APPROVED, at, at
+    revision.state = Revision.State.APPROVED
+    revision.approved_at = at
+    revision.updated_at = at
     revision.save(update_fields=("state", "major", "minor", "approved_at", "updated_at"))
     _end(review, Review.State.APPROVED, "", by=by)
-    integration.in_force, integration.updated_at = revision, at
+    integration.in_force = revision
+    integration.updated_at = at
     if integration.state == Integration.State.PROPOSED:
         # A deprecated integration stays deprecated: approving a correction is no decision to reactivate it.
         integration.state = Integration.State.ACTIVE
@@ -351,7 +355,8 @@ def _build_sign_off(
     at: datetime,
     carry_over: bool,
 ) -> SignOff:
-    role, earlier = offer.role, offer.carries if carry_over else None
+    role = offer.role
+    earlier = offer.carries if carry_over else None
     teams = {"teams": list(offer.teams)} if offer.teams else {}
     hashes = descriptions.load_hashes(review.revision)
     covered = {name: value for name, value in (("descriptions", hashes), ("dispute", review.dispute)) if value}
@@ -408,7 +413,10 @@ def _describe_displayed_page(integration: Integration, review: Review, forecast:
 
 
 def _end(review: Review, state: Review.State, note: str, *, by: Person) -> None:
-    review.state, review.ended_at, review.ended_by, review.outcome_note = state, timezone.now(), by, note
+    review.state = state
+    review.ended_at = timezone.now()
+    review.ended_by = by
+    review.outcome_note = note
     review.save(update_fields=("state", "ended_at", "ended_by", "outcome_note"))
     notices.close_sign_requests(review)
 
@@ -433,7 +441,9 @@ def _return_to_draft(integration: Integration, revision: Revision, review: Revie
         "voided_sign_offs": voided_count,
         "before": {"version": review.version},
     }
-    revision.state, revision.minor, revision.updated_at = Revision.State.DRAFT, revision.minor + 1, now
+    revision.state = Revision.State.DRAFT
+    revision.minor = revision.minor + 1
+    revision.updated_at = now
     revision.save(update_fields=("state", "minor", "updated_at"))
     integration.updated_at = now
     integration.save(update_fields=("updated_at",))

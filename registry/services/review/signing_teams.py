@@ -9,7 +9,8 @@ from registry.design.record import DesignRecord
 from registry.design.record.parties import Party
 from registry.models import SIDES, Membership, Person, Role, System
 
-REMOVED, ADDED = "removed by this change", "added by this change"
+REMOVED = "removed by this change"
+ADDED = "added by this change"
 
 
 @dataclass(frozen=True, slots=True)

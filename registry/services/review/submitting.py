@@ -62,7 +62,9 @@ def submit(
     validator.raise_if_invalid()
     verdict = verdicts.judge_draft(integration.in_force, locked_draft)
     now = timezone.now()
-    locked_draft.state, locked_draft.change_note, locked_draft.updated_at = Revision.State.IN_REVIEW, note, now
+    locked_draft.state = Revision.State.IN_REVIEW
+    locked_draft.change_note = note
+    locked_draft.updated_at = now
     locked_draft.save(update_fields=("state", "change_note", "updated_at"))
     _touch(integration, now)
     review = Review.objects.create(

@@ -141,7 +141,9 @@ def _require_valid_proposal(revision: Revision, path: str, proposal: Any) -> Non
 
 
 def mark_resolved(thread: Thread, *, by: Person, at: datetime) -> None:
-    thread.resolved_at, thread.resolved_by, thread.updated_at = at, by, at
+    thread.resolved_at = at
+    thread.resolved_by = by
+    thread.updated_at = at
     thread.save(update_fields=("resolved_at", "resolved_by", "updated_at"))
 
 

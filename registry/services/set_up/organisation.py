@@ -86,7 +86,8 @@ def change(*, name: str, review_mode: str, by: Person) -> Organisation:
     after = {"name": name, "review_mode": review_mode}
     if before == after:
         return organisation
-    organisation.name, organisation.review_mode = name, review_mode
+    organisation.name = name
+    organisation.review_mode = review_mode
     organisation.save()
     kind = "organisation.changed" if before["review_mode"] == review_mode else "organisation.review_mode_changed"
     events.record(kind, by=by, subject="organisation", data={"before": before, "after": after})
