@@ -173,7 +173,8 @@ class Resource(Generic[Row]):
 
 
 def _read_column(row: models.Model, name: str, metadata: list[Any]) -> Any:
-    column, reference = getattr(row, name), _find_reference(metadata)
+    column = getattr(row, name)
+    reference = _find_reference(metadata)
     if reference and isinstance(column, models.Model):
         return getattr(column, reference.column)
     if isinstance(column, list):

@@ -39,7 +39,9 @@ class EnvironmentEntry(Entry):
 
 
 class Environments(Resource[Environment]):
-    name, noun, entry = "environments", "environment", EnvironmentEntry
+    name = "environments"
+    noun = "environment"
+    entry = EnvironmentEntry
     require_writer = staticmethod(permissions.require_catalog_editor)
     delete = staticmethod(removal.delete_environment)
 
@@ -77,7 +79,9 @@ class TeamEntry(Entry):
 
 
 class Teams(Resource[Team]):
-    name, noun, entry = "teams", "team", TeamEntry
+    name = "teams"
+    noun = "team"
+    entry = TeamEntry
     kept_if_absent = ("leads", "members")
     require_writer = staticmethod(permissions.require_catalog_editor)
     delete = staticmethod(removal.delete_team)
@@ -116,7 +120,9 @@ class SystemEntry(Entry):
 
 
 class Systems(Resource[System]):
-    name, noun, entry = "systems", "system", SystemEntry
+    name = "systems"
+    noun = "system"
+    entry = SystemEntry
     kept_if_absent = ("custom_fields",)
     delete = staticmethod(removal.delete_system)
 

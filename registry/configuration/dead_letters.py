@@ -60,8 +60,13 @@ class BrokerEntry(Entry):
 
 
 class Brokers(Resource[Broker]):
-    name, noun, entry, facts = "brokers", "broker", BrokerEntry, Numbered
-    key, address, fixed = ("environment", "slug"), "id", ("slug", "environment", "kind")
+    name = "brokers"
+    noun = "broker"
+    entry = BrokerEntry
+    facts = Numbered
+    key = ("environment", "slug")
+    address = "id"
+    fixed = ("slug", "environment", "kind")
     # Only administrators see where credentials are stored.
     require_reader = require_writer = staticmethod(permissions.require_broker_editor)
     delete = staticmethod(removal.delete_broker)
@@ -147,8 +152,12 @@ class SourceSettingsEntry(Entry):
 
 
 class DeadLetterSources(Resource[DeadLetterSource]):
-    name, noun, entry, facts = "dead-letter-sources", "dead-letter source", SourceSettingsEntry, SourceFacts
-    key, address = ("environment", "broker", "place"), "id"
+    name = "dead-letter-sources"
+    noun = "dead-letter source"
+    entry = SourceSettingsEntry
+    facts = SourceFacts
+    key = ("environment", "broker", "place")
+    address = "id"
     fixed = ("integration", "team", "environment", "broker", *PLACE_FIELDS)
     kept_if_absent = ("destinations",)
     require_reader = staticmethod(permissions.require_broker_reader)
@@ -191,11 +200,14 @@ class DeadLetterSources(Resource[DeadLetterSource]):
         integration, team = arguments.pop("integration"), arguments.pop("team")
         if (integration is None) == (team is None):
             refuse("integration", "or team is needed, and not both", "Name the one that the source belongs to.")
-        owner, mode, agreed = integration or team, arguments.pop("mode"), arguments.pop("agreed")
+        owner = integration or team
+        mode = arguments.pop("mode")
+        agreed = arguments.pop("agreed")
         permissions.require_source_keeper(by, owner)
         destination_entries = arguments.pop("destinations")
         broker = _get_broker(arguments.pop("broker"), arguments.pop("environment"))
-        place, is_active = {name: arguments.pop(name) for name in PLACE_FIELDS}, arguments.pop("is_active")
+        place = {name: arguments.pop(name) for name in PLACE_FIELDS}
+        is_active = arguments.pop("is_active")
         source = row or sources.define(owner, broker, **place, **arguments, by=by)
         source = sources.change(source, **arguments, is_active=is_active, by=by)
         destinations.replace_all(source, destination_entries, by=by)

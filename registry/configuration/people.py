@@ -42,8 +42,13 @@ class PersonFacts(Entry):
 
 
 class People(Resource[Person]):
-    name, noun, entry, facts = "people", "person", PersonEntry, PersonFacts
-    key, address, fixed = ("username",), "username", ("username", "is_machine")
+    name = "people"
+    noun = "person"
+    entry = PersonEntry
+    facts = PersonFacts
+    key = ("username",)
+    address = "username"
+    fixed = ("username", "is_machine")
     kept_if_absent = ("name", "email", "roles", "is_external", "is_active")
     deletion = "deactivate"
     require_reader = staticmethod(permissions.require_people_reader)
@@ -65,7 +70,8 @@ class People(Resource[Person]):
 
     def save(self, arguments: Fields, row: Person | None, *, by: Person) -> Saved[Person]:
         _validate(arguments)
-        roles, is_external = frozenset(arguments["roles"]), arguments["is_external"]
+        roles = frozenset(arguments["roles"])
+        is_external = arguments["is_external"]
         if row is None:
             return Saved(_create(arguments, people.Access(roles, is_external=is_external), by=by))
         before = people.get_access(row)
@@ -94,7 +100,8 @@ def _validate(arguments: Fields) -> None:
 
 
 def _create(arguments: Fields, access: people.Access, *, by: Person) -> Person:
-    username, name = arguments["username"], arguments["name"]
+    username = arguments["username"]
+    name = arguments["name"]
     if not arguments["is_active"]:
         refuse("is_active", "can't be false for a new account", "Leave the account out.")
     if arguments["is_machine"]:

@@ -107,7 +107,8 @@ def _compare_list(
             unmatched_rows[resource.get_key(resource.read(row))].append(row)
     first_places: dict[tuple[str, ...], Place] = {}
     for entry in entries:
-        rows, first_place = unmatched_rows[entry.key], first_places.setdefault(entry.key, entry.place)
+        rows = unmatched_rows[entry.key]
+        first_place = first_places.setdefault(entry.key, entry.place)
         try:
             if not rows and first_place is not entry.place:
                 message = f"is also in {first_place.file}, line {first_place.line}"
@@ -141,7 +142,8 @@ def _make_changes(changes: list[Change], find_draft: FindDraft, *, by: Person) -
     """Try refused changes again as long as others succeed, because an entry may refer to a later one."""
     problems: list[FileProblem] = []
     for _ in range(MAX_ROUNDS):
-        refused_changes, problems = [], []
+        refused_changes = []
+        problems = []
         for change in changes:
             try:
                 with transaction.atomic():

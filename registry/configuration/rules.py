@@ -57,8 +57,13 @@ class ApprovalRuleEntry(Entry):
 
 
 class ApprovalRules(Resource[ApprovalRule]):
-    name, noun, entry, facts = "approval-rules", "approval rule", ApprovalRuleEntry, Numbered
-    key, address, fixed = ("name",), "id", ()
+    name = "approval-rules"
+    noun = "approval rule"
+    entry = ApprovalRuleEntry
+    facts = Numbered
+    key = ("name",)
+    address = "id"
+    fixed = ()
     require_writer = staticmethod(permissions.require_approval_rule_editor)
     delete = staticmethod(approvals.delete_rule)
 
@@ -87,7 +92,9 @@ class HouseRuleEntry(Entry):
 
 
 class HouseRules(Resource[HouseRule]):
-    name, noun, entry = "house-rules", "house rule", HouseRuleEntry
+    name = "house-rules"
+    noun = "house rule"
+    entry = HouseRuleEntry
     key = fixed = ("id",)
     require_writer = staticmethod(permissions.require_house_rule_editor)
     delete = staticmethod(house_rules.delete)
@@ -122,7 +129,9 @@ class CustomFieldEntry(Entry):
 
 
 class CustomFields(Resource[CustomField]):
-    name, noun, entry = "custom-fields", "custom field", CustomFieldEntry
+    name = "custom-fields"
+    noun = "custom field"
+    entry = CustomFieldEntry
     fixed = ("slug", "subject", "kind")
     require_writer = staticmethod(permissions.require_catalog_editor)
     delete = staticmethod(custom_fields.delete)

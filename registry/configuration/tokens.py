@@ -54,8 +54,11 @@ class TokenFacts(Numbered):
 class Tokens(Resource[Token]):
     """Tokens that still work. A file only describes those that were not rotated."""
 
-    facts, address, deletion = TokenFacts, "id", "revoke"
-    is_key_unique, has_secret = False, True
+    facts = TokenFacts
+    address = "id"
+    deletion = "revoke"
+    is_key_unique = False
+    has_secret = True
     require_reader = staticmethod(permissions.require_token_reader)
     require_writer = staticmethod(permissions.require_token_issuer)
 
@@ -69,7 +72,8 @@ class Tokens(Resource[Token]):
         return row.rotated_at is not None
 
     def save(self, arguments: Fields, row: Token | None, *, by: Person) -> Saved[Token]:
-        days, issued_at = arguments.pop("lifetime_days"), row.created_at if row else timezone.now()
+        days = arguments.pop("lifetime_days")
+        issued_at = row.created_at if row else timezone.now()
         expires_at = issued_at + days * DAY if days else None
         if row is None:
             return Saved(*self.issue(arguments | {"expires_at": expires_at}, by=by))
@@ -84,8 +88,11 @@ class Tokens(Resource[Token]):
 
 
 class ServiceTokens(Tokens):
-    name, noun, entry = "service-tokens", "service token", ServiceTokenEntry
-    key, fixed = ("system", "environment", "name"), ("system", "environment")
+    name = "service-tokens"
+    noun = "service token"
+    entry = ServiceTokenEntry
+    key = ("system", "environment", "name")
+    fixed = ("system", "environment")
 
     def select(self) -> QuerySet[Token]:
         valid_tokens = Token.objects.filter(Token.is_valid_now(), kind=Token.Kind.SERVICE)
@@ -96,8 +103,11 @@ class ServiceTokens(Tokens):
 
 
 class MachineTokens(Tokens):
-    name, noun, entry = "machine-tokens", "machine token", MachineTokenEntry
-    key, fixed = ("person", "name"), ("person", "is_read_only")
+    name = "machine-tokens"
+    noun = "machine token"
+    entry = MachineTokenEntry
+    key = ("person", "name")
+    fixed = ("person", "is_read_only")
 
     def select(self) -> QuerySet[Token]:
         valid_tokens = Token.objects.filter(Token.is_valid_now(), person__is_machine=True)

@@ -29,9 +29,15 @@ class WebhookEntry(Entry):
 
 
 class Webhooks(Resource[Webhook]):
-    name, noun, entry, facts = "webhooks", "webhook", WebhookEntry, Numbered
-    key, address, fixed = ("name",), "id", ("format",)
-    is_key_unique, has_secret = False, True
+    name = "webhooks"
+    noun = "webhook"
+    entry = WebhookEntry
+    facts = Numbered
+    key = ("name",)
+    address = "id"
+    fixed = ("format",)
+    is_key_unique = False
+    has_secret = True
     require_reader = require_writer = staticmethod(permissions.require_webhook_editor)
     delete = staticmethod(webhooks.delete)
 

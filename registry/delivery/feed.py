@@ -48,7 +48,10 @@ class Feed(threading.Thread):
         get_used_tokens: Callable[[], Iterable[int]] = tuple,
     ) -> None:
         super().__init__(name="feed", daemon=True)
-        self.url, self.deliver, self.file, self.get_used_tokens = url, deliver, file, get_used_tokens
+        self.url = url
+        self.deliver = deliver
+        self.file = file
+        self.get_used_tokens = get_used_tokens
         self.state = FeedState()
         self.turn = 0
         """The number of the last round. Everything committed before a round starts is included in its change."""
@@ -108,7 +111,8 @@ class Feed(threading.Thread):
         """Return what is new. Reads everything in the first round, at regular intervals, and after a change of the
         epoch.
         """
-        now, turn = time.time(), self.turn
+        now = time.time()
+        turn = self.turn
         marks = release_loading.read_marks(database)
         if time.monotonic() >= self.reload_due_at or not self._continues_state(marks):
             return self._reload(database, now, turn)
@@ -135,7 +139,8 @@ class Feed(threading.Thread):
                 for release in self._read_newer(database, new_state.marks)
             }
         removed_keys: tuple[Key, ...] = tuple(key for key in before.releases if key not in new_state.releases)
-        self.state, self.is_unsaved = new_state, True
+        self.state = new_state
+        self.is_unsaved = True
         self.reload_due_at = time.monotonic() + RELOAD_EVERY_S
         return Change(
             turn,

@@ -21,7 +21,8 @@ class HintListener(threading.Thread):
 
     def __init__(self, url: str, wake: Callable[[], None]) -> None:
         super().__init__(name="hints", daemon=True)
-        self.url, self.wake = url, wake
+        self.url = url
+        self.wake = wake
         self.stop_event = threading.Event()
 
     def run(self) -> None:

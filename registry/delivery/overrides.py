@@ -40,7 +40,8 @@ def apply_override(record: DesignRecord, environment: str, patch: Patch) -> Over
     problems = list(_check_patch_keys(record, patch))
     if problems:
         raise InvalidRecord(problems)
-    base, overlay = narrow_to_environment(record, environment), apply_patch(record, environment, patch)
+    base = narrow_to_environment(record, environment)
+    overlay = apply_patch(record, environment, patch)
     _require_no_new_errors(base, overlay.record)
     if overlay.record == base and not overlay.forced:
         raise InvalidRecord([Problem("contracts", "are unchanged", "Change a value, or force a breaker.")])

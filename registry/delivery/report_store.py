@@ -154,7 +154,8 @@ class Batch:
         self.rollouts[place.rollout_id][f"{group}_errors"] += counts["failures"] + counts["rejected"]
 
     def _build_claim(self, reported: IntegrationReport, contract: str, previous: Previous) -> Claim:
-        request, before = reported.shares[contract], previous.shares.get(contract)
+        request = reported.shares[contract]
+        before = previous.shares.get(contract)
         if before is None or previous.reported_at is None:
             return Claim(request, request.demand, request.sent, None)
         elapsed_s = (self.now - previous.reported_at).total_seconds()

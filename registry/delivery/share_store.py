@@ -36,7 +36,8 @@ def divide_limits(
         return {}
     keys = [dict(zip(_KEY_COLUMNS, key, strict=True)) for key in sorted(claims)]
     cursor.execute(_LOCK, {"now": now, "rows": json.dumps(keys)})
-    allotments, rows = {}, []
+    allotments = {}
+    rows = []
     for ledger_id, holders, hourly_calls, updated_at, *key in cursor.fetchall():
         ledger = Ledger(
             {name: Holder(*values) for name, values in json.loads(holders).items()},

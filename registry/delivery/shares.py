@@ -108,7 +108,9 @@ class Ledger:
         allotments = {}
         # Small shares first, so that those who ask for little aren't left with nothing.
         for instance in sorted(requests, key=targets.__getitem__):
-            holder, target_ppm, quota = self.holders[instance], targets[instance], requests[instance].daily_quota
+            holder = self.holders[instance]
+            target_ppm = targets[instance]
+            quota = requests[instance].daily_quota
             holder.share_ppm = min(target_ppm, free_ppm)
             free_ppm -= holder.share_ppm
             remaining_calls = (quota or 0) - used_calls

@@ -155,7 +155,8 @@ class Snapshot:
             self.parties[key] = parties
 
     def _replace_tokens(self, rows: tuple[TokenRow, ...]) -> None:
-        before, self.grants = self.grants, {}
+        before = self.grants
+        self.grants = {}
         ended_grants: list[Grant] = []
         for scope in self.scopes.values():
             scope.grants = []

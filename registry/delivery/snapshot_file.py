@@ -91,6 +91,7 @@ def _parse_token(fields: dict[str, str]) -> TokenRow:
 
 
 def _parse_release(fields: dict[str, object]) -> Release:
-    body, parties = fields["body"], fields["parties"]
+    body = fields["body"]
+    parties = fields["parties"]
     assert isinstance(body, str) and isinstance(parties, list)
     return Release(**(fields | {"body": body.encode(), "parties": frozenset(parties)}))  # type: ignore[arg-type]

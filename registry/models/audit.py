@@ -36,7 +36,8 @@ class EventQuerySet(models.QuerySet["Event"]):
 
     def collapse_saves(self) -> "EventQuerySet":
         """Combine consecutive saves by one user: select the last one, with the number of `saves` it represents."""
-        chain, alike = OuterRef("chain"), {"actor": OuterRef("actor"), "subject": OuterRef("subject")}
+        chain = OuterRef("chain")
+        alike = {"actor": OuterRef("actor"), "subject": OuterRef("subject")}
         following = Event.objects.filter(chain=chain, sequence=OuterRef("sequence") + 1, kind=SAVED, **alike)
         others = Event.objects.filter(chain=chain, sequence__lt=OuterRef("sequence")).exclude(kind=SAVED, **alike)
         archived = ChainCheckpoint.objects.filter(chain=chain)

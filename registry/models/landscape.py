@@ -128,7 +128,8 @@ def count_uses_between_teams(filters: MapFilters) -> tuple[list[tuple[str, str, 
     teams.
     """
     sql, params = filters.integrations().order_by().values("displayed_version").query.sql_with_params()
-    max_counted, max_uses = MAX_COUNTED, MAX_USES
+    max_counted = MAX_COUNTED
+    max_uses = MAX_USES
     with connection.cursor() as cursor:
         cursor.execute(_USES.format(revision_ids=sql), [*params, max_counted, *params, max_counted, max_uses])
         rows = [(str(user_team), str(used_team), int(count)) for user_team, used_team, count in cursor.fetchall()]

@@ -72,7 +72,8 @@ class Routes:
 
     def open_tunnel(self, connection: socket.socket, address: str, port: int, timeout_s: float) -> None:
         """Have the proxy connect to exactly this address, so that it can't resolve a checked name to another one."""
-        target, proxy = format_authority(address, port), urlsplit(self.proxy_url)
+        target = format_authority(address, port)
+        proxy = urlsplit(self.proxy_url)
         lines = [f"CONNECT {target} HTTP/1.1", f"Host: {target}"]
         if proxy.username:
             login = f"{unquote(proxy.username)}:{unquote(proxy.password or '')}"

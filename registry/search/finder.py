@@ -303,7 +303,8 @@ def _build_hit(
     label, anchor, fragment = _find_best_line(json.loads(lines), default_anchor, terms, title_match)
     where: tuple[str, ...] = ()
     if slug is None:  # an entry of the catalog, which belongs to no integration
-        slug, pointer = pointer.partition("/")[2], ""
+        slug = pointer.partition("/")[2]
+        pointer = ""
     elif kind != "integration":
         where = (name or "", *_iter_parent_labels(pointer))
     if kind != "integration":

@@ -190,7 +190,8 @@ def _read_field(value: Any, name: str, pointer: str, anchor: str, parent: Piece)
         return []
     pieces: list[Piece] = []
     for position, (step, part) in enumerate(zip(pointers.list_item_steps(value), value, strict=True), start=1):
-        item_pointer, item_anchor = pointer + step, _build_item_anchor(name, position, anchor)
+        item_pointer = pointer + step
+        item_anchor = _build_item_anchor(name, position, anchor)
         kind = KINDS.get(type(part))
         piece = Piece(kind, item_pointer, _build_title(part), item_anchor) if kind else parent
         pieces += [piece] if kind else []

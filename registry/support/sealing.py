@@ -11,7 +11,9 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from django.conf import settings
 
 NONCE_BYTES = 12
-LETTERS, WEBHOOKS, ACCOUNTS = "letters", "webhooks", "accounts"
+LETTERS = "letters"
+WEBHOOKS = "webhooks"
+ACCOUNTS = "accounts"
 SOURCES = "followed sources"
 TELEMETRY = "telemetry servers"
 

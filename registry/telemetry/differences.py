@@ -67,7 +67,8 @@ def compare_policy(contract: Contract, environment: str, summary: Summary) -> It
     yield from _compare_timeouts(contract, environment, summary)
     limits = contract.policy.for_environment(environment).rate_limit
     for name, (kind, label) in LIMITS.items():
-        limit, (peak, scope) = getattr(limits, name), find_peak(limits, name, summary)
+        limit = getattr(limits, name)
+        (peak, scope) = find_peak(limits, name, summary)
         if limit is None or peak < NEAR_LIMIT * limit:
             continue
         fix = {locate_setting(contract, environment, "rate_limit", name): round_up(2 * peak, MAX_PER_MINUTE)}
@@ -90,7 +91,8 @@ def find_peak(limits: RateLimit, name: str, summary: Summary) -> tuple[float, st
 def explain_unknown_load(contract: Contract, environment: str, summary: Summary) -> str:
     """Return why the limit can't be compared although it may be near, or ""."""
     limits = contract.policy.for_environment(environment).rate_limit
-    limit, (peak, _) = limits.requests_per_minute, find_peak(limits, "requests_per_minute", summary)
+    limit = limits.requests_per_minute
+    (peak, _) = find_peak(limits, "requests_per_minute", summary)
     if limit and not peak and summary.peak_per_minute >= NEAR_LIMIT * limit:
         return "The limit is for each instance, and the source doesn't tell instances apart."
     return ""
@@ -103,7 +105,8 @@ def _find_longest_ms(policy: Policy, setting: tuple[str, str]) -> int:
 
 
 def _compare_timeouts(contract: Contract, environment: str, summary: Summary) -> Iterator[Difference]:
-    policy, p99 = contract.policy.for_environment(environment), summary.estimate_p99_ms()
+    policy = contract.policy.for_environment(environment)
+    p99 = summary.estimate_p99_ms()
     if p99 is None or summary.timed_calls < MIN_CALLS:
         return
     stated = {setting: ms for setting in TIMEOUTS if (ms := getattr(getattr(policy, setting[0]), setting[1]))}
@@ -128,7 +131,8 @@ def _compare_timeouts(contract: Contract, environment: str, summary: Summary) ->
 
 def compare_promises(contract: Contract, sla: ServiceLevels, summary: Summary) -> Iterator[Difference]:
     """Compare the expected load and the service levels, which are about production."""
-    expected, usual_load = contract.expected_requests_per_minute, summary.usual_per_minute
+    expected = contract.expected_requests_per_minute
+    usual_load = summary.usual_per_minute
     if expected is not None and usual_load > LOAD_TOLERANCE * expected:
         fix = {f"{locate_contract(contract)}.expected_requests_per_minute": round_up(usual_load, MAX_PER_MINUTE)}
         observed = f"{format_rough(usual_load)} a minute"
@@ -160,7 +164,8 @@ def explain_unknown_latency(contract: Contract, environment: str, sla: ServiceLe
         return "The source has no usable histogram, so timeouts and latency weren't compared."
     policy = contract.policy.for_environment(environment)
     for part, name in TIMEOUTS:
-        timeout_ms, longest_ms = getattr(getattr(policy, part), name), _find_longest_ms(policy, (part, name))
+        timeout_ms = getattr(getattr(policy, part), name)
+        longest_ms = _find_longest_ms(policy, (part, name))
         if (
             timeout_ms
             and summary.estimate_share_slower(timeout_ms).low > 0.01 >= summary.estimate_share_slower(longest_ms).low

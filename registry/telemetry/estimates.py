@@ -27,7 +27,8 @@ class Estimate:
 
 
 def list_estimates(contract: Contract, environment: str, summary: Summary) -> Iterator[Estimate]:
-    policy, expected = contract.policy.for_environment(environment), contract.expected_requests_per_minute
+    policy = contract.policy.for_environment(environment)
+    expected = contract.expected_requests_per_minute
     usual_load, peak_load = format_rough(summary.usual_per_minute), format_rough(summary.peak_per_minute)
     pointer = f"{locate_contract(contract)}.expected_requests_per_minute"
     measured = f"Usually {usual_load} a minute, at most {peak_load}"
@@ -59,7 +60,8 @@ def _format_setting(number: int | None, unit: str) -> str:
 
 
 def _estimate_timeout(pointer: str, label: str, timeout_ms: int | None, summary: Summary) -> Estimate:
-    setting, p99 = _format_setting(timeout_ms, "ms"), summary.estimate_p99_ms()
+    setting = _format_setting(timeout_ms, "ms")
+    p99 = summary.estimate_p99_ms()
     if p99 is None:
         return Estimate(pointer, label, setting, "Latency not observed", precision="The source has no histogram.")
     if summary.timed_calls < MIN_CALLS:
@@ -78,7 +80,8 @@ def _estimate_timeout(pointer: str, label: str, timeout_ms: int | None, summary:
 
 
 def _estimate_limit(pointer: str, label: str, limit: int | None, summary: Summary, peak: float, scope: str) -> Estimate:
-    setting, measured = _format_setting(limit, "a minute"), f"At most {format_rough(peak)} a minute {scope}"
+    setting = _format_setting(limit, "a minute")
+    measured = f"At most {format_rough(peak)} a minute {scope}"
     if not peak:
         return Estimate(pointer, label, setting, "The load of one instance is not observed")
     if limit is None:
@@ -97,7 +100,8 @@ def _estimate_limit(pointer: str, label: str, limit: int | None, summary: Summar
 
 
 def _estimate_breaker(pointer: str, breaker: CircuitBreaker, summary: Summary) -> Estimate:
-    label, setting = "Circuit breaker", _format_setting(breaker.failure_percent, "% failures")
+    label = "Circuit breaker"
+    setting = _format_setting(breaker.failure_percent, "% failures")
     measured = f"{format_percent(summary.failed / summary.calls)} of calls failed"
     if breaker.failure_percent is None or breaker.window_seconds is None:
         return Estimate(pointer, label, setting, measured)

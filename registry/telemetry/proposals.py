@@ -47,7 +47,8 @@ def propose_level(summary: Summary) -> tuple[str, str] | None:
 def apply_measurements(document: dict[str, Any], summary: Summary) -> None:
     """Replace the defaults of a new record, which has one contract, by what was measured."""
     [contract] = document["contracts"]
-    policy, sla = contract["policy"], document.setdefault("sla", {})
+    policy = contract["policy"]
+    sla = document.setdefault("sla", {})
     # Telemetry doesn't show whether a call may be repeated, so a person has to decide that.
     contract.pop("idempotent", None)
     contract.pop("idempotency_header", None)
@@ -60,7 +61,8 @@ def apply_measurements(document: dict[str, Any], summary: Summary) -> None:
     breaker = policy["circuit_breaker"]
     breaker["window_seconds"] = max(breaker["window_seconds"], math.ceil(120 * breaker["minimum_calls"] / load))
     if timeout_ms := propose_timeout_ms(summary):
-        retry, timeouts = policy["retry"], policy["timeouts"]
+        retry = policy["retry"]
+        timeouts = policy["timeouts"]
         retry["attempt_timeout_ms"] = timeouts["read_ms"] = timeout_ms
         timeouts["connect_ms"] = min(timeouts["connect_ms"], timeout_ms // 2)
         longest_ms = (retry["max_retries"] + 1) * timeout_ms + retry["max_delay_ms"]

@@ -115,7 +115,9 @@ def _split_buckets(cumulative: Mapping[float, float]) -> Buckets:
     is_valid = all(limit >= 0 and _is_rate(rate) for limit, rate in cumulative.items())
     if not total or len(cumulative) < 2 or not is_valid:
         return {}
-    buckets, low, faster = {}, 0.0, 0.0
+    buckets = {}
+    low = 0.0
+    faster = 0.0
     for high, rate in sorted(cumulative.items()):
         # Instances with different buckets make the sums fall. So does, a little, the extrapolation of young series.
         if rate < faster - total / 20:

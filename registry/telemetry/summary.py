@@ -66,7 +66,8 @@ class Summary:
         self, calls_per_s: float, failed_per_s: float, rates: Buckets, *, seconds: float, at_s: float
     ) -> None:
         """Add rates that lasted for `seconds`, until the Unix time `at_s`."""
-        per_minute, error_percent = float(f"{60 * calls_per_s:.2g}"), round(100 * failed_per_s / calls_per_s, 1)
+        per_minute = float(f"{60 * calls_per_s:.2g}")
+        error_percent = round(100 * failed_per_s / calls_per_s, 1)
         self.add(
             Summary(
                 calls_per_s * seconds,
@@ -178,5 +179,6 @@ def combine_simultaneous(summaries: list[Summary]) -> Summary:
     total = Summary()
     for summary in summaries:
         total.add(summary)
-    total.seconds_by_load, total.episodes = busiest.seconds_by_load, busiest.episodes
+    total.seconds_by_load = busiest.seconds_by_load
+    total.episodes = busiest.episodes
     return total

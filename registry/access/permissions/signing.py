@@ -129,7 +129,8 @@ class _Eligibility:
         for authority in self.names:
             reason = self._check_authority(role, authority)
             if not reason:
-                delegation, teams = self.delegations.get(authority.pk), self._list_led_teams(role, authority)
+                delegation = self.delegations.get(authority.pk)
+                teams = self._list_led_teams(role, authority)
                 return RoleOffer(
                     role, True, "", authority, delegation, self._find_sign_off_to_carry(role, authority), teams
                 )

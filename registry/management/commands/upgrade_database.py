@@ -11,7 +11,8 @@ from django.db import OperationalError, connection
 
 from registry.services.operations import migration_locks
 
-TRIES, PAUSE_S = 30, 1.0
+TRIES = 30
+PAUSE_S = 1.0
 DROPS_DEFAULT = 'ALTER TABLE "registry_integration" ALTER COLUMN "retirement_reason" DROP DEFAULT'
 """A later migration sets this default again. In between, version 0.1.0 could not create integrations."""
 

@@ -23,7 +23,8 @@ def run(request: SyntheticRequest, access: Access) -> Result:
     """Send a request once, and compare the response with the contract."""
     # Only workers that check a protocol load its library.
     probe = import_module(f"{__name__}.{request.probe}").probe
-    started, problem = time.monotonic(), ""
+    started = time.monotonic()
+    problem = ""
     try:
         probe(request, access)
     except BlockedAddressError as error:

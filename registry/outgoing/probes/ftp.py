@@ -19,7 +19,8 @@ UNKNOWN_COMMAND = ("500", "502")
 
 
 def probe(request: SyntheticRequest, access: Access) -> None:
-    parts, deadline = urlsplit(request.url), time.monotonic() + request.limit_s
+    parts = urlsplit(request.url)
+    deadline = time.monotonic() + request.limit_s
     is_secure = parts.scheme == "ftps"
     with closing(ftplib.FTP_TLS(context=access.create_tls_context(), timeout=request.limit_s)) as client:  # noqa: S321
         address, port = access.resolve_address(request.url)

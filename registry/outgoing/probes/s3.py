@@ -20,7 +20,8 @@ def probe(request: SyntheticRequest, access: Access) -> None:
         raise RequestError("The check needs a secret with key:secret.")
     config = Config(connect_timeout=request.limit_s, read_timeout=request.limit_s, retries={"total_max_attempts": 1})
     prefix = f"{unquote(parts.path).strip('/')}/".lstrip("/")
-    session, routes = boto3.Session(key, secret), outgoing_routes.current
+    session = boto3.Session(key, secret)
+    routes = outgoing_routes.current
     with closing(session.client("s3", config=config)) as client:
         endpoint_url = client.meta.endpoint_url
     address, _ = access.resolve_address(endpoint_url)

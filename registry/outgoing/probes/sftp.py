@@ -27,7 +27,8 @@ def probe(request: SyntheticRequest, access: Access) -> None:
 
 
 async def _list_files(request: SyntheticRequest, access: Access) -> list[tuple[str, datetime]]:
-    parts, known_hosts = urlsplit(request.url), access.folder / "known_hosts"
+    parts = urlsplit(request.url)
+    known_hosts = access.folder / "known_hosts"
     user, secret = access.login()
     is_key = secret.startswith("-----BEGIN")
     address, port = access.resolve_address(request.url)

@@ -28,7 +28,8 @@ class Client:
             self._headers["Authorization"] = f"Basic {base64.b64encode(credential.encode()).decode()}"
         elif credential:
             self._headers["Authorization"] = f"Bearer {credential}"
-        self._requests_left, self._bytes_left = MAX_REQUESTS, MAX_FILE_SIZE
+        self._requests_left = MAX_REQUESTS
+        self._bytes_left = MAX_FILE_SIZE
         self._ends_at = time.monotonic() + MAX_SECONDS
 
     def find(self, url: str, name: str, accept: str = "*/*") -> bytes | None:

@@ -46,7 +46,8 @@ def _fetch_folder(key: Key, fetch: Callable[[Key], _Schema]) -> Folder:
     first = fetch(key)
     extension = EXTENSIONS.get(first.kind, ".json" if first.content.lstrip().startswith(b"{") else ".yaml")
     main = clean_path(key[1].replace("/", "-")).removesuffix(extension) + extension
-    files, pending = {main: first.content}, list(first.references.items())
+    files = {main: first.content}
+    pending = list(first.references.items())
     while pending:
         name, referred = pending.pop()
         path = clean_path(name.partition("#")[0]) + (".avsc" if first.kind == "AVRO" else "")
@@ -68,7 +69,8 @@ def _fetch_confluent(client: Client, base: str, key: Key) -> _Schema:
 
 def _fetch_apicurio(client: Client, base: str, key: Key) -> _Schema:
     group, name, version = (quote(part, safe="=") for part in key)
-    artifact, is_v3 = f"{base}/groups/{group}/artifacts/{name}", base.endswith("v3")
+    artifact = f"{base}/groups/{group}/artifacts/{name}"
+    is_v3 = base.endswith("v3")
     if is_v3:
         metadata = f"/versions/{'branch=latest' if version == 'latest' else version}"
     else:
