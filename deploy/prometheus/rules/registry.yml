@@ -40,7 +40,7 @@ groups:
         expr: registry_ledger_checked_seconds > 300
         for: 1m
         labels: {severity: warning}
-        annotations: {summary: "The books of dead letters were not checked for five minutes. Look at the worker and beat."}
+        annotations: {summary: "The ledger of dead letters was not checked for five minutes. Look at the worker and beat."}
       - alert: RegistryDeadLettersAreNotRead
         expr: registry_dead_letter_source_up == 0
         for: 10m
