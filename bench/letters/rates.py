@@ -11,7 +11,7 @@ from statistics import median
 from django.conf import settings
 from django.utils import timezone
 
-from registry.dead_letters.brokers import Place
+from registry.brokers import Place
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import jobs, sending
 from registry.models import Broker, DeadLetterSource, Environment, Integration, Person, RedriveJob

@@ -17,8 +17,8 @@ from console.forms import add_form_errors
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.brokers import BROKERS
 from registry.dead_letters import destinations
-from registry.dead_letters.brokers import BROKERS
 from registry.models import Broker, DeadLetterSource, Person
 from registry.support.errors import Conflict, Invalid
 

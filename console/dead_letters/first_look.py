@@ -18,8 +18,8 @@ from console.forms import add_form_errors
 from console.listings import clean_param
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.brokers import BROKERS, BrokerError
 from registry.dead_letters import design_drafts
-from registry.dead_letters.brokers import BROKERS, BrokerError
 from registry.dead_letters.collection import first_look
 from registry.dead_letters.connecting import places
 from registry.models import Broker, DeadLetterSource, Person, Team

@@ -6,7 +6,7 @@ from django import forms
 from django.http import QueryDict
 
 from console.forms import SLUG_HELP
-from registry.dead_letters.brokers import BROKERS
+from registry.brokers import BROKERS
 from registry.dead_letters.connecting.broker_secrets import VARIABLE_PREFIX
 from registry.models import Broker, DeadLetterSource, Environment
 

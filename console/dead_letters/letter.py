@@ -22,8 +22,8 @@ from console.error_pages import get_status, list_problems
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.brokers import BROKERS
 from registry.dead_letters import actions, edits, sources
-from registry.dead_letters.brokers import BROKERS
 from registry.dead_letters.content import contents
 from registry.dead_letters.content.hidden_values import HiddenValues
 from registry.dead_letters.content.masking import MAX_SHOWN_LENGTH, MaskedHeader

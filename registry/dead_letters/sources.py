@@ -7,8 +7,8 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.brokers import BROKERS
 from registry.dead_letters import causes
-from registry.dead_letters.brokers import BROKERS
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.collection.parsing import ID
 from registry.dead_letters.collection.reading_modes import describe_risk, list_modes

@@ -1,1 +1,1 @@
-"""Small tools that several packages need: errors, names, encryption and signatures."""
+"""Small tools that several packages need: errors, names, exact JSON, encryption and signatures."""

@@ -11,8 +11,9 @@ from django.db import transaction
 from django.db.models import F
 from django.utils import timezone
 
-from registry.dead_letters import brokers, design_sync, retention, sources
-from registry.dead_letters.brokers import BrokerError
+from registry import brokers
+from registry.brokers import BrokerError
+from registry.dead_letters import design_sync, retention, sources
 from registry.dead_letters.collection import message_store, refreshing, schema_fetching
 from registry.dead_letters.collection.leases import MAX_RUN_S, LostLease, SourceLease, claim, release, report_unexpected
 from registry.dead_letters.collection.message_store import (

@@ -6,8 +6,8 @@ from datetime import datetime
 from django.db.models import Q
 from django.db.models.functions import Coalesce
 
+from registry.brokers import BROKERS, BrokerMessage
 from registry.dead_letters import failure_headers
-from registry.dead_letters.brokers import BROKERS, BrokerMessage
 from registry.dead_letters.collection import parsing
 from registry.dead_letters.collection.leases import SourceLease
 from registry.dead_letters.collection.parsing import TopicDesign

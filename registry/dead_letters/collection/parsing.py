@@ -8,8 +8,9 @@ from datetime import UTC, datetime
 from functools import partial
 from typing import Any, Self
 
-from registry.dead_letters import brokers, decoding, failure_headers
-from registry.dead_letters.brokers import BROKERS, BrokerMessage, Headers, Mode, get_header
+from registry import brokers
+from registry.brokers import BROKERS, BrokerMessage, Headers, Mode, get_header
+from registry.dead_letters import decoding, failure_headers
 from registry.dead_letters.content import masking, payloads
 from registry.dead_letters.content.masking import HIDDEN, Mask, hash_key
 from registry.dead_letters.content.payloads import PlainPayload

@@ -8,8 +8,8 @@ from http import HTTPStatus
 from typing import Any
 from urllib.parse import quote_plus, urlencode
 
-from registry.dead_letters.brokers import Unreachable
-from registry.dead_letters.brokers.description import Login
+from registry.brokers import Unreachable
+from registry.brokers.description import Login
 from registry.dead_letters.connecting import broker_networks, broker_secrets
 from registry.models import Broker
 from registry.outgoing import outgoing_http

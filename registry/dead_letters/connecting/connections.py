@@ -15,10 +15,10 @@ from django.db import transaction
 from django.db.models import F
 from django.utils import timezone
 
+from registry import brokers
 from registry.access import permissions
-from registry.dead_letters import brokers
-from registry.dead_letters.brokers import BROKERS, BrokerError, NoSuchPlace, Place, Unreachable
-from registry.dead_letters.brokers.description import InvalidAddress, Login
+from registry.brokers import BROKERS, BrokerError, NoSuchPlace, Place, Unreachable
+from registry.brokers.description import InvalidAddress, Login
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.connecting import addresses, broker_logins, broker_networks, broker_secrets, tls_diagnosis
 from registry.dead_letters.connecting.addresses import Address, Endpoint

@@ -7,7 +7,7 @@ from http import HTTPStatus
 from typing import Any
 from urllib.parse import quote
 
-from registry.dead_letters.brokers import BROKERS, BrokerError, ListedPlace, UnsupportedOperation
+from registry.brokers import BROKERS, BrokerError, ListedPlace, UnsupportedOperation
 from registry.dead_letters.connecting import connections
 from registry.models import Broker
 from registry.services.validation import truncate

@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 from django.db.models import Count, F, Q, QuerySet
 from django.utils import timezone
 
-from registry.dead_letters.brokers import BrokerError
+from registry.brokers import BrokerError
 from registry.dead_letters.collection.leases import report_unexpected
 from registry.dead_letters.connecting import places
 from registry.dead_letters.origins import is_same_consumer

@@ -7,7 +7,7 @@ from datetime import UTC, datetime, timedelta
 
 from django.utils import timezone
 
-from registry.dead_letters.brokers import BROKERS, BrokerError, NoSuchPlace, Unreachable
+from registry.brokers import BROKERS, BrokerError, NoSuchPlace, Unreachable
 from registry.dead_letters.connecting import connections
 from registry.models import Broker, IndexedTopic, ObservedTopic
 from registry.services.validation import truncate

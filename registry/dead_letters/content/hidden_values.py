@@ -7,9 +7,10 @@ from collections.abc import Iterable, Iterator
 from datetime import datetime
 from typing import Any
 
-from registry.dead_letters.content import exact_json, spellings
+from registry.dead_letters.content import spellings
 from registry.dead_letters.content.hidden_dates import HiddenDates
 from registry.design.record.findings import InvalidRecord
+from registry.support import exact_json
 
 HIDDEN = "•••••"
 WORD_LENGTH = 6

@@ -8,14 +8,15 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Any, Self
 
-from registry.dead_letters.brokers import Headers, Value, to_text
-from registry.dead_letters.brokers.base import AMQP_TYPES
-from registry.dead_letters.content import exact_json, hidden_values, spellings
+from registry.brokers import Headers, Value, to_text
+from registry.brokers.base import AMQP_TYPES
+from registry.dead_letters.content import hidden_values, spellings
 from registry.dead_letters.content.hidden_values import HIDDEN as HIDDEN
 from registry.dead_letters.content.hidden_values import HiddenValues
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.decoding import MAX_PARSED_SIZE, DecodedPayload, xml_fields
 from registry.design.record.findings import InvalidRecord
+from registry.support import exact_json
 from registry.support.sealing import SourceCipher
 
 DIGEST_LENGTH = 16

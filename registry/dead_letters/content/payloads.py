@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Any
 
-from registry.dead_letters.brokers import BrokerMessage, Headers, Value
+from registry.brokers import BrokerMessage, Headers, Value
 from registry.models import DeadLetter, DeadLetterSource, Payload, PayloadEdit, RedriveItem
 from registry.support.errors import Conflict
 from registry.support.sealing import DecryptionError, SourceCipher

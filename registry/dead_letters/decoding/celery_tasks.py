@@ -5,9 +5,9 @@ import binascii
 from functools import partial
 from typing import Any
 
-from registry.dead_letters.brokers import Headers, get_header
-from registry.dead_letters.content import exact_json
+from registry.brokers import Headers, get_header
 from registry.design.record.findings import InvalidRecord
+from registry.support import exact_json
 
 from .base import CONTENT_TYPE, MAX_PARSED_SIZE, Decoded, DecodeError, EncodeError, Layer
 

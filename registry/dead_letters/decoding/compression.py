@@ -11,7 +11,7 @@ from functools import partial
 
 import zstandard
 
-from registry.dead_letters.brokers import Headers, get_header
+from registry.brokers import Headers, get_header
 
 from .base import CONTENT_ENCODING, MAX_EXPANDED_SIZE, Decoded, DecodeError, Layer
 

@@ -9,11 +9,12 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Literal
 
-from registry.dead_letters.brokers import Headers
-from registry.dead_letters.content import exact_json, masking
+from registry.brokers import Headers
+from registry.dead_letters.content import masking
 from registry.dead_letters.content.masking import BODY, Mask, MaskedHeader, MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.design.record.findings import InvalidRecord
+from registry.support import exact_json
 
 MAX_COMPARED_LENGTH = 50_000
 """The maximum length of a body that is compared line by line, in characters."""

@@ -2,8 +2,9 @@
 
 from typing import Any
 
-from registry.dead_letters.content import exact_json, masking
+from registry.dead_letters.content import masking
 from registry.dead_letters.content.masking import HIDDEN, Mask
+from registry.support import exact_json
 
 MAX_LOST = 20
 Steps = tuple[str | int, ...]

@@ -8,16 +8,17 @@ from dataclasses import dataclass, replace
 from itertools import zip_longest
 from typing import Any
 
+from registry.brokers import Headers, Value
 from registry.dead_letters import failure_headers
-from registry.dead_letters.brokers import Headers, Value
 from registry.dead_letters.collection.parsing import ID, TYPE
-from registry.dead_letters.content import exact_json, masking
+from registry.dead_letters.content import masking
 from registry.dead_letters.content.masking import HIDDEN, Mask, MaskedHeader, MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.decoding import DecodedPayload
 from registry.dead_letters.edits.unmasking import Unmasker
 from registry.design.record.findings import InvalidRecord
 from registry.services.validation import Validator, is_storable, normalize_like_browser
+from registry.support import exact_json
 
 MAX_BODY_SIZE = 1_000_000
 MAX_HEADERS = 200

@@ -9,8 +9,8 @@ from collections.abc import Sequence
 from dataclasses import fields, replace
 from datetime import datetime
 
-from registry.dead_letters.brokers import BROKERS
-from registry.dead_letters.brokers.base import AMQP_TYPES, REDIS_FIELDS, REGISTRY_PREFIX, SQS_TRACE, Headers, Value
+from registry.brokers import BROKERS
+from registry.brokers.base import AMQP_TYPES, REDIS_FIELDS, REGISTRY_PREFIX, SQS_TRACE, Headers, Value
 
 from . import amqp, clouds, dotnet, kafka, others
 from .base import MAX_STACK_LENGTH, Detail, Failure, Family, HeaderFields, build_name_set, parse_time, unpack_integer

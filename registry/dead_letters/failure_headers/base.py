@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from functools import cache
 
-from registry.dead_letters.brokers.base import Headers, Value
+from registry.brokers.base import Headers, Value
 
 MAX_TEXT_LENGTH = 2_000
 MAX_STACK_LENGTH = 20_000

@@ -9,8 +9,8 @@ from django.db import IntegrityError, transaction
 from django.db.models import Count, Exists, Max, OuterRef, Q, QuerySet, Value
 from django.utils import timezone
 
+from registry.brokers import ELSEWHERE, OutgoingMessage, get_header
 from registry.dead_letters import ledger
-from registry.dead_letters.brokers import ELSEWHERE, OutgoingMessage, get_header
 from registry.dead_letters.content import payloads
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import bind_mask

@@ -7,7 +7,7 @@ from django.db.models import F, OuterRef, QuerySet, Subquery, Value
 from django.db.models.functions import Coalesce
 from django.utils import timezone
 
-from registry.dead_letters.brokers import Broker, BrokerError, Mode, UnsupportedOperation
+from registry.brokers import Broker, BrokerError, Mode, UnsupportedOperation
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.redrives.route import load_route
 from registry.models import DeadLetter, RedriveAttempt, RedriveItem, RedriveJob

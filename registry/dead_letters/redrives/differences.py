@@ -1,8 +1,8 @@
 """Names what differs between a message as the broker had it and as a redrive sends it. Pure functions."""
 
+from registry.brokers import BROKERS
+from registry.brokers.description import Difference, Resend
 from registry.dead_letters import failure_headers
-from registry.dead_letters.brokers import BROKERS
-from registry.dead_letters.brokers.description import Difference, Resend
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.origins import Origin
 from registry.models import DeadLetterSource

@@ -6,13 +6,13 @@ import secrets
 from contextlib import suppress
 from copy import copy
 
+from registry.brokers import ATTEMPT, BROKERS, Headers, OutgoingMessage
 from registry.dead_letters import failure_headers
-from registry.dead_letters.brokers import ATTEMPT, BROKERS, Headers, OutgoingMessage
-from registry.dead_letters.content import exact_json
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.failure_headers.hops import read_hops
 from registry.dead_letters.origins import Destination, Origin, choose_destination
 from registry.models import DeadLetterSource, RedriveAttempt
+from registry.support import exact_json
 
 ROOT = "x-registry-root"
 NUMBER = "x-registry-no"

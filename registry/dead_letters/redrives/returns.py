@@ -8,8 +8,8 @@ from django.db import transaction
 from django.db.models import QuerySet
 from django.utils import timezone
 
+from registry.brokers import ATTEMPT, BROKERS, BrokerMessage, Headers, get_header
 from registry.dead_letters import ledger
-from registry.dead_letters.brokers import ATTEMPT, BROKERS, BrokerMessage, Headers, get_header
 from registry.dead_letters.redrives.messages import ROOT
 from registry.models import (
     DeadLetter,

@@ -2,7 +2,7 @@
 
 import re
 
-from registry.dead_letters.brokers import BROKERS
+from registry.brokers import BROKERS
 from registry.dead_letters.connecting import addresses
 from registry.models import Broker
 from server.places import PROJECT
@@ -18,6 +18,5 @@ def test_no_other_code_names_a_kind_of_broker() -> None:
     name = re.compile(rf"""Broker\.Kind\.[A-Z]|["']({"|".join(BROKERS)})["']""")
     folders = ("registry/dead_letters", "console/dead_letters", "api/dead_letters", "templates/console/dead_letters")
     files = [file for folder in folders for file in (PROJECT / folder).rglob("*") if file.suffix in (".py", ".html")]
-    outside_clients = [file for file in files if file.parent != PROJECT / "registry/dead_letters/brokers"]
-    assert len(outside_clients) > 50
-    assert [str(file) for file in outside_clients if name.search(file.read_text())] == []
+    assert len(files) > 50
+    assert [str(file) for file in files if name.search(file.read_text())] == []

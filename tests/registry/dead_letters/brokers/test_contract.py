@@ -8,8 +8,7 @@ from struct import pack
 
 import pytest
 
-from registry.dead_letters import failure_headers
-from registry.dead_letters.brokers import (
+from registry.brokers import (
     BROKERS,
     Broker,
     BrokerError,
@@ -29,6 +28,7 @@ from registry.dead_letters.brokers import (
     rabbitmq,
     to_text,
 )
+from registry.dead_letters import failure_headers
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import (
     ClassicWorld,

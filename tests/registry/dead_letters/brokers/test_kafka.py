@@ -11,8 +11,8 @@ import confluent_kafka.admin
 import pytest
 from confluent_kafka import Producer
 
+from registry.brokers import ELSEWHERE, Broker, OutgoingMessage, Place, SendStatus, connect, kafka
 from registry.dead_letters import failure_headers
-from registry.dead_letters.brokers import ELSEWHERE, Broker, OutgoingMessage, Place, SendStatus, connect, kafka
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import KafkaWorld, wait_until
 

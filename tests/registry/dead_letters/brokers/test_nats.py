@@ -10,8 +10,7 @@ from typing import Any
 import pytest
 from nats.js.api import ConsumerConfig, StreamConfig
 
-from registry.dead_letters import failure_headers
-from registry.dead_letters.brokers import (
+from registry.brokers import (
     ELSEWHERE,
     Broker,
     NoSuchPlace,
@@ -22,6 +21,7 @@ from registry.dead_letters.brokers import (
     connect,
     nats,
 )
+from registry.dead_letters import failure_headers
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.content import payloads
 from registry.models import DeadLetter, Environment, Integration, Person

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 import redis
 
-from registry.dead_letters.brokers import BrokerError, OutgoingMessage, Place, SendStatus, connect
-from registry.dead_letters.brokers.redis_streams import WrongNodeError
+from registry.brokers import BrokerError, OutgoingMessage, Place, SendStatus, connect
+from registry.brokers.redis_streams import WrongNodeError
 from server.launching.embedded import find_valkey_server
 from tests.registry.dead_letters.brokers.servers import find_free_port, make_port_check, run_server
 from tests.registry.dead_letters.brokers.worlds import wait_until

@@ -16,8 +16,8 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-defined]
 from nats.js.api import StreamConfig
 
+from registry.brokers import BrokerMessage, Place
 from registry.dead_letters import actions
-from registry.dead_letters.brokers import BrokerMessage, Place
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import jobs
 from registry.models import DeadLetterSource, Environment, Integration, Person, RedriveJob

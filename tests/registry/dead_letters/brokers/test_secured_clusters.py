@@ -19,8 +19,8 @@ import pika
 import pytest
 from cryptography.hazmat.primitives import serialization
 
-from registry.dead_letters.brokers import OutgoingMessage, Place, SendStatus
-from registry.dead_letters.brokers.kafka_login import sign_msk_token
+from registry.brokers import OutgoingMessage, Place, SendStatus
+from registry.brokers.kafka_login import sign_msk_token
 from registry.dead_letters.connecting import connections
 from registry.models import Broker, Environment, Person
 from registry.outgoing import outgoing_routes
@@ -135,7 +135,7 @@ def test_kafka_with_a_private_authority_and_client_certificates(
 def test_kafka_names_a_wrong_scheme_password_or_permission(
     kafka: dict[str, str], check: Check, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("registry.dead_letters.brokers.kafka.METADATA_WAITS_S", (1,))
+    monkeypatch.setattr("registry.brokers.kafka.METADATA_WAITS_S", (1,))
     assert "Begin its address with kafkas://" in check("kafka", f"kafka://{kafka['tls']}")
     assert "doesn't answer with TLS" in check("kafka", f"kafkas://{kafka['plain']}")
     monkeypatch.undo()

@@ -9,7 +9,7 @@ import nats
 import pytest
 from confluent_kafka import Consumer, TopicPartition
 
-from registry.dead_letters.brokers import Broker, OutgoingMessage, Place, UnsupportedOperation, connect
+from registry.brokers import Broker, OutgoingMessage, Place, UnsupportedOperation, connect
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import (
     ClassicWorld,

@@ -7,16 +7,7 @@ from typing import Any
 
 import pytest
 
-from registry.dead_letters.brokers import (
-    OutgoingMessage,
-    Place,
-    QueueBusy,
-    SendStatus,
-    Unreachable,
-    connect,
-    nats,
-    rabbitmq,
-)
+from registry.brokers import OutgoingMessage, Place, QueueBusy, SendStatus, Unreachable, connect, nats, rabbitmq
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.lines import run_failing_proxy
 from tests.registry.dead_letters.brokers.worlds import NatsWorld, QuorumWorld, World

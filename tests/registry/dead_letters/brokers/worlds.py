@@ -20,7 +20,7 @@ import redis
 from confluent_kafka import Consumer, Producer, TopicPartition
 from nats.js.api import StreamConfig
 
-from registry.dead_letters.brokers import Headers, OutgoingMessage, Place, to_text
+from registry.brokers import Headers, OutgoingMessage, Place, to_text
 from tests.registry.dead_letters.brokers.servers import MAX_BYTES
 
 Message = tuple[bytes, Headers, bytes | None, str]

@@ -17,8 +17,8 @@ from django.utils import timezone
 from hypothesis import given
 from hypothesis import strategies as st
 
+from registry.brokers import BrokerMessage
 from registry.dead_letters import ledger, sources
-from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.collection import collecting, leases, message_store, parsing
 from registry.dead_letters.connecting import connections, depths
 from registry.dead_letters.content import payloads

@@ -2,7 +2,7 @@
 
 import pytest
 
-from registry.dead_letters.brokers import BrokerMessage
+from registry.brokers import BrokerMessage
 from registry.dead_letters.collection import parsing
 from registry.models import DeadLetterSource, Environment, Integration, Person
 from tests import letters

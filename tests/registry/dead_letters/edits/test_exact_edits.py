@@ -7,12 +7,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from registry.dead_letters.content import exact_json, masking
+from registry.dead_letters.content import masking
 from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.decoding import DecodedPayload
 from registry.dead_letters.edits import edit_diff, validation
 from registry.services.validation import Validator
+from registry.support import exact_json
 
 NUMBERS = ("12345678901234567.89", "19.90", "1.234567890123456789", "1E+2", "-0", "1e-400", "18446744073709551615")
 BODY = (

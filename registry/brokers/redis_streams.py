@@ -13,7 +13,7 @@ from redis.exceptions import MovedError
 from redis.maint_notifications import MaintNotificationsConfig
 from redis.retry import Retry
 
-from registry.dead_letters.content import exact_json
+from registry.support import exact_json
 
 from .base import (
     LOG_RECREATED,

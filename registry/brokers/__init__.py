@@ -1,4 +1,4 @@
-"""The brokers that dead letters are read from and sent to. Each client is imported when first needed."""
+"""The clients of the message brokers that dead letters are read from and sent to. Each is imported on demand."""
 
 from importlib import import_module
 
