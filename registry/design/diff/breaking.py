@@ -166,7 +166,7 @@ class _Judge:
         if change.kind == "renamed":
             is_placeholder = f"{{{change.before}}}" in (operation.path or "")
             return change.before.lower() != change.after.lower() if kind == "headers" else not is_placeholder
-        values = change.after or change.before
+        values = change.after or change.before or {}
         if field or values.get("location") == "path":
             return False
         if change.kind == "removed":

@@ -175,7 +175,7 @@ def _iter_calls(record: DesignRecord, owner: Owner) -> Iterator[Call]:
 
 def _build_call(contract: Contract, owner: Owner, path: str) -> Call:
     return Call(
-        owner,
+        replace(owner, criticality=contract.criticality or owner.criticality),
         path,
         contract.consumer or "",
         contract.provider or "",

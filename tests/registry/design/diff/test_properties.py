@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 
 from registry.design.diff import Change, compare, describe_consequences, judge_records
@@ -121,7 +121,14 @@ def test_reordering_items_adds_only_moves(rng: random.Random, what: str) -> None
     assert drop_moves(compare(old, mixed)) == drop_moves(compare(old, new))
 
 
+def build_record_with_parameters(*parameters: dict[str, Any]) -> DesignRecord:
+    operation = {"name": "pay", "parameters": parameters}
+    return DesignRecord.model_validate({"contracts": [{"name": "api", "operations": [operation]}]})
+
+
 @given(records(), records())
+@example(build_record_with_parameters(), build_record_with_parameters({}))
+@example(build_record_with_parameters({}), build_record_with_parameters())
 def test_diff_is_breaking_if_any_change_is(old: DesignRecord, new: DesignRecord) -> None:
     changes = compare(old, new)
     verdict = judge_records(old, new)
