@@ -11,19 +11,30 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
-from hypothesis import HealthCheck, settings
+from hypothesis import HealthCheck, Phase, settings
+from hypothesis.internal.conjecture import providers
+from hypothesis.internal.constants_ast import Constants
 
 from server.launching.embedded import TEST_OPTIONS, Postgres, Valkey
 from tests.support import template_database
 
 PLAIN_IMPORT = builtins.__import__
 PREFIX = "registry-tests-"
-# Use the same examples in each run. `--hypothesis-profile=explore` searches for new ones.
 settings.register_profile(
-    "seeded", derandomize=True, max_examples=30, deadline=None, suppress_health_check=list(HealthCheck)
+    "explore", derandomize=False, max_examples=1_000, deadline=None, suppress_health_check=list(HealthCheck)
 )
-settings.register_profile("explore", settings.get_profile("seeded"), derandomize=False, max_examples=1_000)
+# Use the same examples in each run. `--hypothesis-profile=explore` searches for new ones, and shrinks a
+# failing one, which can take minutes.
+settings.register_profile(
+    "seeded",
+    settings.get_profile("explore"),
+    derandomize=True,
+    max_examples=30,
+    phases=(Phase.explicit, Phase.generate),
+)
 settings.load_profile("seeded")
+# Hypothesis would also draw from the literals of the loaded modules, which differ between workers and commits.
+providers._get_local_constants = Constants
 NEEDS_NO_SERVER = ("--collect-only", "--help", "-h", "--version", "-V", "--markers", "--fixtures")
 
 
