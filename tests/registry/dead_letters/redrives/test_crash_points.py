@@ -333,13 +333,17 @@ def test_letters_with_the_same_key_do_not_deadlock_after_restore(
 
 def test_uncertain_letter_blocks_its_key_except_older_uncertain_letters() -> None:
     now = timezone.now()
-    older, current, younger = ((now + timedelta(seconds=step), step + 2) for step in (-1, 0, 1))
+    older, current, younger = (claiming.Age(now + timedelta(seconds=step), step + 2) for step in (-1, 0, 1))
     blocked = {
-        (name, state): claiming.Blockers({}, set(), {"same": age}, {}).blocks("same", state, *current)
+        (name, state): claiming.Blockers({}, set(), {"same": age}, {}).blocks(
+            claiming.Candidate(1, 1, state, "same", current)
+        )
         for name, age in (("older", older), ("younger", younger))
         for state in ("waiting", "uncertain")
     }
-    assert not claiming.Blockers({}, set(), {"same": current}, {}).blocks("same", "uncertain", *current)
+    assert not claiming.Blockers({}, set(), {"same": current}, {}).blocks(
+        claiming.Candidate(1, 1, "uncertain", "same", current)
+    )
     assert {which for which, holds in blocked.items() if holds} == {
         *(("older", "waiting"), ("older", "uncertain"), ("younger", "waiting")),
     }

@@ -9,8 +9,11 @@ from registry.services.audit import event_names, webhook_queue
 
 HOME = Path(registry.__file__).parent
 DEAD_LETTERS = HOME / "dead_letters"
-DEAD_LETTER_FOLDERS = (DEAD_LETTERS, DEAD_LETTERS / "edits", DEAD_LETTERS / "redrives")
-SERVICES = [*(HOME / "services").rglob("*.py"), *(path for part in DEAD_LETTER_FOLDERS for path in part.glob("*.py"))]
+DEAD_LETTER_FOLDERS = ("", "collection", "connecting", "content", "edits", "redrives")
+SERVICES = [
+    *(HOME / "services").rglob("*.py"),
+    *(path for folder in DEAD_LETTER_FOLDERS for path in (DEAD_LETTERS / folder).glob("*.py")),
+]
 PLACES = [*SERVICES, HOME / "admin.py", HOME / "models" / "audit.py"]
 WITHOUT_EVENTS = {"event_names.py", "announcements.py", "notices.py"}
 """Modules that only refer to the events of others, or that define kinds of notices."""

@@ -150,7 +150,8 @@ def test_adding_an_own_system_as_provider_does_not_take_the_providers_turn(draft
 def test_the_database_refuses_a_third_signature_of_one_lead(one_team, ann, cora, role):
     sign_off = sign_as(submit(ann, parties=one_team), "consumer_lead", cora)
     sign_off.pk, sign_off.role = None, role
-    with pytest.raises(IntegrityError, match="sign_off_person_once"), transaction.atomic():
+    # The row violates both, and PostgreSQL names the one that was created first.
+    with pytest.raises(IntegrityError, match=r"sign_off_(person|authority)_once"), transaction.atomic():
         sign_off.save()
 
 
