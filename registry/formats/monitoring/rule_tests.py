@@ -139,6 +139,6 @@ def _list_series(
             "+Inf": 100,
         }
         for limit, count in buckets.items():
-            yield f"{alert.metric}_bucket", {"environment": environment, "le": limit}, f"0+{count}x{minutes}"
+            yield f"{alert.metric}_bucket", base_labels | {"le": limit}, f"0+{count}x{minutes}"
     else:
-        yield alert.metric, {"environment": environment}, constant
+        yield alert.metric, base_labels, constant

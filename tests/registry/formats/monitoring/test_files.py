@@ -58,6 +58,14 @@ def test_the_tools_accept_files_without_content(tmp_path: Path) -> None:
     assert_tools_accept(tmp_path)
 
 
+@pytest.mark.parametrize("kind", ["gauge", "histogram"])
+def test_rule_tests_pass_if_two_integrations_use_one_metric(tmp_path: Path, kind: str) -> None:
+    metric = {"name": "queue_seconds", "type": kind, "condition": "above", "threshold": "5"}
+    subject = build_subject(monitoring={"metrics": [metric]})
+    write([subject, replace(subject, slug="another")], tmp_path)
+    assert_tools_accept(tmp_path)
+
+
 @given(
     monitoring=parts(Monitoring),
     sla=parts(ServiceLevels),
