@@ -85,6 +85,8 @@ def test_error_message_survives_auto_refresh(
     expect(page.get_by_label("Reason")).to_have_value("x" * 500 + "\nyz")
     page.get_by_role("link", name="Refresh").click()
     expect(panel).to_have_attribute("data-refreshes", "")
+    expect(page.get_by_label("Reason")).to_have_value("x" * 500 + "\nyz")
+    page.get_by_role("button", name="Discard").click()
     page.get_by_role("button", name="Pause").click()
     expect(page.get_by_text("By Otto Ops, without a reason.")).to_be_visible()
 
