@@ -141,7 +141,7 @@ def create_side(slug, word, *, system, team, topics_of=""):
     job = letters.create_redrive_attempt(letter, by=by, state="refused").item.job
     thread = baker.make(Thread, revision=draft, opened_by=by)
     comment = Comment.objects.create(thread=thread, by=by, at=now, text=word)
-    scope = {"integration": integration, "environment": environment}
+    scope: dict[str, Any] = {"integration": integration, "environment": environment}
     contract, ops = approved.record.contracts[0], Person.objects.get(username="ops")
     patch = {"contracts": {contract.name: {"circuit_breaker": {"forced": "open"}}}}
     override = overrides.begin(integration, environment, patch=patch, minutes=60, reason=word, by=ops)

@@ -91,7 +91,7 @@ def job(source: DeadLetterSource, oncall: Person) -> RedriveJob:
         "trouble": build_hostile_text("job.trouble"),
     }
     RedriveJob.objects.filter(pk=redrive.pk).update(**job_fields)
-    refusal = {"letter": dead_letter, "state": "refused", "settled_at": timezone.now()}
+    refusal: dict[str, Any] = {"letter": dead_letter, "state": "refused", "settled_at": timezone.now()}
     item = baker.make(RedriveItem, job=redrive, position=1, note=build_hostile_text("item.note"), **refusal)
     baker.make(RedriveAttempt, item=item, wire_id="evt-sent", why=build_hostile_text("attempt"), **refusal)
     return redrive

@@ -437,7 +437,12 @@ def test_an_approval_rule_always_asks_the_author_and_an_approver(db: None) -> No
 
 def test_delegation_needs_another_person_and_a_valid_period(ann: Person, cora: Person) -> None:
     def prepare_delegation(**fields: Any) -> Callable[[], Delegation]:
-        defaults = {"holder": ann, "delegate": cora, "starts_at": NOW, "ends_at": NOW + timedelta(days=1)}
+        defaults: dict[str, Any] = {
+            "holder": ann,
+            "delegate": cora,
+            "starts_at": NOW,
+            "ends_at": NOW + timedelta(days=1),
+        }
         return lambda: baker.make(Delegation, **(defaults | fields))
 
     assert_violates("delegation_is_to_another", prepare_delegation(delegate=ann))
