@@ -23,8 +23,8 @@ def pytest_addoption(parser):
 
 
 def pytest_make_parametrize_id(val, argname):
-    """Keep binary data out of IDs. It can differ between workers, as gzip's timestamp does, and then no test runs."""
-    return argname if isinstance(val, bytes) and not val.isascii() else None
+    """Keep bytes out of IDs. They can differ between workers, as gzip's timestamp does, and then no test runs."""
+    return argname if isinstance(val, bytes) else None
 
 
 def pytest_collection_modifyitems(config, items):

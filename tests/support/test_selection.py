@@ -11,10 +11,10 @@ from pytest_socket import SocketConnectBlockedError
 from server.places import PROJECT
 
 SAMPLE = """
-import gzip, os, pytest
+import base64, gzip, os, pytest
 from tests.programs import find_program
 
-@pytest.mark.parametrize("body", [gzip.compress(b"text", mtime=os.getpid())])
+@pytest.mark.parametrize("body", [base64.b64encode(gzip.compress(b"text", mtime=os.getpid()))])
 def test_plain(body): pass
 
 @pytest.mark.browser
