@@ -6,7 +6,7 @@ from django.http import HttpResponseBase
 from django.urls import URLPattern, path, register_converter
 from django.urls.converters import StringConverter
 
-from console import demo, history_charts, inbox, list_exports, overview, search
+from console import demo, history_charts, inbox, list_exports, overview, redirects, search
 from console.accounts import (
     access,
     account,
@@ -85,6 +85,11 @@ register_converter(NameConverter, "any")
 def protected_path(route: str, view: View, name: str) -> URLPattern:
     """Return the URL of a page that requires signing in."""
     return path(route, session.require_sign_in(view), name=name)
+
+
+def moved_path(route: str, to: str, name: str) -> URLPattern:
+    """Return the URL of a page that has moved, such as `to="problems?source=alerts"`."""
+    return protected_path(route, redirects.build_redirect(to), name)
 
 
 urlpatterns = [
