@@ -200,6 +200,7 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/deprecate/", lifecycle.deprecate, "deprecate"),
     protected_path("integrations/<plain:slug>/confirm/", lifecycle.confirm, "confirm"),
     protected_path("integrations/<plain:slug>/retire/", lifecycle.retire, "retire"),
+    protected_path("integrations/<plain:slug>/changes/", history.history, "changes"),
     protected_path("integrations/<plain:slug>/history/", history.history, "history"),
     protected_path("integrations/<plain:slug>/diff/", difference.difference, "diff"),
     protected_path("integrations/<plain:slug>/restore/", history.restore, "restore"),
