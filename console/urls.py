@@ -293,6 +293,7 @@ urlpatterns = [
     protected_path("verify/", verification.verify, "verify-any"),
     protected_path("verify/<str:digest>/", verification.verify, "verify"),
     protected_path("integrations/<plain:slug>/evidence/", verification.evidence, "evidence"),
+    protected_path("problems/", findings.findings, "problems"),
     protected_path("findings/", findings.findings, "findings"),
     protected_path("rules/", rules.rules, "rules"),
     protected_path("rules/<str:code>/", rules.rule, "rule"),
