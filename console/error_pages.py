@@ -6,12 +6,13 @@ from http import HTTPStatus
 
 from django.core.exceptions import RequestDataTooBig, TooManyFieldsSent
 from django.db import InterfaceError, OperationalError
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpRequest, HttpResponse, HttpResponseServerError
 from django.http.response import HttpResponseBase
 from django.shortcuts import render
 from django.template import loader
-from django.views.defaults import server_error
+from django.views.decorators.csrf import requires_csrf_token
 
+from console.form_pages import Link
 from console.requests import PageRequest
 from registry.design.record.findings import Problem
 from registry.support.errors import Conflict, DomainError, Invalid, NotAllowed
@@ -27,23 +28,83 @@ TOO_LARGE = DomainError(
     "The form is larger than the limit of 2 MB.",
     "Go back and remove long examples.",
 )
+EXPIRED_FORM = DomainError(
+    "The page was open too long, or you signed in again in another tab. Nothing was changed.",
+    "Go back, reload the page and submit the form again.",
+)
+TEXTS = {
+    HTTPStatus.BAD_REQUEST: (
+        "Invalid request",
+        "The URL or the form has an invalid value.",
+        "Go back, check what was typed, and try again.",
+    ),
+    HTTPStatus.FORBIDDEN: (
+        "You don't have permission",
+        "Your account doesn't have permission for this.",
+        "Ask an administrator if you need access.",
+    ),
+    HTTPStatus.NOT_FOUND: ("Page not found", "It may have been moved or renamed.", "Check the address."),
+    HTTPStatus.CONFLICT: (
+        "This isn't possible right now",
+        "Something has changed.",
+        "Reload the page to see what changed, then try again.",
+    ),
+}
+"""The title of each error page, and its message and fix if the refusal has none."""
+SERVER_ERROR = {
+    "title": "Something went wrong on our side",
+    "message": "Your changes were not saved. Try again. If it happens again, send the support team the time and the "
+    "address of this page.",
+}
+UNAVAILABLE = {
+    "title": "The registry is temporarily unavailable",
+    "message": "The database is not responding. Your changes were not saved, but your text is still in the form: go "
+    "back and try again in a minute. Services keep their live settings.",
+}
+
+
+def render_error(
+    request: HttpRequest, status: HTTPStatus, refusal: DomainError | None = None, *, title: str = ""
+) -> HttpResponse:
+    usual_title, message, fix = TEXTS.get(status, TEXTS[HTTPStatus.BAD_REQUEST])
+    links = {
+        HTTPStatus.BAD_REQUEST: Link("Reload the page", request.path),
+        HTTPStatus.CONFLICT: Link("Show the current state", request.headers.get("Referer", request.path)),
+    }
+    context = {
+        "title": title or usual_title,
+        "message": refusal.message if refusal else message,
+        "fix": (refusal and refusal.fix) or fix,
+        "link": links.get(status),
+    }
+    return render(request, "error.html", context, status=status)
 
 
 def handle_bad_request(request: PageRequest, exception: Exception) -> HttpResponse:
     """Answer a form or an address that cannot be parsed."""
     if not isinstance(exception, RequestDataTooBig | TooManyFieldsSent):
-        return render(request, "400.html", status=HTTPStatus.BAD_REQUEST)
+        return render_error(request, HTTPStatus.BAD_REQUEST)
     status = HTTPStatus.REQUEST_ENTITY_TOO_LARGE
     if request.htmx:
         return HttpResponse(TOO_LARGE.message, status=status, content_type="text/plain")
-    return render(request, "400.html", {"refusal": TOO_LARGE}, status=status)
+    return render_error(request, status, TOO_LARGE)
+
+
+@requires_csrf_token
+def handle_forbidden(request: HttpRequest, exception: Exception) -> HttpResponse:
+    return render_error(request, HTTPStatus.FORBIDDEN)
+
+
+@requires_csrf_token
+def handle_not_found(request: HttpRequest, exception: Exception) -> HttpResponse:
+    return render_error(request, HTTPStatus.NOT_FOUND)
 
 
 def handle_server_error(request: PageRequest) -> HttpResponse:
     """Answer an unexpected error. The status is 503 while the database is unavailable, so that clients retry."""
     if not is_database_unavailable(sys.exc_info()[1]):
-        return server_error(request)
-    page = loader.render_to_string("503.html")
+        return HttpResponseServerError(loader.render_to_string("server_error.html", SERVER_ERROR))
+    page = loader.render_to_string("server_error.html", UNAVAILABLE)
     return HttpResponse(page, status=HTTPStatus.SERVICE_UNAVAILABLE, headers={"Retry-After": "5"})
 
 
@@ -87,5 +148,4 @@ class DomainErrorMiddleware:
     def process_exception(self, request: PageRequest, exception: Exception) -> HttpResponse | None:
         if not isinstance(exception, DomainError):
             return None
-        status = get_status(exception)
-        return render(request, f"{status}.html", {"refusal": exception}, status=status)
+        return render_error(request, get_status(exception), exception)

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 from http import HTTPStatus
-from typing import Any
+from typing import Any, NamedTuple
 
 from django import forms
 from django.http import HttpResponse
@@ -15,6 +15,13 @@ from registry.services.accounts.attempts import TooManyAttempts
 from registry.support.errors import DomainError
 
 FormData = dict[str, Any]
+TEMPLATE = "console/form.html"
+"""For a page that is only a title, a sentence and a form."""
+
+
+class Link(NamedTuple):
+    label: str
+    url: str
 
 
 def handle(

@@ -7,9 +7,9 @@ from typing import Any
 from django.conf import settings
 from django.http import HttpRequest, HttpResponse, StreamingHttpResponse
 from django.http.response import HttpResponseBase
-from django.shortcuts import render
 from rest_framework.permissions import SAFE_METHODS
 
+from console.error_pages import render_error
 from registry.access import permissions, scoping
 from registry.models import Person
 from registry.support.errors import NotAllowed
@@ -43,7 +43,7 @@ class AccessMiddleware:
         try:
             permissions.require_changer(request.user)
         except NotAllowed as error:
-            return render(request, "403.html", {"refusal": error}, status=HTTPStatus.FORBIDDEN)
+            return render_error(request, HTTPStatus.FORBIDDEN, error)
         return None
 
 

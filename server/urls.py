@@ -23,4 +23,6 @@ for module in ("api.urls", "console.urls"):
         urlpatterns.append(path("", include(module)))
 
 handler400 = "console.error_pages.handle_bad_request"
+handler403 = "console.error_pages.handle_forbidden"
+handler404 = "console.error_pages.handle_not_found"
 handler500 = "console.error_pages.handle_server_error"

@@ -15,9 +15,9 @@ from django.http import HttpResponse, HttpResponseRedirect
 from django.http.response import HttpResponseBase
 from django.urls import reverse
 from django.utils.http import url_has_allowed_host_and_scheme
-from django.views.csrf import csrf_failure
 from django.views.decorators.http import require_POST
 
+from console.error_pages import EXPIRED_FORM, render_error
 from console.requests import PageRequest
 from registry.models import Person
 from registry.services.accounts import sessions
@@ -79,7 +79,7 @@ def handle_csrf_failure(request: PageRequest, reason: str = "") -> HttpResponse:
     page. A client of the API would follow that redirect, and take the sign-in page for a success.
     """
     if request.user.is_authenticated or request.path == reverse("sign-in") or request.path.startswith("/api/"):
-        return csrf_failure(request, reason)
+        return render_error(request, HTTPStatus.FORBIDDEN, EXPIRED_FORM, title="This form has expired")
     return redirect_to_login(get_form_page(request))
 
 

@@ -18,7 +18,7 @@ from console.current_user import get_user
 from console.dead_letters import causes, edit_diffs, letter_history
 from console.dead_letters.edit_diffs import EditDisplay
 from console.dead_letters.letters import ACTIONS
-from console.error_pages import get_status, list_problems
+from console.error_pages import get_status, list_problems, render_error
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
@@ -196,7 +196,7 @@ def _apply_action(request: PageRequest, dead_letter: DeadLetter, by: Person) -> 
             request, f"The message is {new_state}." if changed else "Someone changed it in the meantime. Check again."
         )
     else:
-        return render(request, "400.html", status=HTTPStatus.BAD_REQUEST)
+        return render_error(request, HTTPStatus.BAD_REQUEST)
     return redirect("letter", dead_letter.pk)
 
 

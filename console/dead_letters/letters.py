@@ -22,7 +22,7 @@ from console import charts
 from console.current_user import get_user
 from console.dead_letters import grouping, letter_filters, letters_export
 from console.dead_letters.letter_filters import LetterFilters
-from console.error_pages import get_status, list_problems
+from console.error_pages import get_status, list_problems, render_error
 from console.listings import MAX_CURSOR_LENGTH, clean_param
 from console.numbers import parse_number
 from console.requests import PageRequest
@@ -283,7 +283,7 @@ def _apply_action(
             reverse("letters-all", args=[letter_source.pk], query={"act": action, "letters": key_list, "why": reason})
         )
     if action not in ACTIONS:
-        return render(request, "400.html", status=HTTPStatus.BAD_REQUEST)
+        return render_error(request, HTTPStatus.BAD_REQUEST)
     new_state, apply = ACTIONS[action]
     changed_count = apply(letter_source, keys, reason, by)
     messages.success(request, f"{changed_count:,} of {len(keys):,} {new_state}.")
