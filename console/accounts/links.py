@@ -6,11 +6,12 @@ from django.conf import settings
 from django.contrib import messages
 from django.http import HttpResponse
 from django.shortcuts import redirect, render
+from django.urls import reverse
 
 from console import form_pages
 from console.accounts import session, single_sign_on
 from console.accounts.sign_in_forms import EmailForm, NewPasswordForm
-from console.form_pages import FormData
+from console.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.models import SignIn
 from registry.services.accounts import links, passwords
@@ -25,13 +26,19 @@ def forgot(request: PageRequest) -> HttpResponse:
         messages.success(request, "If an account with a password has this address, a link is on its way.")
         return redirect("sign-in")
 
-    return form_pages.handle(request, "registration/forgot.html", EmailForm, submit)
+    context = {
+        "title": "Reset your password",
+        "lead": "You get a link by e-mail that works for one hour.",
+        "button": "Send link",
+        "links": [Link("Back to sign-in", reverse("sign-in"))],
+    }
+    return form_pages.handle(request, "registration/step.html", EmailForm, submit, lambda: context)
 
 
 def reset(request: PageRequest) -> HttpResponse:
     token = request.GET.get("token", "")
     try:
-        context = {"person": links.RESET.find_owner(token)}
+        owner = links.RESET.find_owner(token)
     except NotAllowed as error:
         return _render_expired(request, error)
 
@@ -40,7 +47,13 @@ def reset(request: PageRequest) -> HttpResponse:
         messages.success(request, "Your password is changed. Sign in with the new one.")
         return redirect("sign-in")
 
-    return form_pages.handle(request, "registration/new_password.html", NewPasswordForm, submit, lambda: context)
+    context = {
+        "title": "Choose a new password",
+        "lead": f"Your username is {owner.username}.",
+        "button": "Change password",
+        "owner": owner,
+    }
+    return form_pages.handle(request, "registration/step.html", NewPasswordForm, submit, lambda: context)
 
 
 def invitation(request: PageRequest) -> HttpResponse:
@@ -54,11 +67,16 @@ def invitation(request: PageRequest) -> HttpResponse:
 
     def submit(cleaned: FormData) -> HttpResponse:
         session.begin(request, passwords.accept_invitation(token, cleaned["new_password"]), SignIn.Method.PASSWORD)
-        messages.success(request, "Your account is ready. You can add a second factor under Security.")
+        messages.success(request, "Your account is ready. You can add a second factor under Account.")
         return redirect("home")
 
     return form_pages.handle(request, "registration/invitation.html", NewPasswordForm, submit, lambda: context)
 
 
 def _render_expired(request: PageRequest, error: NotAllowed) -> HttpResponse:
-    return render(request, "registration/expired.html", {"refusal": error}, status=HTTPStatus.GONE)
+    context = {
+        "title": "This link doesn't work",
+        "lead": f"{error.message} {error.fix}",
+        "links": [Link("Back to sign-in", reverse("sign-in"))],
+    }
+    return render(request, "registration/step.html", context, status=HTTPStatus.GONE)

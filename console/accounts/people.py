@@ -9,12 +9,13 @@ from django.contrib import messages
 from django.db.models import Exists, OuterRef, Prefetch, Q, QuerySet
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
+from django.urls import reverse
 from django.views.decorators.http import require_POST
 
 from console import form_pages
 from console.accounts import people_forms
 from console.current_user import get_user
-from console.form_pages import FormData
+from console.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import AuthenticatorApp, Membership, Passkey, Person, paginate
@@ -47,7 +48,13 @@ def invite(request: PageRequest) -> HttpResponse:
         messages.success(request, _describe_invitation(cleaned["email"]))
         return redirect("people")
 
-    return form_pages.handle(request, "console/accounts/invite.html", people_forms.InvitationForm, submit)
+    context = {
+        "title": "Invite someone",
+        "lead": "They get a link by e-mail to set up their account. It works for 7 days.",
+        "button": "Send invitation",
+        "crumb": Link("People and teams", reverse("people")),
+    }
+    return form_pages.handle(request, form_pages.TEMPLATE, people_forms.InvitationForm, submit, lambda: context)
 
 
 def person(request: PageRequest, key: int) -> HttpResponse:

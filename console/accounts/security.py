@@ -11,13 +11,15 @@ from django import forms
 from django.contrib import messages
 from django.http import Http404, HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
+from django.urls import reverse
+from django.utils.text import Truncator
 from django.views.decorators.http import require_POST
 
 from console import form_pages
 from console.accounts import session, single_sign_on, user_agents
 from console.accounts.sign_in_forms import AppForm, ChangePasswordForm, ConfirmForm, NewPasskeyForm
 from console.current_user import get_user
-from console.form_pages import FormData
+from console.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.design.quantities.plurals import format_count
 from registry.models import AuthenticatorApp, Passkey, RecoveryCode, SignIn
@@ -172,9 +174,14 @@ def _handle_with_proof(
         request.session.pop(CONFIRMED_UNTIL, None)
         return response
 
-    base_context = {"title": title, "lead": lead}
-    template = "console/accounts/security_form.html"
-    return form_pages.handle(request, template, build_form, confirm_and_submit, lambda: base_context | context())
+    page = {
+        "title": title,
+        "lead": lead,
+        "button": Truncator(title).chars(36),
+        "crumb": Link("Account", reverse("account")),
+        "owner": by,
+    }
+    return form_pages.handle(request, form_pages.TEMPLATE, build_form, confirm_and_submit, lambda: page | context())
 
 
 def _confirm_at_provider(request: PageRequest) -> HttpResponse | None:

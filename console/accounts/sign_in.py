@@ -11,11 +11,12 @@ from http import HTTPStatus
 from django.contrib.auth.views import redirect_to_login
 from django.http import HttpResponse, HttpResponseRedirect
 from django.shortcuts import redirect
+from django.urls import reverse
 
 from console import form_pages
 from console.accounts import session
 from console.accounts.sign_in_forms import CodeForm, NewPasswordForm, PasskeyForm, SignInForm
-from console.form_pages import FormData
+from console.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.models import Passkey, Person, SignIn
 from registry.services.accounts import attempts, passkeys, passwords, second_factors
@@ -55,9 +56,16 @@ def code(request: PageRequest) -> HttpResponse:
         return _finish(request, person, SignIn.Method.SECOND_FACTOR, next_page)
 
     def build_context() -> FormData:
-        return {"next": next_page, "has_passkey": Passkey.objects.filter(person=person).exists()}
+        passkey_link = Link("Use a passkey", reverse("sign-in-passkey", query={"next": next_page}))
+        return {
+            "title": "Confirm it's you",
+            "lead": "Your account has a second factor.",
+            "button": "Sign in",
+            "links": [passkey_link] if Passkey.objects.filter(person=person).exists() else [],
+            "note": "Lost your device and your recovery codes? Ask an administrator for a new invitation.",
+        }
 
-    return form_pages.handle(request, "registration/code.html", CodeForm, submit, build_context)
+    return form_pages.handle(request, "registration/step.html", CodeForm, submit, build_context)
 
 
 def passkey(request: PageRequest) -> HttpResponse:
@@ -70,9 +78,15 @@ def passkey(request: PageRequest) -> HttpResponse:
 
     def build_context() -> FormData:
         options, request.session[CHALLENGE] = passkeys.start_authentication(site)
-        return {"passkey_options": json.dumps(options)}
+        return {
+            "title": "Sign in with a passkey",
+            "lead": "Your device asks for your fingerprint, face or PIN.",
+            "button": "Use passkey",
+            "links": [Link("Back to sign-in", reverse("sign-in"))],
+            "passkey_options": json.dumps(options),
+        }
 
-    return form_pages.handle(request, "registration/passkey.html", PasskeyForm, submit, build_context)
+    return form_pages.handle(request, "registration/step.html", PasskeyForm, submit, build_context)
 
 
 def new_password(request: PageRequest) -> HttpResponse:
@@ -87,8 +101,13 @@ def new_password(request: PageRequest) -> HttpResponse:
             request, passwords.change(cleaned["new_password"], by=person), pending["method"], pending["next"]
         )
 
-    context = {"person": person, "is_required": True}
-    return form_pages.handle(request, "registration/new_password.html", NewPasswordForm, submit, lambda: context)
+    context = {
+        "title": "Choose a new password",
+        "lead": "Someone else has set your password. It confirms your signatures, so choose one that only you know.",
+        "button": "Change password",
+        "owner": person,
+    }
+    return form_pages.handle(request, "registration/step.html", NewPasswordForm, submit, lambda: context)
 
 
 def admin_sign_in(request: PageRequest) -> HttpResponse:

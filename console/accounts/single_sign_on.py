@@ -17,7 +17,7 @@ from console import form_pages
 from console.accounts import session
 from console.accounts.sign_in_forms import CodeForm, PasskeyForm
 from console.current_user import get_user
-from console.form_pages import FormData
+from console.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.models import Passkey, Person, SignIn
 from registry.services.accounts import attempts, passkeys, second_factors, single_sign_on
@@ -85,13 +85,19 @@ def second_factor(request: PageRequest) -> HttpResponse:
         return HttpResponseRedirect(stored["next"])
 
     def build_context() -> FormData:
+        page: FormData = {"title": "Confirm that it is you", "cancel_url": reverse("home")}
         if not uses_passkey:
-            return {"has_passkey": has_passkey}
+            return page | {"button": "Confirm", "links": [Link("Use a passkey", request.path)] if has_passkey else []}
         options, request.session[CHALLENGE] = passkeys.start_authentication(site, by=by)
-        return {"passkey_options": json.dumps(options)}
+        return page | {
+            "lead": "Your device asks for your fingerprint, face or PIN.",
+            "button": "Use passkey",
+            "links": [Link("Enter a code", "?code")],
+            "passkey_options": json.dumps(options),
+        }
 
     form_class = PasskeyForm if uses_passkey else CodeForm
-    return form_pages.handle(request, "console/accounts/confirm.html", form_class, submit, build_context)
+    return form_pages.handle(request, form_pages.TEMPLATE, form_class, submit, build_context)
 
 
 @never_cache
@@ -168,7 +174,8 @@ def _require_provider() -> None:
 
 def _leave(request: PageRequest, url: str) -> HttpResponse:
     """Continue at the provider. The content security policy doesn't let a form redirect to another site."""
-    response = render(request, "registration/leaving.html", {"url": url})
+    context = {"title": "One moment", "lead": "Your identity provider opens next.", "links": [Link("Continue", url)]}
+    response = render(request, "registration/step.html", context)
     response["Refresh"] = f"0; url={url}"
     response["Cache-Control"] = "no-store"
     return response

@@ -8,11 +8,12 @@ from django.contrib import messages
 from django.db.models import Model
 from django.http import HttpResponse, QueryDict
 from django.shortcuts import get_object_or_404, redirect
+from django.urls import reverse
 
 from console import form_pages
 from console.catalog.forms import EnvironmentForm, SystemForm, TeamForm
 from console.current_user import get_user
-from console.form_pages import FormData
+from console.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Environment, System, Team
@@ -40,6 +41,7 @@ def _edit(
     if not may_add and not permissions.may_manage_catalog(by):
         raise NotAllowed("Only administrators can change the catalog.", "Ask an administrator.")
     instance: Any = get_object_or_404(model._default_manager.all(), slug=slug) if slug else None
+    noun = model.__name__.lower()
 
     def build_form(posted: QueryDict | None) -> forms.Form:
         form: forms.Form = form_type(posted, initial=form_type.build_initial(instance) if instance else None)
@@ -49,7 +51,11 @@ def _edit(
     def submit(cleaned: FormData) -> HttpResponse:
         save(**cleaned, by=by)
         messages.success(request, f"{cleaned['name']} is saved.")
-        return redirect(model._meta.model_name or "", cleaned["slug"])
+        return redirect(noun, cleaned["slug"])
 
-    context = {"instance": instance, "noun": model._meta.verbose_name, "back": f"{model._meta.model_name}s"}
-    return form_pages.handle(request, "console/catalog/edit.html", build_form, submit, lambda: context)
+    context = {
+        "title": f"Edit {instance.name}" if instance else f"New {noun}",
+        "crumb": Link(f"{noun.capitalize()}s", reverse(f"{noun}s")),
+        "cancel_url": reverse(noun, args=[slug]) if instance else "",
+    }
+    return form_pages.handle(request, form_pages.TEMPLATE, build_form, submit, lambda: context)

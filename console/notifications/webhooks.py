@@ -5,12 +5,13 @@ import functools
 from django.contrib import messages
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
+from django.urls import reverse
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST
 
 from console import form_pages
 from console.current_user import get_user
-from console.form_pages import FormData
+from console.form_pages import FormData, Link
 from console.notifications.forms import WebhookForm
 from console.requests import PageRequest
 from registry.access import permissions
@@ -39,10 +40,15 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
         messages.success(request, f"{saved.name} is saved.")
         return redirect("webhook", saved.pk)
 
-    template = "console/notifications/webhooks/edit.html"
     form = functools.partial(WebhookForm, initial=WebhookForm.build_initial(existing) if existing else None)
-    context = {"webhook": existing}
-    return form_pages.handle(request, template, form, submit, lambda: context, catch=Invalid, error_status=422)
+    context = {
+        "title": f"Edit {existing.name}" if existing else "New webhook",
+        "crumb": Link("Webhooks", reverse("webhooks")),
+        "cancel_url": reverse("webhook", args=[key]) if existing else "",
+    }
+    return form_pages.handle(
+        request, form_pages.TEMPLATE, form, submit, lambda: context, catch=Invalid, error_status=422
+    )
 
 
 def webhook(request: PageRequest, key: int) -> HttpResponse:

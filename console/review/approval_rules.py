@@ -3,8 +3,11 @@
 from django.contrib import messages
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
+from django.urls import reverse
 
+from console import form_pages
 from console.current_user import get_user
+from console.form_pages import Link
 from console.forms import add_form_errors
 from console.requests import PageRequest
 from console.review.forms import ApprovalRuleForm
@@ -42,8 +45,12 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
             messages.success(request, f"{saved.name} is saved. It applies to new reviews.")
             integration = Integration.objects.filter(slug=request.GET.get("submit", "").replace("\x00", "")).first()
             return redirect("submit", integration.slug) if integration else redirect("approval-rules")
-    context = {"form": form, "rule": rule, "noun": "approval rule", "back": "approval-rules"}
-    return render(request, "console/review/approval_rule.html", context, status=422 if form.errors else 200)
+    context = {
+        "form": form,
+        "title": f"Edit {rule.name}" if rule else "New approval rule",
+        "crumb": Link("Reviews and checks", reverse("approval-rules")),
+    }
+    return render(request, form_pages.TEMPLATE, context, status=422 if form.errors else 200)
 
 
 def _list_minimums(minimums: dict[str, int]) -> list[tuple[str, int]]:
