@@ -11,7 +11,7 @@ from console import subject
 from console.authoring import outline
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry.design.record import DesignRecord
+from registry.design.record import SECTIONS, DesignRecord
 from registry.formats.exporters.html_page import build_page_css
 from registry.formats.exporters.pact import build_pacts
 from registry.formats.exporters.saga import render_saga_svg
@@ -73,7 +73,8 @@ def print_styles(request: PageRequest, slug: str) -> HttpResponse:
 def start_draft(request: PageRequest, slug: str) -> HttpResponse:
     """Create a draft from the newest revision and open it in the editor."""
     revisions.start_draft(subject.find(slug), by=get_user(request))
-    return redirect("edit", slug, "overview")
+    section = request.POST.get("section", "")
+    return redirect("edit", slug, section if section in SECTIONS else "overview")
 
 
 def _get_contracts_cache_seconds(record: DesignRecord) -> int | None:
