@@ -80,7 +80,7 @@ def _require_recent(identity: Identity) -> None:
 
 def _require_second_factor(identity: Identity) -> dict[str, Any]:
     if not identity.second_factor:
-        raise NotAllowed("You need a passkey or an authenticator app to sign.", "Add one under Security.")
+        raise NotAllowed("You need a passkey or an authenticator app to sign.", "Add one under Account.")
     _require_recent(identity)
     return {"method": identity.second_factor}
 
@@ -96,7 +96,7 @@ def _require_new_sign_in(identity: Identity, notes: list[str]) -> dict[str, Any]
         )
         raise NotAllowed(
             "Your identity provider did not confirm a new sign-in.",
-            "Try again. If this happens again, an administrator finds the remedy under People, Single sign-on.",
+            "Try again. If this happens again, an administrator finds the remedy under Settings, Single sign-on.",
         )
     authenticated_at = datetime.fromtimestamp(seconds, UTC).isoformat()
     proof = {"method": "sso", "authenticated_at": authenticated_at}

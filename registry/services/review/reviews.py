@@ -515,5 +515,5 @@ def _confirm(by: Person, password: str, *, review: Review, role: str) -> dict[st
             )
         raise
     if person.must_change_password:
-        raise NotAllowed("Someone else has set your password.", "Change it under Security, then sign.")
+        raise NotAllowed("Someone else has set your password.", "Change it under Account, then sign.")
     return {"method": "password"}
