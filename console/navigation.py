@@ -1,4 +1,4 @@
-"""The main navigation with its pages, and the pages that the command palette offers."""
+"""The main navigation, the pages of the settings, and the pages that the command palette offers."""
 
 import functools
 from collections.abc import Callable
@@ -12,129 +12,154 @@ from registry.models import Person
 
 @functools.cache
 def get_url(name: str) -> str:
-    """Return the address of a page without arguments. Cached, because every page needs about 25 of them."""
+    """Return the address of a page without arguments. Cached, because every page needs several of them."""
     return reverse(name)
+
+
+def _allow_everyone(by: Person) -> bool:
+    return True
+
+
+def _is_internal(by: Person) -> bool:
+    return not by.is_restricted
 
 
 @dataclass(frozen=True, slots=True)
 class Page:
-    """A page in the navigation."""
+    """A page, or a part of one."""
 
     label: str
     name: str
-    query: str = ""
+    suffix: str = ""
+    """A query or a fragment."""
     words: str = ""
     """Other words by which the page can be found."""
     within: tuple[str, ...] = ()
-    """Prefixes of the addresses that belong to the page, if they differ from its own address."""
-    for_staff: bool = False
-    """Whether only administrators may open it."""
-    is_internal: bool = False
-    """Whether it is hidden from external users."""
+    """Prefixes of other addresses that belong to the page."""
+    is_open_to: Callable[[Person], bool] = _allow_everyone
 
     @property
     def url(self) -> str:
-        return get_url(self.name) + self.query
+        return get_url(self.name) + self.suffix
 
 
-@dataclass(frozen=True, slots=True)
-class NavEntry:
-    """An entry of the main navigation."""
-
-    label: str
-    pages: tuple[Page, ...]
-
-    def list_pages(self, *, is_restricted: bool) -> list[Page]:
-        return [page for page in self.pages if not (is_restricted and page.is_internal)]
-
-
+INBOX = Page("Inbox", "home", words="home start notifications notices", within=("/notices/",))
+SETTINGS = Page("Settings", "organisation")
+"""Opens on a page that every user may open."""
 ENTRIES = (
-    NavEntry("Inbox", (Page("Inbox", "home", words="home start"), Page("Notifications", "notices", words="notices"))),
-    NavEntry(
-        "Integrations",
-        (
-            Page("Integrations", "integrations", words="integrations list", within=("/lists/", "/imports/")),
-            Page("In review", "integrations", "?revision_state=in_review", words="reviews approvals"),
-            Page("Findings", "findings", words="problems warnings"),
-            Page("Rules", "rules", words="checks"),
-            Page("Tags", "tags", words="labels"),
-        ),
+    INBOX,
+    Page("Integrations", "integrations", words="list", within=("/lists/", "/imports/", "/landscape/")),
+    Page(
+        "Systems",
+        "systems",
+        words="catalog services applications",
+        within=("/topics/", "/events/", "/lists/systems/", "/lists/topics/", "/lists/events/"),
     ),
-    NavEntry(
-        "Catalog",
-        (
-            Page("Map", "landscape", words="landscape diagram"),
-            Page("Systems", "systems", words="services applications"),
-            Page("Topics", "topics", words="queues"),
-            Page("Events", "events", words="cloudevents"),
-            Page("Teams", "teams", words="people"),
-            Page("Environments", "environments", words="production staging"),
-        ),
-    ),
-    NavEntry(
-        "Operations",
-        (
-            Page("Live settings", "board", words="instances releases board"),
-            Page("Observed", "observations", words="telemetry drift undesigned silent different traffic"),
-            Page("Alerts", "alerts", words="alertmanager incidents firing"),
-            Page("Dead letters", "dead-letters", words="messages causes dlq"),
-            Page("Redrives", "redrives", words="replay retry messages"),
-            Page("Brokers", "brokers", words="kafka rabbitmq nats redis sqs", is_internal=True),
-        ),
-    ),
-    NavEntry(
-        "Audit",
-        (
-            Page("Audit log", "audit-log", words="trail events history", is_internal=True),
-            Page("Data flows", "data-flows", words="personal privacy gdpr classification pii"),
-            Page("Verify", "verify-any", words="signature hash evidence"),
-        ),
-    ),
+    Page("Problems", "problems", words="operations live settings instances releases board", within=("/observations/",)),
+    Page("Dead letters", "dead-letters", words="messages causes dlq"),
+    SETTINGS,
 )
-SETTINGS = (
-    Page("Account and tokens", "account", words="profile deputy away api"),
-    Page("Security", "security", words="password passkey authenticator 2fa sessions"),
-    Page("People", "people", words="users invite roles accounts", for_staff=True),
-    Page("Organisation", "organisation", words="organization review mode alone dates logo", for_staff=True),
-    Page("Access", "access", words="roles permissions strict external auditor"),
-    Page("Approval rules", "approval-rules", words="signatures required"),
-    Page("Custom fields", "custom-fields", words="attributes properties"),
-    Page("Telemetry", "telemetry", words="prometheus opentelemetry istio micrometer", for_staff=True),
-    Page("Webhooks", "webhooks", words="deliveries cloudevents", for_staff=True),
+AUDIT = Page(
+    "Audit", "audit-log", words="log trail events history", within=("/data-flows/", "/verify/"), is_open_to=_is_internal
 )
-CREATE_PAGES: tuple[tuple[Page, Callable[[Person], bool]], ...] = (
-    (Page("New integration", "integration-new", words="create add import"), permissions.may_edit),
-    (Page("Import a landscape", "landscape-import", words="csv excel backstage"), permissions.may_import_landscape),
-    (Page("New system", "system-new", words="create add"), permissions.may_add_system),
-    (Page("New team", "team-new", words="create add"), permissions.may_manage_catalog),
-    (Page("New environment", "environment-new", words="create add"), permissions.may_manage_catalog),
+EXTERNAL_AUDIT = Page("Audit", "data-flows")
+"""External users can't read the log."""
+SETTINGS_PAGES = (
+    Page("Organisation", "organisation", words="organization name logo", within=("/custom-fields/",)),
+    Page("People and teams", "people", words="users invite accounts", within=("/teams/", "/lists/teams/")),
+    Page("Environments", "environments", words="production staging"),
+    Page(
+        "Reviews and checks",
+        "approval-rules",
+        words="mode alone dates",
+        within=("/rules/", "/organisation/review-dates/"),
+    ),
+    Page(
+        "Connections",
+        "connections",
+        within=("/brokers/", "/webhooks/", "/observations/telemetry/"),
+        is_open_to=_is_internal,
+    ),
+    AUDIT,
 )
-"""Forms that create something, and who can use each."""
+OTHER_PAGES = (
+    Page("In review", "integrations", "?revision_state=in_review", words="reviews approvals"),
+    Page("Map", "landscape", words="landscape diagram"),
+    Page("Topics", "topics", words="queues"),
+    Page("Events", "events", words="cloudevents"),
+    Page("Findings", "problems", "?source=findings", words="problems warnings"),
+    Page("Differences from designs", "problems", "?source=differences", words="observed drift silent different"),
+    Page("Calls without a design", "problems", "?source=undesigned", words="observed undesigned traffic"),
+    Page("Alerts", "problems", "?source=alerts", words="alertmanager incidents firing"),
+    Page("Redrives", "redrives", words="replay retry messages"),
+    Page("Custom fields", "organisation", "#custom-fields", words="attributes properties"),
+    Page("Tags", "organisation", "#tags", words="labels"),
+    Page("Teams", "teams"),
+    Page("Access", "people", "#access", words="roles permissions strict external auditor"),
+    Page("Single sign-on", "people", "#single-sign-on", words="sso oidc", is_open_to=permissions.may_manage_catalog),
+    Page("Approval rules", "approval-rules", "#approval-rules", words="signatures required"),
+    Page("Rules", "rules", words="checks house"),
+    Page("Brokers", "connections", "#brokers", words="kafka rabbitmq nats redis sqs", is_open_to=_is_internal),
+    Page(
+        "Telemetry",
+        "connections",
+        "#telemetry",
+        words="prometheus opentelemetry istio micrometer",
+        is_open_to=permissions.may_manage_catalog,
+    ),
+    Page(
+        "Webhooks",
+        "connections",
+        "#webhooks",
+        words="deliveries cloudevents",
+        is_open_to=permissions.may_manage_catalog,
+    ),
+    Page("Data flows", "data-flows", words="personal privacy gdpr classification pii"),
+    Page("Verify", "verify-any", words="signature hash evidence"),
+    Page("Account", "account", words="and tokens profile deputy away api"),
+    Page("Security", "account", words="password passkey authenticator 2fa sessions"),
+)
+"""Pages that are in no menu. Other pages link to them, and the command palette finds them."""
+CREATE_PAGES = (
+    Page("New integration", "integration-new", words="create add import", is_open_to=permissions.may_edit),
+    Page(
+        "Import a landscape",
+        "landscape-import",
+        words="csv excel backstage",
+        is_open_to=permissions.may_import_landscape,
+    ),
+    Page("New system", "system-new", words="create add", is_open_to=permissions.may_add_system),
+    Page("New team", "team-new", words="create add", is_open_to=permissions.may_manage_catalog),
+    Page("New environment", "environment-new", words="create add", is_open_to=permissions.may_manage_catalog),
+)
 
 
-def find_entry(path: str) -> NavEntry | None:
+def find_page(path: str) -> Page | None:
+    """Return the entry of the main navigation, or the page of the settings, that an address belongs to."""
+    if path == INBOX.url:
+        return INBOX
+    return next((page for prefix, page in _list_prefixes() if path.startswith(prefix)), None)
+
+
+def find_entry(path: str) -> Page | None:
     """Return the entry of the main navigation that an address belongs to."""
-    if path == get_url("home"):
-        return ENTRIES[0]
-    return next((entry for prefix, entry in _list_prefixes() if path.startswith(prefix)), None)
+    page = find_page(path)
+    return SETTINGS if page in SETTINGS_PAGES else page
 
 
 @functools.cache
-def _list_prefixes() -> list[tuple[str, NavEntry]]:
-    """Return the prefixes of addresses with their navigation entries, longest first."""
+def _list_prefixes() -> list[tuple[str, Page]]:
+    """Return the prefixes of addresses with their pages, longest first."""
     prefixes = [
-        (prefix, entry)
-        for entry in ENTRIES
-        for page in entry.pages
-        for prefix in (get_url(page.name), *page.within)
-        if prefix != "/"
+        (prefix, page) for page in (*SETTINGS_PAGES, *ENTRIES) for prefix in (page.url, *page.within) if prefix != "/"
     ]
     return sorted(prefixes, key=lambda pair: -len(pair[0]))
 
 
-def is_listed(entry: NavEntry, path: str) -> bool:
-    """Whether the address is one of the pages in the navigation, and not the page of a single object."""
-    return any(get_url(page.name) == path for page in entry.pages)
+def list_settings_pages(by: Person) -> list[Page]:
+    """Return the pages of the settings that this user can open."""
+    pages = [page for page in SETTINGS_PAGES if page.is_open_to(by)]
+    return pages if AUDIT in pages else [*pages, EXTERNAL_AUDIT]
 
 
 def search_pages(text: str, by: Person) -> list[Page]:
@@ -142,17 +167,8 @@ def search_pages(text: str, by: Person) -> list[Page]:
     terms = text.lower().split()
     if not terms:
         return []
-    create_pages = [page for page, is_allowed in CREATE_PAGES if _matches(page, terms) and is_allowed(by)]
-    pages = (
-        *(page for entry in ENTRIES for page in entry.list_pages(is_restricted=by.is_restricted)),
-        *list_settings_pages(by),
-    )
-    return create_pages + [page for page in pages if _matches(page, terms)]
-
-
-def list_settings_pages(by: Person) -> list[Page]:
-    """Return the settings pages that this user can open."""
-    return [page for page in SETTINGS if by.is_staff or not page.for_staff]
+    pages = (*CREATE_PAGES, *ENTRIES, *SETTINGS_PAGES, *OTHER_PAGES)
+    return [page for page in pages if _matches(page, terms) and page.is_open_to(by)]
 
 
 def _matches(page: Page, terms: list[str]) -> bool:

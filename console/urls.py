@@ -60,7 +60,7 @@ from console.observations import actions as observation_actions
 from console.observations import lists as observation_lists
 from console.observations import telemetry
 from console.review import approval_rules, review, signing, submit, threads, verification
-from console.set_up import connect, organisation
+from console.set_up import connect, connections, organisation, reviews
 from registry.design.record.base import SLUG_PATTERN
 
 View = Callable[..., HttpResponseBase]
@@ -110,7 +110,7 @@ urlpatterns = [
     protected_path("account/mail/", notices.set_mail, "account-mail"),
     protected_path("account/away/", delegations.away, "away"),
     protected_path("account/away/<int:key>/end/", delegations.end_delegation, "away-end"),
-    protected_path("account/security/", security.security, "security"),
+    moved_path("account/security/", "account", "security"),
     protected_path("account/security/password/", security.password, "password-change"),
     protected_path("account/security/app/", security.add_app, "app-new"),
     protected_path("account/security/app/remove/", security.remove_app, "app-remove"),
@@ -121,7 +121,7 @@ urlpatterns = [
     protected_path("account/security/sso/", security.connect, "sso-connect"),
     protected_path("account/security/sessions/end/", security.end_sessions, "sessions-end"),
     protected_path("account/security/sessions/<int:key>/end/", security.end_sessions, "session-end"),
-    protected_path("people/", people.people_list, "people"),
+    protected_path("people/", people.people_and_teams, "people"),
     protected_path("people/single-sign-on/", provider_answers.overview, "provider-answers"),
     protected_path("people/invite/", people.invite, "person-invite"),
     protected_path("people/<int:key>/", people.person, "person"),
@@ -130,23 +130,24 @@ urlpatterns = [
     protected_path("notices/", notices.notices, "notices"),
     protected_path("notices/<int:key>/", notices.open_notice, "notice"),
     path("notices/count/", notices.unread_count, name="notices-count"),
-    protected_path("access/", access.access, "access"),
+    protected_path("access/", access.set_mode, "access"),
     protected_path("set-up/", organisation.set_up, "set-up"),
     protected_path("set-up/hide/", organisation.hide_steps, "set-up-hide"),
     protected_path("organisation/", organisation.edit, "organisation"),
-    protected_path("organisation/review-dates/", organisation.review_periods, "review-periods"),
+    protected_path("organisation/review-dates/", reviews.set_review_periods, "review-periods"),
     protected_path("organisation/logo/", organisation.set_logo, "logo"),
-    protected_path("custom-fields/", custom_fields.field_list, "custom-fields"),
+    moved_path("custom-fields/", "organisation#custom-fields", "custom-fields"),
     protected_path("custom-fields/new/", custom_fields.edit, "custom-field-new"),
     protected_path("custom-fields/<int:key>/", custom_fields.edit, "custom-field"),
     protected_path("data-flows/", data_flows.flows, "data-flows"),
     protected_path("data-flows/export.<str:format>", data_flows.export, "data-flows-export"),
     protected_path("attachments/<str:digest>/<any:name>", attachments.download, "attachment"),
     protected_path("diagram-frame/", notes.diagram_frame, "diagram-frame"),
-    protected_path("approval-rules/", approval_rules.rules, "approval-rules"),
+    protected_path("approval-rules/", reviews.reviews_and_checks, "approval-rules"),
     protected_path("approval-rules/new/", approval_rules.edit, "approval-rule-new"),
     protected_path("approval-rules/<int:key>/", approval_rules.edit, "approval-rule"),
-    protected_path("webhooks/", webhooks.webhooks, "webhooks"),
+    protected_path("connections/", connections.connections, "connections"),
+    moved_path("webhooks/", "connections#webhooks", "webhooks"),
     protected_path("webhooks/new/", webhooks.edit, "webhook-new"),
     protected_path("webhooks/<int:key>/", webhooks.webhook, "webhook"),
     protected_path("webhooks/<int:key>/edit/", webhooks.edit, "webhook-edit"),
@@ -233,7 +234,7 @@ urlpatterns = [
     protected_path("observations/names/", observation_actions.names, "observed-names"),
     protected_path("observations/<int:key>/fix/", observation_actions.propose_fix, "observation-fix"),
     protected_path("observations/<int:key>/names/<str:side>/", observation_actions.match_name, "observed-name"),
-    protected_path("observations/telemetry/", telemetry.telemetry, "telemetry"),
+    moved_path("observations/telemetry/", "connections#telemetry", "telemetry"),
     protected_path("observations/telemetry/<plain:environment>/", telemetry.connect, "telemetry-connect"),
     protected_path(
         "integrations/<plain:slug>/observations/", observation_lists.of_integration, "integration-observations"
@@ -258,7 +259,7 @@ urlpatterns = [
     protected_path("dead-letters/<int:source>/look/", first_look.look, "source-look"),
     protected_path("dead-letters/<int:source>/design/", first_look.start_design, "source-design"),
     protected_path("brokers/<int:key>/queues/", first_look.pick_queue, "broker-queues"),
-    protected_path("brokers/", brokers.brokers, "brokers"),
+    moved_path("brokers/", "connections#brokers", "brokers"),
     protected_path("brokers/new/", brokers.edit, "broker-new"),
     protected_path("brokers/<int:key>/", brokers.edit, "broker-edit"),
     protected_path("live/", board.live_board, "board"),
@@ -287,7 +288,7 @@ urlpatterns = [
     protected_path("lists/<plain:page>/views/<int:key>/", lists.view, "list-view"),
     protected_path("lists/<plain:page>/default/", lists.set_default, "list-default"),
     protected_path("lists/<plain:page>/columns/", lists.set_columns, "list-columns"),
-    protected_path("tags/", labels.tags, "tags"),
+    moved_path("tags/", "organisation#tags", "tags"),
     protected_path("trail/", log.audit_log, "audit-log"),
     protected_path("trail/export.<str:format>", export.audit_log, "audit-log-export"),
     protected_path("verify/", verification.verify, "verify-any"),

@@ -37,7 +37,7 @@ PICTURES = (
     Picture("history", "ann", f"{PAYMENTS}/history/"),
     Picture("review", "ivy", "/integrations/shop-to-catalogue/review/"),
     Picture("teams", "ivy", "/teams/", height=600),
-    Picture("access", "ivy", "/access/"),
+    Picture("access", "ivy", "/people/#access"),
     Picture("people", "ivy", "/people/"),
     Picture("live-settings", "ops", f"{PAYMENTS}/live/"),
     Picture("operations", "ops", "/live/", height=640),

@@ -81,7 +81,7 @@ def list_visits() -> list[Visit]:
         Visit("one topic", _build_topic_url),
         Visit("events", _lazy_url("events")),
         Visit("one event", _build_event_url),
-        Visit("tags", _lazy_url("tags")),
+        Visit("organisation", _lazy_url("organisation")),
         Visit("audit log", _lazy_url("audit-log")),
         Visit("audit log of one integration", _lazy_url("audit-log", chain=full_slug)),
         Visit("designed against observed", _lazy_url("observations")),

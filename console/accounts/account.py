@@ -1,4 +1,4 @@
-"""The user's own account: tokens and the theme."""
+"""The user's own account: signing in, tokens, delegations and sessions."""
 
 from collections.abc import Mapping
 from datetime import timedelta
@@ -11,6 +11,7 @@ from django.utils import timezone
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST
 
+from console.accounts import security
 from console.accounts.forms import OVERLAPS, AwayForm, PersonalTokenForm, ServiceTokenForm
 from console.current_user import get_user
 from console.requests import PageRequest
@@ -28,9 +29,8 @@ def account(request: PageRequest) -> HttpResponse:
 
 def render_page(request: PageRequest, extra_context: Mapping[str, object], *, status: int = 200) -> HttpResponse:
     """Render the account page with `extra_context` in its context, such as a form with errors."""
-    return render(
-        request, "console/accounts/account.html", {**_build_context(get_user(request)), **extra_context}, status=status
-    )
+    context = {**_build_context(get_user(request)), **security.build_context(request), **extra_context}
+    return render(request, "console/accounts/account.html", context, status=status)
 
 
 @never_cache

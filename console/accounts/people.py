@@ -1,4 +1,4 @@
-"""The pages on which administrators invite users, set their roles and teams, and deactivate them."""
+"""People and teams. Administrators invite users, set their roles and teams, and deactivate them."""
 
 import functools
 from typing import Any
@@ -10,32 +10,39 @@ from django.db.models import Exists, OuterRef, Prefetch, Q, QuerySet
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
-from django.views.decorators.http import require_POST
+from django.views.decorators.http import require_POST, require_safe
 
 from console import form_pages
-from console.accounts import people_forms
+from console.accounts import access, people_forms, session
 from console.current_user import get_user
 from console.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.models import AuthenticatorApp, Membership, Passkey, Person, paginate
+from registry.models import AuthenticatorApp, Membership, Page, Passkey, Person, Team, paginate
 from registry.services.accounts import people
 
 SEARCH_FIELDS = ("username", "first_name", "last_name", "email")
+PAGE_SIZE = 25
 
 
-def people_list(request: PageRequest) -> HttpResponse:
+@require_safe
+def people_and_teams(request: PageRequest) -> HttpResponse:
+    """Show teams and roles to everyone, and people to administrators and auditors."""
     by = get_user(request)
     may_manage = permissions.may_manage_catalog(by)
-    if not may_manage:
-        permissions.require_people_reader(by)
-    memberships = Prefetch("memberships", Membership.objects.select_related("team").order_by("team__name"))
-    users = _select_with_sign_in_methods().prefetch_related("groups", memberships)
+    may_read_people = may_manage or permissions.may_read_people(by)
     search = request.GET.get("q", "").replace("\x00", "")[:200]
-    for word in search.split()[:8]:
-        users = users.filter(Q(*((f"{field}__icontains", word) for field in SEARCH_FIELDS), _connector=Q.OR))
-    page = paginate(users, order="username", cursor=request.GET.get("cursor", ""))
-    return render(request, "console/accounts/people.html", {"page": page, "search": search, "may_manage": may_manage})
+    context = {
+        "teams": paginate(Team.objects.all(), order="name", size=PAGE_SIZE),
+        "page": _paginate_people(search, request.GET.get("cursor", "")) if may_read_people else None,
+        "search": search,
+        "may_manage": may_manage,
+        "may_read_people": may_read_people,
+        "provider": session.get_provider_name(),
+        "callback_url": (settings.PUBLIC_URL or request.build_absolute_uri("/")).rstrip("/") + reverse("sso-callback"),
+        **access.build_context(by, may_manage=may_manage),
+    }
+    return render(request, "console/accounts/people.html", context)
 
 
 def invite(request: PageRequest) -> HttpResponse:
@@ -43,8 +50,8 @@ def invite(request: PageRequest) -> HttpResponse:
     permissions.require_people_manager(by)
 
     def submit(cleaned: FormData) -> HttpResponse:
-        access = people_forms.parse_access(cleaned)
-        people.invite(username=cleaned["username"], name=cleaned["name"], email=cleaned["email"], access=access, by=by)
+        rights = people_forms.parse_access(cleaned)
+        people.invite(username=cleaned["username"], name=cleaned["name"], email=cleaned["email"], access=rights, by=by)
         messages.success(request, _describe_invitation(cleaned["email"]))
         return redirect("people")
 
@@ -84,6 +91,14 @@ def invite_again(request: PageRequest, key: int) -> HttpResponse:
     people.invite_again(user, by=get_user(request))
     messages.success(request, _describe_invitation(user.email))
     return redirect("person", key)
+
+
+def _paginate_people(search: str, cursor: str) -> Page[Any]:
+    memberships = Prefetch("memberships", Membership.objects.select_related("team").order_by("team__name"))
+    users = _select_with_sign_in_methods().prefetch_related("groups", memberships)
+    for word in search.split()[:8]:
+        users = users.filter(Q(*((f"{field}__icontains", word) for field in SEARCH_FIELDS), _connector=Q.OR))
+    return paginate(users, order="username", cursor=cursor, size=PAGE_SIZE)
 
 
 def _describe_invitation(email: str) -> str:

@@ -33,9 +33,10 @@ CONFIRMED_UNTIL = "security_confirmed_until"
 MAX_SESSIONS = 100
 
 
-def security(request: PageRequest) -> HttpResponse:
+def build_context(request: PageRequest) -> dict[str, object]:
+    """Return how the user signs in, and where they are signed in."""
     by = get_user(request)
-    context = {
+    return {
         "provider": session.get_provider_name(),
         "signs_with_second_factor": provider.signs_with_second_factor(),
         "app": AuthenticatorApp.objects.filter(person=by).first(),
@@ -46,7 +47,6 @@ def security(request: PageRequest) -> HttpResponse:
             for sign_in in sessions.select_active(by)[:MAX_SESSIONS]
         ],
     }
-    return render(request, "console/accounts/security.html", context)
 
 
 @require_POST
@@ -60,7 +60,7 @@ def end_sessions(request: PageRequest, key: int | None = None) -> HttpResponse:
 
 def password(request: PageRequest) -> HttpResponse:
     if not get_user(request).has_usable_password():
-        return redirect("security")
+        return redirect("account")
 
     def submit(cleaned: FormData) -> HttpResponse:
         current = SignIn.objects.filter(session_key=request.session.session_key).first()
@@ -132,7 +132,7 @@ def connect(request: PageRequest) -> HttpResponse:
     if not session.get_provider_name():
         raise Http404("single sign-on is not set up")
     if not get_user(request).has_usable_password():
-        return redirect("security")
+        return redirect("account")
     removed = "password" if provider.signs_with_second_factor() else "password and second factors"
     lead = f"This removes your {removed} from the registry. Only an administrator can undo it."
     return _handle_with_proof(request, "Turn on single sign-on", lead, lambda cleaned: single_sign_on.connect(request))
@@ -188,7 +188,7 @@ def _confirm_at_provider(request: PageRequest) -> HttpResponse | None:
     """Return where a user without a password proves who they are, or None if they have just done so."""
     by = get_user(request)
     if not provider.signs_with_second_factor():
-        return redirect("security")
+        return redirect("account")
     confirmation = single_sign_on.take_confirmation(request)
     try:
         if confirmation:
@@ -199,14 +199,14 @@ def _confirm_at_provider(request: PageRequest) -> HttpResponse | None:
             return single_sign_on.confirm(request, {})
     except NotAllowed as error:
         messages.error(request, f"{error.message} {error.fix}")
-        return redirect("security")
+        return redirect("account")
     return None
 
 
 def _report_success(request: PageRequest, message: str, codes: list[str] | None = None) -> HttpResponse:
     """Report success. Recovery codes are shown in this response only."""
     messages.success(request, message)
-    return render(request, "console/accounts/recovery_codes.html", {"codes": codes}) if codes else redirect("security")
+    return render(request, "console/accounts/recovery_codes.html", {"codes": codes}) if codes else redirect("account")
 
 
 def _render_qr_code(text: str) -> str:

@@ -48,7 +48,7 @@ def start(request: PageRequest) -> HttpResponse:
 
 def connect(request: PageRequest, *, invitation: str = "") -> HttpResponse:
     """Connect the invited account, or else that of the signed-in user, to whoever authenticates now."""
-    intent = {"invitation": invitation} if invitation else {"connect": True, "next": reverse("security")}
+    intent = {"invitation": invitation} if invitation else {"connect": True, "next": reverse("account")}
     return _leave(request, _build_provider_url(request, intent, fresh=True))
 
 

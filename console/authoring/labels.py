@@ -5,18 +5,17 @@ from dataclasses import dataclass
 from typing import Any
 
 from django.contrib import messages
-from django.db.models import Count, OuterRef, QuerySet
+from django.db.models import Count, QuerySet
 from django.http import Http404, HttpResponse, QueryDict
 from django.shortcuts import redirect, render
 from django.urls import reverse
 
-from console.authoring.integrations import MAX_COUNT
 from console.current_user import get_user
-from console.listings import INTEGRATIONS, MAX_CURSOR_LENGTH, ListQuery, clean_param
+from console.listings import INTEGRATIONS, ListQuery
 from console.requests import PageRequest
 from registry.access import permissions, scoping
 from registry.design.record.findings import Problem
-from registry.models import Integration, Person, Tag, Tagging, count_capped, paginate
+from registry.models import Integration, Person, Tag
 from registry.services.authoring import labels
 from registry.services.authoring.labels import MAX_AT_ONCE, BulkOutcome
 from registry.support.errors import Invalid
@@ -73,16 +72,6 @@ def label(request: PageRequest) -> HttpResponse:
         return _render_page(request, action, keys, list_query, problem=error.problems[0])
     _report_outcome(request, action, outcome)
     return redirect(f"{reverse('integrations')}?{list_query.query or 'order=name'}")
-
-
-def tags(request: PageRequest) -> HttpResponse:
-    """List all tags, each with its number of integrations."""
-    uses = Tagging.objects.filter(tag=OuterRef("pk")).order_by("integration").values("integration")
-    used_tags = Tag.objects.in_use().annotate(count=count_capped(uses, up_to=MAX_COUNT))
-    page = paginate(
-        used_tags, order="slug", cursor=clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
-    )
-    return render(request, "console/lists/tags.html", {"page": page, "counted_up_to": MAX_COUNT})
 
 
 def _select_keys(params: QueryDict, list_query: ListQuery, by: Person) -> list[int]:

@@ -42,6 +42,7 @@ def rule(request: PageRequest, code: str) -> HttpResponse:
     context = {
         "guide": guide,
         "rule": guide.rule,
+        "group": guide.group,
         "related": rule_guides.list_related(guide),
         "integrations": integrations.order_by("name", "id")[:MAX_INTEGRATIONS],
         "count": integrations[: MAX_COUNT + 1].count(),
@@ -53,13 +54,14 @@ def rule(request: PageRequest, code: str) -> HttpResponse:
 def house_rule(request: PageRequest, code: str) -> HttpResponse:
     """Show what a house rule checks."""
     row = get_object_or_404(HouseRule, slug=code.removeprefix("house/").replace("\x00", ""))
+    parsed = row.parse()
     parts = {name: row.definition[name] for name in ("each", "when", "require") if row.definition.get(name)}
     context = {
-        "rule": row.parse(),
-        "code": code,
+        "rule": {"title": parsed.message or parsed.id, "severity": parsed.finding_severity, "code": parsed.code},
+        "group": "House rules",
         "definition": yaml.safe_dump(parts, sort_keys=False, allow_unicode=True),
     }
-    return render(request, "console/authoring/house_rule.html", context)
+    return render(request, "console/authoring/rule.html", context)
 
 
 def _search_house_rules(query: str, severity: str) -> list[house.HouseRule]:

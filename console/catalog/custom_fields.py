@@ -1,8 +1,8 @@
-"""The fields that an organisation defines. All users can read them; administrators can change them."""
+"""The form on which administrators define a field for integrations or systems."""
 
 from django.contrib import messages
 from django.http import HttpResponse, QueryDict
-from django.shortcuts import get_object_or_404, redirect, render
+from django.shortcuts import get_object_or_404, redirect
 
 from console import form_pages
 from console.catalog.forms import CustomFieldForm
@@ -14,11 +14,6 @@ from registry.models import CustomField
 from registry.services.catalog import custom_fields
 
 
-def field_list(request: PageRequest) -> HttpResponse:
-    context = {"fields": CustomField.objects.all(), "may_manage": permissions.may_manage_catalog(get_user(request))}
-    return render(request, "console/catalog/custom_fields.html", context)
-
-
 def edit(request: PageRequest, key: int = 0) -> HttpResponse:
     by = get_user(request)
     permissions.require_catalog_editor(by)
@@ -26,7 +21,7 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
     if field and "delete" in request.POST:
         custom_fields.delete(field, by=by)
         messages.success(request, f"{field.name} is deleted.")
-        return redirect("custom-fields")
+        return redirect("organisation")
 
     def build_form(posted: QueryDict | None) -> CustomFieldForm:
         form = CustomFieldForm(posted, initial=CustomFieldForm.build_initial(field) if field else None)
@@ -40,7 +35,7 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
         saved = custom_fields.save(**cleaned, by=by)
         messages.success(request, f"{saved.name} is saved.")
         # The field's own page lists the values that are no longer choices.
-        return redirect(request.path if field and custom_fields.count_former_choices(saved) else "custom-fields")
+        return redirect(request.path if field and custom_fields.count_former_choices(saved) else "organisation")
 
     def build_context() -> dict[str, object]:
         former_choices = custom_fields.count_former_choices(field) if field else {}

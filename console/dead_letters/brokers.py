@@ -1,9 +1,8 @@
-"""Brokers. All users can see which integrations use them; administrators add, change and test them."""
+"""The form on which administrators add, change and test a broker."""
 
 from typing import Any
 
 from django.contrib import messages
-from django.db.models import Prefetch
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.cache import never_cache
@@ -15,22 +14,8 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters.connecting import connections
 from registry.dead_letters.connecting.connections import ConnectionTest
-from registry.models import Broker, DeadLetterSource, Person
+from registry.models import Broker, Person
 from registry.support.errors import Invalid
-
-
-def brokers(request: PageRequest) -> HttpResponse:
-    by = get_user(request)
-    permissions.require_broker_reader(by)
-    sources = DeadLetterSource.objects.select_related("integration", "team").order_by("integration__name", "pk")
-    sources = sources.defer("integration__search_text", "sealed_key")
-    queryset = Broker.objects.select_related("environment").prefetch_related(Prefetch("sources", sources))
-    context = {
-        "brokers": queryset,
-        "may_manage": permissions.may_manage_catalog(by),
-        "may_pick": permissions.may_add_sources(by),
-    }
-    return render(request, "console/dead_letters/brokers/list.html", context)
 
 
 @never_cache

@@ -21,13 +21,6 @@ from registry.services.notifications import webhooks as keeping
 from registry.support.errors import Invalid
 
 
-def webhooks(request: PageRequest) -> HttpResponse:
-    permissions.require_webhook_editor(get_user(request))
-    return render(
-        request, "console/notifications/webhooks/list.html", {"webhooks": Webhook.objects.select_related("created_by")}
-    )
-
-
 def edit(request: PageRequest, key: int = 0) -> HttpResponse:
     """Create a webhook and show its secret once, or change an existing webhook."""
     permissions.require_webhook_editor(get_user(request))
@@ -43,7 +36,7 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
     form = functools.partial(WebhookForm, initial=WebhookForm.build_initial(existing) if existing else None)
     context = {
         "title": f"Edit {existing.name}" if existing else "New webhook",
-        "crumb": Link("Webhooks", reverse("webhooks")),
+        "crumb": Link("Connections", reverse("connections", fragment="webhooks")),
         "cancel_url": reverse("webhook", args=[key]) if existing else "",
     }
     return form_pages.handle(

@@ -5,7 +5,7 @@ from dataclasses import fields
 from django import forms
 from django.contrib import messages
 from django.http import HttpResponse, QueryDict
-from django.shortcuts import get_object_or_404, redirect, render
+from django.shortcuts import get_object_or_404, redirect
 
 from console import form_pages
 from console.current_user import get_user
@@ -72,12 +72,6 @@ class ServerForm(forms.Form):
         return groups
 
 
-def telemetry(request: PageRequest) -> HttpResponse:
-    permissions.require_telemetry_editor(get_user(request))
-    environments = Environment.objects.select_related("telemetry_server")
-    return render(request, "console/observations/telemetry.html", {"environments": environments})
-
-
 def connect(request: PageRequest, environment: str) -> HttpResponse:
     by = get_user(request)
     permissions.require_telemetry_editor(by)
@@ -87,7 +81,7 @@ def connect(request: PageRequest, environment: str) -> HttpResponse:
         if server:
             servers.disconnect(server, by=by)
         messages.success(request, f"{place.name} is no longer observed.")
-        return redirect("telemetry")
+        return redirect("connections")
 
     def build_form(posted: QueryDict | None) -> ServerForm:
         form = ServerForm(posted, initial={name: getattr(server, name) for name in SETTINGS} if server else None)
@@ -100,7 +94,7 @@ def connect(request: PageRequest, environment: str) -> HttpResponse:
         secret = cleaned["secret"] or ("" if cleaned.get("removes_secret") else None)
         servers.connect(place, connection, secret=secret, by=by)
         messages.success(request, "Saved. The server is read within a minute.")
-        return redirect("telemetry")
+        return redirect("connections")
 
     template = "console/observations/connect.html"
     context = {"environment": place, "server": server}

@@ -1,4 +1,4 @@
-"""The rules for how many signatures a review needs. All users can read them; administrators can change them."""
+"""The form for a rule that says how many signatures a review needs."""
 
 from django.contrib import messages
 from django.http import HttpResponse
@@ -12,21 +12,9 @@ from console.forms import add_form_errors
 from console.requests import PageRequest
 from console.review.forms import ApprovalRuleForm
 from registry.access import permissions
-from registry.models import ApprovalRule, Integration, Organisation, Role
-from registry.services.review import approvals, requirements
+from registry.models import ApprovalRule, Integration, Role
+from registry.services.review import approvals
 from registry.support.errors import Invalid
-
-
-def rules(request: PageRequest) -> HttpResponse:
-    """List the rules by weight, highest first, and the requirement that applies if no rule matches."""
-    mode = Organisation.load_review_mode()
-    context = {
-        "mode": mode,
-        "rules": [(rule, _list_minimums(rule.minimums)) for rule in ApprovalRule.objects.all()],
-        "otherwise": _list_minimums(requirements.build_mode_requirement(mode)["minimums"]),
-        "may_manage": permissions.may_manage_approval_rules(get_user(request)),
-    }
-    return render(request, "console/review/approval_rules.html", context)
 
 
 def edit(request: PageRequest, key: int = 0) -> HttpResponse:
@@ -51,7 +39,3 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
         "crumb": Link("Reviews and checks", reverse("approval-rules")),
     }
     return render(request, form_pages.TEMPLATE, context, status=422 if form.errors else 200)
-
-
-def _list_minimums(minimums: dict[str, int]) -> list[tuple[str, int]]:
-    return [(Role(role).label, minimums[role]) for role in Role.values if minimums.get(role)]

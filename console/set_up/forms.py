@@ -19,7 +19,7 @@ MODE_DESCRIPTIONS = {
 class OrganisationForm(forms.Form):
     """The organisation's name and review mode."""
 
-    name = forms.CharField(max_length=200, required=False, label="Organisation")
+    name = forms.CharField(max_length=200, required=False, label="Name")
     review_mode = forms.ChoiceField(choices=ReviewMode.choices, label="Who signs a design record")
 
     def list_modes(self) -> list[tuple[ReviewMode, str]]:

@@ -1,25 +1,26 @@
-"""The page that sets up an empty registry, and the one that changes the organisation later."""
+"""The page that sets up an empty registry, and the organisation's page with its custom fields and tags."""
 
 import functools
 
-from django.conf import settings
 from django.contrib import messages
-from django.http import HttpResponse
+from django.db.models import OuterRef
+from django.http import HttpResponse, QueryDict
 from django.shortcuts import redirect
-from django.urls import reverse
 from django.views.decorators.http import require_POST
 
 from console import form_pages
-from console.accounts import session
 from console.current_user import get_user
 from console.form_pages import FormData
+from console.listings import MAX_CURSOR_LENGTH, clean_param
 from console.requests import PageRequest
-from console.set_up.forms import OrganisationForm, ReviewPeriodsForm, SetUpForm
+from console.set_up.forms import OrganisationForm, SetUpForm
 from console.uploads import read_upload
 from registry.access import permissions
-from registry.models import Organisation
+from registry.models import CustomField, Organisation, Page, Tag, Tagging, count_capped, paginate
 from registry.services.set_up import organisation
 from registry.support.errors import Invalid
+
+MAX_COUNT = 1_000
 
 
 def set_up(request: PageRequest) -> HttpResponse:
@@ -38,36 +39,42 @@ def set_up(request: PageRequest) -> HttpResponse:
 
 
 def edit(request: PageRequest) -> HttpResponse:
+    """Show the custom fields and tags to everyone. Administrators change the name here, and post the review mode."""
     by = get_user(request)
-    permissions.require_organisation_editor(by)
-    if organisation.needs_set_up():
-        return redirect("set-up")
+    may_manage = permissions.may_manage_catalog(by)
+    needs_set_up = may_manage and organisation.needs_set_up()
+    if request.method == "POST":
+        permissions.require_organisation_editor(by)
+        if needs_set_up:
+            return redirect("set-up")
+    current = (Organisation.objects.first() if may_manage else None) or Organisation()
+
+    def build_form(posted: QueryDict | None) -> OrganisationForm:
+        """The name and the review mode are on different pages. The one that isn't posted stays as it is."""
+        form = OrganisationForm(posted, initial={"name": current.name})
+        for name in form.fields.keys() - set(posted or ["name"]):
+            del form.fields[name]
+        return form
 
     def submit(cleaned: FormData) -> HttpResponse:
         organisation.change(**cleaned, by=by)
+        if "review_mode" not in cleaned:
+            messages.success(request, "The name is saved.")
+            return redirect("organisation")
         messages.success(request, "Saved. The review mode applies to new reviews.")
         return redirect("approval-rules")
 
-    callback_url = (settings.PUBLIC_URL or request.build_absolute_uri("/")).rstrip("/") + reverse("sso-callback")
-    current = Organisation.objects.first() or Organisation()
-    form = functools.partial(OrganisationForm, initial={"name": current.name, "review_mode": current.review_mode})
-    context = {"callback_url": callback_url, "organisation": current, "provider": session.get_provider_name()}
-    return form_pages.handle(request, "console/set_up/organisation.html", form, submit, lambda: context)
+    def build_context() -> FormData:
+        return {
+            "organisation": current,
+            "may_manage": may_manage,
+            "needs_set_up": needs_set_up,
+            "fields": CustomField.objects.all(),
+            "page": _paginate_tags(clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)),
+            "counted_up_to": MAX_COUNT,
+        }
 
-
-def review_periods(request: PageRequest) -> HttpResponse:
-    by = get_user(request)
-    permissions.require_organisation_editor(by)
-    if organisation.needs_set_up():
-        return redirect("set-up")
-
-    def submit(cleaned: FormData) -> HttpResponse:
-        organisation.set_review_periods({name: months for name, months in cleaned.items() if months}, by=by)
-        messages.success(request, "Saved. The review dates of all integrations follow these periods.")
-        return redirect("organisation")
-
-    form = functools.partial(ReviewPeriodsForm, initial=(Organisation.objects.first() or Organisation()).review_months)
-    return form_pages.handle(request, "console/set_up/review_periods.html", form, submit)
+    return form_pages.handle(request, "console/set_up/organisation.html", build_form, submit, build_context)
 
 
 @require_POST
@@ -91,3 +98,10 @@ def set_logo(request: PageRequest) -> HttpResponse:
 def hide_steps(request: PageRequest) -> HttpResponse:
     organisation.hide_set_up_list(by=get_user(request))
     return redirect("home")
+
+
+def _paginate_tags(cursor: str) -> Page[Tag]:
+    """Return a page of tags, each with its number of integrations."""
+    uses = Tagging.objects.filter(tag=OuterRef("pk")).order_by("integration").values("integration")
+    used_tags = Tag.objects.in_use().annotate(count=count_capped(uses, up_to=MAX_COUNT))
+    return paginate(used_tags, order="slug", cursor=cursor)

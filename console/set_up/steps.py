@@ -36,13 +36,13 @@ def list_steps(*, has_integrations: bool) -> list[Step]:
         Step(
             "Review with a second person",
             "Until then, versions are marked as approved alone.",
-            reverse("organisation"),
+            reverse("approval-rules"),
             Organisation.load_review_mode() != ReviewMode.ALONE,
         ),
         Step(
             "Turn on single sign-on",
             "People sign in with your identity provider.",
-            reverse("organisation") + "#single-sign-on",
+            reverse("people") + "#single-sign-on",
             bool(settings.OIDC_ISSUER),
         ),
         Step("Add a broker", "See and redrive its dead letters.", reverse("broker-new"), Broker.objects.exists()),

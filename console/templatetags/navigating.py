@@ -1,66 +1,60 @@
-"""The main navigation, and the links to related pages."""
+"""The main navigation, and the side list of the settings."""
 
 import functools
 from typing import Any
 
 from django import template
-from django.utils.html import format_html
-from django.utils.safestring import SafeString, mark_safe
+from django.urls import reverse
+from django.utils.html import format_html, format_html_join
+from django.utils.safestring import SafeString
 
 from console import navigation
-from console.navigation import NavEntry, Page
+from console.navigation import Page
 
 register = template.Library()
 
 
 @register.simple_tag(takes_context=True)
-def main_navigation(context: dict[str, Any], *, with_pages: bool = False) -> SafeString:
-    """Render the main navigation with the current entry marked. With `with_pages`, include the pages of each entry."""
+def main_navigation(context: dict[str, Any], *, with_count: bool = False) -> SafeString:
+    """Render the main navigation with the current entry marked. `with_count` adds the count of the inbox."""
+    path = context["request"].path
+    current = navigation.find_entry(path)
+    return _render_entries(current, is_exact=current is not None and current.url == path, with_count=with_count)
+
+
+@register.simple_tag(takes_context=True)
+def settings_navigation(context: dict[str, Any]) -> str:
+    """Render the side list, if this page belongs to the settings."""
     request = context["request"]
-    current_entry = navigation.find_entry(request.path)
-    is_restricted = request.user.is_restricted
-    is_first = (
-        current_entry is not None and current_entry.list_pages(is_restricted=is_restricted)[0].url == request.path
+    current = navigation.find_page(request.path)
+    if current is None or current not in navigation.SETTINGS_PAGES:
+        return ""
+    links = [
+        (page.url, _mark(is_exact=page.url == request.path) if page.label == current.label else "", page.label)
+        for page in navigation.list_settings_pages(request.user)
+    ]
+    return format_html(
+        '<nav class="side-list no-print" aria-label="Settings">{}</nav>',
+        format_html_join("", '<a href="{}"{}>{}</a>', links),
     )
-    return _render_navigation(current_entry, is_first=is_first, with_pages=with_pages, is_restricted=is_restricted)
 
 
 @functools.cache
-def _render_navigation(
-    current_entry: NavEntry | None, *, is_first: bool, with_pages: bool, is_restricted: bool
-) -> SafeString:
-    links = []
-    for entry in navigation.ENTRIES:
-        first, *others = entry.list_pages(is_restricted=is_restricted)
-        current = format_html(' aria-current="{}"', "page" if is_first else "true") if entry is current_entry else ""
-        links.append(format_html('<a href="{}"{}>{}</a>', first.url, current, entry.label))
-        if with_pages:
-            links += [format_html('<a class="is-below" href="{}">{}</a>', page.url, page.label) for page in others]
-    return mark_safe("".join(links))  # noqa: S308 - each piece is escaped above
+def _render_entries(current: Page | None, *, is_exact: bool, with_count: bool) -> SafeString:
+    count = format_html(
+        '<span class="bar-notices" hx-get="{}" hx-trigger="load, every 60s"></span>', reverse("notices-count")
+    )
+    links = [
+        (
+            entry.url,
+            _mark(is_exact=is_exact) if entry is current else "",
+            entry.label,
+            count if with_count and entry is navigation.INBOX else "",
+        )
+        for entry in navigation.ENTRIES
+    ]
+    return format_html_join("", '<a href="{}"{}>{}{}</a>', links)
 
 
-@register.simple_tag(takes_context=True)
-def sibling_pages(context: dict[str, Any]) -> list[tuple[Page, bool]]:
-    """Return the pages of the same navigation entry and whether each is the current one. Pages of single objects have
-    none.
-    """
-    request = context["request"]
-    entry = navigation.find_entry(request.path)
-    if entry is None or not navigation.is_listed(entry, request.path):
-        return []
-    pages = entry.list_pages(is_restricted=not request.user.is_authenticated or request.user.is_restricted)
-    return [(page, _is_current(page, entry, request)) for page in pages]
-
-
-@register.simple_tag(takes_context=True)
-def settings_pages(context: dict[str, Any]) -> list[Page]:
-    """Return the settings pages that this user can open."""
-    return navigation.list_settings_pages(context["request"].user)
-
-
-def _is_current(page: Page, entry: NavEntry, request: Any) -> bool:
-    """Whether this is the current page. If two pages have the same address, the filter in the query decides."""
-    if page.url.partition("?")[0] != request.path:
-        return False
-    query = f"?{request.GET.urlencode()}"
-    return query == page.query if page.query else query not in {other.query for other in entry.pages}
+def _mark(*, is_exact: bool) -> SafeString:
+    return format_html(' aria-current="{}"', "page" if is_exact else "true")

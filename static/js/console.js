@@ -5,7 +5,7 @@ const queryAll = (selector, root = document) => [...root.querySelectorAll(select
 
 // --- keys ---
 const shortcutPaths = {
-  h: "/", i: "/integrations/", m: "/landscape/", s: "/systems/", l: "/live/", d: "/dead-letters/", t: "/trail/", a: "/account/",
+  h: "/", i: "/integrations/", m: "/landscape/", s: "/systems/", p: "/problems/", l: "/problems/", d: "/dead-letters/", t: "/trail/", a: "/account/",
 };
 let prefixPressedAt = 0;
 
@@ -149,7 +149,7 @@ addEventListener("afterprint", () => queryAll("details[data-unfolded]").forEach(
 }));
 
 // On a narrow screen, scroll to the current tab, which may be outside the visible area.
-queryAll(".tabs, .subnav > div").forEach((bar) => {
+queryAll(".tabs").forEach((bar) => {
   const currentTab = bar.querySelector("[aria-current]");
   if (currentTab) bar.scrollLeft = currentTab.offsetLeft + currentTab.offsetWidth - bar.clientWidth + 8;
 });

@@ -82,8 +82,8 @@ def test_without_strict_mode_only_external_users_are_limited(approved, letter, b
 
 def test_an_administrator_switches_the_mode(ben, ada, client, django_assert_num_queries):
     client.force_login(ada)
-    with django_assert_num_queries(7):
-        page = client.get("/access/")
+    with django_assert_num_queries(11):
+        page = client.get("/people/")
     assert 'data-mode="strict"' in page.text
     assert list(page.context["without_team"]) == [ben]
     assert client.post("/access/", {"mode": "?"}).status_code == 400

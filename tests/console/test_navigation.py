@@ -1,5 +1,6 @@
-"""Every page belongs to one of five sections, and the command palette finds pages and forms by their common names."""
+"""One row of navigation, the pages of the settings, and the pages that the command palette finds."""
 
+import re
 from typing import Any
 
 import pytest
@@ -8,6 +9,7 @@ from django.urls import reverse
 
 from console import navigation
 from registry.models import Integration, Person
+from tests.access import company
 from tests.console.browsing import markup
 
 DIALOG = {"HX-Request": "true", "HX-Target": "jump-found"}
@@ -24,35 +26,108 @@ def search_pages(client: Client, query: str) -> list[str]:
     return [page.label for page in response.context["pages"]]
 
 
+def list_links(html: str) -> list[str]:
+    return re.findall(r'<a [^>]*?href="([^"]+)"', html)
+
+
+def cut(html: str, start: str, end: str) -> str:
+    return html.split(start)[1].split(end, maxsplit=1)[0]
+
+
+def read_side_list(response: Any) -> str:
+    return cut(markup(response), 'aria-label="Settings"', "</nav>")
+
+
 @pytest.mark.parametrize(
     ("path", "place"),
     [
         ("/", "Inbox"),
-        ("/notices/", "Inbox"),
         ("/integrations/orders-to-payments/live/", "Integrations"),
-        ("/rules/retry-unsafe/", "Integrations"),
-        ("/landscape/", "Catalog"),
-        ("/events/", "Catalog"),
-        ("/dead-letters/redrives/", "Operations"),
-        ("/trail/", "Audit"),
-        ("/verify/", "Audit"),
+        ("/landscape/", "Integrations"),
+        ("/events/", "Systems"),
+        ("/observations/names/", "Problems"),
+        ("/dead-letters/redrives/", "Dead letters"),
+        ("/organisation/", "Settings"),
+        ("/rules/retry-unsafe/", "Settings"),
+        ("/observations/telemetry/production/", "Settings"),
+        ("/verify/", "Settings"),
         ("/account/", None),
     ],
 )
-def test_each_page_belongs_to_a_section(path: str, place: str | None) -> None:
-    section = navigation.find_entry(path)
-    assert (section and section.label) == place
+def test_each_page_belongs_to_an_entry(path: str, place: str | None) -> None:
+    entry = navigation.find_entry(path)
+    assert (entry and entry.label) == place
 
 
-def test_current_page_is_marked_in_related_pages(approved: Integration, ann: Person) -> None:
-    client = sign_in(ann)
-    for page in (section_page for place in navigation.ENTRIES for section_page in place.pages):
-        response = client.get(page.url, follow=True)
+def test_all_menus_together_have_at_most_18_places(db: None) -> None:
+    response = sign_in(Person.objects.create_superuser("root")).get("/people/")
+    bar = cut(markup(response), '<header class="bar">', "</header>")
+    menus = bar + read_side_list(response) + cut(markup(response), "<footer", "</footer>")
+    labels = set(re.findall(r"<(?:a|button)\b[^>]*>\s*([A-Z][\w ]*\w)", menus))
+    assert {"Inbox", "Problems", "Connections", "Account", "Dark theme", "Sign out", "API", "Keyboard"} <= labels
+    assert len(labels) <= 18
+    assert "/admin/" not in list_links(markup(response))
+    assert bar.count(reverse("notices-count")) == 1
+
+
+@pytest.mark.parametrize(("kind", "count"), [("member", 6), ("operator", 6), ("auditor", 6), ("external", 5)])
+def test_everyone_can_open_each_page_in_their_settings(db: None, kind: str, count: int) -> None:
+    client = sign_in(company.set_up(kind)[0])
+    urls = list_links(read_side_list(client.get(navigation.SETTINGS.url)))
+    assert len(urls) == count
+    for url in urls:
+        response = client.get(url)
         assert response.status_code == 200
-        marked = markup(response).split('aria-label="Related pages"')[1].split("</nav>")[0]
-        assert marked.count('aria-current="page"') == 1
-        assert f'href="{page.url}" aria-current="page"' in marked
-    assert 'aria-label="Related pages"' not in client.get(reverse("integration", args=[approved.slug])).content.decode()
+        assert re.findall(r'href="([^"]+)" aria-current', read_side_list(response)) == [url]
+
+
+@pytest.mark.parametrize(
+    ("kind", "expected"),
+    [
+        ("operator", {"logo", "people", "single-sign-on", "review-dates", "brokers", "telemetry", "webhooks"}),
+        ("auditor", {"people", "brokers"}),
+        ("architect", {"brokers"}),
+        ("external", set()),
+    ],
+)
+def test_settings_show_only_the_permitted_sections(db: None, kind: str, expected: set[str]) -> None:
+    client = sign_in(company.set_up(kind)[0])
+    html = "".join(client.get(url).text for url in ("/organisation/", "/people/", "/approval-rules/", "/connections/"))
+    sections = set(re.findall(r'class="section-title" id="([^"]+)"', html))
+    assert sections == expected | {"custom-fields", "tags", "teams", "access", "approval-rules", "checks"}
+
+
+def test_the_page_of_a_team_stays_in_the_settings(approved: Integration, ann: Person) -> None:
+    client = sign_in(ann)
+    response = client.get("/teams/payments/")
+    assert 'aria-current="true">Settings' in markup(response)
+    assert 'aria-current="true">People and teams' in read_side_list(response)
+    assert 'aria-label="Settings"' not in client.get(reverse("integration", args=[approved.slug])).text
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("/access/", "/people/#access"),
+        ("/account/security/", "/account/"),
+        ("/brokers/", "/connections/#brokers"),
+        ("/custom-fields/", "/organisation/#custom-fields"),
+        ("/observations/telemetry/", "/connections/#telemetry"),
+        ("/tags/?cursor=abc", "/organisation/?cursor=abc#tags"),
+        ("/webhooks/", "/connections/#webhooks"),
+    ],
+)
+def test_former_pages_lead_to_their_sections(ann: Person, old: str, new: str) -> None:
+    assert sign_in(ann).get(old)["Location"] == new
+
+
+def test_the_palette_leads_to_sections_that_exist(db: None) -> None:
+    client = sign_in(company.set_up("operator")[0])
+    for page in navigation.OTHER_PAGES:
+        path, _, fragment = page.url.partition("#")
+        response = client.get(path)
+        assert response.status_code == 200, page.label
+        assert not fragment or f'id="{fragment}"' in response.text, page.label
 
 
 def test_palette_finds_pages_and_permitted_actions(approved: Integration, ann: Person, mallory: Person) -> None:

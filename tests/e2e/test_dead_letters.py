@@ -142,7 +142,7 @@ def test_every_page_of_dead_letters_and_redrives_is_accessible_and_fits(
         "redrive-finished": reverse("redrive", args=[finished.pk]),
         "redrive-waiting": reverse("redrive", args=[waiting.pk]),
         "redrives": reverse("redrives"),
-        "brokers": reverse("brokers"),
+        "brokers": reverse("connections"),
         "broker-edit": reverse("broker-edit", args=[source.broker_id]),
         "sources": reverse("integration-dead-letters", args=[slug]),
         "source-new": reverse("source-new", args=[slug]),

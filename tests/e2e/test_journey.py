@@ -221,10 +221,10 @@ PAGES = {
 
 ADMINISTRATORS_PAGES = {
     "account": "/account/",
-    "access": "/access/",
+    "people": "/people/",
     "approval-rule": "/approval-rules/{rule}/",
     "approval-rule-new": "/approval-rules/new/",
-    "webhooks": "/webhooks/",
+    "connections": "/connections/",
     "webhook-new": "/webhooks/new/",
     "webhook": "/webhooks/{webhook}/",
     "webhook-edit": "/webhooks/{webhook}/edit/",

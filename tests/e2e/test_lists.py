@@ -133,5 +133,5 @@ CATALOGS = (
     "/environments/",
     "/environments/production/",
     "/environments/production/?show=releases",
-    "/tags/",
+    "/organisation/",
 )

@@ -106,7 +106,7 @@ def test_passkey_signs_in_and_cannot_be_replayed(context, live_server, ann, list
     page.get_by_label("Current password").fill("ann")
     page.get_by_role("button", name="Add passkey").click()
     assert len(page.locator("#secret").inner_text().split()) == 10
-    page.goto(f"{live_server.url}/account/security/")
+    page.goto(f"{live_server.url}/account/")
     assert list_page_problems(page) == []
 
     context.clear_cookies()

@@ -412,7 +412,7 @@ def notify_token_expires(token: Token, owners: Iterable[Person]) -> None:
         "token.expiring",
         f"Expires on {token.expires_at:%d %B}: token {token.name} of {user}",
         f"The token {token} of {user} is in use, and stops working on {token.expires_at:%d %B %Y at %H:%M} UTC. "
-        f"{'You' if is_own else 'An administrator'} can rotate it under Account and tokens.",
+        f"{'You' if is_own else 'An administrator'} can rotate it under Account.",
         f"{reverse('account')}#tokens",
     )
 

@@ -57,7 +57,7 @@ def set_up(*, name: str, own_name: str, environments: Sequence[str], review_mode
     fields = {"name": name, "review_mode": review_mode}
     organisation, is_new = Organisation.objects.get_or_create(pk=1, defaults=fields | {"shows_set_up_list": True})
     if not is_new or Environment.objects.exists():
-        raise Conflict("This registry is already set up.", "Change it under Organisation and Environments.")
+        raise Conflict("This registry is already set up.", "Change it under Settings.")
     production_slugs = names_by_slug.keys() & PRODUCTION_SLUGS or list(names_by_slug)[-1:]
     for position, (slug, title) in enumerate(names_by_slug.items()):
         entries.save_environment(
@@ -72,16 +72,17 @@ def set_up(*, name: str, own_name: str, environments: Sequence[str], review_mode
 
 
 @transaction.atomic
-def change(*, name: str, review_mode: str, by: Person) -> Organisation:
-    """Change the name and the review mode. Open reviews keep their requirements, but none is approved alone in another
-    mode.
+def change(*, name: str | None = None, review_mode: str | None = None, by: Person) -> Organisation:
+    """Change the name, the review mode or both. Open reviews keep their requirements, but none is approved alone in
+    another mode.
     """
     permissions.require_organisation_editor(by)
+    organisation, _ = Organisation.objects.select_for_update().get_or_create(pk=1)
     validator = Validator()
-    name = validator.clean_line("name", name, required=False)
+    name = organisation.name if name is None else validator.clean_line("name", name, required=False)
+    review_mode = str(organisation.review_mode) if review_mode is None else review_mode
     _validate_mode(validator, review_mode)
     validator.raise_if_invalid()
-    organisation, _ = Organisation.objects.select_for_update().get_or_create(pk=1)
     before = {"name": organisation.name, "review_mode": str(organisation.review_mode)}
     after = {"name": name, "review_mode": review_mode}
     if before == after:

@@ -63,7 +63,7 @@ def test_an_address_is_only_invited_again_after_a_warning(ada, ann):
 
 def test_only_administrators_manage_people(ann, zoe):
     client = browse(ann)
-    for page in ("", "invite/", f"{ann.pk}/", f"{zoe.pk}/active/", f"{zoe.pk}/invite/"):
+    for page in ("invite/", f"{ann.pk}/", f"{zoe.pk}/active/", f"{zoe.pk}/invite/"):
         assert client.post(f"/people/{page}", NINA | {"roles": "administrators"}).status_code == 403
 
 
@@ -125,16 +125,16 @@ def test_the_first_administrator_comes_from_a_command(client, ada):
     for _ in range(2):
         call_command("create_administrator", "nina", "--email", "nina@example.com", stdout=printed)
     client.post(printed.getvalue().split()[-1], NEW_PASSWORD_FORM)
-    assert [client.get(page).status_code for page in ("/people/", "/admin/registry/person/")] == [200, 200]
+    assert [client.get(page).status_code for page in ("/people/invite/", "/admin/registry/person/")] == [200, 200]
     with pytest.raises(CommandError, match="username"):
         call_command("create_administrator", "nina", "--email", "nina@example.com")
     people.change_access(Person.objects.get(username="nina"), Access(), by=ada)
-    assert [client.get(page, follow=True).status_code for page in ("/people/", "/admin/")] == [403, 403]
+    assert [client.get(page, follow=True).status_code for page in ("/people/invite/", "/admin/")] == [403, 403]
 
 
 def test_people_pages_query_counts_and_search(ada, cora, catalog, django_assert_num_queries):
     client = browse(ada)
-    for page, queries in {"": 6, "invite/": 5, f"{cora.pk}/": 8}.items():
+    for page, queries in {"": 11, "invite/": 5, f"{cora.pk}/": 8}.items():
         with django_assert_num_queries(queries):
             assert client.get(f"/people/{page}").status_code == 200
     assert list(client.get("/people/", {"q": "CORA\x00 example"}).context["page"].rows) == [cora]

@@ -194,15 +194,15 @@ def test_second_factor_is_only_replaced_with_the_current_one(without_auth_time):
     client = sign_in_with_sso()
     secret = add_first_app(client)
     client.get(sign_in_at_provider(get_redirect_url(client.get(APP))))
-    assert client.get(APP)["Location"] == "/account/security/"
+    assert client.get(APP)["Location"] == "/account/"
     client.get(sign_in_at_provider(get_redirect_url(client.post(f"{APP}remove/"))))
     client.post(CONFIRM, {"code": generate_app_code(secret, steps_ahead=1)}, follow=True)
     assert "app is removed" in text(client.post(f"{APP}remove/", follow=True))
-    assert client.get("/account/security/password/")["Location"] == "/account/security/"
+    assert client.get("/account/security/password/")["Location"] == "/account/"
 
 
 def test_second_factors_are_not_offered_where_the_provider_confirms(provider):
-    assert sign_in_with_sso().get(APP)["Location"] == "/account/security/"
+    assert sign_in_with_sso().get(APP)["Location"] == "/account/"
 
 
 def test_personal_tokens_pause_until_the_next_single_sign_on(provider, ada, client):

@@ -136,7 +136,7 @@ def test_users_list_and_end_only_their_own_sessions(ann, zoe):
     sign_in(phone, "ann", HTTP_USER_AGENT="Mozilla/5.0 (Linux; Android 15) Chrome/140.0 Safari/537.36")
     for client, name in ((current, "ann"), (laptop, "ann"), (other, "zoe")):
         sign_in(client, name)
-    sessions = [session[1:] for session in current.get("/account/security/").context["sessions"]]
+    sessions = [session[1:] for session in current.get("/account/").context["sessions"]]
     assert sessions == [("Unknown browser", False), ("Unknown browser", True), ("Chrome on Android", False)]
     for client in (phone, other):
         current.post(f"/account/security/sessions/{SignIn.objects.get(session_key=client.session.session_key).pk}/end/")
@@ -149,7 +149,7 @@ def test_queries_of_the_security_pages(ann, zoe, django_assert_num_queries):
     client = browse(ann)
     add_app(client, "ann")
     key = Passkey.objects.create(person=zoe, name="Key", credential_id=b"1", credential=b"1", counter=0).pk
-    pages = {"": 6, "password/": 2, "app/": 5, "app/remove/": 3, "passkeys/new/": 6, "recovery-codes/": 2}
+    pages = {"password/": 2, "app/": 5, "app/remove/": 3, "passkeys/new/": 6, "recovery-codes/": 2}
     for page, queries in pages.items():
         with django_assert_num_queries(queries):
             assert client.get(f"/account/security/{page}").status_code == 200

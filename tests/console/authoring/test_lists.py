@@ -204,7 +204,7 @@ def test_tags_in_use_are_counted(by_ann: Client, feeds: list[Integration], ann: 
     labels.tag([feeds[0].pk, feeds[1].pk], ["pci"], by=ann)
     labels.tag([feeds[0].pk], ["gone"], by=ann)
     labels.untag([feeds[0].pk], ["gone"], by=ann)
-    assert [(tag.slug, tag.count) for tag in by_ann.get("/tags/").context["page"].rows] == [("pci", 2)]
+    assert [(tag.slug, tag.count) for tag in by_ann.get("/organisation/").context["page"].rows] == [("pci", 2)]
 
 
 def test_owner_is_assigned_and_removed(by_ann: Client, feeds: list[Integration], cora: Person) -> None:

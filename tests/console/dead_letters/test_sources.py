@@ -54,7 +54,7 @@ def browse(client: Client) -> Browse:
 
 def test_administrator_creates_and_edits_brokers(production: Environment, browse: Browse, ada: Person) -> None:
     client = browse(ada)
-    assert "No brokers yet" in text(client.get(reverse("brokers")))
+    assert "No brokers yet" in text(client.get(reverse("connections")))
     form_data = form(client.get(reverse("broker-new"))) | {
         "slug": "valkey-main",
         "environment": str(production.pk),
@@ -107,7 +107,7 @@ def test_broker_list_shows_usage_but_never_credentials(
     for _ in range(3):
         letters.create_source(approved, broker)
         with django_assert_num_queries(6):
-            page = client.get(reverse("brokers"))
+            page = client.get(reverse("connections"))
     assert "Orders to payments" in text(page)
     assert "BROKER_HIDDEN" not in page.content.decode()
     assert "By reference" in text(page)

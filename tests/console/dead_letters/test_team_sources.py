@@ -94,7 +94,7 @@ def test_pages_metrics_and_events_work_without_an_integration(source, paul, ops_
     letter, client = source.letters.earliest("pk"), browse(ops_on_call)
     actions.park(source, [source.letters.latest("pk").pk], reason="Later", by=ops_on_call)
     urls = [reverse(name, args=[source.pk]) for name in ("source", "redrive-new")]
-    urls += ["/", reverse("dead-letters"), reverse("brokers"), reverse("cause", args=[source.pk, letter.group_id])]
+    urls += ["/", reverse("dead-letters"), reverse("connections"), reverse("cause", args=[source.pk, letter.group_id])]
     assert [url for url in urls if source.team.name not in text(client.get(url))] == []
     assert client.get(reverse("letters", args=[source.pk])).status_code == 200
     url = reverse("source-settings", args=[source.pk])

@@ -169,7 +169,7 @@ def test_a_webhooks_secret_is_shown_once(by_ada: Client) -> None:
     assert "whsec_" in get_html(response)
     assert "no-store" in response["Cache-Control"]
     webhook = Webhook.objects.get()
-    for url in (f"/webhooks/{webhook.pk}/", f"/webhooks/{webhook.pk}/edit/", "/webhooks/"):
+    for url in (f"/webhooks/{webhook.pk}/", f"/webhooks/{webhook.pk}/edit/", "/connections/"):
         assert "whsec_" not in get_html(by_ada.get(url))
     by_ada.post(f"/webhooks/{webhook.pk}/edit/", WEBHOOK | {"name": "Pipeline"})
     webhook.refresh_from_db()
@@ -194,6 +194,6 @@ def test_delivery_is_viewed_and_resent(by_ada: Client, ada: Person) -> None:
     assert delivery.state == "waiting"
 
 
-@pytest.mark.parametrize("url", ["/webhooks/", "/webhooks/new/", "/webhooks/1/", "/webhooks/deliveries/1/"])
+@pytest.mark.parametrize("url", ["/webhooks/new/", "/webhooks/1/", "/webhooks/deliveries/1/"])
 def test_webhooks_are_for_administrators(by_cora: Client, url: str) -> None:
     assert by_cora.get(url).status_code == 403

@@ -35,7 +35,7 @@ def test_without_telemetry_the_pages_say_not_observed(ann):
         ("/observations/?state=different", 12, "attempt timeout 2,000 ms, read timeout 2,000 ms"),
         ("/observations/?state=silent&environment=production", 12, "This only covers what was observed."),
         ("/observations/names/", 5, "No decisions yet"),
-        ("/observations/telemetry/", 4, "OpenTelemetry HTTP client: 3 pairs"),
+        ("/connections/", 7, "OpenTelemetry HTTP client: 3 pairs"),
         ("/observations/telemetry/production/", 5, "Disconnect Production"),
         (f"{PAYMENTS}/observations/", 6, "Would have cut off about 4 % of calls."),
     ],

@@ -112,10 +112,28 @@ def test_an_invitation_without_a_mail_server_says_where_it_is(set_up, settings, 
 
 
 def test_the_organisation_page_changes_the_mode(set_up, django_assert_num_queries):
-    with django_assert_num_queries(5):
+    with django_assert_num_queries(7):
         set_up.get("/organisation/")
     page = set_up.post("/organisation/", {"name": "Acme", "review_mode": "one_approver"}, follow=True)
     assert "Review mode: author and one approver" in text(page)
+
+
+def test_the_name_and_the_review_mode_are_saved_apart(set_up):
+    set_up.post("/organisation/", {"review_mode": "five_roles"})
+    set_up.post("/organisation/", {"name": "Renamed"})
+    assert Organisation.objects.values_list("name", "review_mode").get() == ("Renamed", "five_roles")
+    set_up.post("/organisation/", {"review_mode": "one_approver"})
+    assert set_up.post("/organisation/", {"review_mode": "nobody"}).status_code == 400
+    assert Organisation.objects.values_list("name", "review_mode").get() == ("Renamed", "one_approver")
+
+
+def test_review_dates_are_set_among_the_review_settings(set_up):
+    refused = set_up.post("/organisation/review-dates/", {"critical": "0", "low": "24"})
+    assert refused.status_code == 400
+    assert "were not saved" in text(refused) and 'value="24"' in refused.text
+    page = set_up.post("/organisation/review-dates/", {"critical": "6"}, follow=True)
+    assert Organisation.objects.get().review_months == {"critical": 6}
+    assert 'name="critical" value="6"' in page.text
 
 
 # --- the first integration --------------------------------------------------------------------------------------------

@@ -1,0 +1,56 @@
+"""Who signs, how long an approval lasts, and what is checked. All users can read the rules."""
+
+from http import HTTPStatus
+
+from django.contrib import messages
+from django.http import HttpResponse
+from django.shortcuts import redirect, render
+from django.urls import reverse
+
+from console.current_user import get_user
+from console.requests import PageRequest
+from console.set_up.forms import OrganisationForm, ReviewPeriodsForm
+from registry.access import permissions
+from registry.design.rules import RULES
+from registry.models import ApprovalRule, HouseRule, Organisation, ReviewMode, Role
+from registry.services.review import requirements
+from registry.services.set_up import organisation
+
+
+def reviews_and_checks(request: PageRequest, periods_form: ReviewPeriodsForm | None = None) -> HttpResponse:
+    """List the approval rules by weight, highest first, and the requirement that applies if no rule matches."""
+    current = Organisation.objects.first() or Organisation()
+    mode = ReviewMode(current.review_mode)
+    may_manage = permissions.may_manage_approval_rules(get_user(request))
+    context = {
+        "mode": mode,
+        "mode_form": OrganisationForm(initial={"review_mode": mode.value}),
+        "periods_form": periods_form or ReviewPeriodsForm(initial=current.review_months),
+        "rules": [(rule, _list_minimums(rule.minimums)) for rule in ApprovalRule.objects.all()],
+        "otherwise": _list_minimums(requirements.build_mode_requirement(mode)["minimums"]),
+        "rule_count": len(RULES),
+        "house_rule_count": HouseRule.objects.count(),
+        "may_manage": may_manage,
+        "may_change": may_manage and not organisation.needs_set_up(),
+    }
+    status = HTTPStatus.BAD_REQUEST if periods_form else HTTPStatus.OK
+    return render(request, "console/set_up/reviews.html", context, status=status)
+
+
+def set_review_periods(request: PageRequest) -> HttpResponse:
+    by = get_user(request)
+    permissions.require_organisation_editor(by)
+    if organisation.needs_set_up():
+        return redirect("set-up")
+    if request.method != "POST":
+        return redirect(reverse("approval-rules", fragment="review-dates"))
+    form = ReviewPeriodsForm(request.POST)
+    if not form.is_valid():
+        return reviews_and_checks(request, form)
+    organisation.set_review_periods({name: months for name, months in form.cleaned_data.items() if months}, by=by)
+    messages.success(request, "Saved. The review dates of all integrations follow these periods.")
+    return redirect("approval-rules")
+
+
+def _list_minimums(minimums: dict[str, int]) -> list[tuple[str, int]]:
+    return [(Role(role).label, minimums[role]) for role in Role.values if minimums.get(role)]
