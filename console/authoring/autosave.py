@@ -14,7 +14,7 @@ from console import fields
 from console.authoring import presence, progress, saving
 from console.authoring.editor import (
     INCOMPLETE,
-    SectionState,
+    ChapterState,
     build_context,
     load_draft,
     parse_posted_state,
@@ -31,18 +31,19 @@ YAML = "yaml"
 @never_cache
 @require_GET
 def heartbeat(request: PageRequest, slug: str, section: str) -> JsonResponse:
-    """Record that this user is still in this section, and return the other users in the draft and its ETag."""
+    """Record that this user is still in this chapter, and return the other users in the draft and its ETag."""
     if section not in (*SECTIONS, YAML):
         raise Http404(section)
     _, draft = load_draft(request, slug)
-    others = presence.arrive(draft, section, get_user(request)) if draft else []
+    place = YAML if section == YAML else fields.CHAPTER_OF_SECTION[section].name
+    others = presence.arrive(draft, place, get_user(request)) if draft else []
     return JsonResponse(
         {
             "person": get_user(request).username,
             "token": get_token(request),
             "etag": draft.etag if draft else "",
             "others": render_to_string(
-                "console/authoring/edit/presence.html", {"others": others, "section_name": section}
+                "console/authoring/edit/presence.html", {"others": others, "section_name": place}
             ),
         }
     )
@@ -50,7 +51,7 @@ def heartbeat(request: PageRequest, slug: str, section: str) -> JsonResponse:
 
 @require_POST
 def autosave(request: PageRequest, slug: str, section: str) -> JsonResponse:
-    """Save the section's valid values while the user types, and return what others have saved in the meantime."""
+    """Save the chapter's valid values while the user types, and return what others have saved in the meantime."""
     if section not in SECTIONS:
         raise Http404(section)
     integration, draft = load_draft(request, slug)
@@ -59,7 +60,7 @@ def autosave(request: PageRequest, slug: str, section: str) -> JsonResponse:
     state = parse_posted_state(request, integration, draft, section)
     if state is None:
         return _respond("refused", INCOMPLETE, status=400)
-    if state.parsed.problems:
+    if state.invalid_count:
         base = save_valid_values(state)
         message = (
             f"Saved, except for {state.invalid_count_text}"
@@ -78,24 +79,29 @@ def autosave(request: PageRequest, slug: str, section: str) -> JsonResponse:
     return _respond_saved(state, saved)
 
 
-def _respond_saved(state: SectionState, saved: saving.SaveResult) -> JsonResponse:
-    merged = getattr(saved.revision.record, state.section)
-    update = fields.merge_into_text(state.section, state.text, state.parsed.value, merged)
+def _respond_saved(state: ChapterState, saved: saving.SaveResult) -> JsonResponse:
+    updates = {
+        section: fields.merge_into_text(
+            section, text, state.parsed[section].value, getattr(saved.revision.record, section)
+        )
+        for section, text in state.texts.items()
+    }
+    changed_names = [name for update in updates.values() for name in update.names]
+    changed_lists = [name for update in updates.values() for name in update.lists]
+    focus = state.request.POST.get("focus", "")
+    for update in updates.values():
+        focus = update.get_new_name(focus)
     new_state = replace(
-        state,
+        state.with_texts({section: update.text for section, update in updates.items()}),
         draft=saved.revision,
-        base=saving.Base.from_draft(saved.revision, state.section),
-        text=update.text,
-        parsed=fields.parse_text(state.section, update.text),
-        focus=update.get_new_name(state.request.POST.get("focus", "")) if update.lists else "",
+        base=saving.Base.from_draft(saved.revision, state.chapter.sections),
+        focus=focus if changed_lists else "",
     )
     context = build_context(new_state)
-    changed = {
-        field.name: field for field in fields.walk(context["form"]) if field.name in {*update.names, *update.lists}
-    }
+    changed = {field.name: field for field in context["nodes"] if field.name in {*changed_names, *changed_lists}}
     return _respond(
         "saved",
-        _describe_merge(state, len(update.names)) if update.names or update.lists else "",
+        _describe_merge(state, len(changed_names)) if changed_names or changed_lists else "",
         parts=render_to_string("console/authoring/edit/checked.html", context),
         etag=saved.revision.etag,
         seconds_ago=saved.revision.seconds_since_save,
@@ -115,16 +121,16 @@ def _respond(outcome: str, message: str = "", *, status: int = 200, **extra: Any
     return JsonResponse({"state": outcome, "said": message, **extra}, status=status)
 
 
-def _render_parts(state: SectionState) -> str:
+def _render_parts(state: ChapterState) -> str:
     return render_to_string("console/authoring/edit/checked.html", build_context(state))
 
 
-def _describe_merge(state: SectionState, count: int) -> str:
+def _describe_merge(state: ChapterState, count: int) -> str:
     subject = "the rows" if not count else f"{count} field{pluralize(count)}"
     return f"{progress.name_other_writers(state.work)} changed {subject} here."
 
 
-def _describe_conflict(state: SectionState, error: saving.EditConflict) -> str:
+def _describe_conflict(state: ChapterState, error: saving.EditConflict) -> str:
     labels = [conflict.label.split(" › ", 1)[-1] for conflict in error.merged.conflicts]
     subject = labels[0] if len(labels) == 1 else f"{len(labels)} fields"
     return f"{progress.name_other_writers(state.work)} changed {subject} too."

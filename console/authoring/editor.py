@@ -1,6 +1,6 @@
-"""The editor for one section of a design record."""
+"""The editor for one chapter of a design record."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -18,7 +18,8 @@ from console.current_user import get_user
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.merge import Side
-from registry.design.record import FREE_SECTIONS, SECTIONS, DesignRecord, documents, renames
+from registry.design.record import SECTIONS, DesignRecord, documents, renames
+from registry.design.record.findings import Finding
 from registry.models import CustomField, Integration, Revision
 from registry.services.authoring import revisions
 from registry.services.observations.estimates import load_estimates
@@ -30,64 +31,87 @@ INCOMPLETE = "The form was incomplete and was not saved. This is the saved versi
 
 
 @dataclass(frozen=True, slots=True)
-class SectionState:
-    """One section in the editor: the typed text, its parsed value, and the result of the last action."""
+class ChapterState:
+    """One chapter in the editor: the typed text and parsed value of each section, and the result of the last action."""
 
     request: PageRequest
     integration: Integration
     draft: Revision
     section: str
+    """The section that the address names."""
     base: saving.Base
-    text: fields.Text
-    parsed: fields.ParsedSection
+    texts: Mapping[str, fields.Text]
+    parsed: Mapping[str, fields.ParsedSection]
     focus: str = ""
     list_messages: Mapping[str, fields.ListMessage] = field(default_factory=dict)
     notice: str = ""
 
     @property
+    def chapter(self) -> fields.Chapter:
+        return fields.CHAPTER_OF_SECTION[self.section]
+
+    @property
     def record(self) -> DesignRecord:
-        """The whole record with this section as typed."""
-        return self.draft.record.model_copy(update={self.section: self.parsed.value})
+        """The whole record with this chapter as typed."""
+        return self.draft.record.model_copy(update={name: parsed.value for name, parsed in self.parsed.items()})
 
     @property
     def document(self) -> dict[str, Any]:
-        """The section in the form in which it is saved."""
-        return drop_empty_sections({self.section: fields.drop_blank_items(documents.dump(self.parsed.value))})
+        """The chapter in the form in which it is saved."""
+        return drop_empty_sections(
+            {name: fields.drop_blank_items(documents.dump(parsed.value)) for name, parsed in self.parsed.items()}
+        )
 
     @property
     def work(self) -> saving.SaveRequest:
         """The input for `saving.save`."""
-        return saving.SaveRequest(self.draft, self.section, self.base, self.document, get_user(self.request))
+        return saving.SaveRequest(self.draft, self.chapter.sections, self.base, self.document, get_user(self.request))
 
     @property
-    def valid_part(self) -> "SectionState":
+    def valid_part(self) -> "ChapterState":
         """This state with invalid values replaced by the saved ones."""
-        saved = getattr(documents.parse(self.base.document), self.section)
-        document = fields.restore_invalid_values(self.section, self.parsed, saved)
-        value = getattr(documents.parse(drop_empty_sections(document)), self.section)
-        return replace(self, parsed=fields.ParsedSection(value))
+        saved = documents.parse(self.base.document)
+        document: dict[str, Any] = {}
+        for name, parsed in self.parsed.items():
+            document |= fields.restore_invalid_values(name, parsed, getattr(saved, name))
+        record = documents.parse(drop_empty_sections(document))
+        return replace(self, parsed={name: fields.ParsedSection(getattr(record, name)) for name in self.parsed})
+
+    @property
+    def invalid_count(self) -> int:
+        return sum(len(parsed.problems) for parsed in self.parsed.values())
 
     @property
     def invalid_count_text(self) -> str:
         """The number of invalid values, in words."""
-        count = len(self.parsed.problems)
-        return "1 value" if count == 1 else f"{count} values"
+        return "1 value" if self.invalid_count == 1 else f"{self.invalid_count} values"
 
     @property
     def is_unsaved(self) -> bool:
         """Whether the form has changes that are not saved."""
-        return bool(self.parsed.problems) or self.document != self.base.document
+        return bool(self.invalid_count) or self.document != self.base.document
+
+    def with_texts(self, texts: Mapping[str, fields.Text]) -> "ChapterState":
+        """Return this state with other text in some sections."""
+        parsed = {name: fields.parse_text(name, text) for name, text in texts.items()}
+        return replace(self, texts={**self.texts, **texts}, parsed={**self.parsed, **parsed})
+
+    def with_base(self, base: saving.Base, sections: Sequence[str]) -> "ChapterState":
+        """Return this state with the base of a form that contained only these sections."""
+        others = {name: value for name, value in self.base.document.items() if name not in sections}
+        posted = {name: value for name, value in base.document.items() if name in sections}
+        return replace(self, base=saving.Base(base.etag, others | posted))
 
 
 def edit_start(request: PageRequest, slug: str) -> HttpResponse:
-    """Redirect to the first section."""
+    """Redirect to the first chapter."""
     return redirect("edit", subject.find(slug).slug, SECTIONS[0])
 
 
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
 def edit(request: PageRequest, slug: str, section: str) -> HttpResponse:
-    """Show one section. A POST request saves it, checks it, or adds, moves or removes list items."""
+    """Show the chapter with this section. A POST request saves or checks it, or adds, moves or removes list items."""
     if section not in SECTIONS:
         raise Http404(section)
     integration, draft = load_draft(request, slug)
@@ -95,7 +119,9 @@ def edit(request: PageRequest, slug: str, section: str) -> HttpResponse:
         return render_no_draft(request, integration)
     if request.method == "POST":
         return _handle_post(request, integration, draft, section)
-    return _render_page(_load_state(request, integration, draft, section, pointer=request.GET.get("at", "")))
+    state = _load_state(request, integration, draft, section)
+    response = _render_page(replace(state, focus=_find_focus(state)))
+    return progress.reveal_findings(response, draft) if "at" in request.GET else response
 
 
 def load_draft(request: PageRequest, slug: str) -> tuple[Integration, Revision | None]:
@@ -125,28 +151,47 @@ def drop_empty_sections(document: dict[str, Any]) -> dict[str, Any]:
     return {section: value for section, value in document.items() if value not in ({}, [])}
 
 
-def _load_state(
-    request: PageRequest, integration: Integration, draft: Revision, section: str, *, pointer: str = ""
-) -> SectionState:
-    """Return the saved section, with the focus on the field at the pointer `pointer`."""
-    value = getattr(draft.record, section)
-    base = saving.Base.from_draft(draft, section)
-    text = fields.section_to_text(section, value)
-    focus = fields.find_focus(section, value, pointer) if pointer else ""
-    return SectionState(request, integration, draft, section, base, text, fields.ParsedSection(value), focus)
+def _load_state(request: PageRequest, integration: Integration, draft: Revision, section: str) -> ChapterState:
+    """Return the saved chapter."""
+    sections = fields.CHAPTER_OF_SECTION[section].sections
+    values = {name: getattr(draft.record, name) for name in sections}
+    texts = {name: fields.section_to_text(name, value) for name, value in values.items()}
+    parsed = {name: fields.ParsedSection(value) for name, value in values.items()}
+    if section != sections[0] and isinstance(text := texts[section], dict):
+        text[fields.OPEN] = "1"
+    return ChapterState(request, integration, draft, section, saving.Base.from_draft(draft, sections), texts, parsed)
+
+
+def _find_focus(state: ChapterState) -> str:
+    """Return the field in `?at=`, or else the section of the address, unless that would scroll a message away."""
+    pointer = state.request.GET.get("at", "")
+    if not pointer and (state.section == state.chapter.name or messages.get_messages(state.request)):
+        return ""
+    section = _get_section(state, pointer)
+    return fields.find_focus(section, state.parsed[section].value, pointer)
+
+
+def _get_section(state: ChapterState, name: str) -> str:
+    """Return the section that a field's name or pointer begins with, or else that of the address."""
+    section = name.split(".")[0].split("[")[0]
+    return section if section in state.texts else state.section
 
 
 def parse_posted_state(
     request: PageRequest, integration: Integration, draft: Revision, section: str
-) -> SectionState | None:
-    """Return the section as typed, or None if the form arrived incomplete."""
+) -> ChapterState | None:
+    """Return the chapter as typed, or None if the form arrived incomplete."""
     base = saving.Base.from_form_value(request.POST.get("base", ""))
-    if base is None or "whole" not in request.POST:
+    state = _load_state(request, integration, draft, section)
+    # The form's last field names its sections. With "1", it has only that of its address, and the others stay as saved.
+    whole = request.POST.get("whole", "")
+    sections = [section] if whole == "1" else whole.split()
+    if base is None or not sections or not set(sections) <= set(state.texts):
         return None
-    text = fields.read_posted_text(section, request.POST)
-    if isinstance(text, dict) and text.get("custom_fields"):
-        _normalize_custom_values(text["custom_fields"])
-    return SectionState(request, integration, draft, section, base, text, fields.parse_text(section, text))
+    texts = {name: fields.read_posted_text(name, request.POST) for name in dict.fromkeys(sections)}
+    if isinstance(overview := texts.get("overview"), dict) and overview["custom_fields"]:
+        _normalize_custom_values(overview["custom_fields"])
+    return state.with_texts(texts).with_base(base, sections)
 
 
 def _normalize_custom_values(rows: Any) -> None:
@@ -165,10 +210,11 @@ def _handle_post(request: PageRequest, integration: Integration, draft: Revision
         return _render_page(replace(_load_state(request, integration, draft, section), notice=INCOMPLETE), status=400)
     if "act" in request.POST:
         return _handle_action(state, request.POST["act"])
-    return _render_page(state) if "check" in request.POST else _save(state)
+    # Without a script, nobody knows which fields were visited.
+    return progress.reveal_findings(_render_page(state) if "check" in request.POST else _save(state), draft)
 
 
-def save_valid_values(state: SectionState) -> saving.Base | None:
+def save_valid_values(state: ChapterState) -> saving.Base | None:
     """Save all valid values. Return the new base of the form, or None if nothing was saved."""
     valid_state = state.valid_part
     try:
@@ -179,8 +225,8 @@ def save_valid_values(state: SectionState) -> saving.Base | None:
     return saving.Base(state.base.etag, valid_state.document)
 
 
-def _save(state: SectionState) -> HttpResponse:
-    if state.parsed.problems:
+def _save(state: ChapterState) -> HttpResponse:
+    if state.invalid_count:
         base = save_valid_values(state)
         notice = (
             f"Saved, except for {state.invalid_count_text}."
@@ -198,7 +244,7 @@ def _save(state: SectionState) -> HttpResponse:
     return _redirect_after_save(state, saved)
 
 
-def _redirect_after_save(state: SectionState, saved: saving.SaveResult) -> HttpResponse:
+def _redirect_after_save(state: ChapterState, saved: saving.SaveResult) -> HttpResponse:
     if "clash" in state.request.POST:
         messages.info(state.request, "Saved.", extra_tags=SETTLED)
     elif saved.was_merged:
@@ -247,8 +293,8 @@ def _parse_side(request: PageRequest, index: int) -> Side | None:
 
 
 def _resolve_conflict(request: PageRequest, integration: Integration, draft: Revision, section: str) -> HttpResponse:
-    conflict = saving.unseal_conflict(draft, section, request.POST["clash"], by=get_user(request))
-    if conflict is None:
+    conflict = saving.unseal_conflict(draft, (section,), request.POST["clash"], by=get_user(request))
+    if conflict is None or section not in conflict.work.sections:
         return _render_page(replace(_load_state(request, integration, draft, section), notice=INCOMPLETE), status=400)
     sides = parse_chosen_sides(request, conflict)
     if sides is None:
@@ -256,9 +302,11 @@ def _resolve_conflict(request: PageRequest, integration: Integration, draft: Rev
             request, integration, conflict, notice="Choose a value for every field. Nothing is saved yet."
         )
     work = saving.resolve_conflict(conflict, sides)
-    value = getattr(documents.parse(work.document), section)
-    text = fields.section_to_text(section, value)
-    return _save(SectionState(request, integration, draft, section, work.base, text, fields.ParsedSection(value)))
+    record = documents.parse(work.document)
+    state = _load_state(request, integration, draft, section).with_base(work.base, work.sections)
+    texts = {name: fields.section_to_text(name, getattr(record, name)) for name in work.sections}
+    parsed = {name: fields.ParsedSection(getattr(record, name)) for name in work.sections}
+    return _save(replace(state, texts={**state.texts, **texts}, parsed={**state.parsed, **parsed}))
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
@@ -292,40 +340,38 @@ def rename(request: PageRequest, slug: str) -> HttpResponse:
 # --- the form's shape -----------------------------------------------------------------------------------------------
 
 
-def _handle_action(state: SectionState, command: str) -> HttpResponse:
+def _handle_action(state: ChapterState, command: str) -> HttpResponse:
     """Add, copy, move, delete or restore a list item, paste rows, or generate an example."""
     verb, _, name = command.partition(":")
+    section = _get_section(state, name)
     if verb == "example":
-        return _generate_example(state, name)
-    outcome = _paste_rows(state, command) if verb == "paste" else _apply_action(state, command)
+        return _generate_example(state, section, name)
+    outcome = _paste_rows(state, section, name) if verb == "paste" else _apply_action(state, section, command)
     if outcome is None:
         return _render_page(replace(state, notice="That item no longer exists. Nothing was changed."), status=422)
     undo = saving.seal([outcome.index, outcome.item]) if outcome.item is not None else ""
     list_messages = {outcome.list_name: fields.ListMessage(outcome.message, undo)}
-    state = replace(
-        state, parsed=fields.parse_text(state.section, state.text), focus=outcome.focus, list_messages=list_messages
-    )
+    state = replace(state.with_texts({section: state.texts[section]}), focus=outcome.focus, list_messages=list_messages)
     return _render_page(state, part="console/authoring/edit/acted.html", only=outcome.list_name)
 
 
-def _apply_action(state: SectionState, command: str) -> fields.ActionResult | None:
+def _apply_action(state: ChapterState, section: str, command: str) -> fields.ActionResult | None:
     verb, _, name = command.partition(":")
     item, index = _unseal_deleted_item(state.request.POST.get(f"undo.{name}", "")) if verb == "restore" else (None, 0)
-    return fields.apply_action(state.section, state.text, command, item=item, index=index)
+    return fields.apply_action(section, state.texts[section], command, item=item, index=index)
 
 
-def _paste_rows(state: SectionState, command: str) -> fields.ActionResult | None:
+def _paste_rows(state: ChapterState, section: str, name: str) -> fields.ActionResult | None:
     """Paste spreadsheet rows, from the clipboard if a script sent them, or else from the text box below the list."""
-    name = command.removeprefix("paste:")
     post = state.request.POST
-    return fields.paste(state.section, state.text, name, post.get("pasted", post.get(f"pasted.{name}", "")))
+    return fields.paste(section, state.texts[section], name, post.get("pasted", post.get(f"pasted.{name}", "")))
 
 
-def _generate_example(state: SectionState, name: str) -> HttpResponse:
-    problem = fields.fill_example(state.section, state.text, state.parsed.value, name)
+def _generate_example(state: ChapterState, section: str, name: str) -> HttpResponse:
+    problem = fields.fill_example(section, state.texts[section], state.parsed[section].value, name)
     if problem:
         return _render_page(replace(state, notice=problem), status=422)
-    state = replace(state, parsed=fields.parse_text(state.section, state.text), focus=name)
+    state = replace(state.with_texts({section: state.texts[section]}), focus=name)
     return _render_page(state, part="console/authoring/edit/filled.html", only=name)
 
 
@@ -339,60 +385,90 @@ def _unseal_deleted_item(sealed: str) -> tuple[Any, int]:
 # --- the page ---------------------------------------------------------------------------------------------------------
 
 
-def _render_page(state: SectionState, *, status: int = 200, part: str = "", only: str = "") -> HttpResponse:
+def _render_page(state: ChapterState, *, status: int = 200, part: str = "", only: str = "") -> HttpResponse:
     """Render the whole page, or only `part` of it for htmx."""
     context = build_context(state)
     if not (part and state.request.htmx):
-        context["others"] = presence.arrive(state.draft, state.section, get_user(state.request))
-        context["choices"] = choices.list_by_kind(
-            fields.list_suggestion_kinds(fields.get_section_spec(state.section).inner), state.record
-        )
+        context["others"] = presence.arrive(state.draft, state.chapter.name, get_user(state.request))
+        kinds = [fields.list_suggestion_kinds(form.spec.inner) for form in context["forms"]]
+        context["choices"] = choices.list_by_kind(frozenset().union(*kinds), state.record)
         return render(state.request, "console/authoring/edit.html", context, status=status)
-    context["part"] = next((node for node in fields.walk(context["form"]) if node.name == only), context["form"])
+    context["part"] = next((node for node in context["nodes"] if node.name == only), context["forms"][0])
     return render(state.request, part, context)
 
 
-def build_context(state: SectionState) -> dict[str, Any]:
-    """Return the template context of a section."""
-    section = state.section
-    findings = revisions.check_record_cached(state.draft, state.record)
-    measured_contracts = load_estimates(state.record) if section == "contracts" else []
+def build_context(state: ChapterState) -> dict[str, Any]:
+    """Return the template context of a chapter."""
+    chapter, record = state.chapter, state.record
+    findings = revisions.check_record_cached(state.draft, record)
+    shown_findings, withheld_names = _withhold_findings(state, findings)
+    measured_contracts = load_estimates(record) if "contracts" in chapter.sections else []
     estimates = [estimate for measured in measured_contracts for estimate in measured.estimates]
-    form = fields.build_form(
-        section,
-        state.text,
-        state.parsed,
-        findings,
-        focus=state.focus,
-        list_messages=state.list_messages,
-        estimates=estimates,
-    )
-    remarks = progress.list_remarks(form)
-    noted = [node.name for node in fields.walk(form) if node.problem or node.findings or getattr(node, "fits", False)]
-    noted += [node.name for node in fields.walk(form) if getattr(node, "estimate", None)]
-    noted_before = state.request.POST.get("noted", "").split()
+    forms = [
+        fields.build_form(
+            section,
+            state.texts[section],
+            state.parsed[section],
+            shown_findings,
+            focus=state.focus,
+            list_messages=state.list_messages,
+            estimates=estimates,
+        )
+        for section in chapter.sections
+    ]
+    nodes = [node for form in forms for node in fields.walk(form)]
+    remarks = progress.list_remarks(forms)
+    noted = [node.name for node in nodes if node.problem or node.findings or getattr(node, "fits", False)]
+    noted += [node.name for node in nodes if getattr(node, "estimate", None)]
+    updated_names = {*noted, *state.request.POST.get("noted", "").split()}
+    table_rows = {row.name for node in nodes if isinstance(node, fields.Items) and node.is_table for row in node.items}
     return {
         "integration": state.integration,
         "revision": state.draft,
-        "section_state": state,
-        "section": fields.get_section_spec(section),
-        "form": form,
-        "rail": progress.build_navigation(state.integration, state.record, findings, section),
-        "contents": fields.build_toc(form),
+        "chapter_state": state,
+        "chapter": chapter,
+        "forms": forms,
+        "nodes": nodes,
+        "rail": progress.build_navigation(state.integration, record, findings, shown_findings, chapter),
         "summary": remarks,
         "tally": progress.count_by_severity(remarks),
-        "renames": renames.suggest(state.record) if section in ("topics", "ordering", "topology") else (),
+        "renames": renames.suggest(record) if chapter.name in ("events", "topology") else (),
         "noted_names": " ".join(noted),
-        "noted": [node for node in fields.walk(form) if node.name in {*noted, *noted_before}],
-        "policies": [node for node in fields.walk(form) if node.spec.name == "policy"],
+        "withheld_names": " ".join(withheld_names),
+        "noted": [node for node in nodes if node.name in updated_names],
+        "folds": [node for node in nodes if isinstance(node, fields.Group) and node.name not in table_rows],
+        "policies": [node for node in nodes if node.spec.name == "policy"],
+        "next_chapter": _get_next_chapter(state),
         "next_url": _get_next_url(state),
         "saved_seconds_ago": state.draft.seconds_since_save,
     }
 
 
-def _get_next_url(state: SectionState) -> str:
-    """Return the address of the next section, or of the submit page. Nobody is led through notes and attachments."""
+def _withhold_findings(state: ChapterState, findings: Sequence[Finding]) -> tuple[Sequence[Finding], list[str]]:
+    """Return the findings to show, and the names of the fields whose findings wait for a visit."""
+    request = state.request
+    was_sent_without_script = "whole" in request.POST and not request.htmx and "act" not in request.POST
+    if was_sent_without_script or "at" in request.GET or progress.are_findings_revealed(request, state.draft):
+        return findings, []
+    # The script names each visited field together with the groups and lists around it.
+    visited = set(request.POST.get("visited", "").split())
+    shown_findings: list[Finding] = []
+    withheld_names = []
+    for section, parsed in state.parsed.items():
+        for name, field_findings in fields.locate_findings(section, parsed.value, findings).items():
+            if name in visited:
+                shown_findings += field_findings
+            else:
+                withheld_names.append(name)
+    return shown_findings, withheld_names
+
+
+def _get_next_chapter(state: ChapterState) -> fields.Chapter | None:
+    return next((chapter for chapter in fields.CHAPTERS if chapter.number > state.chapter.number), None)
+
+
+def _get_next_url(state: ChapterState) -> str:
+    """Return the address of the next chapter, or of the submit page."""
     slug = state.integration.slug
-    later_sections = SECTIONS[SECTIONS.index(state.section) + 1 :]
-    following = [section for section in later_sections if section not in FREE_SECTIONS]
-    return reverse("edit", args=[slug, following[0]]) if following else reverse("submit", args=[slug])
+    chapter = _get_next_chapter(state)
+    return reverse("edit", args=[slug, chapter.name]) if chapter else reverse("submit", args=[slug])

@@ -12,7 +12,6 @@ from redis.backoff import NoBackoff
 from redis.retry import Retry
 
 from console import fields
-from registry.design.record import SECTIONS
 from registry.models import Person, Revision
 
 log = logging.getLogger("console.presence")
@@ -24,15 +23,16 @@ _TIMEOUT_SECONDS = 0.3
 
 @dataclass(frozen=True, slots=True)
 class Visitor:
-    """Another user in the draft, and the section that user is in."""
+    """Another user in the draft, and the first section of the chapter that user is in."""
 
     name: str
     section: str
 
     @property
     def place(self) -> str:
-        """The display name of the section."""
-        return fields.get_section_spec(self.section).label if self.section in SECTIONS else "YAML"
+        """The title of the chapter."""
+        chapter = fields.CHAPTER_OF_SECTION.get(self.section)
+        return chapter.title if chapter else "YAML"
 
 
 def arrive(draft: Revision, section: str, person: Person) -> list[Visitor]:

@@ -1,20 +1,24 @@
-"""The state of a record in the editor: how complete each section is, and its problems and findings."""
+"""The state of a record in the editor: how complete each chapter is, and its problems and findings."""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from django.conf import settings
+from django.http import HttpResponse
 from django.urls import reverse
 
 from console import fields
 from console.authoring import saving
+from console.requests import PageRequest
 from registry.design.record import SECTIONS, DesignRecord, documents
 from registry.design.record.findings import Finding, Severity
 from registry.design.rules.completeness import REQUIREMENTS
-from registry.models import Integration
+from registry.models import Integration, Revision
 from registry.services.authoring import revisions
 
 COMPLETENESS = frozenset(rule.code for rule in REQUIREMENTS)
+_FINDINGS_COOKIE = "findings"
 _WORST_FIRST = ("problem", "error", "warning", "hint")
 _NAMES = {"problem": "value that cannot be kept", "error": "error", "warning": "warning", "hint": "suggestion"}
 _ICONS = {"problem": "error"}
@@ -22,17 +26,16 @@ _ICONS = {"problem": "error"}
 
 @dataclass(frozen=True, slots=True)
 class NavEntry:
-    """One section in the editor's navigation."""
+    """One chapter in the editor's navigation. Errors and warnings count only the findings that are shown."""
 
-    section: str
-    label: str
+    chapter: fields.Chapter
     url: str
     is_current: bool
     filled: int
     missing: int
     errors: int
     warnings: int
-    hints: int
+    is_sound: bool
 
     @property
     def needed(self) -> int:
@@ -46,45 +49,56 @@ class NavEntry:
 
     @property
     def state(self) -> str:
-        """The state of the section, in one word."""
+        """The state of the chapter, in one word."""
         if self.errors:
             return "error"
-        if self.warnings or self.missing:
+        if self.warnings:
             return "warning"
-        return "complete" if self.filled else "empty"
+        return "complete" if self.filled and self.is_sound else "open"
 
 
 def build_navigation(
-    integration: Integration, record: DesignRecord, findings: Sequence[Finding], current_section: str
+    integration: Integration,
+    record: DesignRecord,
+    findings: Sequence[Finding],
+    shown_findings: Sequence[Finding],
+    current: fields.Chapter | None = None,
 ) -> list[NavEntry]:
-    """Return the sections in the order of the document, each with how complete it is."""
-    return [
-        _build_entry(
-            integration,
-            record,
-            [finding for finding in findings if finding.section == section],
-            section,
-            current_section,
+    """Return the chapters, each with how complete it is."""
+    entries = []
+    for chapter in fields.CHAPTERS:
+        faults = [finding for finding in _filter_findings(chapter, findings) if finding.severity != Severity.HINT]
+        severities = [finding.severity for finding in _filter_findings(chapter, shown_findings)]
+        entries.append(
+            NavEntry(
+                chapter,
+                reverse("edit", args=[integration.slug, chapter.name]),
+                is_current=chapter == current,
+                filled=sum(_count_values(documents.dump(getattr(record, section))) for section in chapter.sections),
+                missing=sum(finding.code in COMPLETENESS for finding in faults),
+                errors=severities.count(Severity.ERROR),
+                warnings=severities.count(Severity.WARNING),
+                is_sound=not faults,
+            )
         )
-        for section in SECTIONS
-    ]
+    return entries
 
 
-def _build_entry(
-    integration: Integration, record: DesignRecord, findings: list[Finding], section: str, current_section: str
-) -> NavEntry:
-    severities = [finding.severity for finding in findings]
-    return NavEntry(
-        section,
-        fields.get_section_spec(section).label,
-        reverse("edit", args=[integration.slug, section]),
-        section == current_section,
-        _count_values(documents.dump(getattr(record, section))),
-        sum(finding.code in COMPLETENESS and finding.severity != Severity.HINT for finding in findings),
-        severities.count(Severity.ERROR),
-        severities.count(Severity.WARNING),
-        severities.count(Severity.HINT),
+def _filter_findings(chapter: fields.Chapter, findings: Sequence[Finding]) -> list[Finding]:
+    return [finding for finding in findings if finding.section in chapter.sections]
+
+
+def reveal_findings(response: HttpResponse, draft: Revision) -> HttpResponse:
+    """From now on, show this browser all findings of the draft, also those of fields that nobody has visited."""
+    path = reverse("edit-start", args=[draft.integration.slug])
+    response.set_cookie(
+        _FINDINGS_COOKIE, str(draft.pk), path=path, secure=settings.SESSION_COOKIE_SECURE, httponly=True, samesite="Lax"
     )
+    return response
+
+
+def are_findings_revealed(request: PageRequest, draft: Revision) -> bool:
+    return request.COOKIES.get(_FINDINGS_COOKIE) == str(draft.pk)
 
 
 def _count_values(value: Any) -> int:
@@ -98,7 +112,7 @@ def _count_values(value: Any) -> int:
 
 @dataclass(frozen=True, slots=True)
 class Remark:
-    """One line of the summary above a section: a problem or finding, and where it is."""
+    """One line of the summary above a chapter: a problem or finding, and where it is."""
 
     severity: str
     id: str
@@ -110,13 +124,12 @@ class Remark:
         return _ICONS.get(self.severity, self.severity)
 
 
-def list_remarks(form: fields.Field) -> list[Remark]:
-    """Return all problems and findings of the section, the most severe first."""
-    remarks = [
-        remark
-        for field, parent_labels in fields.walk_with_labels(form)
-        for remark in _build_remarks(field, parent_labels)
-    ]
+def list_remarks(forms: Sequence[fields.Field]) -> list[Remark]:
+    """Return all problems and findings of the forms, the most severe first."""
+    remarks: list[Remark] = []
+    for form in forms:
+        for field, parent_labels in fields.walk_with_labels(form):
+            remarks += _build_remarks(field, parent_labels)
     return sorted(remarks, key=lambda remark: _WORST_FIRST.index(remark.severity))
 
 
@@ -141,12 +154,12 @@ def _format_count(count: int, phrase: str) -> str:
 
 def name_other_writers(work: saving.SaveRequest) -> str:
     """Name the users who saved in the meantime, as the subject of a sentence."""
-    names = revisions.list_other_editors(work.draft, work.base.etag, exclude=work.by, section=work.section)
+    names = revisions.list_other_editors(work.draft, work.base.etag, exclude=work.by, sections=work.sections)
     return " and ".join(filter(None, [", ".join(names[:-1]), *names[-1:]])) or "You, in another window,"
 
 
 def build_field_url(integration: Integration, path: str) -> str:
-    """Return the editor's address for the field at `path`. The section's page then finds the element."""
+    """Return the editor's address for the field at `path`. The chapter's page then finds the element."""
     section = path.split(".")[0].split("[")[0]
     if section not in SECTIONS:
         return reverse("edit", args=[integration.slug, SECTIONS[0]])

@@ -1,6 +1,6 @@
 """Saves typed changes to a draft, and merges them with changes that others saved since the form was opened."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -32,7 +32,7 @@ def unseal(text: str) -> Any:
 
 @dataclass(frozen=True, slots=True)
 class Base:
-    """The document, or the section of it, that a form was opened with."""
+    """The document, or the sections of it, that a form was opened with."""
 
     etag: str
     document: dict[str, Any]
@@ -43,9 +43,9 @@ class Base:
         return seal([self.etag, self.document])
 
     @classmethod
-    def from_draft(cls, draft: Revision, section: str = "") -> "Base":
-        """Return a draft as saved, or only one section of it."""
-        return cls(draft.etag, _extract_section(documents.dump(draft.record), section))
+    def from_draft(cls, draft: Revision, sections: Sequence[str] = ()) -> "Base":
+        """Return a draft as saved, or only some sections of it."""
+        return cls(draft.etag, _extract_sections(documents.dump(draft.record), sections))
 
     @classmethod
     def from_form_value(cls, text: str) -> "Base | None":
@@ -58,10 +58,10 @@ class Base:
 
 @dataclass(frozen=True, slots=True)
 class SaveRequest:
-    """A requested change to a draft: the new content of one section, or of the whole document if `section` is empty."""
+    """A requested change to a draft: the new content of some sections, or of the whole document if none is named."""
 
     draft: Revision
-    section: str
+    sections: tuple[str, ...]
     base: Base
     document: dict[str, Any]
     by: Person
@@ -93,7 +93,7 @@ class EditConflict(Exception):
         """The conflict as a value for a form field, kept while the user chooses."""
         base = self.work.base
         theirs = self.theirs
-        return seal([base.etag, theirs.etag, base.document, self.work.document, theirs.document])
+        return seal([base.etag, theirs.etag, base.document, self.work.document, theirs.document, *self.work.sections])
 
 
 def save(work: SaveRequest) -> SaveResult:
@@ -103,7 +103,7 @@ def save(work: SaveRequest) -> SaveResult:
         try:
             return SaveResult(_write(work, document, etag), was_merged)
         except Stale as error:
-            theirs = Base(error.current_etag, _extract_section(error.current_document, work.section))
+            theirs = Base(error.current_etag, _extract_sections(error.current_document, work.sections))
             merged = _merge(work.base.document, work.document, theirs.document)
             if merged.conflicts:
                 raise EditConflict(work, theirs, merged) from None
@@ -111,11 +111,11 @@ def save(work: SaveRequest) -> SaveResult:
     raise DraftBusy("Others are saving this record right now.", "Save again in a moment.")
 
 
-def unseal_conflict(draft: Revision, section: str, sealed: str, *, by: Person) -> EditConflict | None:
+def unseal_conflict(draft: Revision, sections: tuple[str, ...], sealed: str, *, by: Person) -> EditConflict | None:
     """Return the conflict from the form field in which it was kept while the user chose."""
     match unseal(sealed):
-        case [str(base_etag), str(etag), dict(base), dict(mine), dict(theirs)]:
-            work = SaveRequest(draft, section, Base(base_etag, base), mine, by)
+        case [str(base_etag), str(etag), dict(base), dict(mine), dict(theirs), *sealed_sections]:
+            work = SaveRequest(draft, tuple(sealed_sections) or sections, Base(base_etag, base), mine, by)
             return EditConflict(work, Base(etag, theirs), _merge(base, mine, theirs))
     return None
 
@@ -124,7 +124,7 @@ def resolve_conflict(conflict: EditConflict, take: Mapping[str, Side]) -> SaveRe
     """Return what to save after the user has chosen a side for every field."""
     work = conflict.work
     record = _merge(work.base.document, work.document, conflict.theirs.document, take).record
-    return SaveRequest(work.draft, work.section, conflict.theirs, documents.dump(record), work.by)
+    return SaveRequest(work.draft, work.sections, conflict.theirs, documents.dump(record), work.by)
 
 
 def _merge(
@@ -133,14 +133,14 @@ def _merge(
     return merge(documents.parse(base), documents.parse(mine), documents.parse(theirs), take=take)
 
 
-def _extract_section(document: dict[str, Any], section: str) -> dict[str, Any]:
-    if not section:
+def _extract_sections(document: dict[str, Any], sections: Sequence[str]) -> dict[str, Any]:
+    if not sections:
         return document
-    return {section: document[section]} if section in document else {}
+    return {section: document[section] for section in sections if section in document}
 
 
 def _write(work: SaveRequest, document: dict[str, Any], etag: str) -> Revision:
-    if not work.section:
+    if not work.sections:
         return revisions.save(work.draft, document, by=work.by, if_match=etag)
-    value = document.get(work.section)
-    return revisions.save_section(work.draft, work.section, value, by=work.by, if_match=etag)
+    values = {section: document.get(section) for section in work.sections}
+    return revisions.save_sections(work.draft, values, by=work.by, if_match=etag)

@@ -78,7 +78,7 @@ def _save(source: YamlState) -> HttpResponse:
     parsed = yaml_marks.parse(source.text)
     if parsed.record is None:
         return _refuse(source, "problems", f"{format_count(parsed.problems, 'problem')} to fix first.", 422)
-    work = saving.SaveRequest(source.draft, "", source.base, documents.dump(parsed.record), get_user(source.request))
+    work = saving.SaveRequest(source.draft, (), source.base, documents.dump(parsed.record), get_user(source.request))
     try:
         saved = saving.save(work)
     except saving.EditConflict as conflict:
@@ -135,7 +135,7 @@ def _respond(source: YamlState, state: str, message: str = "", **extra: Any) -> 
 def _resolve_conflict(source: YamlState) -> HttpResponse:
     request = source.request
     integration = source.integration
-    conflict = saving.unseal_conflict(source.draft, "", request.POST["clash"], by=get_user(request))
+    conflict = saving.unseal_conflict(source.draft, (), request.POST["clash"], by=get_user(request))
     if conflict is None:
         return _render_page(replace(source, notice=INCOMPLETE), status=400)
     sides = parse_chosen_sides(request, conflict)
@@ -165,7 +165,7 @@ def _build_context(source: YamlState) -> dict[str, Any]:
         "source": source,
         "read": parsed,
         "lines": [(line, parsed.lines.get(line, "")) for line in range(1, count + 1)],
-        "rail": progress.build_navigation(source.integration, record, findings, ""),
+        "rail": progress.build_navigation(source.integration, record, findings, findings),
         "is_unsaved": parsed.record is None or documents.dump(parsed.record) != source.base.document,
         "saved_seconds_ago": source.draft.seconds_since_save,
     }

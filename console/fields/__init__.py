@@ -1,27 +1,30 @@
 """Converts record types to form controls, and typed text back to data. The code is the same for all sections."""
 
-from .controls import (
-    Control,
-    Field,
-    Group,
-    Items,
-    ListMessage,
-    TocEntry,
-    build_element_id,
-    build_toc,
-    walk,
-    walk_with_labels,
-)
-from .form import build_form, find_control, find_focus
+from .chapters import CHAPTER_OF_SECTION, CHAPTERS, Chapter
+from .controls import Control, Field, Group, Items, ListMessage, build_element_id, walk, walk_with_labels
+from .form import build_form, find_control, find_focus, locate_findings
 from .form_actions import ActionResult, apply_action, fill_example
 from .merged_changes import MergedText, merge_into_text
 from .partial_save import restore_invalid_values
 from .pasting import paste
 from .specs import Kind, Spec, get_section_spec, get_specs, list_suggestion_kinds
-from .text import ParsedSection, Text, drop_blank_items, parse_control, parse_text, read_posted_text, section_to_text
+from .text import (
+    OPEN,
+    ParsedSection,
+    Text,
+    drop_blank_items,
+    parse_control,
+    parse_text,
+    read_posted_text,
+    section_to_text,
+)
 
 __all__ = [
+    "CHAPTERS",
+    "CHAPTER_OF_SECTION",
+    "OPEN",
     "ActionResult",
+    "Chapter",
     "Control",
     "Field",
     "Group",
@@ -32,11 +35,9 @@ __all__ = [
     "ParsedSection",
     "Spec",
     "Text",
-    "TocEntry",
     "apply_action",
     "build_element_id",
     "build_form",
-    "build_toc",
     "drop_blank_items",
     "fill_example",
     "find_control",
@@ -44,6 +45,7 @@ __all__ = [
     "get_section_spec",
     "get_specs",
     "list_suggestion_kinds",
+    "locate_findings",
     "merge_into_text",
     "parse_control",
     "parse_text",

@@ -1,12 +1,15 @@
 """The tree of a form: controls in groups and lists, with everything that their templates show."""
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from console.policy_picture import Picture
+from registry.design.record.contracts import Contract
 from registry.design.record.findings import Finding, Problem, Severity
 from registry.telemetry.estimates import Estimate
 
+from . import relevance
+from .chapters import CHAPTER_OF_SECTION
 from .specs import Kind, Spec, get_section_spec, get_specs
 
 MAX_TABLE_COLUMNS = 7
@@ -153,6 +156,22 @@ class Group:
         return "" if self.is_stated or self.notes else self.spec.hiding_classes
 
     @property
+    def runs(self) -> tuple["Group", ...]:
+        """The group in the pieces that are shown one after the other. A contract begins with address and policy."""
+        if self.spec.inner is not Contract:
+            return (self,)
+        protocol = next(control.text for control in self.controls if control.spec.name == "protocol")
+        leading_names = (*relevance.CONTRACT_IDENTITY, *relevance.list_leading_parts(protocol))
+        leading = tuple(field for field in self.fields if field.spec.name in leading_names)
+        others = tuple(field for field in self.fields if field.spec.name not in leading_names)
+        return replace(self, fields=leading), replace(self, fields=others)
+
+    @property
+    def is_inline(self) -> bool:
+        """Whether the group begins a chapter, so that the page's heading already names it."""
+        return _is_inline(self.name)
+
+    @property
     def essential_controls(self) -> list[Control]:
         return [control for control in self.controls if not control.spec.is_secondary]
 
@@ -274,9 +293,10 @@ class Items:
         return "an" if self.one.startswith(("a", "e", "i", "o", "u")) else "a"
 
     @property
-    def is_whole_section(self) -> bool:
-        """Whether the list is the whole section, so that the page's heading already names it."""
-        return "." not in self.name
+    def is_whole_chapter(self) -> bool:
+        """Whether the list is the whole chapter, so that the page's heading already names it."""
+        chapter = CHAPTER_OF_SECTION.get(self.name)
+        return chapter is not None and chapter.sections == (self.name,)
 
     @property
     def columns(self) -> tuple[Spec, ...]:
@@ -336,8 +356,12 @@ def _get_worst_severity(field: Field) -> str:
 def _get_heading_tag(name: str) -> str:
     """Return the HTML element of a heading, one level lower for each part that the field is nested in."""
     section, *steps = name.split(".")
-    is_list = get_section_spec(section).kind == "items"
-    return f"h{min(2 + len(steps) - (not is_list), 6)}"
+    return f"h{min(2 + len(steps) - _is_inline(section), 6)}"
+
+
+def _is_inline(name: str) -> bool:
+    chapter = CHAPTER_OF_SECTION.get(name)
+    return chapter is not None and chapter.name == name and get_section_spec(name).kind == "group"
 
 
 def build_element_id(name: str) -> str:
@@ -356,38 +380,6 @@ def walk(field: Field) -> Iterator[Field]:
     yield field
     for child in _get_children(field):
         yield from walk(child)
-
-
-@dataclass(frozen=True, slots=True)
-class TocEntry:
-    """An entry in the table of contents of a long section."""
-
-    id: str
-    label: str
-    notes: int
-    worst: str
-    inside: tuple["TocEntry", ...] = ()
-
-
-def build_toc(field: Field) -> tuple[TocEntry, ...]:
-    """Return the table of contents of a section's form, two levels deep. A section with one level has none."""
-    entries = tuple(
-        TocEntry(block.id, block.label, block.notes, block.worst, _build_toc_children(block))
-        for block in _list_blocks(field)
-    )
-    return entries if isinstance(field, Group) or any(entry.inside for entry in entries) else ()
-
-
-def _list_blocks(field: Field) -> tuple["Group | Items", ...]:
-    if isinstance(field, Items):
-        return () if field.is_table else field.items
-    return field.parts if isinstance(field, Group) else ()
-
-
-def _build_toc_children(block: "Group | Items") -> tuple[TocEntry, ...]:
-    if not isinstance(block, Group):
-        return ()
-    return tuple(TocEntry(part.id, part.label, part.notes, part.worst) for part in block.parts)
 
 
 def walk_with_labels(field: Field, parent_labels: tuple[str, ...] = ()) -> Iterator[tuple[Field, tuple[str, ...]]]:

@@ -40,12 +40,7 @@ def build_form(
     estimates: Sequence[Estimate] = (),
 ) -> Group | Items:
     """Build the form of a section. `parsed` is the parsed `text`, which is needed to find the fields of findings."""
-    names_by_pointer = dict(_walk_pointers(get_section_spec(section), parsed.value, section, section))
-    findings_by_name: dict[str, tuple[Finding, ...]] = {}
-    for finding in findings:
-        if finding.section == section:
-            name = _find_nearest(finding.path, names_by_pointer) or section
-            findings_by_name[name] = (*findings_by_name.get(name, ()), finding)
+    findings_by_name = locate_findings(section, parsed.value, findings)
     problems = {_build_control_name(problem.location) or section: problem for problem in reversed(parsed.problems)}
     # Invalid values were left out before the rules ran, so a finding that such a value is missing is dropped.
     findings_by_name = {
@@ -59,6 +54,17 @@ def build_form(
     if isinstance(root, Control):
         raise TypeError(f"{section} is not a section")
     return root
+
+
+def locate_findings(section: str, value: Any, findings: Sequence[Finding]) -> dict[str, tuple[Finding, ...]]:
+    """Return the findings of a section by the name of the field beside which they belong."""
+    names_by_pointer = dict(_walk_pointers(get_section_spec(section), value, section, section))
+    findings_by_name: dict[str, tuple[Finding, ...]] = {}
+    for finding in findings:
+        if finding.section == section:
+            name = _find_nearest(finding.path, names_by_pointer) or section
+            findings_by_name[name] = (*findings_by_name.get(name, ()), finding)
+    return findings_by_name
 
 
 def find_focus(section: str, value: Any, pointer: str) -> str:

@@ -4,11 +4,12 @@ from django.template.loader import render_to_string
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString, mark_safe
 
-from .controls import Control
+from .controls import Control, Group
 
 _NOTHING = mark_safe("")
 _AUTOFOCUS = mark_safe(" autofocus")
 _CODE = ' class="is-code" data-language="{}" spellcheck="false" autocapitalize="off" autocorrect="off"'
+_COUNT = '<span class="count is-{}">{}<span class="visually-hidden"> problems and findings</span></span>'
 _NUMBER = mark_safe(' inputmode="numeric" class="is-number"')
 
 
@@ -34,6 +35,23 @@ def render_control(control: Control) -> SafeString:
         describe_separators(control.kind),
         render_notes(control),
         _render_preview(control) if spec.language == "markdown" else _render_example_button(control),
+    )
+
+
+def render_fold_head(group: Group, *, is_update: bool = False) -> SafeString:
+    """Render the title of a collapsible block, with its first values and its number of findings."""
+    swap = mark_safe(' hx-swap-oob="true"') if is_update else _NOTHING
+    gist = group.gist if group.count or group.index is not None else mark_safe('<span class="add-word">Add</span>')
+    count = format_html(_COUNT, group.worst, group.notes) if group.notes else _NOTHING
+    return format_html(
+        '<{tag} class="fold-title" id="{id}-fold-title"{swap}>{label}</{tag}>'
+        '<span class="gist" id="{id}-fold-gist"{swap}>{gist} {count}</span>',
+        tag=group.heading,
+        id=group.id,
+        swap=swap,
+        label=group.label,
+        gist=gist,
+        count=count,
     )
 
 
@@ -155,9 +173,9 @@ def _render_radios(control: Control, described_by: str) -> SafeString:
 
 def _render_preview(control: Control) -> SafeString:
     return format_html(
-        '<div class="note-preview free-text" role="group" aria-label="Preview" hx-post="preview/" hx-params="{}"'
-        ' hx-trigger="intersect once, input delay:400ms from:#{}" hx-target="this" hx-swap="innerHTML"'
-        ' hx-sync="this:replace"></div>',
+        '<div class="note-preview free-text" role="group" aria-label="Preview" hx-post="../notes/preview/"'
+        ' hx-params="{}" hx-trigger="intersect once, input delay:400ms from:#{}" hx-target="this"'
+        ' hx-swap="innerHTML" hx-sync="this:replace"></div>',
         control.name,
         control.id,
     )

@@ -48,6 +48,7 @@ SECONDARY: dict[type[Part], tuple[str, ...]] = {
     Event: ("subject", "avro_schema", "proto_schema", "proto_message"),
 }
 """The fields behind *More*."""
+CONTRACT_IDENTITY = ("name", "protocol", "consumer", "provider")
 _PROTOCOL_PREFIX = re.compile(r"(?:gRPC|GraphQL|WebSocket|AMQP|Files): ")
 _FILLER_WORDS = frozenset({"the", "s", "a", "of", "its"})
 
@@ -59,6 +60,11 @@ def list_hiding_classes(part: type[Part], name: str, protocol: str) -> str:
         return ""
     prefix, all_choices = ("not-with", AUTHENTICATION_TYPES) if part is Authentication else ("not-for", PROTOCOLS)
     return " ".join(f"{prefix}-{choice}" for choice in all_choices if choice not in choices)
+
+
+def list_leading_parts(protocol: str) -> tuple[str, ...]:
+    """Return the parts of a contract with its address and its policy. A file's address is in its definition."""
+    return ("base_urls", "definition", "policy") if protocol in ("file", "database") else ("base_urls", "policy")
 
 
 def write_help(part: type[Part], label: str, description: str) -> str:

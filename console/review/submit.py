@@ -42,7 +42,7 @@ def submit(request: PageRequest, slug: str) -> HttpResponse:
     if draft is None or not draft.may_change:
         return render_no_draft(request, integration)
     if request.method != "POST":
-        return _render_submit_page(request, integration, draft)
+        return progress.reveal_findings(_render_submit_page(request, integration, draft), draft)
     justifications = {name.removeprefix("why:"): request.POST[name] for name in request.POST if name.startswith("why:")}
     try:
         review = submitting.submit(

@@ -47,6 +47,7 @@ const autosave = {
     const body = new URLSearchParams(sent);
     body.set("focus", focus);
     body.set("noted", editorForm.elements.noted.value);
+    body.set("visited", editorForm.elements.visited.value);
     if (unsaved.hasChanges) this.show("saving");
     const reply = await this.request(editorForm.dataset.savesTo, body);
     const outcome = this[reply.state] ?? this.refused;
@@ -196,7 +197,7 @@ const autosave = {
     if (caret && focusTarget.selectionStart != null) focusTarget.setSelectionRange(...caret);
   },
 
-  // Replaces the rail, the summary and the notes. Keeps the focus and the open sections.
+  // Replaces the rail, the summary, titles and notes. Keeps the focus and the open sections.
   swap(html) {
     const template = document.createElement("template");
     template.innerHTML = html;
@@ -204,6 +205,7 @@ const autosave = {
       const oldPart = document.getElementById(part.id);
       if (!oldPart || isBeingTyped(part)) continue;
       part.removeAttribute("hx-swap-oob");
+      if (oldPart.isEqualNode(part)) continue;
       const link = oldPart.contains(document.activeElement) ? document.activeElement.getAttribute("href") : null;
       const open = oldPart.querySelector("details")?.open;
       const scrollPosition = [oldPart.scrollTop, oldPart.firstElementChild?.scrollLeft];
@@ -272,7 +274,7 @@ if (editorForm) {
     location.assign(link.href);
   });
 
-  // Save, and open the next section if requested. Conflicts are resolved on a separate page.
+  // Save, and open the next chapter if requested. Conflicts are resolved on a separate page.
   editorForm.addEventListener("submit", async (event) => {
     if (editorForm.dataset.state === "clash") {
       unsaved.keep();
@@ -296,6 +298,23 @@ if (editorForm) {
 }
 
 if (editorForm?.dataset.savesTo) {
+  editorForm.querySelector("[data-replaced-by-autosave]").remove();
+
+  // Attaching files loads the page anew, so what was typed is saved first.
+  document.getElementById("attach")?.addEventListener("submit", async (event) => {
+    event.preventDefault();
+    await autosave.save();
+    event.target.submit();
+  });
+
+  // The findings of a field, and of the groups and lists around it, appear once it has been left.
+  editorForm.addEventListener("focusout", ({ target }) => {
+    if (!target.name || !target.closest(".field")) return;
+    const { visited, noted } = editorForm.elements;
+    const names = target.name.split(".").map((_, index, steps) => steps.slice(0, index + 1).join("."));
+    visited.value = [...new Set([...visited.value.split(" "), ...names])].join(" ");
+    if (noted.dataset.withheld.split(" ").some((name) => names.includes(name))) autosave.schedule(autosave.LEFT);
+  });
   editorForm.addEventListener("input", (event) => {
     if (!event.target.name?.startsWith("pasted")) autosave.handleEdit(event.target.matches("textarea.is-code") ? autosave.CODE : autosave.IDLE);
   });

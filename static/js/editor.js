@@ -22,7 +22,7 @@ function reveal(id) {
 
 window.addEventListener("hashchange", () => reveal(location.hash.slice(1)));
 document.addEventListener("click", (event) => {
-  const link = event.target.closest?.(".rail a[href^='#'], #summary a[href^='#']");
+  const link = event.target.closest?.("#summary a[href^='#']");
   if (link && link.getAttribute("href") === location.hash) reveal(location.hash.slice(1));
 });
 
@@ -49,7 +49,7 @@ document.addEventListener("click", (event) => {
 });
 
 if (editorForm) {
-  // If the rail is horizontal, scroll it to the current section.
+  // If the rail is horizontal, scroll it to the current chapter.
   const currentLink = document.querySelector(".rail [aria-current='page']");
   if (currentLink) currentLink.closest("ol").scrollLeft = currentLink.offsetLeft - 16;
   document.addEventListener("keydown", (event) => {

@@ -13,7 +13,7 @@ const unsaved = {
   readForm() {
     const form = new FormData(editorForm);
     for (const name of [...form.keys()]) {
-      if (/^(csrfmiddlewaretoken$|noted$|pasted|undo\.)/.test(name)) form.delete(name);
+      if (/^(csrfmiddlewaretoken$|noted$|visited$|pasted|undo\.)/.test(name)) form.delete(name);
     }
     return new URLSearchParams(form);
   },
@@ -60,7 +60,20 @@ const unsaved = {
     return this.read(`${this.key}:offered`) ?? [];
   },
 
+  // The previous release stored text by section. It is offered in the chapter that has the section now.
+  adoptSectionTexts() {
+    for (const section of editorForm.elements.whole?.value.split(" ") ?? []) {
+      const key = this.key.replace(/[^:]*$/, section);
+      const snapshots = key === this.key ? [] : [...(this.read(`${key}:offered`) ?? []), this.read(key)].filter(Boolean);
+      if (!snapshots.length) continue;
+      for (const snapshot of snapshots) snapshot.body += `&whole=${section}`;
+      this.store(`${this.key}:offered`, JSON.stringify([...this.readOffers(), ...snapshots]));
+      for (const oldKey of [key, `${key}:offered`]) this.store(oldKey, null);
+    }
+  },
+
   offer() {
+    this.adoptSectionTexts();
     const snapshot = this.read(this.key);
     if (snapshot && !this.matchesForm(snapshot)) this.store(`${this.key}:offered`, JSON.stringify([...this.readOffers(), snapshot]));
     this.store(this.key, null);
@@ -93,7 +106,7 @@ const unsaved = {
     this.store(this.key, JSON.stringify(snapshot));
     const form = document.createElement("form");
     form.method = "post";
-    form.action = editorForm.getAttribute("action") ?? "";
+    form.action = editorForm.dataset.restoresTo ?? "";
     const body = new URLSearchParams(snapshot.body);
     body.set("check", "1");
     body.set("csrfmiddlewaretoken", editorForm.elements.csrfmiddlewaretoken.value);

@@ -411,7 +411,7 @@ def test_concurrent_saves_are_merged_or_raise_a_conflict(
     fields = ("purpose", "purpose" if together else "impact_if_down")
     for turn in range(ROUNDS):
         draft = Revision.objects.select_related("integration").get(integration=integration)
-        base = saving.Base.from_draft(draft, "overview")
+        base = saving.Base.from_draft(draft, ["overview"])
         first_save, second_save = (
             make_save(draft, base, name, f"{by} {turn}", by) for name, by in zip(fields, (ann, zoe), strict=True)
         )
@@ -432,7 +432,7 @@ def make_save(draft: Revision, base: saving.Base, name: str, text: str, by: Pers
 
     def act() -> object:
         try:
-            return saving.save(saving.SaveRequest(draft, "overview", base, document, by))
+            return saving.save(saving.SaveRequest(draft, ("overview",), base, document, by))
         except saving.EditConflict as error:
             return error
 

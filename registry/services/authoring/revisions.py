@@ -141,16 +141,22 @@ def save(
     return replace(integration, locked_draft, record, by=by, kind=IMPORTED, event_data={"imported": source.event_data})
 
 
-@transaction.atomic
 def save_section(draft: Revision, section: str, value: Any, *, by: Person, if_match: str) -> Revision:
     """Replace one section."""
+    return save_sections(draft, {section: value}, by=by, if_match=if_match)
+
+
+@transaction.atomic
+def save_sections(draft: Revision, values: Mapping[str, Any], *, by: Person, if_match: str) -> Revision:
+    """Replace some sections."""
     permissions.require_writer(by, draft.integration)
-    if section not in SECTIONS:
-        raise Invalid([Problem(section, "is not a section of a design record", f"Choose from {', '.join(SECTIONS)}.")])
+    if unknown := [section for section in values if section not in SECTIONS]:
+        fix = f"Choose from {', '.join(SECTIONS)}."
+        raise Invalid([Problem(section, "is not a section of a design record", fix) for section in unknown])
     integration, locked_draft = locks.lock_revision(draft.pk)
     require_open(integration, locked_draft)
     require_fresh(locked_draft, if_match)
-    record = parse({**documents.dump(locked_draft.record), section: value})
+    record = parse({**documents.dump(locked_draft.record), **values})
     return replace(integration, locked_draft, record, by=by)
 
 
@@ -192,8 +198,8 @@ def check_record_cached(revision: Revision, record: DesignRecord) -> list[Findin
     )
 
 
-def list_other_editors(revision: Revision, etag: str, *, exclude: Person, section: str = "") -> list[str]:
-    """Return the names of other users who saved the version, or one of its sections, since the state with this ETag,
+def list_other_editors(revision: Revision, etag: str, *, exclude: Person, sections: Collection[str] = ()) -> list[str]:
+    """Return the names of other users who saved the version, or one of these sections, since the state with this ETag,
     the latest first.
     """
     save_events = Event.objects.filter(
@@ -202,19 +208,17 @@ def list_other_editors(revision: Revision, etag: str, *, exclude: Person, sectio
     names = []
     for event in save_events:
         details = event.details
-        affects_section = not section or any(_affects_section(section, change["path"]) for change in details["changes"])
-        if affects_section and event.actor_id != exclude.pk:
+        is_relevant = not sections or any(_affects_sections(sections, change["path"]) for change in details["changes"])
+        if is_relevant and event.actor_id != exclude.pk:
             names.append(event.actor_name)
         if details["before"]["etag"] == etag:
             break
     return list(dict.fromkeys(names))
 
 
-def _affects_section(section: str, path: str) -> bool:
-    """Whether a logged change affects this section. An entry without a path, which summarizes the rest of a long list,
-    may.
-    """
-    return path.split(".")[0].split("[")[0] in (section, "")
+def _affects_sections(sections: Collection[str], path: str) -> bool:
+    """Whether a logged change affects these sections. An entry without a path, which sums up a long list, may."""
+    return path.split(".")[0].split("[")[0] in (*sections, "")
 
 
 def parse(document: Mapping[str, Any]) -> DesignRecord:

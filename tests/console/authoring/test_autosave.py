@@ -100,15 +100,25 @@ def test_unchanged_autosave_and_presence_poll_query_counts(
         browser.get(f"{OVERVIEW}here/")
 
 
-def test_findings_come_with_each_save(browser: Client) -> None:
-    body = autosave(browser, OVERVIEW, load_form(browser, OVERVIEW) | {"overview.criticality": "critical"})
-    assert "Impact if down is not stated" in body["parts"]
-    swapped = set(re.findall(r'id="([^"]*)"[^>]*hx-swap-oob', body["parts"]))
-    assert swapped == {"rail", "summary", "f-overview-impact_if_down-notes"}
+def test_findings_come_with_a_save_once_their_field_was_visited(browser: Client) -> None:
+    typed = load_form(browser, OVERVIEW) | {"overview.criticality": "critical"}
+    first = autosave(browser, OVERVIEW, typed | {"visited": "overview overview.criticality"})
+    assert "Impact if down is not stated" not in first["parts"]
+    assert re.search('data-withheld="[^"]*overview.impact_if_down', first["parts"])
+    second = autosave(browser, OVERVIEW, typed | {"base": first["base"], "visited": "overview.impact_if_down"})
+    assert "Impact if down is not stated" in second["parts"]
+    assert re.findall(r'id="([^"]*-notes)"[^>]*hx-swap-oob', second["parts"]) == ["f-overview-impact_if_down-notes"]
+
+
+def test_title_and_count_of_a_card_follow_a_save(browser: Client) -> None:
+    typed = load_form(browser, CONTRACTS) | {"contracts.0.name": "refunds", "contracts.0.policy.retry.jitter": "some"}
+    parts = autosave(browser, CONTRACTS, typed)["parts"]
+    assert 'id="f-contracts-0-fold-title" hx-swap-oob="true">refunds</h3>' in parts
+    assert re.search('id="f-contracts-0-fold-gist" hx-swap-oob="true">[^<]*<span class="count is-error">1<', parts)
 
 
 def test_fixed_finding_is_cleared_from_its_field(browser: Client) -> None:
-    typed = load_form(browser, OVERVIEW) | {"overview.impact_if_down": "Nobody can pay."}
+    typed = load_form(browser, f"{OVERVIEW}?at=") | {"overview.impact_if_down": "Nobody can pay."}
     assert "overview.impact_if_down" in typed["noted"]
     parts = autosave(browser, OVERVIEW, typed)["parts"]
     assert re.search(r'<div class="notes" id="f-overview-impact_if_down-notes" hx-swap-oob="true">\s*</div>', parts)

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterator
 from html import unescape
-from typing import Any
+from typing import Any, get_args
 
 import pytest
 from django.test import Client
@@ -11,8 +11,10 @@ from model_bakery.utils import seq
 from pytest_django import DjangoAssertNumQueries
 
 from console import fields
+from console.authoring import saving
 from registry.design.record import SECTIONS
-from registry.models import Integration, Person, Review, Revision
+from registry.design.record.notes import NoteSection
+from registry.models import Event, Integration, Person, Review, Revision
 from registry.services.authoring import revisions
 from registry.services.review import submitting
 from tests import landscape
@@ -49,8 +51,8 @@ def browser(client: Client, ann: Person, integration: Integration) -> Client:
     return client
 
 
-NAMES_OFFERED = {"overview": 1, "parties": 2, "contracts": 2, "events": 1, "topics": 2, "testing": 1, "monitoring": 1}
-"""The number of lists from the catalog that each section suggests values from. Each list needs one query."""
+NAMES_OFFERED = {"overview": 3, "contracts": 2, "events": 2, "testing": 1, "monitoring": 1}
+"""The number of lists from the catalog that each chapter suggests values from. Each list needs one query."""
 
 # --- the page ---------------------------------------------------------------------------------------------------------
 
@@ -59,7 +61,8 @@ NAMES_OFFERED = {"overview": 1, "parties": 2, "contracts": 2, "events": 1, "topi
 def test_section_page_query_counts(
     browser: Client, section: str, django_assert_num_queries: DjangoAssertNumQueries
 ) -> None:
-    with django_assert_num_queries(8 + NAMES_OFFERED.get(section, 0) + (section == "contracts")):
+    chapter = fields.CHAPTER_OF_SECTION[section]
+    with django_assert_num_queries(8 + NAMES_OFFERED.get(chapter.name, 0) + (section == "contracts")):
         page = browser.get(f"/integrations/orders-to-payments/edit/{section}/")
     assert page.status_code == 200
 
@@ -87,11 +90,53 @@ def test_a_changed_field_is_saved(browser: Client, integration: Integration) -> 
     assert load_document(integration)["overview"]["purpose"] == "Take money."
 
 
-def test_save_and_next_leads_through_the_sections_to_submission(browser: Client) -> None:
+def test_next_leads_through_the_chapters_to_submission(browser: Client) -> None:
     first = browser.post(OVERVIEW, read_form(browser.get(OVERVIEW)) | {"next": "1"})
-    assert first["Location"].endswith("/edit/sla/")
+    assert first["Location"].endswith("/edit/topology/")
     url = "/integrations/orders-to-payments/edit/monitoring/"
     assert browser.post(url, read_form(browser.get(url)) | {"next": "1"})["Location"].endswith("/submit/")
+
+
+def test_chapters_cover_the_record_and_are_those_that_notes_name() -> None:
+    assert sorted(section for chapter in fields.CHAPTERS for section in chapter.sections) == sorted(SECTIONS)
+    assert tuple(chapter.name for chapter in fields.CHAPTERS) == get_args(NoteSection)
+
+
+def test_one_save_changes_several_sections_of_a_chapter(browser: Client, integration: Integration) -> None:
+    typed = {"overview.purpose": "Take money.", "sla.rto": "2 hours", "parties.0.contact": "a@example.com"}
+    browser.post(OVERVIEW, read_form(browser.get(OVERVIEW)) | typed)
+    saved = load_document(integration)
+    assert (saved["overview"]["purpose"], saved["sla"]["rto"]) == ("Take money.", "PT2H")
+    assert saved["parties"][0]["contact"] == "a@example.com"
+    assert Event.objects.filter(kind="revision.saved").count() == 1
+
+
+@pytest.mark.parametrize("address", [PARTIES, f"{PARTIES}autosave/"])
+def test_form_with_a_single_section_keeps_the_rest_of_its_chapter(
+    browser: Client, integration: Integration, draft: Revision, ben: Person, address: str
+) -> None:
+    typed = {name: value for name, value in read_form(browser.get(PARTIES)).items() if name.startswith("parties.")}
+    typed |= {"base": saving.Base.from_draft(draft, ["parties"]).sealed, "whole": "1"}
+    save_meanwhile(draft, "sla", {"rto": "PT1H"}, by=ben)
+    expected = load_document(integration)
+    expected["parties"][0]["contact"] = "a@example.com"
+    browser.post(address, typed | {"parties.0.contact": "a@example.com"})
+    assert load_document(integration) == expected
+
+
+def test_unused_section_is_one_line_that_its_address_opens(browser: Client) -> None:
+    chapter = browser.get("/integrations/orders-to-payments/edit/consistency/")
+    assert "Saga Add" in browsing.text(chapter)
+    assert 'id="f-saga">' in markup(chapter)
+    saga = markup(browser.get("/integrations/orders-to-payments/edit/saga/"))
+    assert "<h1>Data consistency</h1>" in saga
+    assert 'id="f-saga" open>' in saga
+    assert re.findall(r'id="([^"]*)"[^>]* autofocus', saga) == ["f-saga-orchestrator"]
+
+
+def test_contract_begins_with_address_and_policy(browser: Client) -> None:
+    steps = [name.split(".")[2] for name in read_form(browser.get(CONTRACTS)) if name.startswith("contracts.0.")]
+    assert list(dict.fromkeys(steps))[1:7] == ["name", "protocol", "consumer", "provider", "base_urls", "policy"]
 
 
 def test_blank_rows_are_not_saved(browser: Client, integration: Integration) -> None:
@@ -157,6 +202,8 @@ def test_invalid_value_is_redisplayed_with_a_fix(
         {"overview.purpose": "x"},
         {"base": "forged", "whole": "1"},
         {"base": "\x00", "whole": "1"},
+        {"base": saving.seal(["etag", {}]), "whole": "overview contracts"},
+        {"base": saving.seal(["etag", {}]), "whole": ""},
         {"clash": "forged"},
         {"act": "delete:overview", "base": "", "whole": ""},
     ],
@@ -247,6 +294,21 @@ def test_blocks_stay_open_as_they_were_left(browser: Client) -> None:
 
 
 # --- findings ---------------------------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("step", ["save", "submit", "follow a finding"])
+def test_findings_wait_until_they_are_asked_for(browser: Client, step: str) -> None:
+    browser.post("/integrations/new/", {"name": "Blank", "slug": "blank", "project": "", "copy": ""})
+    url = "/integrations/blank/edit/overview/"
+    page = browser.get(url)
+    assert list_notes(page) == []
+    assert "is-error" not in page.text
+    if step == "save":
+        browser.post(url, read_form(page))
+    else:
+        browser.get("/integrations/blank/submit/" if step == "submit" else f"{url}?at=overview.type")
+    assert any("purpose is not stated" in note.lower() for note in list_notes(browser.get(url)))
+    assert list_notes(browser.get(OVERVIEW)) == []
 
 
 def test_without_javascript_a_check_shows_findings_and_saves_nothing(browser: Client, integration: Integration) -> None:

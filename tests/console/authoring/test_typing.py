@@ -61,7 +61,7 @@ def test_catalog_suggestions_appear_only_in_relevant_sections(browser: Client) -
     page = browser.get(f"{EDIT}/parties/").content.decode()
     assert 'list="known-systems"' in page
     assert '<option value="order-service">Order Service</option>' in page
-    assert "datalist" not in browser.get(f"{EDIT}/sla/").content.decode()
+    assert "datalist" not in browser.get(f"{EDIT}/consistency/").content.decode()
 
 
 def test_invalid_value_does_not_block_saving_without_javascript(browser: Client) -> None:
