@@ -1,6 +1,6 @@
 """The calls and messages between the two sides of an integration, derived from its record for both diagrams."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Literal
 
@@ -94,22 +94,25 @@ class Flow:
     store: str | None
     store_users: tuple[Service, ...]
     alert: str | None
+    system_names: Mapping[str, str]
+    """By slug. A system that isn't among them is shown by its slug."""
 
     def list_services(self, side: Side) -> list[Service]:
         """Return the services on one side, in order."""
         return [service for service in self.services if service.side == side]
 
 
-def build_flow(record: DesignRecord) -> Flow:
+def build_flow(record: DesignRecord, system_names: Mapping[str, str] | None = None) -> Flow:
     """Derive the flow from a record: what it states, and what its contracts, topics and topology imply."""
-    return _FlowBuilder(record).build()
+    return _FlowBuilder(record, system_names or {}).build()
 
 
 class _FlowBuilder:
     """Collects the services while reading a record, so that each system has only one box."""
 
-    def __init__(self, record: DesignRecord) -> None:
+    def __init__(self, record: DesignRecord, system_names: Mapping[str, str]) -> None:
         self.record = record
+        self.system_names = system_names
         self.services: dict[str, Service] = {}
         self.teams = {party.system: party.team for party in record.parties}
         for party in record.parties:
@@ -133,6 +136,7 @@ class _FlowBuilder:
             store=self.record.topology.provider_store,
             store_users=tuple(self.list_store_users()),
             alert=self.get_alert_name(),
+            system_names=self.system_names,
         )
 
     def get_or_add_service(self, system: str, side: Side) -> Service:
@@ -140,8 +144,9 @@ class _FlowBuilder:
             name = self.get_topology_name(side)
             team = self.teams.get(system)
             team_label = f"team {team}" if team else ""
-            detail = system if name else team_label
-            self.services[system] = Service(system, name or system, detail, side)
+            system_name = self.system_names.get(system, system)
+            detail = system_name if name else team_label
+            self.services[system] = Service(system, name or system_name, detail, side)
         return self.services[system]
 
     def get_topology_name(self, side: Side) -> str | None:
@@ -160,7 +165,7 @@ class _FlowBuilder:
         first = next((candidate for candidate in self.services.values() if candidate.side == "provider"), None)
         if service.side == "consumer" or not name or service is not first:
             return service
-        worker = Service(f"worker {system}", name, system, "provider", "worker")
+        worker = Service(f"worker {system}", name, self.system_names.get(system, system), "provider", "worker")
         return self.services.setdefault(worker.key, worker)
 
     def build_call(self, contract: Contract) -> Call:

@@ -56,9 +56,11 @@ class LiveState:
 NO_LIVE_STATE = LiveState({}, {})
 
 
-def render_topology_svg(record: DesignRecord, live_state: LiveState = NO_LIVE_STATE) -> str:
+def render_topology_svg(
+    record: DesignRecord, live_state: LiveState = NO_LIVE_STATE, system_names: Mapping[str, str] | None = None
+) -> str:
     """Return the diagram as SVG. Its colors come from the classes in diagrams.css."""
-    return _Drawing(build_flow(record), live_state).svg()
+    return _Drawing(build_flow(record, system_names), live_state).svg()
 
 
 def list_topology_boxes(record: DesignRecord) -> list[Box]:
@@ -275,7 +277,7 @@ class _Drawing:
         if zone == "integration":
             return Text("Integration layer", "topo-zone-name", TITLE - 1, bold=True)
         systems = [service for service in self.flow.services if service.side == zone and service.kind == "service"]
-        rest = f" · {systems[0].key}" if len(systems) == 1 else "s"
+        rest = f" · {self.flow.system_names.get(systems[0].key, systems[0].key)}" if len(systems) == 1 else "s"
         return Text(zone.capitalize() + rest, "topo-zone-name", TITLE - 1, bold=True)
 
     def _stretch_store(self) -> None:
