@@ -56,7 +56,7 @@ VARIABLES: dict[str, str | tuple[str, str]] = {
     "BROKER_NETWORKS": ("none in production", "networks and ports of brokers, such as `10.1.0.0/16:5672`"),
     "BROKER_SECRETS": ("`/run/secrets/brokers`", "folder with files that hold brokers' passwords and certificates"),
     "REDRIVE_LEASE_SECONDS": "after this time without a sign of its worker, another continues a redrive. Not below 60",
-    "PROMETHEUS_URL": "the Prometheus server whose values the *Monitoring* pages show",
+    "PROMETHEUS_URL": "the Prometheus server whose values an integration's *Overview* shows",
     "PROMETHEUS_TOKEN": "its bearer token",
     "METRICS_TOKEN": "the token that Prometheus sends to read `/metrics`",
     "METRICS_OPEN": "1 lets everyone read `/metrics`",

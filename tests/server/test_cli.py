@@ -81,7 +81,7 @@ def test_the_deployment_check_names_settings_that_cannot_work(run):
     process = run(
         "check", "--deploy", extra_settings="PROMETHEUS_URL=prometheus:9090\nOIDC_CLIENT_SECRET_FILE=/dev/null"
     )
-    assert "Monitoring pages can't read Prometheus." in process.stderr
+    assert "Overviews of integrations can't read Prometheus." in process.stderr
     assert "The file with the secret for single sign-on is empty." in process.stderr
 
 

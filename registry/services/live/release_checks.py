@@ -194,7 +194,7 @@ def _check_synthetic_checks(integration: Integration, environment: Environment) 
     failed_contracts = [contract for contract, outcome in outcomes.items() if outcome == SyntheticCheck.Outcome.FAILED]
     if failed_contracts:
         text = f"Failing checks in {environment.name}: {', '.join(sorted(failed_contracts)[:MAX_NAMED])}."
-        return Check("synthetic_checks", "failed", text, "See why under Monitoring.")
+        return Check("synthetic_checks", "failed", text, "See why on the integration's overview.")
     if not outcomes:
         return Check("synthetic_checks", "not_checked", f"No synthetic checks run in {environment.name}.")
     return Check("synthetic_checks", "passed", f"All synthetic checks in {environment.name} pass.")

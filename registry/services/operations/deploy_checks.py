@@ -28,7 +28,7 @@ def check_production_settings(**_: Any) -> list[checks.CheckMessage]:
         ),
         (
             settings.PROMETHEUS_URL and not settings.PROMETHEUS_URL.lower().startswith(("http://", "https://")),
-            "Monitoring pages can't read Prometheus.",
+            "Overviews of integrations can't read Prometheus.",
             "PROMETHEUS_URL to an address that begins with http:// or https://",
         ),
         (
