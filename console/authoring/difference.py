@@ -1,4 +1,6 @@
-"""The differences between any two versions of an integration."""
+"""The differences between any two versions of an integration, or between two of its releases."""
+
+from typing import Any
 
 from django.conf import settings
 from django.http import HttpResponse
@@ -9,8 +11,8 @@ from console import subject
 from console.comparison import MAX_CHANGES, build_comparison
 from console.current_user import get_user
 from console.requests import PageRequest
-from registry.design.record import SECTIONS
-from registry.models import Version, to_version
+from registry.design.record import SECTIONS, DesignRecord
+from registry.models import Integration, Version, to_version
 from registry.services.authoring import verdicts
 
 VIEWS = ("inline", "side")
@@ -23,28 +25,38 @@ def difference(request: PageRequest, slug: str) -> HttpResponse:
     params = request.GET
     new = subject.get_version(integration, params.get("to", ""))
     old = subject.get_version(integration, params["from"]) if params.get("from") else _get_base_version(new)
+    context = {"old": old, "new": new, "verdict": verdicts.judge(old, new)}
+    return render_comparison(request, integration, old.record if old else None, new.record, context)
+
+
+def render_comparison(
+    request: PageRequest,
+    integration: Integration,
+    before: DesignRecord | None,
+    after: DesignRecord,
+    context: dict[str, Any],
+) -> HttpResponse:
+    """Show the changes between two records. `context` has their versions or releases as `old` and `new`."""
+    params = request.GET
     view = _get_layout(request)
-    verdict = verdicts.judge(old, new)
     comparison = build_comparison(
-        old.record if old else None,
-        new.record,
+        before,
+        after,
         section=params["section"] if params.get("section") in SECTIONS else "",
         only_breaking=params.get("only") == "breaking",
         page=int(params["page"]) if params.get("page", "").isdecimal() and len(params["page"]) < 9 else 1,
         side_by_side=view == "side",
-        verdict=verdict,
+        verdict=context.get("verdict"),
     )
-    sides = {"from": old.number, "to": new.number} if old else {"to": new.number}
-    context = subject.build_head_context(integration, by=get_user(request), tab="history") | {
-        "old": old,
-        "new": new,
+    old, new = context["old"], context["new"]
+    sides = {"environment": params.get("environment"), "from": old and old.number, "to": new.number}
+    page_context = subject.build_head_context(integration, by=get_user(request), tab="changes") | {
         "comparison": comparison,
-        "verdict": verdict,
         "view": view,
-        "diff_url": f"?{urlencode(sides)}",
+        "diff_url": f"?{urlencode({name: side for name, side in sides.items() if side})}",
         "first": (comparison.page - 1) * MAX_CHANGES + 1,
     }
-    response = render(request, "console/authoring/diff.html", context)
+    response = render(request, "console/authoring/diff.html", page_context | context)
     if params.get("view") == view:
         response.set_cookie(
             "diff", view, max_age=YEAR_SECONDS, samesite="Lax", httponly=True, secure=settings.SESSION_COOKIE_SECURE

@@ -1,7 +1,9 @@
-"""The revisions of an integration over time, and restoring sections of an older one."""
+"""The changes of an integration over time, and restoring sections of an older version."""
+
+from datetime import UTC, datetime
+from typing import Any
 
 from django.contrib import messages
-from django.db.models import Prefetch
 from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
@@ -12,34 +14,62 @@ from console.authoring.editor import render_no_draft
 from console.comparison import build_comparison
 from console.current_user import get_user
 from console.requests import PageRequest
+from console.review.review import list_awaited_signers
 from registry.access import permissions
 from registry.design.record import labels
-from registry.models import Integration, Review, Revision, Version, paginate
+from registry.design.record.findings import Problem
+from registry.models import Environment, Integration, Revision, Version
 from registry.services.authoring import revisions
 from registry.support.errors import DomainError, Invalid, Stale
 
-MAX_REVISIONS = 25
 STALE = (
     "The draft was saved again since you opened this page, so nothing was restored. This is what it would change now."
 )
 
 
 def history(request: PageRequest, slug: str) -> HttpResponse:
-    """List the revisions, newest first, each with its rounds of review and where it was served."""
+    """Show the open review or the draft, and below it what happened, newest first."""
+    by = get_user(request)
     integration = subject.find(slug)
-    rounds = Review.objects.select_related("submitted_by", "ended_by").defer(*timeline.DEFERRED_FIELDS)
-    queryset = (
-        integration.revisions.select_related("created_by", "based_on")
-        .defer("document", "section_hashes", "based_on__document", "based_on__section_hashes")
-        .prefetch_related(Prefetch("reviews", rounds), "reviews__sign_offs")
-    )
-    page = paginate(queryset, order="-number", cursor=request.GET.get("cursor", ""), size=MAX_REVISIONS)
-    context = subject.build_head_context(integration, by=get_user(request), tab="history") | {
-        "page": page,
-        "entries": timeline.build_entries(integration, page.rows),
+    environments = list(Environment.objects.all())
+    environment = next((place for place in environments if place.slug == request.GET.get("environment")), None)
+    before = _parse_time(request.GET.get("before", ""))
+    entries, older = timeline.load_page(integration, environment=environment, before=before)
+    context = subject.build_head_context(integration, by=by, tab="changes") | {
+        "entries": entries,
+        "before": before,
+        "older": older.isoformat() if older else "",
+        "environments": environments,
+        "environment": environment,
+        "versions": timeline.list_comparable_versions(integration),
+        "may_release": permissions.may_release(by) and integration.state != Integration.State.RETIRED,
+        **({} if before else _describe_open_version(integration)),
     }
     context["may_restore"] = context["may_edit"] and not _is_frozen(integration)
     return render(request, "console/authoring/history.html", context)
+
+
+def _describe_open_version(integration: Integration) -> dict[str, Any]:
+    current = integration.current
+    assert current is not None
+    if current.state == Revision.State.DRAFT:
+        return {"open_version": current, "size": timeline.measure_draft(integration.in_force, current)}
+    review = current.reviews.open().first() if current.state == Revision.State.IN_REVIEW else None
+    if review is None:
+        return {}
+    return {
+        "open_version": current,
+        "open_review": review,
+        "size": timeline.get_recorded_size(review),
+        "awaited": list_awaited_signers(review),
+    }
+
+
+def _parse_time(text: str) -> datetime | None:
+    try:
+        return datetime.fromisoformat(text).astimezone(UTC) if text else None
+    except (ValueError, OverflowError):
+        raise Invalid([Problem("before", "is not a place in this list", "Start from the first page.")]) from None
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
@@ -74,7 +104,7 @@ def _render_restore_page(
     assert target is not None
     comparison = build_comparison(target.record, version.record)
     checked = request.POST.getlist("section") if request.method == "POST" else None
-    context = subject.build_head_context(integration, by=get_user(request), tab="history") | {
+    context = subject.build_head_context(integration, by=get_user(request), tab="changes") | {
         "version": version,
         "draft": draft,
         "target": target,

@@ -1,108 +1,151 @@
-"""The history of an integration's revisions: the size of each change, its rounds of review, and where it is served."""
+"""The time line of an integration: approved versions, reviews that ended otherwise, and what went live where."""
 
-from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime
+from itertools import groupby
+from typing import Literal
 
-from django.db.models import Count, Max, Min
+from django.db.models import Prefetch, QuerySet
 
 from registry.design.diff import compare
-from registry.models import Integration, Release, Review, Revision, SignOff
+from registry.models import Environment, Integration, Release, Review, Revision
+from registry.models.live.releases import ReleaseQuerySet
 from registry.services.authoring import verdicts
 
+MAX_MOMENTS = 25
+MAX_COMPARABLE = 200
 DEFERRED_FIELDS = ("document", "section_hashes", "findings", "justifications", "requirement")
-"""Fields of a review that its history does not need."""
+"""Fields of a review that the time line does not need."""
+RETURNED_STATES = (Review.State.WITHDRAWN, Review.State.CHANGES_REQUESTED)
+"""The text of such a review was changed afterwards, so it is a version of its own."""
 
 
 @dataclass(frozen=True, slots=True)
 class ChangeSize:
-    """The size of the difference from the previous revision."""
+    """The size of the difference from the previous version."""
 
     fields: int
     verdict: str
 
 
 @dataclass(frozen=True, slots=True)
-class Round:
-    """A round of review: its result and its signatures."""
-
-    review: Review
-    signed: tuple[SignOff, ...]
-    has_own_text: bool
-    """Whether the text was changed afterwards, so that this round is a version of its own."""
-
-
-@dataclass(frozen=True, slots=True)
-class ServingPeriod:
-    """Where and since when a revision's settings are or were served."""
-
-    environment: str
-    since: datetime
-    newest: int
-    times: int
-    is_now: bool
+class ReleaseInEnvironment:
+    release: Release
+    is_live: bool
+    is_other_version: bool
+    """Whether another version is live in the environment, so that it can be rolled back to this one."""
 
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """One revision."""
+    """An approved version with its review, a review that was returned, or releases that were made together."""
 
+    at: datetime
+    kind: Literal["version", "review", "release"]
     revision: Revision
-    previous: str
-    size: ChangeSize | None
-    rounds: tuple[Round, ...]
-    served: tuple[ServingPeriod, ...]
+    review: Review | None = None
+    releases: tuple[ReleaseInEnvironment, ...] = ()
+
+    @property
+    def live_in(self) -> list[str]:
+        """The names of the environments in which nothing was released since."""
+        return [place.release.environment.name for place in self.releases if place.is_live]
+
+    @property
+    def size(self) -> ChangeSize | None:
+        return get_recorded_size(self.review) if self.review else None
 
 
-def build_entries(integration: Integration, revisions: Sequence[Revision]) -> list[Entry]:
-    """Return the history of these revisions. Their reviews and signatures must be prefetched."""
-    served = _load_serving_periods(integration, revisions)
-    return [
-        Entry(
-            revision,
-            revision.based_on.version if revision.based_on else "",
-            _measure_change(integration, revision),
-            tuple(_build_rounds(revision)),
-            tuple(served[revision.pk]),
-        )
-        for revision in revisions
+def load_page(
+    integration: Integration, *, environment: Environment | None, before: datetime | None
+) -> tuple[list[Entry], datetime | None]:
+    """Return the entries before a time, newest first, and the time to continue at if there are older ones.
+
+    With an environment, only its releases are returned. What happened at the same time stays on one page.
+    """
+    releases = Release.objects.filter(integration=integration)
+    revisions = integration.revisions.filter(approved_at__isnull=False)
+    reviews = integration.reviews.filter(state__in=RETURNED_STATES)
+    if environment:
+        releases, revisions, reviews = releases.filter(environment=environment), revisions.none(), reviews.none()
+    if before:
+        releases = releases.filter(released_at__lt=before)
+        revisions = revisions.filter(approved_at__lt=before)
+        reviews = reviews.filter(ended_at__lt=before)
+    release_times = releases.order_by().values_list("released_at", flat=True).distinct()
+    other_times = (revisions.order_by().values_list("approved_at"), reviews.order_by().values_list("ended_at"))
+    times = list(release_times.union(*other_times).order_by("-released_at")[: MAX_MOMENTS + 1])
+    if not times:
+        return [], None
+    oldest = times[:MAX_MOMENTS][-1]
+    # The sort is stable: a release stays above the approval that made it.
+    entries = [
+        *_iter_releases(integration, releases.filter(released_at__gte=oldest)),
+        *_iter_versions(revisions.filter(approved_at__gte=oldest)),
+        *_iter_reviews(reviews.filter(ended_at__gte=oldest)),
     ]
+    return sorted(entries, key=lambda entry: entry.at, reverse=True), oldest if len(times) > MAX_MOMENTS else None
 
 
-def _build_rounds(revision: Revision) -> Iterable[Round]:
-    for review in sorted(revision.reviews.all(), key=lambda review: review.round):
-        has_own_text = review.state in (Review.State.WITHDRAWN, Review.State.CHANGES_REQUESTED)
-        yield Round(review, tuple(review.sign_offs.all()), has_own_text)
+def list_comparable_versions(integration: Integration) -> list[str]:
+    """Return the newest versions, including the texts of returned reviews, newest first."""
+    newest_first = integration.revisions.order_by("-number", "-reviews__round")
+    rows = newest_first.values_list("major", "minor", "reviews__state", "reviews__version")
+    versions = []
+    for major, minor, state, version in rows[:MAX_COMPARABLE]:
+        versions.append(f"{major}.{minor}")
+        if state in RETURNED_STATES:
+            versions.append(version)
+    return list(dict.fromkeys(versions))
 
 
-def _measure_change(integration: Integration, revision: Revision) -> ChangeSize | None:
-    """Return the size recorded in the latest round, or None if it has none. For a draft, compute the size."""
-    current = integration.current
-    if revision.state == Revision.State.DRAFT and current is not None and current.pk == revision.pk:
-        base = integration.in_force
-        changes = compare(base.record if base else None, current.record)
-        verdict = verdicts.judge_draft(base, current)
-        return ChangeSize(sum(change.kind != "reformatted" for change in changes), verdict.name)
-    last = max(revision.reviews.all(), key=lambda review: review.round, default=None)
-    if last is None or last.changed_fields is None:
+def measure_draft(base: Revision | None, draft: Revision) -> ChangeSize:
+    changes = compare(base.record if base else None, draft.record)
+    return ChangeSize(sum(change.kind != "reformatted" for change in changes), verdicts.judge_draft(base, draft).name)
+
+
+def get_recorded_size(review: Review) -> ChangeSize | None:
+    if review.changed_fields is None:
         return None
-    if last.is_breaking:
-        return ChangeSize(last.changed_fields, "breaking")
-    return ChangeSize(last.changed_fields, "not_compared" if last.is_fully_compared is False else "harmless")
+    if review.is_breaking:
+        return ChangeSize(review.changed_fields, "breaking")
+    return ChangeSize(review.changed_fields, "not_compared" if review.is_fully_compared is False else "harmless")
 
 
-def _load_serving_periods(integration: Integration, revisions: Sequence[Revision]) -> dict[int, list[ServingPeriod]]:
-    in_force = set(Release.objects.filter(integration=integration).in_force().values_list("number", "environment"))
-    rows = (
-        Release.objects.filter(revision__in=[revision.pk for revision in revisions])
-        .order_by("environment__position", "environment__slug")
-        .values("revision", "environment", "environment__name")
-        .annotate(since=Min("released_at"), newest=Max("number"), times=Count("id"))
+def _iter_versions(revisions: QuerySet[Revision]) -> Iterator[Entry]:
+    approving = Review.objects.filter(state=Review.State.APPROVED).defer(*DEFERRED_FIELDS)
+    revisions = (
+        revisions.select_related("created_by", "based_on")
+        .defer("document", "section_hashes", "based_on__document", "based_on__section_hashes")
+        .prefetch_related(Prefetch("reviews", approving), "reviews__sign_offs")
     )
-    periods: defaultdict[int, list[ServingPeriod]] = defaultdict(list)
-    for row in rows:
-        is_now = (row["newest"], row["environment"]) in in_force
-        period = ServingPeriod(row["environment__name"], row["since"], row["newest"], row["times"], is_now)
-        periods[row["revision"]].append(period)
-    return periods
+    for revision in revisions.order_by("-number"):
+        assert revision.approved_at is not None
+        yield Entry(revision.approved_at, "version", revision, next(iter(revision.reviews.all()), None))
+
+
+def _iter_reviews(reviews: QuerySet[Review]) -> Iterator[Entry]:
+    reviews = reviews.select_related("ended_by", "revision").defer(*DEFERRED_FIELDS, "revision__document")
+    for review in reviews.prefetch_related("sign_offs").order_by("-id"):
+        assert review.ended_at is not None
+        yield Entry(review.ended_at, "review", review.revision, review)
+
+
+def _iter_releases(integration: Integration, releases: ReleaseQuerySet) -> Iterator[Entry]:
+    in_force = Release.objects.filter(integration=integration).in_force().values_list("environment", "pk", "revision")
+    live_by_environment = {environment_id: (key, revision_id) for environment_id, key, revision_id in in_force}
+
+    def locate(release: Release) -> ReleaseInEnvironment:
+        live_key, live_revision_id = live_by_environment[release.environment_id]
+        return ReleaseInEnvironment(release, release.pk == live_key, release.revision_id != live_revision_id)
+
+    releases = releases.with_actor().select_related("revision", "released_by", "environment", "rollout__revision")
+    releases = releases.defer("body", "revision__document", "rollout__revision__document")
+    ordered = releases.order_by("-released_at", "environment__position", "-id")
+    for (at, revision, *_), together in groupby(ordered, key=_identify_action):
+        yield Entry(at, "release", revision, releases=tuple(map(locate, together)))
+
+
+def _identify_action(release: Release) -> tuple[datetime, Revision, str, int | None, str]:
+    return release.released_at, release.revision, release.kind, release.override_id, release.reason

@@ -30,16 +30,21 @@ class Difference:
         return not self.comparison.contents and not self.forced
 
 
-def compare_releases(old: Release | None, new: Release, *, side_by_side: bool = False) -> Difference:
+def compare_releases(old: Release | None, new: Release) -> Difference:
     """Compare the settings of two releases."""
+    before, after, forced = build_sides(old, new)
+    return Difference(build_comparison(before, after), forced)
+
+
+def build_sides(
+    old: Release | None, new: Release
+) -> tuple[DesignRecord | None, DesignRecord, tuple[ForcedBreaker, ...]]:
+    """Return the settings of two releases as records, and the breakers that they force differently."""
     before, forced_before = build_served_record(old) if old else (None, {})
     after, forced_after = build_served_record(new)
     names = sorted({*forced_before, *forced_after})
     forced = (ForcedBreaker(name, forced_before.get(name, ""), forced_after.get(name, "")) for name in names)
-    return Difference(
-        build_comparison(before, after, side_by_side=side_by_side),
-        tuple(breaker for breaker in forced if breaker.before != breaker.after),
-    )
+    return before, after, tuple(breaker for breaker in forced if breaker.before != breaker.after)
 
 
 def build_served_record(release: Release) -> tuple[DesignRecord, dict[str, str]]:

@@ -1,4 +1,4 @@
-"""The releases of an integration: their history, their differences, and promoting, scheduling and rolling back."""
+"""The releases of an integration: their differences, and promoting, scheduling and rolling back."""
 
 from datetime import UTC, datetime
 from http import HTTPStatus
@@ -11,20 +11,21 @@ from django.urls import reverse
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console import subject
+from console.authoring.difference import render_comparison
 from console.current_user import get_user
 from console.error_pages import get_status, list_problems
-from console.listings import MAX_CURSOR_LENGTH, clean_param
-from console.live.release_comparison import Difference, compare_releases
+from console.listings import clean_param
+from console.live.release_comparison import Difference, build_sides, compare_releases
 from console.numbers import parse_number
+from console.redirects import build_redirect
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record.findings import Problem
-from registry.models import Environment, Integration, Release, Revision, ScheduledRelease, paginate
+from registry.models import Environment, Integration, Release, Revision, ScheduledRelease
 from registry.services.live import release_checks, releases, roll_backs, rollouts, schedules
 from registry.services.monitoring import periods
 from registry.support.errors import DomainError, Invalid
 
-MAX_RELEASES = 25
 PLAN_FIELDS = (
     ("percent", "Share of instances, in percent", "Rounded up to whole instances."),
     ("minutes", "Minutes to watch", "After that, all instances get the version."),
@@ -35,31 +36,7 @@ PLAN_FIELDS = (
     ),
 )
 allow_get_and_post = require_http_methods(["GET", "HEAD", "POST"])
-
-
-def history(request: PageRequest, slug: str) -> HttpResponse:
-    """List all releases in one environment or in all, newest first."""
-    integration = subject.find(slug)
-    environment_slug = clean_param(request.GET.get("environment", ""))
-    environments = list(Environment.objects.all())
-    queryset = Release.objects.filter(integration=integration)
-    if any(environment.slug == environment_slug for environment in environments):
-        queryset = queryset.filter(environment__slug=environment_slug)
-    with_related = queryset.with_actor().select_related("revision", "released_by", "environment", "override")
-    cursor = clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
-    page = paginate(with_related.defer("body", "revision__document"), order="-id", cursor=cursor, size=MAX_RELEASES)
-    in_force = Release.objects.filter(integration=integration).in_force().values_list("pk", "revision", "environment")
-    newest = {environment_id: (key, revision) for key, revision, environment_id in in_force}
-    rows = [(row, *newest[row.environment_id]) for row in page.rows]
-    by = get_user(request)
-    context = subject.build_head_context(integration, by=by, tab="live") | {
-        "page": page,
-        "rows": rows,
-        "places": environments,
-        "chosen": environment_slug,
-        "may_release": permissions.may_release(by) and integration.state != Integration.State.RETIRED,
-    }
-    return render(request, "console/live/releases.html", context)
+history = build_redirect("changes")
 
 
 def diff(request: PageRequest, slug: str) -> HttpResponse:
@@ -74,14 +51,15 @@ def diff(request: PageRequest, slug: str) -> HttpResponse:
     else:
         earlier = _select_releases(integration, environment).filter(number__lt=new.number)
         old = earlier.order_by("-number").first()
-    context = subject.build_head_context(integration, by=get_user(request), tab="live") | {
+    before, after, forced = build_sides(old, new)
+    context = {
         "environment": environment,
         "old": old,
         "new": new,
+        "forced": forced,
         "periods": dict(zip(("Before", "After"), periods.load_around(new), strict=True)),
-        **_build_diff_context(compare_releases(old, new, side_by_side=request.GET.get("view") == "side")),
     }
-    return render(request, "console/live/diff.html", context)
+    return render_comparison(request, integration, before, after, context)
 
 
 @allow_get_and_post
@@ -143,17 +121,15 @@ def _submit_release(
         scheduled = schedules.schedule(
             revision, environment, due_at=_parse_due_at(request.POST), by=by, reason=reason, seen_release=seen
         )
-        message = (
-            f"{revision.version} will be served in {environment.name} from {scheduled.due_at:%d %B %Y, %H:%M} UTC."
-        )
+        message = f"{revision.version} goes live in {environment.name} on {scheduled.due_at:%d %B %Y, %H:%M} UTC."
     else:
         source = environment.promoted_from
         source_release = releases.get_in_force(integration, source) if source else None
         if source_release is not None and source_release.revision_id == revision.pk:
-            issued = releases.promote(integration, environment, by=by, reason=reason, seen_release=seen)
+            releases.promote(integration, environment, by=by, reason=reason, seen_release=seen)
         else:
-            issued = releases.publish(revision, environment, by=by, reason=reason, seen_release=seen)
-        message = f"{revision.version} is served in {environment.name} as release {issued.number}."
+            releases.publish(revision, environment, by=by, reason=reason, seen_release=seen)
+        message = f"{revision.version} is live in {environment.name}."
     messages.success(request, message)
     return redirect(_build_live_url(integration, environment))
 
@@ -178,10 +154,7 @@ def roll_back(request: PageRequest, slug: str) -> HttpResponse:
         except DomainError as error:
             problem, status = error, get_status(error)
         else:
-            message = (
-                f"{environment.name} serves {new_release.revision.version} again, as release {new_release.number}."
-            )
-            messages.success(request, message)
+            messages.success(request, f"{new_release.revision.version} is live again in {environment.name}.")
             return redirect(_build_live_url(integration, environment))
     planned_release = _plan_release(before, environment, target.revision)
     waiting = ScheduledRelease.objects.waiting().filter(integration=integration, environment=environment)
@@ -206,7 +179,7 @@ def cancel(request: PageRequest, slug: str, key: int) -> HttpResponse:
         pk=key,
     )
     schedules.cancel(scheduled, by=get_user(request))
-    message = f"{scheduled.revision.version} will not be served in {scheduled.environment.name} at that time."
+    message = f"{scheduled.revision.version} will not go live in {scheduled.environment.name} at that time."
     messages.success(request, message)
     return redirect(_build_live_url(scheduled.integration, scheduled.environment))
 

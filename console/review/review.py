@@ -1,9 +1,11 @@
 """The page of a review."""
 
+from collections import Counter
 from dataclasses import dataclass
 from typing import Any
 
 from django.contrib import messages
+from django.db.models import prefetch_related_objects
 from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
@@ -77,8 +79,7 @@ def review(request: PageRequest, slug: str) -> HttpResponse:
     integration = subject.find(slug)
     rounds = list(select_rounds(integration))
     if not rounds:
-        context = subject.build_head_context(integration, by=get_user(request), tab="review")
-        return render(request, "console/review/none.html", context)
+        return redirect("changes", slug)
     selected_round = _find_round(rounds, request.GET.get("version", ""), request.GET.get("round", ""))
     if request.method == "POST":
         return _end_review(request, integration, rounds, selected_round)
@@ -90,6 +91,18 @@ def select_rounds(integration: Integration) -> Any:
     # Ordered by ID, because the clocks of several hosts may differ.
     rounds = Review.objects.filter(integration=integration).order_by("-id")
     return rounds.select_related("submitted_by", "ended_by", "revision__based_on").prefetch_related("sign_offs")
+
+
+def list_awaited_signers(open_review: Review) -> list[tuple[Role, list[Person]]]:
+    """Return the roles that still lack a signature, each with the people who can give it."""
+    prefetch_related_objects([open_review], "sign_offs")
+    signed_counts = Counter(sign_off.role for sign_off in open_review.sign_offs.all() if sign_off.voided_at is None)
+    signer_ids = get_signed_ids(open_review)
+    return [
+        (signers.role, [person for person in signers.people if person.pk not in signer_ids])
+        for signers in list_signers(open_review, open_review.minimums)
+        if signed_counts[signers.role] < open_review.minimums[signers.role]
+    ]
 
 
 def _find_round(rounds: list[Review], version: str, number: str) -> Review:
@@ -161,7 +174,7 @@ def _render_review_page(
     )
     if request.method == "GET" and is_newest:
         reviews.note_visit(selected_round, by=by)
-    context = subject.build_head_context(integration, by=by, tab="review") | {
+    context = subject.build_head_context(integration, by=by, tab="changes") | {
         "review": selected_round,
         "rounds": rounds,
         "is_review_page": True,

@@ -168,7 +168,7 @@ def _render_page(
     sections = dict.fromkeys(name for part in offer.parts for name in review.get_hashes_to_sign(part.role))
     forecast = forecast_approval(integration, review.record)
     changed = {change.section for change in comparison.changes}
-    context: dict[str, Any] = subject.build_head_context(integration, by=get_user(request), tab="review") | {
+    context: dict[str, Any] = subject.build_head_context(integration, by=get_user(request), tab="changes") | {
         "review": review,
         "offer": offer,
         "carried": carried,
@@ -199,7 +199,7 @@ def _render_not_signed(
     """Explain why nothing was signed: the user has already signed, or the page was opened for a different text."""
     before = None if own_sign_off else integration.reviews.filter(content_hash=seen.replace("\x00", "")).first()
     record = review.revision.record if not review.is_open else review.record
-    context = subject.build_head_context(integration, by=get_user(request), tab="review") | {
+    context = subject.build_head_context(integration, by=get_user(request), tab="changes") | {
         "review": review,
         "own": own_sign_off,
         "refused": error,

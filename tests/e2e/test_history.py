@@ -17,7 +17,7 @@ from tests.e2e.test_pages import sign_in
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
 BASE = "/integrations/orders-to-payments"
 PAGES = {
-    "history": f"{BASE}/history/",
+    "history": f"{BASE}/changes/",
     "difference": f"{BASE}/diff/",
     "side by side": f"{BASE}/diff/?view=side",
     "restore": f"{BASE}/restore/?from=1.0",
@@ -72,14 +72,14 @@ def test_versions_are_compared_and_restored_without_javascript(
     with WatchedContext(browser, java_script_enabled=False) as context:
         page = context.new_page()
         sign_in(page, live_server.url, ann)
-        page.goto(f"{live_server.url}{BASE}/history/")
-        page.get_by_label("From 1.1").check()
-        page.get_by_label("To 1.2").check()
+        page.goto(f"{live_server.url}{BASE}/changes/")
+        page.get_by_label("From", exact=True).select_option("1.1")
+        page.get_by_label("to", exact=True).select_option("1.2")
         page.get_by_role("button", name="Compare").click()
         expect(page.locator(".change").first).to_contain_text("Request schema")
         page.locator("details.unchanged summary").first.click()
         expect(page.locator("details.unchanged dd").first).to_be_visible()
-        page.goto(f"{live_server.url}{BASE}/history/")
+        page.goto(f"{live_server.url}{BASE}/changes/")
         page.locator(".entry", has=page.get_by_role("link", name="1.0", exact=True)).get_by_text("Restore…").click()
         page.get_by_role("checkbox", name="Overview").uncheck()
         page.get_by_role("checkbox", name="Saga").uncheck()

@@ -1,4 +1,4 @@
-"""The version history, and restoring an older version."""
+"""The time line of changes, and restoring an older version."""
 
 from collections.abc import Callable
 from typing import Any
@@ -6,16 +6,18 @@ from typing import Any
 import pytest
 from django.test import Client
 
-from registry.models import Integration, Person, Review, Revision
+from console.authoring import timeline
+from registry.models import Environment, Integration, Person, Review, Revision
 from registry.services.authoring import revisions
-from registry.services.live import releases
+from registry.services.live import overrides, releases
 from registry.services.review import reviews, submitting
 from tests import landscape
 from tests.console.browsing import form, text
+from tests.registry.services.live.test_overrides import PATCH
 from tests.states import shared_fixture
 
 BASE = "/integrations/orders-to-payments"
-HISTORY, RESTORE = f"{BASE}/history/", f"{BASE}/restore/"
+HISTORY, RESTORE = f"{BASE}/changes/", f"{BASE}/restore/"
 Signs = Callable[..., None]
 
 
@@ -41,50 +43,82 @@ def second(just_now: None, approved: Integration, ann: Person, sign: Signs) -> I
     return Integration.objects.select_related("current", "in_force").get(pk=approved.pk)
 
 
-def test_history_shows_state_size_rounds_and_releases(second: Integration, by_ann: Client) -> None:
-    page = text(by_ann.get(HISTORY))
-    newest = page[page.index("1.2 Approved in force") :]
-    assert newest.startswith("1.2 Approved in force Compare with 1.0 Approved just now by Ann Archer 1 change")
-    assert "A longer RTO Local release 2, served now, since just now Staging release 2" in newest
-    assert "Round 1 1.1 Withdrawn Ann Archer, just now Restore… Too short Ann Archer author, void" in newest
-    assert "Round 2 Approved Zoe Zimmer, just now Ann Archer author Cora Cole consumer team lead" in newest
-    oldest = page[page.index("1.0 Superseded") :]
-    assert "Local release 1, first just now" in oldest
+def test_versions_reviews_and_releases_are_one_time_line(second: Integration, by_ann: Client) -> None:
+    page = text(by_ann.get(HISTORY)).replace(" ,", ",")
+    expected = (
+        "1.2 went live in Local, Staging, Production just now on approval Live now in Local, Staging, Production",
+        "1.2 was approved Review Compare with 1.0 just now Written by Ann Archer 1 change A longer RTO",
+        "Signed by Ann Archer (author), Cora Cole (consumer team lead)",
+        "1.1 was withdrawn Review Restore… just now by Ann Archer Too short Signed by Ann Archer (author, void)",
+        "1.0 went live in Local, Staging, Production just now on approval 1.0 was approved Review Restore…",
+    )
+    positions = [page.index(sentence) for sentence in expected]
+    assert positions == sorted(positions)
+    assert "release 2" not in page
 
 
-def test_history_shows_a_republished_version(second: Integration, by_ann: Client, zoe: Person) -> None:
-    first = second.revisions.get(major=1, minor=0)
-    environment = second.releases.first().environment  # type: ignore[union-attr]
-    releases.publish(first, environment, by=zoe)
-    page = text(by_ann.get(HISTORY))
-    assert f"{environment.name} release 3, 2 in all, served now" in page[page.index("1.0 Superseded") :]
+def test_an_environment_shows_its_roll_backs_and_overrides(
+    second: Integration, by_ann: Client, zoe: Person, oncall: Person
+) -> None:
+    staging = Environment.objects.get(slug="staging")
+    releases.roll_back(second.releases.get(environment=staging, number=1), by=zoe, reason="Too slow")
+    overrides.begin(second, staging, patch=PATCH, reason="The bank is down", by=oncall)
+    page = text(by_ann.get(f"{BASE}/live/releases/?environment=staging", follow=True))
+    assert page.index("An override started in Staging") < page.index("Rolled back to 1.0 in Staging just now by Zoe")
+    assert page.count("Live now in Staging") == 1
+    assert "was approved" not in page
+    assert "Live now in Local, Production" in text(by_ann.get(f"{BASE}/history/", follow=True))
 
 
-def test_a_breaking_change_is_marked(approved: Integration, ann: Person, by_ann: Client) -> None:
+@pytest.mark.parametrize("size", [1, 2])
+def test_pages_have_each_entry_once(
+    second: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch, size: int
+) -> None:
+    all_entries = by_ann.get(HISTORY).context["entries"]
+    monkeypatch.setattr(timeline, "MAX_MOMENTS", size)
+    pages = [by_ann.get(HISTORY).context]
+    while pages[-1]["older"]:
+        pages.append(by_ann.get(HISTORY, {"before": pages[-1]["older"]}).context)
+    assert len(pages) > 1
+    assert [entry for page in pages for entry in page["entries"]] == all_entries
+
+
+@pytest.mark.parametrize("before", ["x", "\x00", "0001-01-01T00:00+14:00"])
+def test_a_page_that_is_no_time_is_refused(approved: Integration, by_ann: Client, before: str) -> None:
+    assert by_ann.get(HISTORY, {"before": before}).status_code == 400
+
+
+def test_the_open_review_is_on_top_with_who_still_has_to_sign(review: Review, by_ann: Client, sign: Signs) -> None:
+    sign(review, "author", "consumer_lead")
+    page = by_ann.get(HISTORY)
+    assert "0.1 is in review Open the review" in text(page)
+    assert "Still to sign Provider team lead Paul" in text(page)
+    assert "Cora" not in text(page)
+
+
+def test_a_breaking_draft_is_marked(approved: Integration, ann: Person, by_ann: Client) -> None:
     draft = revisions.start_draft(approved, by=ann)
     revisions.save(draft, landscape.build_document(contracts=[]), by=ann, if_match=draft.etag)
-    assert "1.1 Draft Compare with 1.0 Saved just now by Ann Archer 1 change Breaking" in text(by_ann.get(HISTORY))
+    page = text(by_ann.get(HISTORY))
+    assert "1.1 is a draft Compare with 1.0 Started by Ann Archer Saved just now 1 change Breaking" in page
 
 
 def test_any_two_versions_are_compared_without_javascript(second: Integration, by_ann: Client) -> None:
-    page = by_ann.get(HISTORY).content.decode()
-    for name in ("from", "to"):
-        for number in ("1.2", "1.1", "1.0"):
-            assert f'<input type="radio" name="{name}" value="{number}"' in page
+    assert "From 1.2 1.1 1.0 to 1.2 1.1 1.0 Compare" in text(by_ann.get(HISTORY))
     assert by_ann.get(f"{BASE}/diff/?from=1.1&to=1.2").status_code == 200
 
 
 def test_history_query_count_is_constant(
     second: Integration, ann: Person, by_ann: Client, sign: Signs, django_assert_num_queries: Callable[[int], Any]
 ) -> None:
-    with django_assert_num_queries(9):
+    with django_assert_num_queries(15):
         by_ann.get(HISTORY)
     for number in range(3):
         draft = revisions.start_draft(Integration.objects.get(pk=second.pk), by=ann)
         document = landscape.build_document(sla={"rto": f"PT{number + 5}H"})
         draft = revisions.save(draft, document, by=ann, if_match=draft.etag)
         sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note=f"{number}"))
-    with django_assert_num_queries(9):
+    with django_assert_num_queries(15):
         by_ann.get(HISTORY)
 
 

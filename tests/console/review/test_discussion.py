@@ -150,7 +150,7 @@ def test_review_can_show_only_changes_since_the_last_visit(by_cora: Client, revi
     threads.open_thread(review.revision, path="sla", text="See?", by=ann)
     alone = get_html(by_cora.get(f"{REVIEW_URL}?since=seen"))
     assert "Showing changes since your last visit" in alone
-    assert "Changes since 0.1" in alone
+    assert "since 0.1" in " ".join(alone.split())
     assert Visit.objects.get().review.round == 2
 
 

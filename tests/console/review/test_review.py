@@ -135,10 +135,10 @@ def test_odd_submissions_submit_nothing(as_: SignInAs, draft: Revision, ann: Per
 # --- reviewing --------------------------------------------------------------------------------------------------------
 
 
-def test_review_page_without_a_review_shows_an_empty_state(as_: SignInAs, draft: Revision, ann: Person) -> None:
-    page = as_(ann).get(REVIEW)
-    assert page.status_code == 200
-    assert "No review yet" in text(page)
+def test_review_page_without_a_review_leads_to_the_draft(as_: SignInAs, draft: Revision, ann: Person) -> None:
+    page = as_(ann).get(REVIEW, follow=True)
+    assert page.redirect_chain == [(f"{BASE}/changes/", 302)]
+    assert "Submit 0.1 for review" in text(page)
 
 
 def test_review_page_query_counts(
@@ -293,9 +293,9 @@ def test_changes_are_shown_against_the_revision_in_force(
     draft = save_section(draft, "contracts", contracts, by=ann)
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="One retry less")
     page = text(as_(cora).get(REVIEW))
-    assert "Changes since 1.0 1" in page
+    assert "1 change since 1.0" in page
     assert "calls to the provider at worst 3 → 2" in page
-    assert "Effects on other integrations 0 No effects on other integrations found" in page
+    assert "Effects on other integrations" not in page
 
 
 def test_submit_and_review_pages_show_effects_on_other_integrations(

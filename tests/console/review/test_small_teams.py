@@ -77,7 +77,7 @@ def test_an_administrator_restarts_a_stuck_review_for_all_to_see(review, ann, iv
     page_text = text(browse(ann).get(REVIEW))
     assert f"{ada.name} restarted this review under the current rules. No platform team." in page_text
     assert "Signatures 0 of 2" in page_text
-    assert "Restarted under the current rules" in text(browse(ann).get(f"{BASE}/history/"))
+    assert "Restarted under the current rules" in text(browse(ann).get(f"{BASE}/changes/"))
 
 
 def test_a_version_approved_alone_says_so_wherever_its_signature_is_shown(draft, ann, ada, client, tmp_path):
@@ -87,7 +87,7 @@ def test_a_version_approved_alone_says_so_wherever_its_signature_is_shown(draft,
     assert "Version 1.0 is approved" in text(send_submit_form(browser, password="ann"))
     organisation.change(name="", review_mode="five_roles", by=ada)
     digest = draft.content_hash
-    for url in (f"{BASE}/design/", REVIEW, f"{BASE}/history/", f"/verify/{digest}/"):
+    for url in (f"{BASE}/design/", REVIEW, f"{BASE}/changes/", f"/verify/{digest}/"):
         assert MARK in text(browser.get(url)), url
     assert MARK in browser.get(f"{BASE}/exports/markdown/").getvalue().decode()
 
