@@ -1,33 +1,39 @@
-"""The live settings of one integration: what is approved, served and reported in each environment, and the actions."""
+"""The live settings of one integration: the values in an environment, how to change them, and what instances report."""
 
 import json
 from typing import Any
 
 from django.http import HttpResponse
 from django.shortcuts import render
+from django_htmx.http import HttpResponseClientRefresh
 
-from console import history_charts, policy_picture, subject
+from console import policy_picture, subject
 from console.current_user import get_user
 from console.live import settings_table
 from console.live.release_comparison import build_served_record
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.delivery.document import compile_settings
 from registry.models import Alert, Integration, Override, Person, Release
 from registry.services.live import board, safeguard
 from registry.services.live.board import EnvironmentStatus
 
-MAX_PAST_RELEASES = 5
 MAX_INSTANCES = 50
 MAX_ALERTS = 10
 
 
 def live(request: PageRequest, slug: str) -> HttpResponse:
-    """Show the page, or for htmx only the table, which refreshes every few seconds."""
+    """Show the page, or for htmx only the instances, whose part refreshes every few seconds."""
     integration = subject.find(slug)
     served = board.list_environment_statuses(integration)
     requested_slug = request.GET.get("environment", "")
     nearest = min(served, key=lambda status: status.environment.distance, default=None)
     selected = next((status for status in served if status.environment.slug == requested_slug), nearest)
+    release = selected.release if selected else None
+    is_poll = request.htmx.target == "board"
+    if is_poll and release and request.GET.get("seen", str(release.number)) != str(release.number):
+        # The values on the page are no longer the live ones.
+        return HttpResponseClientRefresh()
     context: dict[str, Any] = {
         "integration": integration,
         "served": served,
@@ -35,32 +41,39 @@ def live(request: PageRequest, slug: str) -> HttpResponse:
         "most_instances": MAX_INSTANCES,
         **(_build_instance_context(integration, selected) if selected else {}),
     }
-    if request.htmx.target == "board":
+    if is_poll:
         return render(request, "console/live/board.html", context)
     by = get_user(request)
-    past = (
-        Release.objects.filter(integration=integration)
-        .with_actor()
-        .select_related("revision", "released_by", "environment")
-    )
+    may_release = _may_release(integration, by)
     context |= subject.build_head_context(integration, by=by, tab="live") | {
-        "past": past.defer("body", "revision__document").order_by("-id")[:MAX_PAST_RELEASES],
-        **history_charts.build_context(request, ("calls", "errors", "latency", "breakers")),
-        "may_release": _may_release(integration, by),
+        "may_release": may_release,
         "may_override": permissions.may_override(by) and integration.state != Integration.State.RETIRED,
+        "earlier": _find_earlier_release(release) if release and may_release else None,
         **_build_alert_context(integration, selected),
         "to_review": Override.objects.to_review().filter(integration=integration).select_related("environment"),
         "url": request.build_absolute_uri(f"/api/v1/settings/{integration.slug}"),
+        **(_build_settings_context(release) if release else {}),
     }
-    if selected and selected.release:
-        body = json.loads(bytes(selected.release.body))
-        record, _ = build_served_record(selected.release)
-        context |= {
-            "groups": settings_table.build_groups(body),
-            "body": json.dumps(body),
-            "pictures": [policy_picture.draw(contract) for contract in record.contracts[: policy_picture.MAX_PICTURES]],
-        }
     return render(request, "console/live/live.html", context)
+
+
+def _build_settings_context(release: Release) -> dict[str, Any]:
+    body = json.loads(bytes(release.body))
+    designed = compile_settings(release.revision.record, release.environment.slug) if release.override else body
+    record, _ = build_served_record(release)
+    drawn_contracts = record.contracts[: policy_picture.MAX_PICTURES]
+    pictures = {contract.name: policy_picture.draw(contract) for contract in drawn_contracts}
+    return {
+        "blocks": [(block, pictures.pop(block.name, None)) for block in settings_table.build_blocks(body, designed)],
+        "body": json.dumps(body),
+        "section": "topics" if record.topics and not record.contracts else "contracts",
+    }
+
+
+def _find_earlier_release(release: Release) -> Release | None:
+    """Return the last release of an older version in the same environment, which a roll-back would return to."""
+    releases = Release.objects.filter(integration=release.integration_id, environment=release.environment_id)
+    return releases.filter(revision__number__lt=release.revision.number).only("number").order_by("-number").first()
 
 
 def _build_instance_context(integration: Integration, selected: EnvironmentStatus) -> dict[str, Any]:

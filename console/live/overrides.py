@@ -230,7 +230,7 @@ def _find_operation(request: PageRequest, contract: Contract) -> tuple[str, Cont
 
 def _end(override: Override, by: Any, note: str) -> str:
     release = overrides.end(override, by=by, note=note)
-    return f"The design is served again in {override.environment.name}, as release {release.number}."
+    return f"{release.revision.version} is live again in {override.environment.name}, without the override."
 
 
 def _review(override: Override, by: Any, note: str) -> str:

@@ -9,9 +9,11 @@ from registry.design.record.base import Part
 from registry.design.record.contracts import Contract
 from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS
 
+Settings = dict[str, Any]
 # A release sorts its settings by name for the hash. The tables use the order of the document instead.
 _PARTS: list[type[Part]] = [Contract, *LIVE_PARTS.values()]
 _ORDER = [name for part in _PARTS for name in part.model_fields]
+NOT_SET = "not set"
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,6 +23,8 @@ class Value:
     label: str
     name: str
     text: str
+    designed: str = ""
+    """The value of the approved version, if an override replaces it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,44 +35,69 @@ class Group:
     values: tuple[Value, ...]
 
 
-def build_groups(body: dict[str, Any]) -> list[Group]:
-    """Return the settings of a release, without fields that only identify it."""
-    return list(_iter_groups(body))
+@dataclass(frozen=True, slots=True)
+class Block:
+    """The settings of a contract or a topic: those that people tune, and the others."""
+
+    name: str
+    groups: list[Group]
+    details: list[Group]
 
 
-def _iter_groups(body: dict[str, Any]) -> Iterator[Group]:
-    for name, contract in (body.get("contracts") or {}).items():
-        scalars = {key: value for key, value in contract.items() if not isinstance(value, dict | list)}
-        yield _build_group(name, scalars)
-        for key in LIVE_PARTS:
-            if part := contract.get(key):
-                yield _build_group(f"{name}: {labels.format_field(key).lower()}", part)
-        for operation in contract.get("operations", ()):
-            yield from _iter_operation_groups(f"{name}, {operation.get('name', operation['path'])}", operation)
-        if contract.get("errors"):
-            yield Group(f"{name}: errors", tuple(_build_error_value(row) for row in contract["errors"]))
-    for name, topic in (body.get("topics") or {}).items():
-        yield _build_group(name, topic)
-    if body.get("tracing"):
-        yield _build_group("Tracing", body["tracing"])
+def build_blocks(served: Settings, designed: Settings) -> list[Block]:
+    """Return the settings of a release. Values that differ from the `designed` ones are marked."""
+    blocks = []
+    for name, contract in (served.get("contracts") or {}).items():
+        groups = list(_iter_policy_groups(contract, designed["contracts"].get(name, {})))
+        details = list(_iter_detail_groups(contract))
+        blocks.append(Block(name, groups, details) if groups else Block(name, details, []))
+    for name, topic in (served.get("topics") or {}).items():
+        blocks.append(Block(name, [_build_group("Topic", topic, topic)], []))
+    if tracing := served.get("tracing"):
+        blocks.append(Block("", [], [_build_group("Tracing", tracing, tracing)]))
+    return blocks
 
 
-def _iter_operation_groups(title: str, operation: dict[str, Any]) -> Iterator[Group]:
-    yield _build_group(title, {key: operation[key] for key in ("method", "path", "idempotent") if key in operation})
-    for key in OPERATION_PARTS:
-        if part := operation.get(key):
-            yield _build_group(f"{title}: {labels.format_field(key).lower()}", part)
+def _iter_policy_groups(contract: Settings, designed: Settings) -> Iterator[Group]:
+    for key in dict.fromkeys(("timeouts", *LIVE_PARTS)):
+        if contract.get(key) or designed.get(key):
+            yield _build_group(labels.format_field(key), contract.get(key, {}), designed.get(key, {}))
+    designed_operations = {_identify(operation): operation for operation in designed.get("operations", ())}
+    for operation in contract.get("operations", ()):
+        designed_operation = designed_operations.get(_identify(operation), {})
+        for key in OPERATION_PARTS:
+            if part := operation.get(key):
+                title = f"{operation.get('name', operation['path'])}: {labels.format_field(key).lower()}"
+                yield _build_group(title, part, designed_operation.get(key, {}))
 
 
-def _build_group(title: str, part: dict[str, Any]) -> Group:
-    ordered = sorted(part.items(), key=lambda item: _ORDER.index(item[0]) if item[0] in _ORDER else len(_ORDER))
-    return Group(
-        title,
-        tuple(Value(labels.format_field(name), name, labels.format_setting(name, value)) for name, value in ordered),
-    )
+def _identify(operation: Settings) -> tuple[str | None, ...]:
+    return operation.get("name"), operation.get("method"), operation.get("path")
 
 
-def _build_error_value(row: dict[str, Any]) -> Value:
+def _iter_detail_groups(contract: Settings) -> Iterator[Group]:
+    scalars = {key: value for key, value in contract.items() if not isinstance(value, dict | list)}
+    yield _build_group("Contract", scalars, scalars)
+    for operation in contract.get("operations", ()):
+        request = {key: operation[key] for key in ("method", "path", "idempotent") if key in operation}
+        yield _build_group(operation.get("name", operation["path"]), request, request)
+    if contract.get("errors"):
+        yield Group("Errors", tuple(_build_error_value(row) for row in contract["errors"]))
+
+
+def _build_group(title: str, part: Settings, designed: Settings) -> Group:
+    values = []
+    for name in sorted(part | designed, key=lambda name: _ORDER.index(name) if name in _ORDER else len(_ORDER)):
+        text, designed_text = _format_value(part, name), _format_value(designed, name)
+        values.append(Value(labels.format_field(name), name, text, "" if text == designed_text else designed_text))
+    return Group(title, tuple(values))
+
+
+def _format_value(part: Settings, name: str) -> str:
+    return labels.format_setting(name, part[name]) if name in part else NOT_SET
+
+
+def _build_error_value(row: Settings) -> Value:
     return Value(
         f"{row.get('status', '')} {row.get('code', '')}".strip(), "action", labels.format_choice(row.get("action", ""))
     )

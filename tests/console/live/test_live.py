@@ -8,6 +8,7 @@ import pytest
 from django.test import Client
 from django.urls import reverse
 from django.utils import timezone
+from django.utils.html import escape
 
 from registry.delivery.features import parse_features
 from registry.delivery.reports import ShareRequest
@@ -71,45 +72,32 @@ def test_board_shows_each_instance_status(send_report: Any, second: Revision, br
     page = browse(mallory).get(LIVE)
     page_text = text(page)
     for expected in (
-        "Behind still on 1 for",
-        "Refused 2: total_ms is odd",
-        "Silent for 4\xa0min , then on 2",
+        "Behind still on release 1 for",
+        "Refused release 2: total_ms is odd",
+        "Silent for 4\xa0min , last on release 2",
         "Unknown reports no release",
         "Other content reports 2 with the hash 000000000000…",
-        "On release 2",
+        "a Order Service Up to date",
     ):
         assert " ".join(expected.split()) in page_text.replace("\xa0", " "), expected
-    assert page.content.decode().count('class="badge is-good"><svg') - page.content.decode().count("Active") >= 2
-    board = browse(mallory).get("/live/").content.decode()
-    for expected in ("1 refused", "1 with other content", "1 behind", "1 silent", "1 unknown", "1 up to date"):
-        assert expected in board
-    assert board.count("1 up to date") == board.count("is-good")
-    assert "1 refused" in browse(mallory).get("/live/?show=look").content.decode()
+    counts = "1 refused, 1 with other content, 1 behind, 1 silent, 1 unknown, 1 up to date"
+    assert counts in text(browse(mallory).get("/problems/"))
 
 
-def test_board_without_instances_is_not_green(approved: Integration, browse: Any, ann: Person) -> None:
-    board = browse(ann).get("/live/").content.decode()
-    assert "No data" in board
-    assert "is-good" not in board.split('id="board"')[1]
-    assert "Nothing needs attention" in browse(ann).get("/live/?show=look").content.decode()
-
-
-def test_live_page_shows_the_breaker_and_links_the_table_of_its_charts(
-    send_report: Any, browse: Any, ann: Person
-) -> None:
+def test_live_page_shows_the_breaker_and_no_charts(send_report: Any, browse: Any, ann: Person) -> None:
     breaker = Breaker("open", datetime.now(UTC) - timedelta(minutes=5))
     counted = Counters(calls=120, failures=30)
     send_report("a", release=1, counters={"payments-api": counted}, breakers={"payments-api": breaker})
     page = browse(ann).get(LIVE).content.decode()
-    assert re.search(r'<a [^>]*href="/integrations/orders-to-payments/monitoring/charts/[^"]*"', page)
+    assert "/charts/" not in page
     assert "Breaker open" in page
     assert "style=" not in page.split("<main")[1]
 
 
 def test_htmx_request_returns_only_the_board(approved: Integration, browse: Any, ann: Person) -> None:
-    for address in (LIVE, "/live/"):
+    for address in (LIVE, "/problems/"):
         part = browse(ann).get(address, headers={"HX-Request": "true", "HX-Target": "board"}).content.decode()
-        assert re.match(r'\s*<div\s+id="board"', part)
+        assert re.match(r'\s*<div[^>]*\sid="board"', part)
         assert "<main" not in part
 
 
@@ -119,21 +107,49 @@ def test_board_query_count_is_constant(
     client = browse(ann)
     send_report("first", release=1)
     # One more than without instances, for the changes since the oldest release in use.
-    with django_assert_num_queries(19):
+    with django_assert_num_queries(18):
         client.get(LIVE)
     for number in range(60):
         send_report(f"n{number}", release=1)
-    with django_assert_num_queries(19):
+    with django_assert_num_queries(18):
         page = client.get(LIVE)
     assert "50 of 61, most urgent first." in text(page)
-    with django_assert_num_queries(10):
-        client.get("/live/")
+
+
+def test_an_override_is_marked_at_its_values_and_ended_beside_them(
+    approved: Integration, catalog: landscape.Catalog, browse: Any, oncall: Person
+) -> None:
+    client = browse(oncall)
+    assert "overridden, was" not in text(client.get(LIVE))
+    override = overrides.begin(approved, catalog.environments["production"], patch=PATCH, reason="x", by=oncall)
+    page = client.get(LIVE)
+    assert "Max retries 0 overridden, was 2" in text(page)
+    assert "Forced Open overridden, was not set" in text(page)
+    assert "Total 10,000 ms Retry" in text(page)
+    assert "overridden, was" not in text(client.get(f"{LIVE}?environment=staging"))
+    assert f'action="{LIVE}overrides/{override.pk}/"' in page.content.decode()
+
+
+def test_change_starts_or_opens_the_draft_at_the_contracts(approved: Integration, browse: Any, ann: Person) -> None:
+    client, editor = browse(ann), reverse("edit", args=[SLUG, "contracts"])
+    assert 'name="section" value="contracts">Change' in client.get(LIVE).content.decode()
+    assert client.post(reverse("draft-new", args=[SLUG]), {"section": "contracts"}).headers["Location"] == editor
+    assert f'href="{editor}">Change' in client.get(LIVE).content.decode()
+
+
+@pytest.mark.parametrize(("seen", "reloads"), [(1, True), (2, False)])
+def test_the_page_reloads_when_other_settings_go_live(
+    second: Revision, browse: Any, ann: Person, seen: int, reloads: bool
+) -> None:
+    response = browse(ann).get(LIVE, {"seen": seen}, headers={"HX-Request": "true", "HX-Target": "board"})
+    assert ("HX-Refresh" in response.headers) == reloads
 
 
 def test_rollback_requires_a_reason(second: Revision, browse: Any, zoe: Person, approved: Integration) -> None:
     client = browse(zoe)
-    assert "Roll back…" in client.get(f"{LIVE}releases/?environment=staging").content.decode()
     address = f"{LIVE}roll-back/?environment=staging&to=1"
+    for start in (f"{LIVE}?environment=staging", reverse("changes", args=[SLUG])):
+        assert f'href="{escape(address)}"' in client.get(start).content.decode()
     page = client.get(address)
     assert "time limit for the whole call 9 s → 10 s +11 %" in text(page)
     form_data = form(page, "roll-back")
@@ -144,7 +160,8 @@ def test_rollback_requires_a_reason(second: Revision, browse: Any, zoe: Person, 
         True,
     )
     rolled_back = client.post(address, form_data | {"reason": "Too fast"}, follow=True)
-    assert "Staging serves 1.0 again, as release 3." in rolled_back.content.decode()
+    assert "1.0 is live again in Staging." in text(rolled_back)
+    assert "Roll back…" not in text(rolled_back), "there is no older version"
     stale = client.post(address, form_data | {"reason": "Too fast"})
     assert stale.status_code == 409
     assert "serves release 3 now; you saw 2" in text(stale)
@@ -173,14 +190,14 @@ def test_promotion_runs_now_or_is_scheduled_and_cancelled(
         due_at,
     )
     page = client.get(f"{LIVE}?environment=later")
-    assert "1.1 will be served in 5 hours" in text(page)
+    assert "1.1 goes live in 5 hours" in text(page)
     client.post(f"{LIVE}scheduled/{scheduled.pk}/cancel/")
     scheduled.refresh_from_db()
     assert scheduled.state == "cancelled"
     promoted = client.post(address, form_data, follow=True)
-    assert "1.1 is served in Later as release 1." in promoted.content.decode()
+    assert "1.1 is live in Later." in promoted.content.decode()
     assert Release.objects.get(environment=later).kind == "promoted"
-    assert "serves 1.1 already" in text(client.get(address))
+    assert "1.1 is live in Later already" in text(client.get(address))
 
 
 def test_on_call_override_is_shown_on_every_page(
@@ -202,7 +219,7 @@ def test_on_call_override_is_shown_on_every_page(
     assert "Production is overridden until" in response.content.decode()
     override = Override.objects.get()
     assert override.patch == PATCH
-    for url in (f"/integrations/{SLUG}/", "/integrations/", LIVE, "/live/"):
+    for url in (f"/integrations/{SLUG}/", "/integrations/", LIVE):
         assert "Overridden" in client.get(url).content.decode(), url
     assert f"{LIVE}overrides/{override.pk}/" in client.get("/").content.decode()
     again = client.post(address, form_data | changes)
@@ -230,8 +247,7 @@ def test_on_call_override_is_shown_on_every_page(
         ("diff/?environment=%00&to=1", 404),
         ("diff/?environment=production&to=1&from=x", 404),
         ("overrides/9/", 404),
-        ("releases/?environment=none", 200),
-        ("releases/?cursor=x", 400),
+        ("releases/?environment=none", 302),
     ],
 )
 def test_user_without_rights_cannot_release_roll_back_or_override(
