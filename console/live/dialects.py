@@ -5,7 +5,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from django.http import Http404, HttpResponse
-from django.shortcuts import get_object_or_404, render
+from django.shortcuts import get_object_or_404, redirect, render
+from django.utils.http import urlencode
 
 from console import subject
 from console.current_user import get_user
@@ -28,30 +29,26 @@ class ChosenSettings:
     """A description of where the settings come from."""
 
 
-def dialect_list(request: PageRequest, slug: str) -> HttpResponse:
-    """Show a summary for every library."""
+def libraries(request: PageRequest, slug: str, name: str = "") -> HttpResponse:
+    """Show the configuration file of one library and what it handles differently, or else a summary of all."""
     integration = subject.find(slug)
     selection = _select_settings(request, integration)
-    context = _build_head_context(request, integration, selection) | {
-        "readings": library_settings.convert(selection.settings) if selection else []
-    }
-    return render(request, "console/live/dialects/every.html", context)
-
-
-def dialect_detail(request: PageRequest, slug: str, name: str) -> HttpResponse:
-    """Show the configuration file for one library, and the settings that it handles differently."""
-    integration = subject.find(slug)
-    selection = _select_settings(request, integration)
-    dialect = _get_dialect(name)
+    chosen = [_get_dialect(name)] if name else []
     if selection is None:
-        raise Http404("There are no environments.")
-    [conversion] = library_settings.convert(selection.settings, [dialect])
-    context = _build_head_context(request, integration, selection) | {
-        "reading": conversion,
+        return redirect("live", slug)
+    conversions = library_settings.convert(selection.settings, chosen or DIALECTS)
+    context = subject.build_head_context(integration, by=get_user(request), tab="live") | {
+        "selection": selection,
+        "query": urlencode({"environment": selection.environment.slug, "revision": selection.version}),
+        "dialects": DIALECTS,
+        "environments": Environment.objects.all(),
+        "newest": integration.current,
+        "readings": conversions,
+        "reading": conversions[0] if chosen else None,
         "several": len(selection.settings["contracts"]) > 1,
         "url": request.build_absolute_uri(f"/api/v1/settings/{slug}/as/{name}"),
     }
-    return render(request, "console/live/dialects/one.html", context)
+    return render(request, "console/live/dialects/libraries.html", context)
 
 
 def download(request: PageRequest, slug: str, name: str) -> HttpResponse:
@@ -68,17 +65,6 @@ def download(request: PageRequest, slug: str, name: str) -> HttpResponse:
             "Content-Disposition": f'attachment; filename="{slug}-{selection.environment.slug}-{name}{dialect.ending}"'
         },
     )
-
-
-def _build_head_context(
-    request: PageRequest, integration: Integration, selection: ChosenSettings | None
-) -> dict[str, Any]:
-    return subject.build_head_context(integration, by=get_user(request), tab="live") | {
-        "selection": selection,
-        "dialects": DIALECTS,
-        "environments": Environment.objects.all(),
-        "newest": integration.current,
-    }
 
 
 def _get_dialect(name: str) -> Dialect:
@@ -100,7 +86,7 @@ def _select_settings(request: PageRequest, integration: Integration) -> ChosenSe
         issued = Release.objects.filter(integration=integration, environment=environment)
         release = issued.select_related("revision").order_by("-number").first()
         if release is not None:
-            origin = f"release {release.number}, from {release.revision.version}"
+            origin = f"version {release.revision.version}, as it is live"
             return ChosenSettings(environment, json.loads(bytes(release.body)), "", origin)
     revision = subject.get_revision(integration, version)
     settings = compile_settings(revision.record, environment.slug)
@@ -111,3 +97,6 @@ def _get_environment(slug: str) -> Environment | None:
     if slug:
         return get_object_or_404(Environment, slug=slug.replace("\x00", ""))
     return min(Environment.objects.all(), key=lambda environment: environment.distance, default=None)
+
+
+dialect_list = dialect_detail = libraries

@@ -33,7 +33,7 @@ def test_user_finds_a_library_and_downloads_its_file(
         page.goto(f"{live_server.url}/integrations/orders-to-payments/live/")
         page.get_by_role("link", name="Settings for your library").click()
         assert violations(page) == []
-        page.get_by_role("link", name="nginx").click()
+        page.get_by_role("table").get_by_role("link", name="nginx").click()
         expect(page.get_by_text("A leaky bucket in each nginx")).to_be_hidden()
         page.get_by_text("Minor differences, or left to your code").click()
         expect(page.get_by_text("A leaky bucket in each nginx")).to_be_visible()

@@ -29,7 +29,7 @@ def test_every_library_is_listed_with_its_differences(by_ann: Client, approved: 
     page = by_ann.get(PAGE)
     page_text = text(page)
     assert all(library.label in page_text for library in DIALECTS)
-    assert "Production: release" in page_text
+    assert "Production: version 1.0, as it is live" in page_text
     assert (
         ".NET (Http.Resilience) Supported At once nothing Retry on statuses, Connect timeout, Read timeout, Rate limit"
         in page_text
@@ -40,8 +40,8 @@ def test_every_library_is_listed_with_its_differences(by_ann: Client, approved: 
 def test_pages_default_to_the_first_production_environment(by_ann: Client, approved: Integration) -> None:
     """Pages show the first production environment, not the one that was released to last."""
     Environment.objects.create(slug="belgium", name="Belgium", position=9, is_production=True)
-    assert "Production: release" in text(by_ann.get(PAGE))
-    assert "Settings in Production" in text(by_ann.get(reverse("live", args=["orders-to-payments"])))
+    assert "Production: version 1.0, as it is live" in text(by_ann.get(PAGE))
+    assert "1.0 is live in Production" in text(by_ann.get(reverse("live", args=["orders-to-payments"])))
 
 
 @pytest.mark.parametrize("dialect", DIALECTS, ids=lambda dialect: dialect.name)
@@ -91,8 +91,8 @@ def test_integration_without_contracts_shows_an_empty_state(by_ann: Client, appr
 def test_without_environments_there_is_nothing_to_read(by_ann: Client, ann: Person, db: None) -> None:
     integrations.create(name="Alone", slug="alone", document={}, by=ann)
     assert not Environment.objects.exists()
-    assert "There are no environments" in text(by_ann.get(reverse("dialects", args=["alone"])))
-    assert by_ann.get(reverse("dialect", args=["alone", "envoy"])).status_code == 404
+    assert "There are no environments" in text(by_ann.get(reverse("dialects", args=["alone"]), follow=True))
+    assert by_ann.get(reverse("dialect-file", args=["alone", "envoy"])).status_code == 404
 
 
 def test_review_page_links_to_library_differences(
