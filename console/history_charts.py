@@ -1,6 +1,6 @@
 """The charts of an integration's health: their data as JSON, and as a table for readers without JavaScript."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
@@ -11,6 +11,8 @@ from django.shortcuts import render
 from console import subject
 from console.current_user import get_user
 from console.requests import PageRequest
+from registry.design.record import DesignRecord
+from registry.design.record.policy import CircuitBreaker
 from registry.design.record.sla import ServiceLevels
 from registry.formats.monitoring.alerts import compute_allowed_share
 from registry.models import Alert, Environment, Integration, Release
@@ -18,7 +20,6 @@ from registry.services.monitoring import health_history
 from registry.services.monitoring.health_history import MEASURES, PERIODS
 
 MAX_MARKS = 50
-REPORTS_HINT = "It comes from an SDK, or from connected telemetry."
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,8 +28,8 @@ class Chart:
     unit: str
     lines: dict[str, str]
     """The label of each measure."""
-    hint: str
-    """How to get data, if there is none."""
+    column: str
+    """The column of health points that it is computed from."""
 
     @property
     def measures(self) -> str:
@@ -36,25 +37,13 @@ class Chart:
 
 
 CHARTS = {
-    "calls": Chart("Calls", "a minute", {"calls": "Calls"}, REPORTS_HINT),
-    "errors": Chart("Error rate", "%", {"error_percent": "Error rate"}, REPORTS_HINT),
-    "latency": Chart("Latency", "ms", {"p99_ms": "p99", "p50_ms": "p50"}, REPORTS_HINT),
-    "budget": Chart(
-        "Error budget left",
-        "%",
-        {"budget_percent": "Error budget left"},
-        "It needs an SDK or telemetry, and an availability or error rate in the design.",
-    ),
-    "breakers": Chart(
-        "Open breakers", "instances", {"open_breakers": "Open breakers"}, "SDKs report the breakers of a policy."
-    ),
-    "lag": Chart(
-        "Consumer lag",
-        "messages",
-        {"consumer_lag": "Consumer lag"},
-        "It needs a broker, and a topic's consumer groups.",
-    ),
-    "letters": Chart("Dead letters", "waiting", {"dead_letters": "Dead letters"}, "Add a source under Dead letters."),
+    "calls": Chart("Calls", "a minute", {"calls": "Calls"}, "calls"),
+    "errors": Chart("Error rate", "%", {"error_percent": "Error rate"}, "calls"),
+    "latency": Chart("Latency", "ms", {"p99_ms": "p99", "p50_ms": "p50"}, "latency"),
+    "budget": Chart("Error budget left", "%", {"budget_percent": "Error budget left"}, "month_calls"),
+    "breakers": Chart("Open breakers", "instances", {"open_breakers": "Open breakers"}, "open_breakers"),
+    "lag": Chart("Consumer lag", "messages", {"consumer_lag": "Consumer lag"}, "consumer_lag"),
+    "letters": Chart("Dead letters", "waiting", {"dead_letters": "Dead letters"}, "dead_letters"),
 }
 
 
@@ -64,14 +53,39 @@ def choose_environment(request: PageRequest, environments: Iterable[Environment]
     return min(environments, key=lambda environment: (environment.slug != slug, environment.distance), default=None)
 
 
-def build_context(request: PageRequest, names: Iterable[str] = CHARTS) -> dict[str, Any]:
-    """Return the context for components/charts.html. It needs no query: the charts load their data themselves."""
-    period = request.GET.get("period", "")
+def build_context(
+    request: PageRequest, integration: Integration, environment: Environment, record: DesignRecord
+) -> dict[str, Any]:
+    """Return the charts that have data, and the titles of those that the design calls for and that have none."""
+    period = _choose_period(request)
+    measured = health_history.list_measured(integration, environment, PERIODS[period])
+    if compute_allowed_share(record.sla) is None:
+        measured.discard("month_calls")
+    missing = [name for name in _iter_expected(record) if CHARTS[name].column not in measured]
     return {
-        "charts": [CHARTS[name] for name in names],
+        "charts": [chart for chart in CHARTS.values() if chart.column in measured],
+        "unmeasured": ", ".join(CHARTS[name].title.lower() for name in missing),
+        "lacks_reports": not {"lag", "letters"}.issuperset(missing),
+        "lacks_broker": not {"lag", "letters"}.isdisjoint(missing),
         "periods": PERIODS,
-        "period": period if period in PERIODS else "hour",
+        "period": period,
     }
+
+
+def _iter_expected(record: DesignRecord) -> Iterator[str]:
+    if any(contract.protocol not in ("amqp", "file") for contract in record.contracts):
+        yield from ("calls", "errors", "latency")
+    if any(contract.policy.circuit_breaker != CircuitBreaker() for contract in record.contracts):
+        yield "breakers"
+    if any(topic.consumer_groups for topic in record.topics):
+        yield "lag"
+    if any(topic.dead_letter for topic in record.topics):
+        yield "letters"
+
+
+def _choose_period(request: PageRequest) -> str:
+    period = request.GET.get("period", "")
+    return period if period in PERIODS else "hour"
 
 
 def chart_data(request: PageRequest, slug: str) -> HttpResponse:
@@ -80,8 +94,8 @@ def chart_data(request: PageRequest, slug: str) -> HttpResponse:
     environment = choose_environment(request, Environment.objects.all())
     if environment is None:
         raise Http404("There is no environment.")
-    context = build_context(request)
-    period = PERIODS[context["period"]]
+    period_name = _choose_period(request)
+    period = PERIODS[period_name]
     sla = ServiceLevels.model_validate(integration.in_force.document.get("sla", {}) if integration.in_force else {})
     history = health_history.load(integration, environment, period, compute_allowed_share(sla))
     values_by_time = history.values_by_time
@@ -98,9 +112,13 @@ def chart_data(request: PageRequest, slug: str) -> HttpResponse:
                 "marks": [{"time": at.timestamp(), "kind": kind, "label": label} for at, kind, label in marks],
             }
         )
-    columns = {name: f"{label} ({chart.unit})" for chart in CHARTS.values() for name, label in chart.lines.items()}
+    measured = {name for values in values_by_time.values() for name, value in values.items() if value is not None}
+    headings = {name: f"{label} ({chart.unit})" for chart in CHARTS.values() for name, label in chart.lines.items()}
+    columns = {name: heading for name, heading in headings.items() if name in measured}
     rows = [(at, [values[name] for name in columns]) for at, values in reversed(values_by_time.items())]
-    context |= subject.build_head_context(integration, by=by, tab="monitoring") | {
+    context = subject.build_head_context(integration, by=by, tab="overview") | {
+        "periods": PERIODS,
+        "period": period_name,
         "environment": environment,
         "columns": columns.values(),
         "rows": [(at, cells) for at, cells in rows if any(cell is not None for cell in cells)],

@@ -2,7 +2,9 @@
 
 from collections.abc import Iterator
 from dataclasses import dataclass
+from typing import Any
 
+from django.db.models import Value
 from django.http import HttpResponse
 from django.shortcuts import render
 from django.urls import reverse
@@ -12,16 +14,19 @@ from django.utils.safestring import mark_safe
 from console import history_charts, subject
 from console.authoring import document
 from console.current_user import get_user
+from console.monitoring import monitoring
 from console.requests import PageRequest
 from registry.design.quantities.plurals import format_count
+from registry.design.record import DesignRecord
 from registry.formats.exporters.topology import LiveState, render_topology_svg
-from registry.models import Alert, DeadLetterSource, Environment, Integration, Revision
+from registry.models import Alert, DeadLetterSource, Environment, Integration, Observation, Revision, System, Team
 from registry.services.live import board
 from registry.services.live.board import Breaker
 from registry.services.monitoring import waiting_letters
+from registry.services.observations.estimates import load_estimates
 
 MAX_ALERTS = 5
-CHART_NAMES = ("calls", "errors", "latency", "budget")
+MAX_OBSERVATIONS = 200
 OPEN_STATES = ("open", "forced_open", "half_open")
 
 
@@ -41,6 +46,12 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     integration = subject.find(slug)
     revision = integration.in_force or integration.current
     assert revision is not None
+    # Checks and alert rules cost more than the rest. A browser asks for them when they are scrolled to.
+    checks = monitoring.build_context(request, integration) if request.GET.get("show") == "checks" else {}
+    if request.htmx.target == "monitoring":
+        return render(request, "console/monitoring/monitoring.html", checks)
+    record = revision.record
+    system_names, team_names = _load_names(record)
     environments = list(Environment.objects.all())
     environment = history_charts.choose_environment(request, environments) if integration.in_force else None
     breakers = board.load_breakers(integration, environment) if environment else {}
@@ -50,17 +61,46 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         {source.place: count for source, count in letter_counts.items()},
     )
     concerns = [*_list_operating_concerns(integration, environment, breakers, letter_counts)] if environment else []
+    observations = _describe_observations(integration, record)
+    if count := len(observations["differences"]):
+        concerns.append(Concern("warn", f"{format_count(count, 'difference')} from the design", "#observed"))
     context = subject.build_head_context(integration, by=get_user(request), tab="overview") | {
-        "record": revision.record,
+        "record": record,
+        "parties": [
+            (party, system_names.get(party.system or "", party.system), team_names.get(party.team or "", party.team))
+            for party in record.parties
+        ],
         "environment": environment,
         "environments": environments,
         # The exporter escapes its text.
-        "topology": mark_safe(render_topology_svg(revision.record, live_state)),  # noqa: S308
+        "topology": mark_safe(render_topology_svg(record, live_state, system_names)),  # noqa: S308
         "concerns": [*concerns, *_list_design_concerns(integration)],
         "has_reports": bool(breakers or vars(integration)["reporting"]),
-        **history_charts.build_context(request, CHART_NAMES),
+        **(history_charts.build_context(request, integration, environment, record) if environment else {}),
+        **observations,
+        **checks,
     }
     return render(request, "console/overview.html", context)
+
+
+def _describe_observations(integration: Integration, record: DesignRecord) -> dict[str, Any]:
+    entries = Observation.objects.current().filter(integration=integration).with_related().with_other_traffic()
+    rows = list(entries.order_by("-calls_per_minute", "id")[:MAX_OBSERVATIONS])
+    return {
+        "differences": [entry for entry in rows if entry.state != Observation.State.NOT_OBSERVED],
+        "gaps": [entry for entry in rows if entry.state == Observation.State.NOT_OBSERVED],
+        "is_cut": len(rows) == MAX_OBSERVATIONS,
+        "measured_contracts": load_estimates(record),
+    }
+
+
+def _load_names(record: DesignRecord) -> tuple[dict[str, str], dict[str, str]]:
+    """Return the names of the parties' systems and of their teams, by slug. One query."""
+    systems = System.objects.filter(slug__in=[party.system for party in record.parties]).order_by()
+    teams = Team.objects.filter(slug__in=[party.team for party in record.parties]).order_by()
+    rows = systems.values_list("slug", "name", Value(True)).union(teams.values_list("slug", "name", Value(False)))
+    system_names = {slug: name for slug, name, is_system in rows if is_system}
+    return system_names, {slug: name for slug, name, is_system in rows if not is_system}
 
 
 def _summarize_breakers(breakers: list[Breaker]) -> tuple[int, int]:

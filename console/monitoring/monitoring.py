@@ -1,13 +1,10 @@
-"""The monitoring of one integration: current values, checks, alerts, and the files for monitoring tools."""
+"""The lower part of an integration's overview: current values, checks, alerts, and the files for monitoring tools."""
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any
 
-from django.http import HttpResponse
-from django.shortcuts import render
-
-from console import history_charts, subject
 from console.current_user import get_user
+from console.redirects import build_redirect
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record.monitoring import Metric
@@ -27,78 +24,95 @@ from registry.services.monitoring import (
     synthetic_checks,
     timeline,
 )
-from registry.services.monitoring.current import EnvironmentHealth
-from registry.services.monitoring.service_levels import Performance
 from registry.services.promql import ServerError
 
 CHANNELS = {"pagerduty": "PagerDuty", "slack": "Slack", "email": "E-mail", "webhook": "Webhook"}
+COLUMNS = (
+    ("Calls in the last hour", ""),
+    ("Error rate", "%"),
+    ("Latency p50", "ms"),
+    ("Latency p99", "ms"),
+    ("Error budget left", "%"),
+    ("Open breakers", ""),
+    ("Consumer lag", ""),
+    ("Dead letters", ""),
+)
 
 
-@dataclass(frozen=True, slots=True)
-class EnvironmentRow:
-    """An environment with its current values."""
-
-    current: EnvironmentHealth
-    performance: Performance | None
-    budget_left: int | None
-    """The percentage of the error budget that is left."""
-    source: str = ""
-    """The telemetry that the calls come from. Empty for the reports of SDKs."""
-
-
-def monitoring(request: PageRequest, slug: str) -> HttpResponse:
-    """Show what is known about the version in force in each environment."""
-    by, integration = get_user(request), subject.find(slug)
-    context = subject.build_head_context(integration, by=by, tab="monitoring")
+def build_context(request: PageRequest, integration: Integration) -> dict[str, Any]:
+    """Return the context for console/monitoring/monitoring.html. It is empty without a version in force."""
+    slug = integration.slug
     design = next(designs.iter_subjects(slug), None)
-    if design is not None and integration.in_force is not None:
-        alert_plan = build_plan(design)
-        lines = _build_rows(integration, design)
-        environments = [line.current.environment for line in lines]
-        context |= {
-            "alerts": [
-                (alert, [(CHANNELS[route.channel], route) for route in alert_plan.find_routes(alert)])
-                for alert in alert_plan.alerts
-            ],
-            "left_out": alert_plan.left_out + alert_plan.unrouted,
-            "environments": environments,
-            "environment": history_charts.choose_environment(request, environments),
-            **history_charts.build_context(request),
-            "rule_sources": describe_sources(design),
-            "sla": design.record.sla,
-            "lines": lines,
-            "pact_problem": pact_broker.find_problem(integration),
-            "moments": timeline.list_latest(integration),
-            "checks": synthetic_checks.list_targets(integration, integration.in_force.record),
-            "outages": synthetic_checks.list_outages(integration),
-            "may_keep_checks": permissions.may_manage_checks(by, integration),
-            "badges": [
-                (environment, badges.build_path(slug, environment.slug), badges.build_url(slug, environment.slug))
-                for environment in environments
-            ],
-            "files": [
-                (rendering, f"/api/v1/integrations/{slug}/monitoring/{rendering.name}") for rendering in RENDERINGS
-            ],
-            "page_url": request.build_absolute_uri(request.path),
-            **_build_metrics_context(design, environments),
-        }
-    return render(request, "console/monitoring/monitoring.html", context)
+    if design is None or integration.in_force is None:
+        return {}
+    alert_plan = build_plan(design)
+    values_by_environment = _load_current_values(integration, design)
+    environments = list(values_by_environment)
+    targets = synthetic_checks.list_targets(integration, integration.in_force.record)
+    return {
+        "integration": integration,
+        "alerts": [
+            (alert, [(CHANNELS[route.channel], route) for route in alert_plan.find_routes(alert)])
+            for alert in alert_plan.alerts
+        ],
+        "left_out": alert_plan.left_out + alert_plan.unrouted,
+        "rule_sources": describe_sources(design),
+        "pact_problem": pact_broker.find_problem(integration),
+        "moments": timeline.list_latest(integration),
+        "checks": [target for target in targets if target.check],
+        "unchecked": [target for target in targets if not target.check],
+        "outages": synthetic_checks.list_outages(integration),
+        "may_keep_checks": permissions.may_manage_checks(get_user(request), integration),
+        "badges": [
+            (environment, badges.build_path(slug, environment.slug), badges.build_url(slug, environment.slug))
+            for environment in environments
+        ],
+        "files": [(rendering, f"/api/v1/integrations/{slug}/monitoring/{rendering.name}") for rendering in RENDERINGS],
+        "page_url": request.build_absolute_uri(request.path),
+        **_build_table(values_by_environment),
+        **_build_metrics_context(design, environments),
+    }
 
 
-def _build_rows(integration: Integration, design: Subject) -> list[EnvironmentRow]:
+def _load_current_values(integration: Integration, design: Subject) -> dict[Environment, list[float | None]]:
+    """Return the values of COLUMNS. Telemetry takes precedence over the reports of SDKs."""
     performances, allowed = service_levels.load_by_environment(integration), compute_budget(design)
     observed = periods.load_observed(integration, current.WINDOW)
-    rows = []
+    values_by_environment: dict[Environment, list[float | None]] = {}
     for health in current.load_by_environment(integration):
-        performance, period = performances.get(health.environment.pk), observed.get(health.environment.pk)
-        if period:
-            health, performance = (
-                replace(health, calls=period.calls, failed=period.failed_calls, rejected=0),
-                period.performance,
-            )
-        budget_left = performance.compute_budget_left(allowed) if performance else None
-        rows.append(EnvironmentRow(health, performance, budget_left, period.source if period else ""))
-    return rows
+        performance = performances.get(health.environment.pk)
+        if period := observed.get(health.environment.pk):
+            health = replace(health, calls=period.calls, failed=period.failed_calls, rejected=0)
+            performance = period.performance
+        values_by_environment[health.environment] = [
+            health.calls,
+            health.error_percent,
+            performance.p50_ms if performance else None,
+            performance.p99_ms if performance else None,
+            performance.compute_budget_left(allowed) if performance else None,
+            health.open_breakers,
+            health.consumer_lag,
+            health.dead_letters,
+        ]
+    return values_by_environment
+
+
+def _build_table(values_by_environment: dict[Environment, list[float | None]]) -> dict[str, Any]:
+    """Leave out the environments and columns without any value."""
+    measured = {
+        environment: values
+        for environment, values in values_by_environment.items()
+        if any(value is not None for value in values)
+    }
+    used = [index for index in range(len(COLUMNS)) if any(values[index] is not None for values in measured.values())]
+    return {
+        "headings": [COLUMNS[index][0] for index in used],
+        "lines": [
+            (environment, [(*COLUMNS[index], values[index]) for index in used])
+            for environment, values in measured.items()
+        ],
+        "silent_names": [environment.name for environment in values_by_environment if environment not in measured],
+    }
 
 
 def _build_metrics_context(design: Subject, environments: list[Environment]) -> dict[str, Any]:
@@ -115,3 +129,6 @@ def _build_metrics_context(design: Subject, environments: list[Environment]) -> 
         for metric in metrics
     ]
     return {"metrics": values, "places": environments}
+
+
+monitoring = build_redirect("integration?show=checks#checks")

@@ -1,21 +1,19 @@
 """Starts and stops the synthetic checks of an integration."""
 
-from http import HTTPStatus
+from functools import partial
 
+from django import forms
 from django.contrib import messages
-from django.http import Http404, HttpResponse
-from django.shortcuts import redirect, render
+from django.http import Http404, HttpResponse, QueryDict
+from django.shortcuts import redirect
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
-from console import subject
+from console import form_pages, subject
 from console.current_user import get_user
-from console.error_pages import get_status, list_problems
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.design.record.findings import Problem
 from registry.services.monitoring import synthetic_checks
-from registry.support.errors import DomainError
 
 TOKEN = "a token, or a client certificate with its key"  # noqa: S105
 HELP = {
@@ -49,6 +47,21 @@ HELP = {
 """For each protocol: what the check does, the label and help of `path`, and what the secret contains."""
 
 
+class CheckForm(forms.Form):
+    path = forms.CharField(required=False, max_length=2_000)
+    secret = forms.CharField(required=False, max_length=100)
+
+    def __init__(self, posted: QueryDict | None, *, target: synthetic_checks.CheckTarget, slug: str) -> None:
+        super().__init__(posted, initial={"path": target.path, "secret": target.check.secret if target.check else ""})
+        _, path_label, path_help, secret_content = HELP[target.protocol]
+        self.fields["path"].label = path_label
+        self.fields["path"].help_text = path_help
+        self.fields["secret"].help_text = (
+            f"The name of the file with {secret_content}. An operator puts it in the folder {slug} of CHECK_SECRETS. "
+            "Leave it empty if the request needs none."
+        )
+
+
 @require_http_methods(["GET", "HEAD", "POST"])
 def edit(request: PageRequest, slug: str, environment: str, contract: str) -> HttpResponse:
     """Start the check of a contract in one environment, change what it requests, or stop it."""
@@ -60,29 +73,24 @@ def edit(request: PageRequest, slug: str, environment: str, contract: str) -> Ht
     target = synthetic_checks.find(integration, environment, contract)
     if target is None:
         raise Http404("The approved version has no such contract in this environment.")
-    path = target.path
-    secret = target.check.secret if target.check else ""
-    problems: list[Problem] = []
-    status = HTTPStatus.OK
-    if request.method == "POST":
-        path = request.POST.get("path", "")
-        secret = request.POST.get("secret", "")
-        try:
-            if request.POST.get("act") == "stop" and target.check:
-                synthetic_checks.stop(target.check, by=by)
-                messages.success(request, f"The check of {contract} in {target.environment.name} is stopped.")
-            else:
-                synthetic_checks.start(integration, target.environment, contract, path=path, secret=secret, by=by)
-                messages.success(request, f"{contract} in {target.environment.name} is checked within a minute.")
-        except DomainError as error:
-            problems, status = list_problems(error), get_status(error)
+    place = f"{contract} in {target.environment.name}"
+    checks_url = reverse("integration", args=[slug], query={"show": "checks"}, fragment="checks")
+
+    def submit(fields: form_pages.FormData) -> HttpResponse:
+        if request.POST.get("act") == "stop" and target.check:
+            synthetic_checks.stop(target.check, by=by)
+            messages.success(request, f"The check of {place} is stopped.")
         else:
-            return redirect(f"{reverse('monitoring', args=[slug])}#checks")
-    context = subject.build_head_context(integration, by=by, tab="monitoring") | {
-        "target": target,
-        "help": dict(zip(("does", "label", "path", "secret"), HELP[target.protocol], strict=True)),
-        "path": path,
-        "secret": secret,
-        "problems": {problem.path: problem for problem in problems},
+            synthetic_checks.start(integration, target.environment, contract, **fields, by=by)
+            messages.success(request, f"{place} is checked within a minute.")
+        return redirect(checks_url)
+
+    address = f"Address: {target.request.url}" if target.request else target.why_not
+    context = {
+        "title": f"Check {place}",
+        "lead": f"At intervals, the registry {HELP[target.protocol][0]}. {address}",
+        "button": "Save" if target.is_running else "Start the check",
+        "crumb": form_pages.Link(integration.name, checks_url),
     }
-    return render(request, "console/monitoring/synthetic_check.html", context, status=status)
+    form_class = partial(CheckForm, target=target, slug=slug)
+    return form_pages.handle(request, form_pages.TEMPLATE, form_class, submit, lambda: context)

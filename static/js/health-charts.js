@@ -11,7 +11,7 @@
 
   // Links to a section of the document were made before it had an address of its own.
   const documentUrl = document.querySelector("[data-document]")?.dataset.document;
-  if (documentUrl && location.hash && !document.getElementById(location.hash.slice(1))) {
+  if (documentUrl && location.hash && !location.search && !document.getElementById(location.hash.slice(1))) {
     location.replace(documentUrl + location.hash);
   }
 
@@ -37,12 +37,13 @@
     const values = measures.map((measure) => {
       const value = health.series[measure][index];
       const prefix = measures.length > 1 ? `${health.labels[measure]} ` : "";
-      return prefix + (value === null || value === undefined ? "–" : numbers.format(value));
+      return prefix + (value === null || value === undefined ? "–" : `${numbers.format(value)} ${figure.dataset.unit}`);
     });
     const start = health.times[index];
     const isCurrent = index >= health.times.length - 2;
-    const time = isCurrent || index < 0 ? "" : ` at ${formatTime(start)}`;
-    figure.querySelector("[data-value]").textContent = index < 0 ? "" : `${values.join(" · ")} ${figure.dataset.unit}${time}`;
+    const details = [...values.slice(1), ...(isCurrent || index < 0 ? [] : [`at ${formatTime(start)}`])];
+    figure.querySelector("[data-value]").textContent = index < 0 ? "" : values[0];
+    figure.querySelector("[data-detail]").textContent = index < 0 ? "" : details.join(" ");
     const marks = health.marks.filter((mark) => mark.time >= start && mark.time < start + health.step);
     figure.querySelector("[data-plot]").title = pointedIndex == null ? "" : marks.map((mark) => mark.label).join("\n");
   }

@@ -102,21 +102,45 @@ def test_the_overview_says_what_needs_attention(approved, ann, report, django_as
     assert "Nothing is known: no instance reports." in text(client.get(url))
     report(0, 10, breaker="open")
     report(0, 10, instance="b")
-    with django_assert_num_queries(8):
+    with django_assert_num_queries(12):
         page = text(client.get(url))
     assert "The breaker of payments-api is open in 1 of 2 instances" in page
     assert "Circuit breaker open in 1 of 2" in page
     assert approved.in_force.record.overview.purpose in html.unescape(page)
 
 
-def test_lists_show_health_and_the_board_starts_with_trouble(approved, ann, report):
+def test_only_what_is_measured_has_a_chart_and_one_sentence_names_the_rest(approved, ann, report):
+    client, url = browse(ann), reverse("integration", args=[approved.slug])
+    page = client.get(url)
+    assert "Nothing was measured in this period. Connect a service" in text(page)
+    assert b"<figure" not in page.content
+    assert "Service level" not in text(page)
+    report(1, 10)
+    report(0, 20)
+    page = client.get(url)
+    titles = [chart.title for chart in page.context["charts"]]
+    assert titles == ["Calls", "Error rate", "Latency", "Error budget left", "Open breakers"]
+    assert "Not measured" not in text(page)
+    assert "Consumer lag" not in text(client.get(reverse("chart-data", args=[approved.slug])))
+    HealthPoint.objects.update(latency=None)
+    assert "Not measured in this period: latency." in text(client.get(url))
+
+
+def test_systems_appear_by_their_current_names(approved, ann):
+    System.objects.filter(slug="order-service").update(name="Order desk")
+    page = text(browse(ann).get(reverse("integration", args=[approved.slug])))
+    assert "Consumer · Order desk" in page
+    assert "Order desk consumer, team Checkout" in page
+    assert "order-service" not in page
+
+
+def test_lists_show_the_error_rate(approved, ann, report):
     client = browse(ann)
-    assert "No data" in text(client.get(reverse("integrations")))
+    assert "No data" in text(client.get("/integrations/?columns=state,health"))
     report(3, 100)
-    assert "No data" in text(client.get(reverse("integrations"))), "one sample says nothing about calls"
+    assert "No data" in text(client.get("/integrations/?columns=state,health")), "one sample says nothing about calls"
     report(0, 200, 30)
-    assert "30 % errors" in text(client.get(reverse("integrations")))
-    assert text(client.get(reverse("board"))).count(f"{approved.name} 30 % errors") == 1
+    assert "30 % errors" in text(client.get("/integrations/?columns=state,health"))
 
 
 def test_an_address_with_a_version_still_opens_the_document(approved, ann):

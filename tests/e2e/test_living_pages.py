@@ -25,7 +25,9 @@ def test_charts_show_the_latest_value_or_how_to_get_data(visit, live_server, lis
     page.goto(f"{live_server.url}/integrations/orders-to-payments/")
     expect(page.locator("[data-measures=calls] [data-value]")).to_have_text("120 a minute")
     expect(page.locator("[data-measures=calls] canvas")).to_be_visible()
-    expect(page.locator("[data-measures=budget_percent] [data-hint]")).to_be_visible()
+    expect(page.get_by_text("Not measured in this period: latency, open breakers.")).to_be_visible()
+    page.locator("#monitoring").scroll_into_view_if_needed()
+    page.get_by_text("Files for monitoring tools").click()
     assert list_page_problems(page) == []
 
 

@@ -6,6 +6,7 @@ from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 
 from django.db import connection
+from django.db.models import Count
 from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
@@ -142,6 +143,19 @@ def load(integration: Integration, environment: Environment, period: Period, all
         for start in starts
     }
     return History(values_by_time, sorted({point.source or SDK for point in points if point.calls is not None}))
+
+
+def list_measured(integration: Integration, environment: Environment, period: Period) -> set[str]:
+    """Return the columns of health points that have a value in the period, without reading the points."""
+    points = HealthPoint.objects.filter(
+        integration=integration,
+        environment=environment,
+        step_seconds=period.step_seconds,
+        starts_at__gt=timezone.now() - period.length,
+    )
+    columns = ("calls", "latency", "month_calls", "open_breakers", "consumer_lag", "dead_letters")
+    counts = points.aggregate(**{f"{column}_count": Count(column) for column in columns})
+    return {column for column in columns if counts[f"{column}_count"]}
 
 
 def _compute_values(point: HealthPoint | None, previous: HealthPoint | None, allowed_share: Decimal | None) -> Values:

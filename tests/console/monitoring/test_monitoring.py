@@ -1,4 +1,4 @@
-"""The monitoring page of an integration."""
+"""Checks, alert rules and current values on an integration's overview."""
 
 from datetime import timedelta
 
@@ -9,23 +9,25 @@ from django.utils import timezone
 from registry.formats.monitoring import RENDERINGS
 from registry.models import Integration, Person, TrafficMinute
 from registry.services.monitoring import current
+from tests.console.browsing import browse, text
 from tests.landscape import Catalog
 
-PAGE = reverse("monitoring", kwargs={"slug": "orders-to-payments"})
+PAGE = reverse("integration", args=["orders-to-payments"], query={"show": "checks"})
 
 
-def test_unknown_values_are_shown_as_unknown(approved: Integration, client: Client, mallory: Person) -> None:
+def test_the_old_address_leads_to_checks_and_files(approved: Integration, client: Client, mallory: Person) -> None:
     client.force_login(mallory)
-    page = client.get(PAGE).content.decode()
-    now = page[page.index('id="now"') : page.index('id="checks"')]
-    assert now.count("Unknown") == 8 * len(current.load_by_environment(approved))
+    response = client.get(reverse("monitoring", args=[approved.slug]), follow=True)
+    assert response.redirect_chain == [(f"{PAGE}#checks", 302)]
+    assert "Unknown" not in text(response)
+    page = response.content.decode()
     for rendering in RENDERINGS:
         url = f"/api/v1/integrations/orders-to-payments/monitoring/{rendering.name}"
         assert f'href="{url}"' in page
         assert client.get(url).status_code == 200
 
 
-def test_errors_are_a_share_of_all_calls(approved: Integration, catalog: Catalog) -> None:
+def test_errors_are_a_share_of_all_calls(approved: Integration, catalog: Catalog, ann: Person) -> None:
     for minutes, calls in ((5, 90), (90, 1_000)):
         TrafficMinute.objects.create(
             integration=approved,
@@ -40,8 +42,20 @@ def test_errors_are_a_share_of_all_calls(approved: Integration, catalog: Catalog
     assert (rows_by_environment["staging"].calls, rows_by_environment["staging"].error_percent) == (90, 25)
     assert isinstance(rows_by_environment["staging"].calls, int), "whole numbers are shown with separators"
     assert (rows_by_environment["production"].calls, rows_by_environment["production"].error_percent) == (None, None)
+    part = text(browse(ann).get(PAGE))
+    assert "Environment Calls in the last hour Error rate Staging 90 25 % The error budget" in part
+    assert "Nothing is measured in Local, Production." in part
+
+
+def test_a_browser_loads_the_checks_separately(approved: Integration, ann: Person) -> None:
+    overview = browse(ann).get(reverse("integration", args=[approved.slug]))
+    assert f'hx-get="{PAGE}"' in overview.content.decode()
+    assert "Files for monitoring tools" not in text(overview)
+    part = browse(ann).get(PAGE, headers={"HX-Request": "true", "HX-Target": "monitoring"}).content.decode()
+    assert "Files for monitoring tools" in part
+    assert "<main" not in part
 
 
 def test_a_design_that_is_not_approved_has_no_alerts(draft: object, client: Client, mallory: Person) -> None:
     client.force_login(mallory)
-    assert 'class="empty' in client.get(PAGE).content.decode()
+    assert "alert rules" not in text(client.get(PAGE))

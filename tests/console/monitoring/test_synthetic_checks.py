@@ -7,7 +7,7 @@ from registry.models import Event, Integration, Person, SyntheticCheck
 from tests.api.conftest import client_for  # noqa: F401 - a fixture
 from tests.console.browsing import browse, text
 
-PAGE = reverse("monitoring", args=["orders-to-payments"])
+PAGE = reverse("integration", args=["orders-to-payments"], query={"show": "checks"})
 FORM = reverse("synthetic-check", args=["orders-to-payments", "production", "payments-api"])
 API = "/api/v1/integrations/orders-to-payments/synthetic-checks"
 CHECK_URL = f"{API}/production/payments-api"
@@ -20,7 +20,7 @@ def test_an_administrator_starts_changes_and_stops_a_check(approved: Integration
     assert FORM in client.get(PAGE).content.decode()
     response = client.post(FORM, {"path": "", "secret": "a/b"})
     assert response.status_code == 400
-    assert response.content.decode().count('class="error"') == 1
+    assert "Is not the name of a file." in text(response)
     assert client.post(FORM, {"path": "/payments/pay_1"}).headers["Location"] == f"{PAGE}#checks"
     assert "https://payments.example.com/v1/payments/pay_1" in text(client.get(PAGE))
     assert 'value="/payments/pay_1"' in client.get(FORM).content.decode()
