@@ -2,31 +2,23 @@
 
 from typing import Any, NamedTuple
 
-from django.db.models import Case, F, When
+from django.db.models import Case, Exists, F, OuterRef, When
 from django.http import Http404
 from django.shortcuts import get_object_or_404
 from django.urls import reverse
 
+from console import status
 from registry.access import permissions
-from registry.models import Integration, Person, Revision, Version, find_version, to_version
+from registry.models import DeadLetterSource, Integration, Person, Revision, Version, find_version, to_version
 
 TABS = {
-    "Overview": {"overview": ("Overview", "")},
-    "Design": {
-        "design": ("Document", "design/"),
-        "descriptions": ("API reference", "descriptions/"),
-        "history": ("History", "history/"),
-        "exports": ("Exports", "exports/"),
-    },
-    "Review": {"review": ("Review", "review/")},
-    "Live settings": {"live": ("Live settings", "live/")},
-    "Monitoring": {
-        "monitoring": ("Health", "monitoring/"),
-        "observations": ("Designed against observed", "observations/"),
-    },
-    "Dead letters": {"dead-letters": ("Dead letters", "dead-letters/")},
+    "Overview": ("", {"overview", "monitoring", "observations"}),
+    "Design": ("design/", {"design", "descriptions", "exports"}),
+    "Live settings": ("live/", {"live"}),
+    "Changes": ("changes/", {"changes", "history", "review"}),
+    "Dead letters": ("dead-letters/", {"dead-letters"}),
 }
-"""The pages of each tab by name, with their labels and their paths below the integration's address."""
+"""The tabs, with their paths below the integration's address and the names of their pages."""
 
 
 class TabLink(NamedTuple):
@@ -40,13 +32,13 @@ def find(slug: str) -> Integration:
     queryset = (
         Integration.objects.select_related("current__created_by", "in_force", "owner", "retirement_requested_by")
         .with_tags()
-        .with_override()
         .with_served()
+        .annotate(has_sources=Exists(DeadLetterSource.objects.filter(integration=OuterRef("pk"))))
         # Usually both are the same version, whose document is then read only once.
         .defer("in_force__document")
         .annotate(older_document=Case(When(in_force=F("current"), then=None), default="in_force__document"))
     )
-    integration = get_object_or_404(queryset, slug=slug)
+    integration: Integration = get_object_or_404(status.annotate(queryset), slug=slug)
     if integration.current and integration.in_force:
         is_same = integration.in_force_id == integration.current_id
         integration.in_force.document = integration.current.document if is_same else vars(integration)["older_document"]
@@ -85,21 +77,18 @@ def build_head_context(integration: Integration, *, by: Person, tab: str) -> dic
     return {
         "integration": integration,
         "tab": tab,
-        **_build_tabs(integration.slug, tab),
+        "tabs": _build_tabs(integration, tab),
+        "integration_status": status.decide(integration),
+        "has_topics": bool(record.get("topics")),
         "may_edit": permissions.may_edit(by, integration),
         "links": [link for link in record.get("overview", {}).get("links", ()) if link.get("url")],
     }
 
 
-def _build_tabs(slug: str, page: str) -> dict[str, list[TabLink]]:
-    base_url = reverse("integration", args=[slug])
-    tabs, subtabs = [], []
-    for label, pages in TABS.items():
-        links = [TabLink(page_label, base_url + path, name == page) for name, (page_label, path) in pages.items()]
-        tabs.append(TabLink(label, links[0].url, page in pages))
-        if page in pages and len(pages) > 1:
-            subtabs = links
-    return {"tabs": tabs, "subtabs": subtabs}
+def _build_tabs(integration: Integration, page: str) -> list[TabLink]:
+    base_url = reverse("integration", args=[integration.slug])
+    *tabs, dead_letters = (TabLink(label, base_url + path, page in pages) for label, (path, pages) in TABS.items())
+    return [*tabs, dead_letters] if vars(integration)["has_sources"] or dead_letters.is_current else tabs
 
 
 def _is_number(text: str) -> bool:

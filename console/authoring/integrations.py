@@ -6,7 +6,7 @@ from typing import Any, get_args
 
 from django.http import HttpResponse
 
-from console import list_pages
+from console import list_pages, status
 from console.current_user import get_user
 from console.list_pages import MAX_CHOICES, Choice
 from console.listings import INTEGRATIONS, ListQuery
@@ -17,13 +17,12 @@ from registry.design.record.overview import Criticality, IntegrationType
 from registry.models import ME, NOBODY, Integration, Revision, paginate
 from registry.models.accounts import choices
 from registry.models.accounts.people import select_display_name
-from registry.models.monitoring.health import select_health
 
 MAX_COUNT = 1_000
 LIST_FIELDS = (
-    *("pk", "slug", "name", "project", "type", "criticality", "criticality_rank", "state", "created_at", "updated_at"),
-    *("errors", "warnings", "findings_rank", "current__major", "current__minor", "current__state"),
-    *("tag_slugs", "overridden", "party_systems", "owner_name", "health", "custom_fields"),
+    *("pk", "slug", "name", "project", "type", "criticality", "criticality_rank", "created_at", "updated_at"),
+    *("errors", "warnings", "findings_rank", "current__major", "current__minor"),
+    *("tag_slugs", "party_systems", "owner_name", "custom_fields", *status.FIELDS),
 )
 """The fields that the columns show or sort by."""
 
@@ -34,12 +33,8 @@ def integrations(request: PageRequest) -> HttpResponse:
 
     def build_results(list_query: ListQuery) -> dict[str, Any]:
         rows = Integration.objects.listing(**list_query.to_arguments(by))
-        annotated: Any = (
-            rows.with_tags()
-            .with_override()
-            .with_party_systems()
-            .annotate(owner_name=select_display_name("owner"), health=select_health())
-        )
+        annotated = status.annotate(rows.with_tags().with_party_systems())
+        annotated = annotated.annotate(owner_name=select_display_name("owner"))
         return {
             "page": paginate(
                 annotated.values_list(*LIST_FIELDS, named=True), order=list_query.field, cursor=list_query.cursor

@@ -11,6 +11,7 @@ from django.utils.safestring import mark_safe
 from console.catalog import landscape_health, landscape_selection
 from console.catalog import landscape_map as maps
 from console.catalog.landscape_observed import add_observed_lines
+from console.list_pages import Menu
 from console.requests import PageRequest
 from registry.design.record import labels
 from registry.design.record.overview import Criticality, IntegrationType
@@ -31,13 +32,13 @@ def landscape(request: PageRequest) -> HttpResponse:
         graph, has_more_observed = add_observed_lines(view.graph, filters, system)
         view = replace(view, graph=graph)
     places = view.graph.places
-    health = landscape_health.load_health(view.graph, filters.environment)
+    rows = landscape_health.load_rows(view.graph, filters.environment)
     if "selected" in request.GET:
-        selection = landscape_selection.describe(view.graph, request.GET["selected"], health)
+        selection = landscape_selection.describe(view.graph, request.GET["selected"], rows)
         if selection is None:
             raise Http404
         return render(request, "console/catalog/landscape/selection.html", {"selection": selection})
-    statuses = {link.key: landscape_health.summarize_line(link, health) for link in view.graph.links}
+    statuses = {link.key: landscape_health.summarize_line(link, rows) for link in view.graph.links}
     context = {
         "map_view": view,
         "has_more_observed": has_more_observed,
@@ -51,6 +52,7 @@ def landscape(request: PageRequest) -> HttpResponse:
         **(_draw(view, statuses) if places else {}),
         "systems": System.objects.values_list("slug", "name")[:MAX_CHOICES],
         "menus": _build_menus(filters),
+        "opens_menus": filters != MapFilters(),
         "is_filtered": filters != MapFilters() or bool(system),
         "query": request.GET.urlencode(),
     }
@@ -84,20 +86,20 @@ def _get_param(request: PageRequest, name: str) -> str:
     return request.GET.get(name, "").replace("\x00", "").strip()[:MAX_LENGTH]
 
 
-def _build_menus(filters: MapFilters) -> list[tuple[str, str, list[tuple[str, str]], str]]:
+def _build_menus(filters: MapFilters) -> list[Menu]:
     """Return each filter with its choices, including the current value even if it is unknown."""
     menus: tuple[tuple[str, str, list[tuple[str, str]]], ...] = (
         ("team", "Team", _list_choices(Team.objects.all())),
         ("criticality", "Criticality", [(value, labels.format_choice(value)) for value in get_args(Criticality)]),
         ("type", "Type", [(value, labels.format_choice(value)) for value in get_args(IntegrationType)]),
         ("state", "State", list(Integration.State.choices)),
-        ("environment", "Served in", _list_choices(Environment.objects.all())),
+        ("environment", "Live in", _list_choices(Environment.objects.all())),
     )
     filled_menus = []
     for name, label, choices in menus:
         selected = getattr(filters, name)
         extra_choices = [] if not selected or selected in dict(choices) else [(selected, selected)]
-        filled_menus.append((name, label, [*choices, *extra_choices], selected))
+        filled_menus.append(Menu(name, label, [*choices, *extra_choices], selected))
     return filled_menus
 
 

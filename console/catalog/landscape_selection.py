@@ -1,27 +1,26 @@
 """What the map's panel says about a selected box or line."""
 
 from dataclasses import dataclass
+from typing import Any
 
 from django.urls import reverse
 
-from console.catalog.landscape_health import NO_REPORTS, Health
+from console import status
 from console.catalog.landscape_map import build_url
-from registry.formats.exporters.landscape import Agreement, Graph, LineStatus, Link, Place
-
-LEVELS_BY_URGENCY = ("bad", "warn", "good", "unknown")
+from registry.formats.exporters.landscape import Agreement, Graph, Link, Place
 
 
 @dataclass(frozen=True, slots=True)
 class Selection:
     title: str
     facts: str
-    integrations: list[tuple[Agreement, LineStatus]]
+    integrations: list[tuple[Agreement, status.Status]]
     uses: list[str]
     """The lines between teams, which stand for too many integrations to list."""
     links: list[tuple[str, str]]
 
 
-def describe(graph: Graph, key: str, health_by_slug: dict[str, Health]) -> Selection | None:
+def describe(graph: Graph, key: str, rows_by_slug: dict[str, Any]) -> Selection | None:
     """Describe the box or line with this key, if it is on the map."""
     if place := graph.places.get(key):
         lines = [link for link in graph.links if key in (link.start, link.end)]
@@ -33,13 +32,13 @@ def describe(graph: Graph, key: str, health_by_slug: dict[str, Health]) -> Selec
     else:
         return None
     if any(link.observed_load for link in lines):
-        links.append(("Calls without a design", reverse("observations", query={"state": "undesigned"})))
+        links.append(("Calls without a design", reverse("problems", query={"source": "undesigned"})))
     uses = [
         f"{graph.places[link.start].title} → {graph.places[link.end].title}: {link.words}"
         for link in lines
         if not link.agreements
     ]
-    return Selection(title, facts, _list_integrations(lines, health_by_slug), uses, links)
+    return Selection(title, facts, _list_integrations(lines, rows_by_slug), uses, links)
 
 
 def _describe_place(graph: Graph, place: Place) -> str:
@@ -55,13 +54,7 @@ def _list_links(place: Place) -> list[tuple[str, str]]:
     return links
 
 
-def _list_integrations(lines: list[Link], health_by_slug: dict[str, Health]) -> list[tuple[Agreement, LineStatus]]:
+def _list_integrations(lines: list[Link], rows_by_slug: dict[str, Any]) -> list[tuple[Agreement, status.Status]]:
     agreements = {agreement.slug: agreement for link in lines for agreement in link.agreements}
-    rows = [(agreement, _get_status(agreement, health_by_slug)) for agreement in agreements.values()]
-    return sorted(rows, key=lambda row: (LEVELS_BY_URGENCY.index(row[1].level), row[0].name))
-
-
-def _get_status(agreement: Agreement, health_by_slug: dict[str, Health]) -> LineStatus:
-    if agreement.state in ("proposed", "retired"):
-        return LineStatus("unknown", agreement.state)
-    return health_by_slug[agreement.slug].status if agreement.slug in health_by_slug else NO_REPORTS
+    pairs = [(agreements[slug], status.decide(row)) for slug, row in rows_by_slug.items() if slug in agreements]
+    return sorted(pairs, key=lambda pair: (status.TONES.index(pair[1].tone), pair[0].name))

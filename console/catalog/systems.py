@@ -7,7 +7,7 @@ from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 from django.utils import timezone
 
-from console import list_pages
+from console import list_pages, status
 from console.current_user import get_user
 from console.listings import SYSTEMS, ListQuery
 from console.requests import PageRequest
@@ -115,7 +115,7 @@ def _select_valid_tokens() -> QuerySet[Token]:
 
 
 def _list_integrations(slug: str, role: str) -> list[Integration]:
-    queryset = Integration.objects.listing(system=slug, role=role).prefetch_related("current__indexed_parties")
+    queryset = status.annotate(Integration.objects.listing(system=slug, role=role).with_party_systems())
     return list(queryset.order_by("name", "id")[:MAX_USES])
 
 

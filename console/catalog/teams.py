@@ -6,7 +6,7 @@ from django.db.models import Count, OuterRef, Q, QuerySet
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 
-from console import list_pages
+from console import list_pages, status
 from console.current_user import get_user
 from console.listings import TEAMS, ListQuery
 from console.requests import PageRequest
@@ -33,7 +33,7 @@ def teams(request: PageRequest) -> HttpResponse:
 def team(request: PageRequest, slug: str) -> HttpResponse:
     """Show what the records say about a team, even if the team is not in the catalog."""
     catalog_team = Team.objects.prefetch_related("memberships__person", "systems").filter(slug=slug).first()
-    listing = Integration.objects.listing(team=slug).prefetch_related("current__indexed_parties")
+    listing = status.annotate(Integration.objects.listing(team=slug).with_party_systems())
     integrations = list(listing.order_by("name", "id")[:MAX_USES])
     if catalog_team is None and not integrations:
         get_object_or_404(Team, slug=slug)

@@ -20,7 +20,6 @@ from registry.design.record import base, labels
 from registry.design.record.monitoring import Metric
 from registry.design.record.policy import Policy
 from registry.design.record.testing import Scenario
-from registry.models import IndexedParty
 from registry.models.topics import Declaration
 from registry.services.audit import event_names
 
@@ -109,8 +108,12 @@ def state_badge(state: str, word: str = "") -> SafeString:
 @register.simple_tag
 def instance_badge(state: str, count: int) -> SafeString:
     """Show how many instances are in a state."""
+    return state_badge(state, describe_instances(state, count))
+
+
+def describe_instances(state: str, count: int) -> str:
     word = {"on": "up to date", "differs": "with other content"}.get(state, state)
-    return state_badge(state, f"{count:,} {word}")
+    return f"{count:,} {word}"
 
 
 @register.simple_tag
@@ -266,16 +269,6 @@ def or_not_stated(value: Any, unit: str = "") -> str | SafeString:
         return ", ".join(str(element) for element in value)
     text = f"{value:,}" if isinstance(value, int) else str(value)
     return f"{text}\N{NO-BREAK SPACE}{unit}" if unit else text
-
-
-@register.filter
-def sides(parties: Iterable[IndexedParty]) -> dict[str, str]:
-    """Return the names of the systems by role."""
-    systems_by_role: dict[str, list[str]] = {}
-    for party in parties:
-        if party.role and party.system_slug:
-            systems_by_role.setdefault(party.role, []).append(party.system_slug)
-    return {role: ", ".join(dict.fromkeys(systems)) for role, systems in systems_by_role.items()}
 
 
 @register.filter

@@ -10,14 +10,12 @@ from django.template.loader import render_to_string
 from django.utils.html import conditional_escape
 from django.utils.safestring import SafeString
 
-from console import navigation
-from console.icons import render_icon
+from console import navigation, status
 from console.listings import Column
 from console.templatetags.custom_fields import link_if_address
-from console.templatetags.formatting import NOT_STATED, ago, choice, level, state_badge
-from registry.design.quantities.plurals import format_count
+from console.templatetags.formatting import NOT_STATED, ago, choice, level
+from registry.models.monitoring.health import Health
 
-NOTABLE_ERROR_PERCENT = 5
 register = template.Library()
 
 
@@ -38,47 +36,40 @@ def _render_name(row: Any) -> str:
     slug = escape(row.slug)
     name = escape(row.name)
     url = navigation.get_url("integrations")
-    badge = f' <span class="badge is-bad">{render_icon("warning")}Overridden</span>' if row.overridden else ""
     return (
         f'<td class="choose"><input type="checkbox" name="chosen" value="{slug}" aria-label="Choose {name}"></td>\n'
-        f'<th scope="row"><a class="row-link" href="{url}{slug}/">{name}</a>{badge}</th>\n'
+        f'<th scope="row"><a class="row-link" href="{url}{slug}/">{name}</a></th>\n'
     )
 
 
-def _render_parties(row: Any) -> str:
+@register.simple_tag(name="parties")
+def render_parties(row: Any) -> SafeString:
     consumers, providers = (
         escape(", ".join(dict.fromkeys(system for role, system in row.party_systems if role == side)))
         for side in ("consumer", "provider")
     )
     if not consumers and not providers:
         return NOT_STATED
-    return f'<span><span class="side">{consumers or "?"}</span> → <span class="side">{providers or "?"}</span></span>'
+    return SafeString(
+        f'<span><span class="side">{consumers or "?"}</span> → <span class="side">{providers or "?"}</span></span>'
+    )
 
 
-@register.simple_tag(name="health")
-def render_health(health: dict[str, int | None]) -> SafeString:
-    """Render the worst that is known of the last minutes in production."""
-    calls, failed = health["calls"] or 0, health["failed"] or 0
-    error_percent = 100 * failed / calls if calls else 0
-    if health["open_breakers"]:
-        return _render_badge("bad", "Breaker open")
-    if error_percent >= NOTABLE_ERROR_PERCENT:
-        return _render_badge("bad", f"{error_percent:.0f} % errors")
-    if health["dead_letters"]:
-        return _render_badge("warn", format_count(health["dead_letters"], "dead letter"))
-    if calls:
-        return SafeString(f'<span class="soft nowrap">{error_percent:.1f} % errors</span>')
-    return SafeString(f'<span class="faint nowrap">{"No data" if health["calls"] is None else "No calls"}</span>')
+@register.simple_tag(name="status")
+def render_status(row: Any) -> SafeString:
+    """Render the status of a row from `status.annotate`."""
+    return status.decide(row).render()
 
 
-def _render_badge(tone: str, text: str) -> SafeString:
-    return SafeString(f'<span><span class="badge is-{tone}">{render_icon("warning")}{text}</span></span>')
+def _render_errors(row: Any) -> str:
+    health = Health.add_up(row.samples)
+    if health.calls_per_minute:
+        return f'<span class="nowrap">{health.error_percent:.1f} %</span>'
+    return f'<span class="faint nowrap">{"No calls" if health.has_traffic else "No data"}</span>'
 
 
 def _render_version(row: Any) -> str:
-    version = f"{row.current__major}.{row.current__minor}"
-    badge = state_badge(row.current__state)
-    return f'<span class="paired"><span class="version">{version}</span> {badge}</span>'
+    return f'<span class="version">{row.current__major}.{row.current__minor}</span>'
 
 
 @functools.lru_cache
@@ -98,13 +89,13 @@ def _render_owner(row: Any) -> str:
 
 
 CELLS: dict[str, tuple[str, Callable[[Any], str]]] = {
-    "parties": ('data-label="Parties"', _render_parties),
-    "health": ('data-label="Health"', lambda row: render_health(row.health)),
+    "parties": ('data-label="Parties"', render_parties),
+    "health": ('data-label="Errors"', _render_errors),
     "project": ('data-label="Project"', lambda row: escape(row.project) or NOT_STATED),
     "type": ('data-label="Type"', lambda row: escape(choice(row.type)) or NOT_STATED),
     "criticality": ('data-label="Criticality"', lambda row: level(row.criticality)),
-    "state": ('data-label="State"', lambda row: f"<span>{state_badge(row.state)}</span>"),
-    "revision": ('data-label="Latest version"', _render_version),
+    "state": ('data-label="Status"', lambda row: f"<span>{render_status(row)}</span>"),
+    "revision": ('data-label="Version"', _render_version),
     "findings": ('data-label="Findings"', lambda row: _render_findings(row.errors, row.warnings)),
     "tags": ('class="tags" data-label="Tags"', _render_tags),
     "owner": ('data-label="Owner"', _render_owner),

@@ -43,8 +43,8 @@ _SERVED = """ARRAY(
     ORDER BY environment.id)"""
 _REPORTING = "SELECT count(*) FROM registry_instancereport report WHERE report.integration_id = {} AND reported_at > {}"
 _PARTY_SYSTEMS = """ARRAY(
-    SELECT ARRAY[role, system_slug] FROM registry_indexedparty party
-    WHERE party.revision_id = {} AND system_slug <> '' ORDER BY id)"""
+    SELECT ARRAY[role, coalesce((SELECT name FROM registry_system WHERE slug = system_slug), system_slug)]
+    FROM registry_indexedparty party WHERE party.revision_id = {} AND system_slug <> '' ORDER BY id)"""
 
 
 def get_manager(model: str) -> Any:
@@ -134,7 +134,7 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
         )
 
     def with_party_systems(self) -> Self:
-        """Add `party_systems`, the role and system of each party of the newest version, in the record's order."""
+        """Add `party_systems`, the role and the system's name of each party of the newest version, in order."""
         pairs = ArrayField(ArrayField(models.CharField()))
         return self.annotate(party_systems=Sql(_PARTY_SYSTEMS, "current", output_field=pairs))
 

@@ -1,31 +1,111 @@
-"""The current health of integrations in production, for lists. It only reads the last minutes of each one's history."""
+"""The current health of integrations, from the last minutes of their history."""
 
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
 from datetime import timedelta
+from typing import NamedTuple, Self
 
+from django.contrib.postgres.fields import ArrayField
 from django.db import models
+from django.db.models import Value
 from django.utils import timezone
 
 from ..sql import Sql
+from .alerts import REPEATED_WITHIN
 
 WINDOW = timedelta(minutes=5)
 CURRENT_WITHIN = timedelta(seconds=90)
-_HEALTH = """(
-    SELECT jsonb_build_object('calls', sum(calls), 'failed', sum(failed), 'open_breakers', sum(open_breakers),
-        'dead_letters', sum(dead_letters))
-    FROM registry_environment environment, LATERAL (
-        SELECT CASE WHEN count(calls) > 1 THEN max(calls) - min(calls) END AS calls,
-            max(failed) - min(failed) AS failed,
-            max(open_breakers) FILTER (WHERE starts_at >= {}) AS open_breakers,
-            (array_agg(dead_letters ORDER BY starts_at DESC))[1] AS dead_letters
-        FROM registry_healthpoint point
-        WHERE point.integration_id = {} AND environment_id = environment.id AND step_seconds = 60 AND starts_at >= {}
-    ) recent WHERE environment.is_production)"""
+FAILING_PERCENT = 5
+OUTAGE_PERCENT = 10
+_ENVIRONMENTS = "SELECT id FROM registry_environment WHERE CASE {} WHEN '' THEN is_production ELSE slug = {} END"
+_SAMPLES = """ARRAY(
+    SELECT ARRAY[environment_id, floor(extract(epoch FROM sampled_at))::bigint, calls, failed, open_breakers,
+        dead_letters]
+    FROM registry_healthpoint point
+    WHERE point.integration_id = {} AND environment_id = ANY(ARRAY{}) AND step_seconds = 60 AND starts_at >= {}
+    ORDER BY starts_at)"""
+_FIRING_ALERTS = """
+    SELECT count(*) FROM registry_alert alert
+    WHERE alert.integration_id = {} AND ended_at IS NULL AND seen_at >= {}
+        AND (environment_id IS NULL OR environment_id IN {})"""
 
 
-def select_health() -> Sql:
-    """Return the calls, failed calls, open breakers and dead letters of an integration in an outer query.
+class Sample(NamedTuple):
+    """The last sample of one minute. `calls` and `failed` are running totals."""
 
-    The calls are the difference between two samples, so they are null with only one.
+    environment_id: int
+    timestamp: int
+    calls: int | None
+    failed: int | None
+    open_breakers: int | None
+    dead_letters: int | None
+
+
+@dataclass(slots=True)
+class Health:
+    """What is known about the last minutes."""
+
+    has_traffic: bool = False
+    """Whether calls are counted. That takes two samples."""
+    calls_per_minute: float = 0
+    failures_per_minute: float = 0
+    open_breakers: int = 0
+    dead_letters: int = 0
+
+    @classmethod
+    def add_up(cls, rows: Iterable[Sequence[int | None]]) -> Self:
+        """Add up samples, which come in the order of time. Environments without a current one are left out."""
+        by_environment = defaultdict(list)
+        for sample in map(Sample._make, rows):
+            by_environment[sample.environment_id].append(sample)
+        stale_before = (timezone.now() - CURRENT_WITHIN).timestamp()
+        health = cls()
+        for samples in by_environment.values():
+            if samples[-1].timestamp >= stale_before:
+                health.add(samples)
+        return health
+
+    def add(self, samples: Sequence[Sample]) -> None:
+        """Add the samples of one environment."""
+        newest = samples[-1]
+        self.open_breakers += newest.open_breakers or 0
+        self.dead_letters += newest.dead_letters or 0
+        oldest = next((sample for sample in samples if sample.calls is not None), newest)
+        minutes = (newest.timestamp - oldest.timestamp) / 60
+        if newest.calls is None or not minutes:
+            return
+        self.has_traffic = True
+        self.calls_per_minute += max(newest.calls - (oldest.calls or 0), 0) / minutes
+        self.failures_per_minute += max((newest.failed or 0) - (oldest.failed or 0), 0) / minutes
+
+    @property
+    def error_percent(self) -> float:
+        return 100 * self.failures_per_minute / self.calls_per_minute if self.calls_per_minute else 0
+
+    @property
+    def is_outage(self) -> bool:
+        return bool(self.open_breakers) or self.error_percent >= OUTAGE_PERCENT
+
+    @property
+    def failure(self) -> str:
+        """What fails, or an empty string."""
+        if self.open_breakers:
+            return "Breaker open"
+        return f"{self.error_percent:.0f} % errors" if self.error_percent >= FAILING_PERCENT else ""
+
+
+def select_health(environment: str = "") -> dict[str, Sql]:
+    """Return annotations for integrations: the recent `samples`, and the number of `firing_alerts`.
+
+    They cover the environment with this slug, or else all production environments.
     """
     now = timezone.now()
-    return Sql(_HEALTH, now - CURRENT_WITHIN, "pk", now - WINDOW, output_field=models.JSONField())
+    environments = Sql(_ENVIRONMENTS, Value(environment), Value(environment), output_field=models.IntegerField())
+    samples = ArrayField(ArrayField(models.BigIntegerField(null=True)))
+    return {
+        "samples": Sql(_SAMPLES, "pk", environments, now - WINDOW, output_field=samples),
+        "firing_alerts": Sql(
+            _FIRING_ALERTS, "pk", now - REPEATED_WITHIN, environments, output_field=models.IntegerField()
+        ),
+    }
