@@ -1,9 +1,10 @@
 """The inbox: everything that waits for the signed-in user, most urgent first, each with one action."""
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, time
 from typing import Any
+from urllib.parse import urlsplit
 
 from django.db.models import QuerySet
 from django.http import HttpResponse
@@ -11,8 +12,11 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.utils import timezone
 
+from console.action_rows import DISCUSSION, DUE, LATE, NEWS, ActionRow
 from console.current_user import get_user
 from console.listings import load_only
+from console.notifications import notices
+from console.problems import rows as problem_rows
 from console.requests import PageRequest
 from console.review import discussion
 from console.set_up import steps
@@ -20,9 +24,10 @@ from console.templatetags.editing import as_text
 from registry.access import permissions
 from registry.dead_letters import waiting_sources
 from registry.design.quantities.plurals import format_count
-from registry.models import Comment, Integration, Override, Person, RedriveJob, Review, Thread, Visit
+from registry.models import Comment, Integration, Notice, Override, Person, RedriveJob, Review, Thread, Visit
 from registry.models import inbox as queries
 from registry.models.accounts.people import select_display_name
+from registry.services.live import troubles
 from registry.services.set_up import organisation
 
 MAX_ROWS = 20
@@ -33,8 +38,6 @@ SIZE_FIELDS = ("change_note", "changed_fields", "is_breaking", "is_fully_compare
 REVISION_FIELDS = ("revision__major", "revision__minor", "revision__integration__name", "revision__integration__slug")
 VISIT_FIELDS = ("at", *REVISION_FIELDS, "review__version", "review__state")
 OVERRIDE_FIELDS = ("integration__name", "integration__slug", "environment__name")
-NOW, LATE, DUE, DISCUSSION, NEWS = range(5)
-"""Levels of urgency, the most urgent first."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,32 +54,12 @@ class PendingRows:
 NO_ROWS = PendingRows((), "0")
 
 
-@dataclass(frozen=True, slots=True)
-class Task:
-    """Something that waits for the signed-in user."""
-
-    urgency: int
-    moment: datetime
-    at_label: str
-    """What `moment` stands for, such as "due" or "oldest"."""
-    icon: str
-    title: str
-    detail: str
-    """Details next to the title: a version, an environment or a field."""
-    text: str
-    url: str
-    action: str
-
-    @property
-    def is_late(self) -> bool:
-        """Whether the task is overdue."""
-        return self.urgency <= LATE
-
-
 def inbox(request: PageRequest) -> HttpResponse:
     by = get_user(request)
+    if request.GET.get("show") == "earlier":
+        return render(request, "console/inbox.html", notices.build_history_context(request))
     granted = permissions.get_permissions(by)
-    drafts = _truncate(queries.list_drafts(by, limit=MAX_ROWS + 1))
+    drafts = queries.list_drafts(by, limit=MAX_ROWS + 1)
     present = queries.check_presence(by)
     is_administrator = "manage_catalog" in granted
     if is_administrator and not present.has_integrations and organisation.needs_set_up():
@@ -98,7 +81,10 @@ def inbox(request: PageRequest) -> HttpResponse:
         waiting_sources.list_longest_waiting(by, limit=MAX_URGENT_SOURCES) if present.has_dead_letters else []
     )
     tasks = [
-        *_build_dead_letter_tasks(urgent_sources, granted),
+        *(_build_outage_tasks() if "override_settings" in granted else ()),
+        *problem_rows.describe_dead_letters(
+            source for source in urgent_sources if source.is_mine or "redrive_letters" in granted
+        ),
         *_build_signature_tasks(waiting["to_sign"].rows),
         *_build_redrive_tasks(waiting["to_second"].rows),
         *(_build_override_tasks(by) if granted & {"override_settings", "approve_revision"} else ()),
@@ -108,24 +94,58 @@ def inbox(request: PageRequest) -> HttpResponse:
             else ()
         ),
         *(_build_confirmation_tasks(by) if present.has_due_reviews else ()),
-        *_build_revision_tasks(drafts.rows),
+        *_build_revision_tasks(drafts[:MAX_ROWS]),
         *_build_comment_tasks(waiting["to_answer"].rows),
         *_build_change_tasks(waiting["changed"].rows),
     ]
+    unread = notices.list_unread(by, limit=MAX_ROWS) if present.has_notices else []
+    rows = _merge_rows(sorted(tasks, key=lambda task: (task.urgency, task.moment)), unread)
+    listed_pages = {_get_page(row.url) for row in rows}
+
+    def list_others(integrations: Iterable[Any]) -> PendingRows:
+        return _truncate(row for row in integrations if reverse("review", args=[row.slug]) not in listed_pages)
+
     context = waiting | {
-        "tasks": sorted(tasks, key=lambda task: (task.urgency, task.moment)),
+        "tasks": rows,
+        "has_unread": present.has_notices,
         "is_cut": any(pending.count.endswith("+") for pending in waiting.values()),
-        "submitted": _truncate(queries.list_submitted(by, limit=MAX_ROWS + 1)),
-        "drafts": drafts,
+        "submitted": list_others(queries.list_submitted(by, limit=MAX_ROWS + 1)),
+        "drafts": list_others(drafts),
         "recent": queries.list_recently_approved(limit=MAX_RECENT),
-        "running": queries.list_active_overrides(limit=MAX_RECENT),
-        "burning": urgent_sources,
+        "scheduled": queries.list_scheduled(limit=MAX_RECENT),
         "may_edit": "write_record" in granted,
         "organisation_name": present.set_up_name,
         "set_up_steps": steps.list_steps(has_integrations=present.has_integrations) if shows_steps else [],
-        "is_empty": not (present.has_integrations or tasks),
+        "is_empty": not (present.has_integrations or rows),
     }
     return render(request, "console/inbox.html", context)
+
+
+def _merge_rows(tasks: list[ActionRow], unread: list[Notice]) -> list[ActionRow]:
+    """Return one row for each page: its most urgent task, or else its newest notice."""
+    rows: dict[str, ActionRow] = {}
+    for task in tasks:
+        page = _get_page(task.url)
+        rows[page] = _join_tasks(rows[page], task) if page in rows else task
+    for notice in unread:
+        rows.setdefault(_get_page(notice.url), notices.describe(notice))
+    return list(rows.values())
+
+
+def _join_tasks(first: ActionRow, other: ActionRow) -> ActionRow:
+    """Add the other task's text. Its link is taken if only it leads to a place on the page."""
+    detail = "" if other.detail == first.detail else f"{other.detail} "
+    url = other.url if first.url == _get_page(first.url) else first.url
+    return replace(first, text=f"{first.text} · {detail}{other.text}", url=url)
+
+
+def _get_page(url: str) -> str:
+    return urlsplit(url).path
+
+
+def _build_outage_tasks() -> Iterator[ActionRow]:
+    outages = troubles.list_outages(limit=MAX_ROWS, only_production=True)
+    return problem_rows.describe_outages(outage for outage in outages if outage.health.is_outage)
 
 
 def _load_first(queryset: QuerySet[Any], *fields: str) -> PendingRows:
@@ -162,7 +182,7 @@ def _load_redrives_to_approve(by: Person, granted: frozenset[str]) -> PendingRow
     )
 
 
-def _build_signature_tasks(reviews: Iterable[Any]) -> Iterator[Task]:
+def _build_signature_tasks(reviews: Iterable[Any]) -> Iterator[ActionRow]:
     now = timezone.now()
     for review in reviews:
         size = "First version"
@@ -174,7 +194,7 @@ def _build_signature_tasks(reviews: Iterable[Any]) -> Iterator[Task]:
         elif review.is_fully_compared is False:
             verdict = ", not fully compared"
         verdict += " (disputed)" if review.dispute else ""
-        yield Task(
+        yield ActionRow(
             LATE if review.due_at < now else DUE,
             review.due_at,
             "due",
@@ -187,9 +207,9 @@ def _build_signature_tasks(reviews: Iterable[Any]) -> Iterator[Task]:
         )
 
 
-def _build_redrive_tasks(jobs: Iterable[Any]) -> Iterator[Task]:
+def _build_redrive_tasks(jobs: Iterable[Any]) -> Iterator[ActionRow]:
     for job in jobs:
-        yield Task(
+        yield ActionRow(
             DUE,
             job.requested_at,
             "requested",
@@ -202,11 +222,11 @@ def _build_redrive_tasks(jobs: Iterable[Any]) -> Iterator[Task]:
         )
 
 
-def _build_override_tasks(by: Person) -> Iterator[Task]:
+def _build_override_tasks(by: Person) -> Iterator[ActionRow]:
     ended = Override.objects.to_review().exclude(begun_by=by).order_by("ended_at")
     for override in load_only(ended, "ended_at", "reason", *OVERRIDE_FIELDS, *_list_name_fields("begun_by"))[:MAX_ROWS]:
         assert override.ended_at is not None
-        yield Task(
+        yield ActionRow(
             DUE,
             override.ended_at,
             "ended",
@@ -219,11 +239,11 @@ def _build_override_tasks(by: Person) -> Iterator[Task]:
         )
 
 
-def _build_retirement_tasks(integrations: Iterable[Integration]) -> Iterator[Task]:
+def _build_retirement_tasks(integrations: Iterable[Integration]) -> Iterator[ActionRow]:
     for integration in integrations:
         assert integration.retirement_requested_at is not None
         assert integration.retirement_requested_by is not None
-        yield Task(
+        yield ActionRow(
             DUE,
             integration.retirement_requested_at,
             "requested",
@@ -236,12 +256,12 @@ def _build_retirement_tasks(integrations: Iterable[Integration]) -> Iterator[Tas
         )
 
 
-def _build_confirmation_tasks(by: Person) -> Iterator[Task]:
+def _build_confirmation_tasks(by: Person) -> Iterator[ActionRow]:
     rows = Integration.objects.awaiting_confirmation(by).values_list("name", "slug", "review_due_on")
     for name, slug, due_on in rows[:MAX_ROWS]:
         assert due_on is not None
         due_at = datetime.combine(due_on, time.max, UTC)
-        yield Task(
+        yield ActionRow(
             LATE if due_at < timezone.now() else DISCUSSION,
             due_at,
             "due",
@@ -254,32 +274,10 @@ def _build_confirmation_tasks(by: Person) -> Iterator[Task]:
         )
 
 
-def _build_dead_letter_tasks(sources: Iterable[Any], granted: frozenset[str]) -> Iterator[Task]:
-    for source in sources:
-        if not (source.is_mine or "redrive_letters" in granted):
-            continue
-        count_text = (
-            f"More than {waiting_sources.MAX_COUNT:,}"
-            if source.opened > waiting_sources.MAX_COUNT
-            else f"{source.opened:,}"
-        )
-        yield Task(
-            NOW,
-            source.since,
-            "oldest",
-            "error",
-            f"Dead letters of {source.owner.name}",
-            source.broker.environment.name,
-            f"{count_text} open in {source.place}",
-            reverse("source", args=[source.pk]),
-            "Investigate",
-        )
-
-
-def _build_revision_tasks(integrations: Iterable[Any]) -> Iterator[Task]:
+def _build_revision_tasks(integrations: Iterable[Any]) -> Iterator[ActionRow]:
     for integration in integrations:
         if integration.last_review == Review.State.CHANGES_REQUESTED:
-            yield Task(
+            yield ActionRow(
                 DISCUSSION,
                 integration.updated_at,
                 "saved",
@@ -292,14 +290,14 @@ def _build_revision_tasks(integrations: Iterable[Any]) -> Iterator[Task]:
             )
 
 
-def _build_comment_tasks(threads: Iterable[Any]) -> Iterator[Task]:
+def _build_comment_tasks(threads: Iterable[Any]) -> Iterator[ActionRow]:
     threads = list(threads)
     comments = Comment.objects.select_related("by").in_bulk([thread.last for thread in threads])
     for thread in threads:
         last = comments[thread.last]
         integration = thread.revision.integration
         text = last.text or f"proposes “{as_text(last.proposal)}”"
-        yield Task(
+        yield ActionRow(
             DISCUSSION,
             last.at,
             "",
@@ -312,11 +310,11 @@ def _build_comment_tasks(threads: Iterable[Any]) -> Iterator[Task]:
         )
 
 
-def _build_change_tasks(visits: Iterable[Any]) -> Iterator[Task]:
+def _build_change_tasks(visits: Iterable[Any]) -> Iterator[ActionRow]:
     for visit in visits:
         news = []
         if visit.newer:
-            news.append(f"A new round after {visit.review.version}, which you saw")
+            news.append("Submitted again since you saw it")
         elif visit.review.ended_by:
             news.append(f"{visit.review.get_state_display()} by {visit.review.ended_by.name}")
         if visit.comments:
@@ -326,7 +324,7 @@ def _build_change_tasks(visits: Iterable[Any]) -> Iterator[Task]:
             url += "?since=seen"
         elif visit.comments:
             url += "#discussion"
-        yield Task(
+        yield ActionRow(
             NEWS,
             visit.at,
             "viewed",

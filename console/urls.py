@@ -27,7 +27,6 @@ from console.authoring import (
     document,
     editor,
     exports,
-    findings,
     followed_sources,
     history,
     integrations,
@@ -53,12 +52,13 @@ from console.dead_letters import (
     redrives,
     sources,
 )
-from console.live import board, dialects, live, overrides, releases, rollouts
-from console.monitoring import alerts, monitoring, synthetic_checks
+from console.live import dialects, live, overrides, releases, rollouts
+from console.monitoring import monitoring, synthetic_checks
 from console.notifications import delegations, notices, webhooks
 from console.observations import actions as observation_actions
 from console.observations import lists as observation_lists
 from console.observations import telemetry
+from console.problems import page as problems
 from console.review import approval_rules, review, signing, submit, threads, verification
 from console.set_up import connect, connections, organisation, reviews
 from registry.design.record.base import SLUG_PATTERN
@@ -215,7 +215,7 @@ urlpatterns = [
     ),
     protected_path("integrations/<plain:slug>/live/", live.live, "live"),
     protected_path("integrations/<plain:slug>/live/connect/", connect.connect, "connect"),
-    protected_path("integrations/<plain:slug>/live/releases/", releases.history, "releases"),
+    moved_path("integrations/<plain:slug>/live/releases/", "changes", "releases"),
     protected_path("integrations/<plain:slug>/live/diff/", releases.diff, "releases-diff"),
     protected_path("integrations/<plain:slug>/live/release/", releases.release, "release"),
     protected_path("integrations/<plain:slug>/live/roll-back/", releases.roll_back, "roll-back"),
@@ -229,7 +229,7 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/libraries/<str:name>/file/", dialects.download, "dialect-file"),
     protected_path("integrations/<plain:slug>/exports/", exports.exports, "exports"),
     protected_path("integrations/<plain:slug>/exports/<str:name>/", exports.export, "export"),
-    protected_path("observations/", observation_lists.observations, "observations"),
+    protected_path("observations/", problems.redirect_observations, "observations"),
     protected_path("observations/decide/", observation_actions.decide, "observations-decide"),
     protected_path("observations/names/", observation_actions.names, "observed-names"),
     protected_path("observations/<int:key>/fix/", observation_actions.propose_fix, "observation-fix"),
@@ -239,7 +239,7 @@ urlpatterns = [
     protected_path(
         "integrations/<plain:slug>/observations/", observation_lists.of_integration, "integration-observations"
     ),
-    protected_path("alerts/", alerts.alerts, "alerts"),
+    moved_path("alerts/", "problems?source=alerts", "alerts"),
     protected_path("dead-letters/", letters.dead_letters, "dead-letters"),
     protected_path("dead-letters/letters/<int:letter>/", letter.letter, "letter"),
     protected_path("dead-letters/letters/<int:letter>/edit/", letter.edit, "letter-edit"),
@@ -262,7 +262,7 @@ urlpatterns = [
     moved_path("brokers/", "connections#brokers", "brokers"),
     protected_path("brokers/new/", brokers.edit, "broker-new"),
     protected_path("brokers/<int:key>/", brokers.edit, "broker-edit"),
-    protected_path("live/", board.live_board, "board"),
+    moved_path("live/", "problems", "board"),
     protected_path("demo/", demo.panel, "demo"),
     protected_path("landscape/", landscape.landscape, "landscape"),
     protected_path("landscape/mermaid/", landscape.mermaid, "landscape-mermaid"),
@@ -294,8 +294,8 @@ urlpatterns = [
     protected_path("verify/", verification.verify, "verify-any"),
     protected_path("verify/<str:digest>/", verification.verify, "verify"),
     protected_path("integrations/<plain:slug>/evidence/", verification.evidence, "evidence"),
-    protected_path("problems/", findings.findings, "problems"),
-    protected_path("findings/", findings.findings, "findings"),
+    protected_path("problems/", problems.problems, "problems"),
+    moved_path("findings/", "problems?source=findings", "findings"),
     protected_path("rules/", rules.rules, "rules"),
     protected_path("rules/<str:code>/", rules.rule, "rule"),
     protected_path("rules/<path:code>/", rules.house_rule, "rule"),

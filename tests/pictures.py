@@ -40,9 +40,9 @@ PICTURES = (
     Picture("access", "ivy", "/people/#access"),
     Picture("people", "ivy", "/people/"),
     Picture("live-settings", "ops", f"{PAYMENTS}/live/"),
-    Picture("operations", "ops", "/live/", height=640),
+    Picture("problems", "ops", "/problems/"),
     Picture("dead-letters", "ops", "/dead-letters/", link="orders.delivered.dead"),
-    Picture("observations", "ann", "/observations/?state=different", height=640),
+    Picture("observations", "ann", "/problems/?source=differences", height=640),
 )
 
 
@@ -67,11 +67,11 @@ def main() -> None:
 def wait_for_observations(page: Page) -> None:
     """Wait until the demo's Prometheus has counted enough calls."""
     for _ in range(90):
-        page.goto("/observations/?state=different")
+        page.goto("/problems/?source=differences")
         if page.get_by_text("Load above the expected").count():
             return
         page.wait_for_timeout(5_000)
-    raise SystemExit("The demo observes nothing. Its page Observed says why.")
+    raise SystemExit("The demo observes nothing. Its page Problems says why.")
 
 
 def sign_in(browser: Browser, url: str, username: str) -> Page:

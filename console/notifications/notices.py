@@ -1,5 +1,8 @@
 """Notices and their delivery by e-mail."""
 
+from dataclasses import replace
+from typing import Any
+
 from django.contrib import messages
 from django.contrib.auth.views import redirect_to_login
 from django.http import HttpResponse
@@ -7,9 +10,11 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_POST, require_safe
 
+from console.action_rows import NEWS, ActionRow
 from console.current_user import get_user
+from console.listings import MAX_CURSOR_LENGTH, clean_param
 from console.requests import PageRequest
-from registry.models import Notice, paginate
+from registry.models import Notice, Person, paginate
 from registry.services.accounts import preferences
 from registry.services.notifications import notices as notice_service
 
@@ -18,15 +23,33 @@ STOP_POLLING = 286
 """The HTTP status that tells htmx to insert the response and stop polling."""
 
 
+def list_unread(by: Person, *, limit: int) -> list[Notice]:
+    return list(Notice.objects.filter(person=by, read_at=None)[:limit])
+
+
+def describe(notice: Notice) -> ActionRow:
+    """Return the notice as a row of the inbox."""
+    url = reverse("notice", args=[notice.pk])
+    row = ActionRow(NEWS, notice.at, "", "bell", notice.title, "", notice.text, url, "Open")
+    if notice.read_at:
+        return row
+    return replace(row, action="Dismiss", action_url=reverse("notices"), posts=("notice", notice.pk))
+
+
+def build_history_context(request: PageRequest) -> dict[str, Any]:
+    """Return the context for the inbox with all of the user's notices, newest first."""
+    cursor = clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
+    page = paginate(Notice.objects.filter(person=get_user(request)), order="-id", cursor=cursor)
+    return {"shows_earlier": True, "page": page, "rows": [describe(notice) for notice in page.rows]}
+
+
 def notices(request: PageRequest) -> HttpResponse:
-    """List the user's notices, newest first. A POST request marks some or all of them as read."""
-    by = get_user(request)
-    if request.method == "POST":
-        notice_service.mark_read(by, [int(key) for key in request.POST.getlist("notice") if _is_key(key)] or None)
-        return redirect("notices")
-    cursor = request.GET.get("cursor", "").replace("\x00", "")
-    page = paginate(Notice.objects.filter(person=by), order="-id", cursor=cursor)
-    return render(request, "console/notifications/notices.html", {"page": page, "unread": _count_unread(request)})
+    """Mark some or all notices as read. They are listed in the inbox."""
+    if request.method != "POST":
+        return redirect(reverse("home", query={"show": "earlier"}))
+    keys = [int(key) for key in request.POST.getlist("notice") if _is_key(key)]
+    notice_service.mark_read(get_user(request), keys or None)
+    return redirect("home")
 
 
 @require_safe
@@ -45,7 +68,7 @@ def unread_count(request: PageRequest) -> HttpResponse:
     A user whose session has ended is told so once. This is not an error, because only this background request failed.
     """
     if not request.user.is_authenticated and not request.htmx:
-        return redirect_to_login(reverse("notices"))
+        return redirect_to_login(reverse("home"))
     if not request.user.is_authenticated:
         return render(request, "console/notifications/notices_ended.html", status=STOP_POLLING)
     return render(

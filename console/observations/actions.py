@@ -114,4 +114,4 @@ def names(request: PageRequest) -> HttpResponse:
 
 
 def _redirect_to_list() -> HttpResponse:
-    return redirect(reverse("observations", query={"state": Observation.State.UNDESIGNED}))
+    return redirect(reverse("problems", query={"source": "undesigned"}))

@@ -10,7 +10,8 @@ from .accounts.people import Person
 from .authoring.integrations import Integration
 from .authoring.revisions import Contribution, Revision
 from .dead_letters.sources import DeadLetterSource
-from .live.overrides import Override
+from .live.schedules import ScheduledRelease
+from .notices import Notice
 from .organisation import Organisation
 from .review.reviews import Review, SignOff
 from .review.threads import Thread, Visit
@@ -21,8 +22,8 @@ _REQUIRED_SIGNATURES = "SELECT sum(value::integer) FROM jsonb_each_text({} -> 'm
 
 
 def check_presence(person: Person) -> Any:
-    """Return whether the user has threads and visits, and whether there are any dead letters and integrations.
-    `set_up_name` is the organisation's name while its set-up list is shown.
+    """Return whether the user has threads, visits and unread notices, and whether there are any dead letters and
+    integrations. `set_up_name` is the organisation's name while its set-up list is shown.
 
     This is much cheaper than building and planning queries that find nothing.
     """
@@ -32,13 +33,14 @@ def check_presence(person: Person) -> Any:
     row = Person.objects.filter(pk=person.pk).annotate(
         has_threads=Q(Exists(open_threads.filter(opened_by=person))) | Exists(on_own_drafts),
         has_visits=Exists(visits),
+        has_notices=Exists(Notice.objects.filter(person=person, read_at=None)),
         has_dead_letters=Exists(DeadLetterSource.objects.filter(open_since__isnull=False)),
         has_due_reviews=Exists(Integration.objects.awaiting_confirmation(person)),
         has_integrations=Exists(Integration.objects.all()),
         set_up_name=Subquery(Organisation.objects.filter(shows_set_up_list=True).values("name")),
     )
-    fields = ("has_threads", "has_visits", "has_dead_letters", "has_due_reviews", "has_integrations", "set_up_name")
-    return row.values_list(*fields, named=True).get()
+    flags = ("has_threads", "has_visits", "has_notices", "has_dead_letters", "has_due_reviews", "has_integrations")
+    return row.values_list(*flags, "set_up_name", named=True).get()
 
 
 def list_drafts(person: Person, *, limit: int) -> list[Any]:
@@ -72,9 +74,9 @@ def list_recently_approved(*, limit: int) -> list[Any]:
     return _load(reviews, limit, "name", "slug", "approved_version")
 
 
-def list_active_overrides(*, limit: int) -> list[Any]:
-    overrides = Override.objects.filter(ended_at=None).order_by("expires_at").annotate(**_OF_INTEGRATION)
-    return _load(overrides, limit, "id", "name", "slug", "expires_at", "environment__name")
+def list_scheduled(*, limit: int) -> list[Any]:
+    releases = ScheduledRelease.objects.waiting().annotate(**_OF_INTEGRATION)
+    return _load(releases, limit, "name", "slug", "due_at", "environment__name", "environment__slug")
 
 
 def _is_among(field: str, ids: QuerySet[Any]) -> Q:

@@ -6,7 +6,7 @@ from tests.console.browsing import browse
 
 
 @pytest.mark.parametrize(
-    ("address", "target"), [("/integrations/", "found"), ("/systems/", "found"), ("/live/", "board")]
+    ("address", "target"), [("/integrations/", "found"), ("/systems/", "found"), ("/problems/", "board")]
 )
 def test_a_fragment_is_never_stored_as_its_page(approved, ann, address, target):
     browser = browse(ann)

@@ -16,7 +16,7 @@ from registry.models import DeadLetter, Environment, Integration, Person, Review
 from registry.services.authoring import integrations, revisions
 from registry.services.review import approvals, reviews, submitting, threads
 from tests import landscape, letters
-from tests.console.browsing import text
+from tests.console.browsing import browse, text
 
 RETRIES = "contracts[payments-api].policy.retry.max_retries"
 State = DeadLetter.State
@@ -102,10 +102,38 @@ def test_seen_or_signed_review_reappears_after_changes_by_others(
     second = submitting.submit(fresh, by=ann, if_match=fresh.etag, change_note="Second")
     threads.open_thread(second.revision, path="sla", text="See?", by=ann)
     page = get_home_page(cora)
-    assert "Orders to payments 0.2 A new round after 0.1, which you saw; 1 comment" in text(page)
+    [row] = page.context["tasks"]
+    assert (row.title, row.detail, row.action) == ("Orders to payments", "0.2", "Sign")
+    assert row.text.endswith("Submitted again since you saw it; 1 comment")
     assert f'href="{REVIEW_URL}?since=seen"' in page.content.decode()
     visit_review(cora)
     assert [count_inbox_rows(person)["changed"] for person in (cora, paul)] == [0, 1]
+
+
+def test_requested_changes_are_one_row_with_their_comments_and_notices(
+    review: Review, ann: Person, cora: Person
+) -> None:
+    visit_review(ann)
+    threads.open_thread(review.revision, path="sla", text="Why?", by=cora)
+    reviews.request_changes(review, by=cora, comment="Say why.")
+    context = get_home_page(ann).context
+    [row] = context["tasks"]
+    assert "Changes were requested." in row.text
+    assert "Cora Cole: Why?" in row.text
+    assert (context["drafts"].rows, context["submitted"].rows) == ((), ())
+
+
+def test_news_are_one_row_until_they_are_dismissed(
+    review: Review, sign: Callable[..., None], ann: Person, cora: Person
+) -> None:
+    threads.open_thread(review.revision, path="sla", text="Why?", by=cora)
+    threads.resolve(Thread.objects.get(), by=cora)
+    sign(review)
+    [row] = get_home_page(ann).context["tasks"]
+    assert (row.title, row.action) == ("Approved: Orders to payments 1.0", "Dismiss")
+    browse(ann).post(row.action_url, dict([row.posts]))
+    assert get_home_page(ann).context["tasks"] == []
+    assert row.title in text(browse(ann).get("/?show=earlier"))
 
 
 def test_own_actions_do_not_appear_as_changes(review: Review, cora: Person) -> None:
@@ -132,7 +160,7 @@ def test_inbox_is_truncated_with_a_constant_query_count(
     for size in (1, 21):
         while Thread.objects.count() < size:
             threads.open_thread(review.revision, path="sla", text="Why?", by=cora)
-        with django_assert_num_queries(14):
+        with django_assert_num_queries(15):
             page = client.get("/")
     assert "The 20 oldest of each kind are shown." in text(page)
     assert len(page.context["to_answer"].rows) == 20
@@ -144,7 +172,7 @@ def test_empty_inbox_shows_an_empty_state(review: Review, mallory: Person) -> No
 
 
 def list_urgent_sources(person: Person) -> list[tuple[str, int, bool]]:
-    return [(row.place, row.opened, row.is_mine) for row in get_home_page(person).context["burning"]]
+    return [(row.place, row.opened, row.is_mine) for row in services.list_longest_waiting(person, limit=5)]
 
 
 def test_sources_are_sorted_by_own_team_then_oldest_open_letter(

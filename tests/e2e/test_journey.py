@@ -184,7 +184,7 @@ PAGES = {
     "live": "/integrations/orders-to-payments/live/",
     "live-none": "/integrations/delivery-slots/live/",
     "monitoring": "/integrations/orders-to-payments/monitoring/",
-    "alerts": "/alerts/",
+    "problems": "/problems/",
     "monitoring-none": "/integrations/delivery-slots/monitoring/",
     "history": "/integrations/orders-to-payments/history/",
     "exports": "/integrations/orders-to-stock/exports/",
@@ -196,7 +196,7 @@ PAGES = {
     "record-as-reviewed": "/integrations/orders-to-payments/?revision=0.1",
     "verify": "/verify/{hash}/",
     "verify-none": "/verify/",
-    "notices": "/notices/",
+    "notices": "/?show=earlier",
     "approval-rules": "/approval-rules/",
     "edit-overview": "/integrations/delivery-slots/edit/overview/",
     "edit-contracts": "/integrations/delivery-slots/edit/contracts/",
@@ -216,7 +216,7 @@ PAGES = {
     "trail": "/trail/",
     "rules": "/rules/",
     "rule": "/rules/retry-unsafe/",
-    "findings": "/findings/",
+    "findings": "/problems/?source=findings",
 }
 
 ADMINISTRATORS_PAGES = {

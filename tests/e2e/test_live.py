@@ -19,8 +19,7 @@ from tests.fleet import Fleet
 pytestmark = pytest.mark.browser
 LIVE = "/integrations/orders-to-payments/live/"
 PAGES = {
-    "board": "/live/",
-    "board-look": "/live/?show=look",
+    "problems": "/problems/",
     "live": LIVE,
     "live-promoted": f"{LIVE}?environment=belgium",
     "live-overridden": "/integrations/orders-to-stock/live/",

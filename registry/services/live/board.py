@@ -14,11 +14,8 @@ from django.db.models import (
     BooleanField,
     Case,
     Count,
-    F,
-    OuterRef,
     Prefetch,
     Q,
-    Subquery,
     Value,
     When,
     prefetch_related_objects,
@@ -29,9 +26,7 @@ from registry.delivery import features, uptake
 from registry.delivery.reports import COUNTERS
 from registry.delivery.uptake import LastReport, ServedRelease, State
 from registry.models import (
-    Alert,
     Environment,
-    HealthPoint,
     InstanceReport,
     Integration,
     Override,
@@ -41,7 +36,6 @@ from registry.models import (
     TrafficMinute,
 )
 from registry.models.live.instances import SILENT_AFTER
-from registry.models.monitoring.health import CURRENT_WITHIN
 
 MINUTES = 60
 IntegrationEnvironmentKey = tuple[int, int]
@@ -296,26 +290,6 @@ def load_traffic(integration: Integration, environment: Environment) -> list[Tra
         Traffic(contract, tuple(by_minute.get(begin + timedelta(minutes=step), zeros) for step in range(MINUTES)))
         for contract, by_minute in by_contract.items()
     ]
-
-
-def filter_needing_attention() -> Q:
-    """Select integrations with an override, an alert, an open breaker, dead letters, or an instance that refused its
-    settings, is outdated or doesn't report.
-    """
-    reports: Any = InstanceReport.objects.order_by()
-    newest = Release.objects.filter(integration=OuterRef("integration"), environment=OuterRef("environment"))
-    behind = reports.annotate(newest=Subquery(newest.order_by("-number").values("number")[:1]))
-    current_points = HealthPoint.objects.filter(step_seconds=60, starts_at__gte=timezone.now() - CURRENT_WITHIN)
-    querysets = (
-        Override.objects.running().order_by(),
-        reports.filter(reported_at__lt=timezone.now() - SILENT_AFTER),
-        behind.exclude(release_number=F("newest")),
-        Alert.objects.firing().order_by(),
-        current_points.filter(Q(open_breakers__gt=0) | Q(dead_letters__gt=0)),
-    )
-    # Starts from the few reports and overrides, instead of looking for them for each integration.
-    first, *others = (queryset.values("integration") for queryset in querysets)
-    return Q(pk__in=first.union(*others, all=True))
 
 
 def _is_before(cutoff: datetime) -> Any:

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from datetime import date
 
 from django.conf import settings
-from django.db.models import Q, QuerySet
+from django.db.models import CharField, Func, Q, QuerySet, Value
 from django.urls import resolve, reverse
 from django.utils import timezone
 
@@ -35,6 +35,8 @@ from registry.services import outbox
 from registry.services.signers import find_deputies, get_signed_ids, list_signers
 
 MAX_LISTED_CHANGES = 10
+_PAGE = Func("url", Value("#"), Value(1), function="split_part", output_field=CharField())
+"""The address of a notice without its fragment."""
 
 
 def notify_review_opened(review: Review) -> None:
@@ -330,10 +332,13 @@ def notify_comments_unsent(revision: Revision, comments: list[PendingComment], *
 
 
 def mark_read(person: Person, keys: Iterable[int] | None = None) -> int:
-    """Mark a user's notices as read, either these or all. Return how many were unread."""
+    """Mark a user's notices as read, either all, or these and the others about the same pages. Return how many were
+    unread.
+    """
     unread = Notice.objects.filter(person=person, read_at__isnull=True)
     if keys is not None:
-        unread = unread.filter(pk__in=list(keys))
+        pages = Notice.objects.filter(person=person, pk__in=list(keys)).values(page=_PAGE)
+        unread = unread.alias(page=_PAGE).filter(page__in=pages)
     return unread.update(read_at=timezone.now())
 
 

@@ -15,7 +15,7 @@ from registry.services.review import submitting
 from tests import landscape
 from tests.console.browsing import markup, text
 
-FINDINGS = "/findings/"
+FINDINGS = "/problems/?source=findings"
 
 
 @pytest.fixture
@@ -55,16 +55,18 @@ def test_a_finding_names_and_links_both_sides(by_ann: Client, pair: Integration)
 
 def test_findings_are_narrowed_by_rule_and_severity(by_ann: Client, pair: Integration) -> None:
     surveys.run()
-    assert "15 calls reach" in text(by_ann.get(FINDINGS, {"rule": "chain-retries", "severity": "warning"}))
-    none = by_ann.get(FINDINGS, {"rule": "chain-circle"})
-    assert "No matching findings" in text(none)
+    assert "15 calls reach" in text(
+        by_ann.get("/problems/", {"source": "findings", "rule": "chain-retries", "severity": "warning"})
+    )
+    none = by_ann.get("/problems/", {"source": "findings", "rule": "chain-circle"})
+    assert "Nothing matches" in text(none)
     assert "Show all" in text(none)
 
 
 def test_findings_page_has_empty_states_before_and_after_first_survey(by_ann: Client, integration: Integration) -> None:
     assert "Not checked yet" in text(by_ann.get(FINDINGS))
     surveys.run()
-    assert "No findings" in text(by_ann.get(FINDINGS))
+    assert "Findings: none are known. " in text(by_ann.get(FINDINGS))
 
 
 def test_long_lists_of_findings_go_page_by_page(by_ann: Client, catalog: landscape.Catalog, ann: Person) -> None:
@@ -73,7 +75,7 @@ def test_long_lists_of_findings_go_page_by_page(by_ann: Client, catalog: landsca
         integrations.create(name=f"Feed {number}", slug=f"feed-{number}", document={"topics": [topic]}, by=ann)
     surveys.run()
     first = by_ann.get(FINDINGS).context["page"]
-    second = by_ann.get(FINDINGS, {"cursor": first.next}).context["page"]
+    second = by_ann.get("/problems/", {"source": "findings", "cursor": first.next}).context["page"]
     assert (len(first.rows), len(second.rows), second.next) == (50, 2, "")
 
 
@@ -125,7 +127,7 @@ def test_rule_page_lists_affected_integrations(by_ann: Client, pair: Integration
     surveys.run()
     page = by_ann.get(reverse("rule", args=["chain-retries"]))
     assert "Orders to payments" in text(page)
-    assert 'href="/findings/?rule=chain-retries"' in markup(page)
+    assert 'href="/problems/?source=findings&amp;rule=chain-retries"' in markup(page)
     assert "contracts[].policy.environments[].retry" in text(page)
     assert "Nowhere" in text(by_ann.get(reverse("rule", args=["retry-success"])))
     response = by_ann.get(reverse("rule", args=["system-unknown"]))

@@ -35,7 +35,7 @@ def by_ada(client: Client, ada: Person) -> Client:
 
 
 def test_notice_redirects_to_its_subject_and_is_marked_read(review: Review, by_cora: Client, paul: Person) -> None:
-    html = get_html(by_cora.get("/notices/"))
+    html = get_html(by_cora.get("/notices/", follow=True))
     assert "To sign: Orders to payments 0.1" in html
     own_notice = Notice.objects.get(person__username="cora")
     assert f'href="/notices/{own_notice.pk}/"' in html
@@ -52,7 +52,7 @@ def test_notice_redirects_to_its_subject_and_is_marked_read(review: Review, by_c
 def test_notice_count_stops_polling_after_sign_out(client: Client, db: None) -> None:
     response = client.get("/notices/count/", headers={"HX-Request": "true"})
     assert (response.status_code, "Signed out" in get_html(response)) == (286, True)
-    assert client.get("/notices/count/")["Location"] == "/sign-in/?next=/notices/"
+    assert client.get("/notices/count/")["Location"] == "/sign-in/?next=/"
 
 
 def test_all_notices_are_marked_at_once(review: Review, by_cora: Client) -> None:

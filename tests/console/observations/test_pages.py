@@ -24,16 +24,16 @@ def observed(approved):
 
 
 def test_without_telemetry_the_pages_say_not_observed(ann):
-    assert "Calls are not observed" in text(browse(ann).get("/observations/"))
+    assert "Calls are not observed" in text(browse(ann).get("/problems/"))
     assert "Its calls are not observed" in text(browse(ann).get(f"{PAYMENTS}/observations/"))
 
 
 @pytest.mark.parametrize(
     ("path", "query_count", "expected"),
     [
-        ("/observations/", 12, "Is it payment-service?"),
-        ("/observations/?state=different", 12, "attempt timeout 2,000 ms, read timeout 2,000 ms"),
-        ("/observations/?state=silent&environment=production", 12, "This only covers what was observed."),
+        ("/problems/?source=undesigned", 11, "Is it payment-service?"),
+        ("/problems/?source=differences", 8, "attempt timeout 2,000 ms, read timeout 2,000 ms"),
+        ("/problems/?source=differences&environment=staging", 8, "Nothing matches."),
         ("/observations/names/", 5, "No decisions yet"),
         ("/connections/", 7, "OpenTelemetry HTTP client: 3 pairs"),
         ("/observations/telemetry/production/", 5, "Disconnect Production"),
@@ -49,7 +49,12 @@ def test_pages_have_a_fixed_number_of_queries(observed, ada, django_assert_num_q
 
 def test_names_stay_text_in_the_list_and_on_the_map(observed, ann):
     entry = Observation.objects.get(provider=MARKUP)
-    for path in ("/observations/", "/landscape/", f"/observations/{entry.pk}/names/provider/"):
+    for path in (
+        "/problems/",
+        "/problems/?source=undesigned",
+        "/landscape/",
+        f"/observations/{entry.pk}/names/provider/",
+    ):
         page = browse(ann).get(path).content.decode()
         assert "&lt;script&gt;" in page
         assert MARKUP not in page
@@ -110,7 +115,7 @@ def test_the_form_names_problems_and_never_shows_the_secret(ada, ann):
     assert "Write it like https://prometheus.example.com" in text(browse(ada).post(url, settings))
     browse(ada).post(url, settings | {"url": "https://prometheus.example.com/"})
     assert b"open-up" not in browse(ada).get(url).content
-    assert "The server hasn't been read yet. Entries may be missing." in text(browse(ann).get("/observations/"))
+    assert "The server hasn't been read yet. Entries may be missing." in text(browse(ann).get("/problems/"))
     browse(ada).post(url, {"disconnect": ""})
     assert not TelemetryServer.objects.exists()
 
@@ -132,7 +137,5 @@ def test_external_people_only_see_their_own(observed, catalog):
     Membership.objects.create(person=erik, team=catalog.teams["payments"])
     page = browse(erik).get("/api/v1/observations").json()
     assert ({entry["integration"] for entry in page["items"]}, page["telemetry"]) == ({"orders-to-payments"}, [])
-    assert "cron" not in text(browse(erik).get("/observations/?state=undesigned")) + text(
-        browse(erik).get("/landscape/")
-    )
+    assert "cron" not in text(browse(erik).get("/problems/")) + text(browse(erik).get("/landscape/"))
     assert browse(erik).get("/observations/names/").status_code == 403

@@ -1,4 +1,4 @@
-"""The page with the alerts of all integrations."""
+"""Alerts in the list of problems."""
 
 from datetime import timedelta
 
@@ -7,8 +7,6 @@ from django.utils import timezone
 
 from registry.models import Alert, Integration, Person
 from tests.console.browsing import browse, text
-
-PAGE = reverse("alerts")
 
 
 def create_alert(integration: Integration, name: str, *, hours: int, ended: bool = False, seen_hours: int = 0) -> Alert:
@@ -25,18 +23,15 @@ def create_alert(integration: Integration, name: str, *, hours: int, ended: bool
     )
 
 
-def test_firing_alerts_come_before_ended_ones(approved: Integration, mallory: Person) -> None:
+def test_firing_alerts_are_problems_and_ended_ones_are_kept(approved: Integration, mallory: Person) -> None:
     create_alert(approved, "Ended", hours=1, ended=True)
     create_alert(approved, "Newer", hours=2)
     create_alert(approved, "Older", hours=5)
     create_alert(approved, "Forgotten", hours=60, seen_hours=30)
-    page = browse(mallory).get(PAGE)
-    page_text = text(page)
-    assert [*sorted(("Older", "Newer", "Ended", "Forgotten"), key=page_text.index)] == [
-        "Older",
-        "Newer",
-        "Ended",
-        "Forgotten",
-    ]
-    assert "<b>now" not in page.content.decode()
-    assert f"{reverse('live', args=[approved.slug])}" in page.content.decode()
+    page = browse(mallory).get("/alerts/", follow=True)
+    assert [row.title for row in page.context["rows"]] == ["Older: Orders to payments", "Newer: Orders to payments"]
+    assert "Older &lt;b&gt;now" in page.content.decode()
+    ended = text(browse(mallory).get(reverse("problems"), {"source": "ended-alerts"}))
+    assert ended.index("Ended <b>now") < ended.index("Forgotten <b>now")
+    assert "Newer" not in ended
+    assert f"{approved.name} Order Service → Payment Service 2 alerts" in text(browse(mallory).get("/integrations/"))

@@ -1,0 +1,37 @@
+"""A row of the inbox or of Problems: what, where, since when, and its one action."""
+
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any
+
+NOW, LATE, DUE, DISCUSSION, NEWS = range(5)
+"""Levels of urgency, the most urgent first."""
+
+
+@dataclass(frozen=True, slots=True)
+class ActionRow:
+    urgency: int
+    moment: datetime | None
+    at_label: str
+    """What `moment` stands for, such as "due" or "since"."""
+    icon: str
+    title: str
+    detail: str
+    """Details next to the title: a version, an environment or a field."""
+    text: str
+    url: str
+    action: str
+    action_url: str = ""
+    """Where the action leads, if not to `url`."""
+    posts: tuple[str, Any] | None = None
+    """The name and value of the action's button, if the action changes something."""
+    finding: Any = None
+    """The finding whose places are linked below the text."""
+
+    @property
+    def is_outage(self) -> bool:
+        return self.urgency == NOW
+
+    @property
+    def is_late(self) -> bool:
+        return self.urgency == LATE

@@ -1,0 +1,33 @@
+"""What the list of problems can't know, so that a short list isn't mistaken for good news."""
+
+from typing import Any
+
+import redis
+from django.conf import settings
+
+from registry.demo import switchboard
+from registry.demo.dead_letters import build_url
+from registry.models import Environment, Observation, Person, Survey
+
+MAX_COUNT = 999
+
+
+def describe(environments: list[Environment], *, by: Person) -> dict[str, Any]:
+    """`environments` come with their telemetry servers, which external people don't see."""
+    gaps = Observation.objects.current().filter(state=Observation.State.NOT_OBSERVED)
+    context = {"survey": Survey.objects.first(), "gap_count": gaps[: MAX_COUNT + 1].count(), "most": MAX_COUNT}
+    if by.is_restricted:
+        return context
+    return context | {
+        "servers": [place.telemetry_server for place in environments if hasattr(place, "telemetry_server")],
+        "unobserved": [place for place in environments if not hasattr(place, "telemetry_server")],
+        "demo_note": _load_demo_note() if settings.IS_DEMO else "",
+    }
+
+
+def _load_demo_note() -> str:
+    try:
+        with redis.Redis.from_url(build_url(), socket_connect_timeout=2, socket_timeout=2) as client:
+            return str((switchboard.load_status(client) or {}).get("prometheus", ""))
+    except redis.RedisError:
+        return ""

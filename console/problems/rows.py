@@ -1,0 +1,186 @@
+"""Turns each kind of problem into rows."""
+
+from collections.abc import Iterable, Iterator
+from typing import Any
+
+from django.urls import reverse
+
+from console.action_rows import DISCUSSION, DUE, LATE, NEWS, NOW, ActionRow
+from console.templatetags.formatting import anchor, describe_instances
+from registry.dead_letters import waiting_sources
+from registry.design.quantities.plurals import format_count
+from registry.design.rules import RULES
+from registry.models import Alert, Observation, Override, SurveyFinding
+from registry.services.live import troubles
+
+URGENT_SEVERITIES = ("critical", "high")
+
+
+def _build_url(page: str, place: Any) -> str:
+    return reverse(page, args=[place.integration__slug], query={"environment": place.environment__slug})
+
+
+def describe_outages(outages: Iterable[troubles.Outage]) -> Iterator[ActionRow]:
+    for outage in outages:
+        place, health = outage.place, outage.health
+        facts = [f"{format_count(health.open_breakers, 'breaker')} open."] if health.open_breakers else []
+        if health.calls_per_minute:
+            facts.append(f"{health.error_percent:.0f} % of the calls in the last 5 minutes failed.")
+        yield ActionRow(
+            NOW if health.is_outage and place.environment__is_production else DUE,
+            outage.since,
+            "began" if outage.is_start_known else "first seen",
+            "error",
+            f"{health.failure}: {place.integration__name}",
+            place.environment__name,
+            " ".join(facts),
+            _build_url("integration", place),
+            "Live settings",
+            action_url=_build_url("live", place),
+        )
+
+
+def describe_alerts(alerts: Iterable[Alert]) -> Iterator[ActionRow]:
+    for alert in alerts:
+        environment = alert.environment
+        is_urgent = alert.severity in URGENT_SEVERITIES and (environment is None or environment.is_production)
+        query = {"environment": environment.slug} if environment else None
+        yield ActionRow(
+            LATE if is_urgent else DUE,
+            alert.started_at,
+            "began",
+            "bell",
+            f"{alert.name}: {alert.integration.name}",
+            environment.name if environment else "",
+            ". ".join(filter(None, (alert.severity.capitalize(), alert.summary))),
+            reverse("integration", args=[alert.integration.slug], query=query),
+            "Investigate",
+        )
+
+
+def describe_dead_letters(sources: Iterable[Any]) -> Iterator[ActionRow]:
+    for source in sources:
+        is_cut = source.opened > waiting_sources.MAX_COUNT
+        count = f"More than {waiting_sources.MAX_COUNT:,}" if is_cut else f"{source.opened:,}"
+        yield ActionRow(
+            LATE,
+            source.since,
+            "oldest",
+            "warning",
+            f"Dead letters of {source.owner.name}",
+            source.broker.environment.name,
+            f"{count} open in {source.place}",
+            reverse("source", args=[source.pk]),
+            "Investigate",
+        )
+
+
+def describe_overrides(overrides: Iterable[Override]) -> Iterator[ActionRow]:
+    for override in overrides:
+        has_ended = override.ended_at is not None
+        yield ActionRow(
+            DISCUSSION if has_ended else DUE,
+            override.ended_at or override.expires_at,
+            "ended" if has_ended else "ends",
+            "warning",
+            f"Override of {override.integration.name}",
+            override.environment.name,
+            f"{override.begun_by.name}: {override.reason}",
+            reverse("override", args=[override.integration.slug, override.pk]),
+            "Review" if has_ended else "Show",
+        )
+
+
+def describe_lags(lags: Iterable[troubles.Lag]) -> Iterator[ActionRow]:
+    for lag in lags:
+        yield ActionRow(
+            DUE,
+            lag.since,
+            "live",
+            "past",
+            f"Instances lag: {lag.place.integration__name}",
+            lag.place.environment__name,
+            ", ".join(describe_instances(state, count) for state, count in lag.uptake.in_order),
+            _build_url("live", lag.place),
+            "Show",
+        )
+
+
+def describe_silent_places(places: Iterable[Any]) -> Iterator[ActionRow]:
+    for place in places:
+        yield ActionRow(
+            DISCUSSION,
+            place.last_at,
+            "last report",
+            "dashed",
+            f"No instance reports: {place.integration__name}",
+            place.environment__name,
+            "It isn't known which settings they use.",
+            _build_url("live", place),
+            "Show",
+        )
+
+
+def describe_differences(entries: Iterable[Any], *, may_edit: bool) -> Iterator[ActionRow]:
+    """`entries` are observations with `has_other_traffic`."""
+    for entry in entries:
+        slug = entry.integration.slug
+        text = f"Designed: {entry.designed}. Observed: {entry.observed.rstrip('.')}. {entry.evidence}"
+        action: dict[str, Any] = {"action": "Show"}
+        if entry.state == Observation.State.SILENT and entry.has_other_traffic:
+            text += ". The integration has other calls."
+        elif may_edit and entry.fix:
+            action = {
+                "action": "Propose a fix",
+                "action_url": reverse("observation-fix", args=[entry.pk]),
+                "posts": ("fix", ""),
+            }
+        elif may_edit and entry.state == Observation.State.SILENT:
+            step = "retire" if entry.integration.state == "deprecated" else "deprecate"
+            action = {"action": f"{step.capitalize()}…", "action_url": reverse(step, args=[slug])}
+        yield ActionRow(
+            DISCUSSION,
+            entry.started_at,
+            "first seen",
+            "half",
+            f"{entry.title}: {entry.integration.name}",
+            f"{entry.subject} in {entry.environment.name}",
+            text,
+            reverse("integration", args=[slug], fragment="observed"),
+            **action,
+        )
+
+
+def describe_undesigned(entries: Iterable[Observation], *, names: dict[str, str]) -> Iterator[ActionRow]:
+    """`names` are the names of the systems by slug."""
+    for entry in entries:
+        consumer, provider = (names.get(side, side) for side in (entry.consumer, entry.provider))
+        yield ActionRow(
+            NEWS,
+            entry.started_at,
+            "first seen",
+            "dashed",
+            f"No design: {consumer} → {provider}",
+            entry.environment.name,
+            f"{entry.calls_per_minute:,.0f} calls a minute. {entry.observed}",
+            reverse("problems", query={"source": "undesigned"}),
+            "Decide",
+        )
+
+
+def describe_findings(findings: Iterable[SurveyFinding]) -> Iterator[ActionRow]:
+    for finding in findings:
+        title = RULES[finding.code].title if finding.code in RULES else finding.code
+        query = {"revision": finding.version}
+        yield ActionRow(
+            NEWS if finding.severity == "hint" else DISCUSSION,
+            None,
+            "",
+            finding.severity,
+            f"{title}: {finding.integration.name}",
+            finding.severity,
+            f"{finding.message} {finding.fix}",
+            reverse("design", args=[finding.integration.slug], query=query, fragment=anchor(finding.path)),
+            "Show",
+            finding=finding,
+        )
