@@ -141,7 +141,7 @@ def draw(view: MapView, url_for: Callable[[Place | Link], str], statuses: dict[s
 
 def _find_layout(graph_json: str) -> dict[str, Any]:
     """Return the layout, which is cached for a day. A timeout is cached for a minute, as an empty layout."""
-    key = f"landscape:labelled-layout:{_hash(graph_json)}"
+    key = f"landscape:upright-layout:{_hash(graph_json)}"
     layout: dict[str, Any] | None = cache.get(key)
     if layout == {}:
         raise LayoutTimeout("took too long a moment ago")
@@ -164,7 +164,7 @@ def build_url(element: Place | Link) -> str:
     """Return the link of a box or line: a page, or the list entry of a line with several integrations."""
     if isinstance(element, Link):
         if element.observed_load:
-            return f"{reverse('observations')}?state=undesigned"
+            return f"{reverse('problems')}?source=undesigned"
         if len(element.agreements) == 1:
             return reverse("integration", args=[element.agreements[0].slug])
         return f"#{build_line_id(element)}"

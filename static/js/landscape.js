@@ -34,7 +34,7 @@ function setUpMap(frame) {
   function computeFitScale() {
     const heightOnFirstScreen = window.innerHeight - frame.getBoundingClientRect().top - window.scrollY;
     const height = Math.max(heightOnFirstScreen, window.innerHeight / 2);
-    return Math.min((frame.clientWidth - 24) / naturalSize.width, (height - 24) / naturalSize.height, 1);
+    return Math.min((frame.clientWidth - 24) / naturalSize.width, (height - 24) / naturalSize.height, 1.5);
   }
   const zoomActions = { in: () => zoomTo(scale * 1.25), out: () => zoomTo(scale / 1.25), fit: () => zoomTo(computeFitScale()) };
 
@@ -143,7 +143,8 @@ function setUpMap(frame) {
   }
   if (map.querySelector(".map-status")) setInterval(refreshLines, 30_000);
 
-  if (computeFitScale() < 1) zoomTo(Math.max(computeFitScale(), 0.75));
+  // Below its natural size, the labels would be too small to read.
+  if (computeFitScale() > 1) zoomTo(computeFitScale());
   const middle = (map.querySelector(".is-focus") ?? map).getBoundingClientRect();
   const box = frame.getBoundingClientRect();
   frame.scrollLeft += middle.x + middle.width / 2 - box.x - box.width / 2;

@@ -10,7 +10,7 @@ Shape = Literal["box", "store", "queue", "files", "pill"]
 Point = tuple[float, float]
 
 TITLE = 13.0
-DETAIL = 11.0
+DETAIL = 12.0
 LABEL = 11.0
 LINE = 15.0
 PAD = 11.0

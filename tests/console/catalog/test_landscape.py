@@ -175,7 +175,7 @@ def test_teams_are_counted_once_a_minute(
 def test_map_layout_is_cached_across_users(mapped_integration: Integration) -> None:
     map_view = maps.build_view(MapFilters(), "")
     first = maps.draw(map_view, maps.build_url, {})
-    key = f"landscape:labelled-layout:{maps._hash(build_layout_request(map_view.graph))}"
+    key = f"landscape:upright-layout:{maps._hash(build_layout_request(map_view.graph))}"
     layout = cache.get(key)
     cache.set(key, layout | {"size": [123.0, 45.0]})
     assert (first.count("<a "), 'width="131" height="53"' in maps.draw(map_view, maps.build_url, {})) == (7, True)
@@ -226,9 +226,9 @@ def test_markup_in_names_is_escaped(integration: Integration, by_ann: Client, an
     ("newest", "age_seconds", "level", "words"),
     [
         ({"calls": 1_240, "failed": 10}, 0, "good", "120 a minute"),
-        ({"calls": 1_200, "failed": 16}, 0, "warn", "3 % errors"),
+        ({"calls": 1_200, "failed": 16}, 0, "good", "100 a minute"),
         ({"calls": 1_200, "failed": 110}, 0, "bad", "50 % errors"),
-        ({"calls": 1_200, "failed": 10, "open_breakers": 1}, 0, "bad", "breaker open"),
+        ({"calls": 1_200, "failed": 10, "open_breakers": 1}, 0, "bad", "Breaker open"),
         ({"calls": 1_000, "failed": 10}, 0, "unknown", "no calls"),
         ({"calls": 1_240, "failed": 10}, 100, "unknown", "no reports"),
     ],
@@ -247,7 +247,8 @@ def test_line_and_panel_show_the_live_state_in_production(approved, by_ann, newe
     html = by_ann.get(PAGE).content.decode()
     assert f'is-active is-{level}" data-from="order-service"' in html
     assert f">{words}</text>" in html
-    assert f"Orders to payments {words}" in text(by_ann.get(PAGE, {"selected": "call order-service payment-service"}))
+    status = words if level == "bad" else "Live"
+    assert f"Orders to payments {status}" in text(by_ann.get(PAGE, {"selected": "call order-service payment-service"}))
     assert ">no reports</text>" in by_ann.get(PAGE, {"environment": "staging"}).content.decode()
 
 

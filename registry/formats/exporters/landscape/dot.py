@@ -13,6 +13,8 @@ import pygraphviz
 
 INCH = 72.0
 LABEL_PADDING = 8
+FEW_LINES = 30
+"""A small map fits a screen best from top to bottom. In a larger one, that leaves no room for labels."""
 MANY_LINES = 80
 """Above this, Graphviz spends less time on straightening lines."""
 Point = tuple[float, float]
@@ -24,8 +26,10 @@ def _main() -> None:
 
 def _arrange(request: dict[str, Any]) -> dict[str, Any]:
     graph = pygraphviz.AGraph(
-        directed=True, strict=False, rankdir="LR", nodesep="0.25", ranksep="0.3", splines="spline"
+        directed=True, strict=False, rankdir="LR", nodesep="0.35", ranksep="0.3", splines="spline"
     )
+    if len(request["lines"]) <= FEW_LINES:
+        graph.graph_attr.update(rankdir="TB", nodesep="0.1")
     if len(request["lines"]) > MANY_LINES:
         graph.graph_attr.update(nslimit="2", mclimit="0.5")
     for node in request["nodes"]:

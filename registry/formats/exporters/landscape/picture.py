@@ -2,7 +2,7 @@
 
 import json
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Literal
 
 from ..grid import LINE, Box, Node, Point, Shape
@@ -15,10 +15,12 @@ __all__ = ["LineStatus", "build_layout_request", "render_landscape_svg", "write_
 
 HEIGHTS = {"system": 60.0, "topic": 40.0, "team": 46.0}
 MIN_WIDTH, MAX_WIDTH = 104.0, 220.0
+MAX_FACTS_WIDTH = 130.0
+"""A long name of a team is cut off, so that the map stays narrow."""
 MAX_LABEL_WIDTH = 150.0
-LABEL_SIZE = 11
-LABEL_LINE = 14
-STATUS_WIDTHS = {"call": 84, "message": 102}
+LABEL_SIZE = 12
+LABEL_LINE = 15
+STATUS_WIDTHS = {"call": 86, "message": 106}
 """The space for any live state, so that the layout doesn't depend on it."""
 MARGIN = 4.0
 SHAPES: dict[str, Shape] = {"system": "box", "topic": "queue", "team": "box"}
@@ -105,7 +107,9 @@ def _build_node(graph: Graph, place: Place) -> Node:
 
 
 def _measure_width(graph: Graph, place: Place) -> float:
-    return round(min(max(_build_node(graph, place).preferred_width, MIN_WIDTH), MAX_WIDTH))
+    node = _build_node(graph, place)
+    title_width = replace(node, details=()).preferred_width
+    return round(min(max(title_width, min(node.preferred_width, MAX_FACTS_WIDTH), MIN_WIDTH), MAX_WIDTH))
 
 
 def _describe_line(link: Link) -> str:
