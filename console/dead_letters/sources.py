@@ -23,11 +23,12 @@ from registry.dead_letters import sources as keeping
 from registry.dead_letters.collection import reading_modes
 from registry.dead_letters.designs import SourceProposal
 from registry.dead_letters.redrives.route import load_route
-from registry.models import Broker, DeadLetterSource, Environment, Integration, Person, count_capped
+from registry.models import Broker, DeadLetterGroup, DeadLetterSource, Environment, Integration, Person, count_capped
 from registry.models.dead_letters.letters import select_undecided
 from registry.support.errors import Conflict, DomainError, Invalid
 
 MAX_COUNT = 10_000
+MAX_CAUSES = 10
 CONSENT_LABEL = "I confirm this for this source"
 LABELS = {"mode": "Reading", "agreed": CONSENT_LABEL}
 
@@ -44,11 +45,18 @@ class ModeOption:
 
 
 def sources(request: PageRequest, slug: str) -> HttpResponse:
-    """List the integration's sources, and those that its design proposes."""
+    """List the causes of the integration's open dead letters, its sources, and those that its design proposes."""
     by = get_user(request)
     integration = subject.find(slug)
     queryset = DeadLetterSource.objects.filter(integration=integration).select_related("broker__environment")
+    causes = DeadLetterGroup.objects.filter(source__integration=integration, open_letters__gt=0)
+    causes = causes.select_related("source__broker__environment").order_by("-open_letters", "pk")
+    first_causes = list(
+        causes.annotate(opened=count_capped(select_undecided("group"), up_to=MAX_COUNT))[: MAX_CAUSES + 1]
+    )
     context = subject.build_head_context(integration, by=by, tab="dead-letters") | {
+        "causes": first_causes[:MAX_CAUSES],
+        "has_more_causes": len(first_causes) > MAX_CAUSES,
         "sources": queryset.annotate(opened=count_capped(select_undecided("source"), up_to=MAX_COUNT)),
         "counted_up_to": MAX_COUNT,
         "proposed": _list_proposals(integration),

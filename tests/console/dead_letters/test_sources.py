@@ -119,7 +119,7 @@ def test_tab_shows_proposed_sources_until_they_are_defined(
     approved: Integration, broker: Broker, browse: Browse, cora: Person, django_assert_num_queries: Count
 ) -> None:
     client, tab = browse(cora), reverse("integration-dead-letters", args=[SLUG])
-    with django_assert_num_queries(10):
+    with django_assert_num_queries(11):
         page = client.get(tab)
     assert f"{TOPIC} {TOPIC}.dead Production None in the design" in text(page)
     params = {"topic": TOPIC, "place": f"{TOPIC}.dead", "broker": broker.pk}
