@@ -53,10 +53,9 @@ from console.dead_letters import (
     sources,
 )
 from console.live import dialects, live, overrides, releases, rollouts
-from console.monitoring import monitoring, synthetic_checks
+from console.monitoring import synthetic_checks
 from console.notifications import delegations, notices, webhooks
 from console.observations import actions as observation_actions
-from console.observations import lists as observation_lists
 from console.observations import telemetry
 from console.problems import page as problems
 from console.review import approval_rules, review, signing, submit, threads, verification
@@ -202,12 +201,12 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/confirm/", lifecycle.confirm, "confirm"),
     protected_path("integrations/<plain:slug>/retire/", lifecycle.retire, "retire"),
     protected_path("integrations/<plain:slug>/changes/", history.history, "changes"),
-    protected_path("integrations/<plain:slug>/history/", history.history, "history"),
+    moved_path("integrations/<plain:slug>/history/", "changes", "history"),
     protected_path("integrations/<plain:slug>/diff/", difference.difference, "diff"),
     protected_path("integrations/<plain:slug>/restore/", history.restore, "restore"),
     protected_path("integrations/<plain:slug>/dead-letters/", sources.sources, "integration-dead-letters"),
     protected_path("integrations/<plain:slug>/dead-letters/new/", sources.new, "source-new"),
-    protected_path("integrations/<plain:slug>/monitoring/", monitoring.monitoring, "monitoring"),
+    moved_path("integrations/<plain:slug>/monitoring/", "integration?show=checks#checks", "monitoring"),
     protected_path(
         "integrations/<plain:slug>/monitoring/checks/<plain:environment>/<plain:contract>/",
         synthetic_checks.edit,
@@ -224,8 +223,8 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/live/override/picture/", overrides.picture, "override-picture"),
     protected_path("integrations/<plain:slug>/live/override/", overrides.begin, "override-new"),
     protected_path("integrations/<plain:slug>/live/overrides/<int:key>/", overrides.override, "override"),
-    protected_path("integrations/<plain:slug>/libraries/", dialects.dialect_list, "dialects"),
-    protected_path("integrations/<plain:slug>/libraries/<str:name>/", dialects.dialect_detail, "dialect"),
+    protected_path("integrations/<plain:slug>/libraries/", dialects.libraries, "dialects"),
+    protected_path("integrations/<plain:slug>/libraries/<str:name>/", dialects.libraries, "dialect"),
     protected_path("integrations/<plain:slug>/libraries/<str:name>/file/", dialects.download, "dialect-file"),
     protected_path("integrations/<plain:slug>/exports/", exports.exports, "exports"),
     protected_path("integrations/<plain:slug>/exports/<str:name>/", exports.export, "export"),
@@ -236,8 +235,8 @@ urlpatterns = [
     protected_path("observations/<int:key>/names/<str:side>/", observation_actions.match_name, "observed-name"),
     moved_path("observations/telemetry/", "connections#telemetry", "telemetry"),
     protected_path("observations/telemetry/<plain:environment>/", telemetry.connect, "telemetry-connect"),
-    protected_path(
-        "integrations/<plain:slug>/observations/", observation_lists.of_integration, "integration-observations"
+    moved_path(
+        "integrations/<plain:slug>/observations/", "integration?show=observed#observed", "integration-observations"
     ),
     moved_path("alerts/", "problems?source=alerts", "alerts"),
     protected_path("dead-letters/", letters.dead_letters, "dead-letters"),

@@ -34,7 +34,7 @@ PICTURES = (
     Picture("overview", "ann", f"{PAYMENTS}/", height=860),
     Picture("map", "ann", "/landscape/", height=900),
     Picture("editor", "ann", "/integrations/delivery-slots/edit/contracts/"),
-    Picture("history", "ann", f"{PAYMENTS}/history/"),
+    Picture("history", "ann", f"{PAYMENTS}/changes/"),
     Picture("review", "ivy", "/integrations/shop-to-catalogue/review/"),
     Picture("teams", "ivy", "/teams/", height=600),
     Picture("access", "ivy", "/people/#access"),

@@ -97,6 +97,3 @@ def _get_environment(slug: str) -> Environment | None:
     if slug:
         return get_object_or_404(Environment, slug=slug.replace("\x00", ""))
     return min(Environment.objects.all(), key=lambda environment: environment.distance, default=None)
-
-
-dialect_list = dialect_detail = libraries

@@ -17,7 +17,6 @@ from console.error_pages import get_status, list_problems
 from console.listings import clean_param
 from console.live.release_comparison import Difference, build_sides, compare_releases
 from console.numbers import parse_number
-from console.redirects import build_redirect
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record.findings import Problem
@@ -36,7 +35,6 @@ PLAN_FIELDS = (
     ),
 )
 allow_get_and_post = require_http_methods(["GET", "HEAD", "POST"])
-history = build_redirect("changes")
 
 
 def diff(request: PageRequest, slug: str) -> HttpResponse:

@@ -4,7 +4,6 @@ from dataclasses import replace
 from typing import Any
 
 from console.current_user import get_user
-from console.redirects import build_redirect
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record.monitoring import Metric
@@ -129,6 +128,3 @@ def _build_metrics_context(design: Subject, environments: list[Environment]) -> 
         for metric in metrics
     ]
     return {"metrics": values, "places": environments}
-
-
-monitoring = build_redirect("integration?show=checks#checks")

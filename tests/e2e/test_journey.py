@@ -183,10 +183,10 @@ PAGES = {
     "record-files": "/integrations/supplier-price-files/",
     "live": "/integrations/orders-to-payments/live/",
     "live-none": "/integrations/delivery-slots/live/",
-    "monitoring": "/integrations/orders-to-payments/monitoring/",
+    "monitoring": "/integrations/orders-to-payments/?show=checks",
     "problems": "/problems/",
-    "monitoring-none": "/integrations/delivery-slots/monitoring/",
-    "history": "/integrations/orders-to-payments/history/",
+    "monitoring-none": "/integrations/delivery-slots/?show=checks",
+    "history": "/integrations/orders-to-payments/changes/",
     "exports": "/integrations/orders-to-stock/exports/",
     "diff": "/integrations/orders-to-payments/diff/?from=1.0&to=1.1",
     "review-open": "/integrations/shop-to-catalogue/review/",
@@ -229,7 +229,7 @@ ADMINISTRATORS_PAGES = {
     "webhook": "/webhooks/{webhook}/",
     "webhook-edit": "/webhooks/{webhook}/edit/",
     "delivery": "/webhooks/deliveries/{delivery}/",
-    "monitoring-checks": "/integrations/orders-to-payments/monitoring/",
+    "monitoring-checks": "/integrations/orders-to-payments/?show=checks",
     "synthetic-check": "/integrations/orders-to-payments/monitoring/checks/production/payments-api/",
 }
 

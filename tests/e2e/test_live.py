@@ -23,7 +23,7 @@ PAGES = {
     "live": LIVE,
     "live-promoted": f"{LIVE}?environment=belgium",
     "live-overridden": "/integrations/orders-to-stock/live/",
-    "releases": f"{LIVE}releases/",
+    "changes": "/integrations/orders-to-payments/changes/",
     "release-diff": f"{LIVE}diff/?environment=production&to=3",
     "release-diff-side": f"{LIVE}diff/?environment=production&to=3&view=side",
     "release": f"{LIVE}release/?environment=belgium",
@@ -60,12 +60,12 @@ def test_board_refreshes_automatically_except_while_focused(visit: Callable[...,
     first = payments.revisions.get(major=1, minor=0)
     # While an element of the board has the focus, the board isn't updated.
     page.get_by_role("link", name="Refresh").focus()
-    release = releases.publish(first, production, by=Person.objects.get(username="zoe"))
+    releases.publish(first, production, by=Person.objects.get(username="zoe"))
     page.wait_for_timeout(6_000)
-    expect(page.locator("#board .is-at")).to_contain_text("release 3")
+    expect(page.get_by_role("heading", name="1.1 is live in Production")).to_be_visible()
     page.evaluate("document.activeElement.blur()")
-    expect(page.locator("#board .is-at")).to_contain_text(f"release {release.number}", timeout=12_000)
-    expect(page.locator("#board .is-at")).to_contain_text("not 1.1")
+    expect(page.get_by_role("heading", name="1.0 is live in Production")).to_be_visible(timeout=12_000)
+    expect(page.get_by_text("The newest approved version is 1.1.")).to_be_visible()
 
 
 def test_override_is_started_and_ended_from_the_board(
@@ -86,11 +86,10 @@ def test_override_is_started_and_ended_from_the_board(
     page.get_by_label("Force open").check()
     page.get_by_role("button", name="Override Production now").click()
     expect(page.get_by_text("Production is overridden until")).to_be_visible()
-    page.get_by_role("link", name="Details").click()
-    expect(page.locator(".forced")).to_contain_text("payments-api: is forced open")
-    page.get_by_label("Note").fill("It is back")
+    expect(page.locator(".is-overridden").first).to_contain_text("overridden, was 2")
     page.get_by_role("button", name="End override").click()
-    expect(page.get_by_text("The design is served again in Production")).to_be_visible()
+    expect(page.get_by_text("1.1 is live again in Production")).to_be_visible()
+    expect(page.get_by_role("main")).to_contain_text("payments-api: is forced open")
     expect(page.get_by_text("has to review it")).to_be_visible()
 
 
@@ -103,12 +102,11 @@ def test_without_scripts_a_release_is_rolled_back(live_server: Any, browser: Bro
         page.get_by_role("button", name="Sign in").click()
         page.goto(f"{live_server.url}{LIVE}")
         page.get_by_role("link", name="Refresh").click()
-        page.get_by_role("link", name="Releases and rolling back").click()
-        page.get_by_role("link", name="Roll back… to release 2 in Production").click()
+        page.get_by_role("link", name="Roll back…").click()
         expect(page.get_by_text("worst-case time per call")).to_be_visible()
         page.get_by_label("Reason").fill("Payments is overloaded")
         page.get_by_role("button", name="Roll back to 1.0").click()
-        expect(page.get_by_text("Production serves 1.0 again, as release")).to_be_visible()
+        expect(page.get_by_text("1.0 is live again in Production")).to_be_visible()
 
 
 def test_a_rollout_is_started_and_rolled_back(

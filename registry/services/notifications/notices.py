@@ -393,7 +393,7 @@ def notify_differences(integration: Integration, lines: list[str]) -> None:
         "observation.started",
         f"Differs from what runs: {integration.name}",
         "\n\n".join(lines),
-        reverse("integration-observations", args=[integration.slug]),
+        reverse("integration", args=[integration.slug], query={"show": "observed"}, fragment="observed"),
     )
 
 

@@ -25,7 +25,7 @@ def observed(approved):
 
 def test_without_telemetry_the_pages_say_not_observed(ann):
     assert "Calls are not observed" in text(browse(ann).get("/problems/"))
-    assert "Its calls are not observed" in text(browse(ann).get(f"{PAYMENTS}/observations/"))
+    assert "no connected telemetry had any" in text(browse(ann).get(f"{PAYMENTS}/observations/", follow=True))
 
 
 @pytest.mark.parametrize(
@@ -37,7 +37,7 @@ def test_without_telemetry_the_pages_say_not_observed(ann):
         ("/observations/names/", 5, "No decisions yet"),
         ("/connections/", 7, "OpenTelemetry HTTP client: 3 pairs"),
         ("/observations/telemetry/production/", 5, "Disconnect Production"),
-        (f"{PAYMENTS}/observations/", 6, "Would have cut off about 4 % of calls."),
+        (f"{PAYMENTS}/", 12, "Would have cut off about 4 % of calls."),
     ],
 )
 def test_pages_have_a_fixed_number_of_queries(observed, ada, django_assert_num_queries, path, query_count, expected):
@@ -97,11 +97,11 @@ def test_a_proposed_fix_has_its_measurements_in_the_editor_and_the_review(observ
 
 
 def test_monitoring_names_its_source(observed, ann):
-    assert "From OpenTelemetry HTTP client" in text(browse(ann).get(f"{PAYMENTS}/monitoring/"))
+    assert "Calls in the last hour" in text(browse(ann).get(f"{PAYMENTS}/?show=checks"))
     assert browse(ann).get(f"{PAYMENTS}/monitoring/charts/?format=json").json()["sources"] == [
         "OpenTelemetry HTTP client"
     ]
-    assert "Calls before and after release 1" in text(
+    assert "from OpenTelemetry HTTP client" in text(
         browse(ann).get(f"{PAYMENTS}/live/diff/?environment=production&to=1")
     )
 
