@@ -95,7 +95,7 @@ def test_administrators_cannot_lock_themselves_out(ada):
     ]
     for fields in ({"is_external": "on"}, {"roles": ["administrators", "auditors"]}):
         assert client.post(f"/people/{ada.pk}/", {"roles": "administrators", **fields}).status_code == 400
-    assert client.get("/people/").status_code == 200
+    assert client.get("/people/invite/").status_code == 200
 
 
 def test_deactivation_stops_sessions_and_tokens(client, ada, ann):

@@ -251,12 +251,13 @@ def test_setup_from_the_guide_gives_each_group_its_access(running, settings, db)
 
     def get_visibility(client):
         slugs = [row["slug"] for row in client.get("/api/v1/integrations").json()["items"]]
-        pages = ("/integrations/ledger/", "/integrations/orders/edit/overview/", "/trail/", "/people/")
-        return slugs, [client.get(url).status_code for url in (*pages, f"/dead-letters/letters/{letter.pk}/")]
+        pages = ("/integrations/ledger/", "/integrations/orders/edit/overview/", "/trail/")
+        statuses = [client.get(url).status_code for url in (*pages, f"/dead-letters/letters/{letter.pk}/")]
+        return slugs, statuses, "Last sign-in" in client.get("/people/").text
 
     both = ["ledger", "orders"]
-    assert get_visibility(ada) == (both, [200, 403, 200, 200, 404])
-    assert get_visibility(architect) == (both, [200, 200, 200, 403, 404])
-    assert get_visibility(sign_in_as_member("engineering")) == (both, [200, 403, 200, 403, 404])
-    assert get_visibility(sign_in_as_member("contractors")) == (["orders"], [404, 403, 403, 403, 404])
-    assert get_visibility(sign_in_as_member("internal-audit")) == (both, [200, 403, 200, 200, 200])
+    assert get_visibility(ada) == (both, [200, 403, 200, 404], True)
+    assert get_visibility(architect) == (both, [200, 200, 200, 404], False)
+    assert get_visibility(sign_in_as_member("engineering")) == (both, [200, 403, 200, 404], False)
+    assert get_visibility(sign_in_as_member("contractors")) == (["orders"], [404, 403, 403, 404], False)
+    assert get_visibility(sign_in_as_member("internal-audit")) == (both, [200, 403, 200, 200], True)
