@@ -1,4 +1,4 @@
-"""The API descriptions of an integration: their list, reference pages and files."""
+"""The API descriptions of an integration: their list on Design, reference pages and files."""
 
 import io
 from typing import Any
@@ -7,37 +7,39 @@ from django.contrib import messages
 from django.db.models import Count
 from django.http import FileResponse, Http404, HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
+from django.urls import reverse
 from django.views.decorators.http import require_POST, require_safe
 
 from console import subject
-from console.comparison import build_comparison
 from console.current_user import get_user
+from console.redirects import build_redirect
 from console.requests import PageRequest
+from registry.design.diff import compare
 from registry.formats import importers
 from registry.models import Description, Revision, paginate
 from registry.services.authoring import consumers, descriptions, readiness
 from registry.services.validation import truncate
 from registry.support.errors import Conflict
 
-MAX_CHANGES = 30
 MAX_WORDS = 10
 PAGE_SIZE = 30
 
 
-@require_safe
-def overview(request: PageRequest, slug: str) -> HttpResponse:
-    """List the descriptions and sources, and offer to submit a draft that they changed."""
-    context = _build_context(request, slug)
-    revision = context["revision"]
+def build_list_context(revision: Revision) -> dict[str, Any]:
+    """Return the descriptions and sources, and what is needed to submit a draft that they changed."""
     saved_descriptions = list(Description.objects.for_revision(revision).select_related("saved_by"))
-    context["descriptions"] = [
-        (description, importers.get_label(description.format)) for description in saved_descriptions
-    ]
-    context["sources"] = context["integration"].followed_sources.select_related("followed_by")
+    context: dict[str, Any] = {
+        "descriptions": [(description, importers.get_label(description.format)) for description in saved_descriptions],
+        "sources": revision.integration.followed_sources.select_related("followed_by"),
+    }
     changed = [description for description in saved_descriptions if description.revision_id == revision.pk]
     if changed and revision.based_on_id and revision.approved_at is None:
         context |= _build_change_context(revision, changed)
-    return render(request, "console/authoring/descriptions/overview.html", context)
+    return context
+
+
+def build_list_url(slug: str) -> str:
+    return reverse("design", args=[slug], fragment="descriptions")
 
 
 def _build_change_context(draft: Revision, changed: list[Description]) -> dict[str, Any]:
@@ -46,9 +48,7 @@ def _build_change_context(draft: Revision, changed: list[Description]) -> dict[s
     return {
         "readiness": assessed,
         "consumers": consumers.find_visible(draft, draft.record, assessed.verdict),
-        "comparison": build_comparison(
-            draft.based_on.record, draft.record, limit=MAX_CHANGES, verdict=assessed.verdict
-        ),
+        "change_count": len(compare(draft.based_on.record, draft.record)),
         "change_note": (
             f"Updated from the API description of {', '.join(description.name for description in changed[:10])}."
         ),
@@ -58,8 +58,9 @@ def _build_change_context(draft: Revision, changed: list[Description]) -> dict[s
 @require_safe
 def reference(request: PageRequest, slug: str, name: str) -> HttpResponse:
     """Show the entries of a description that contain all words of the search."""
-    context = _build_context(request, slug)
-    description = get_object_or_404(Description.objects.for_revision(context["revision"]), name=name)
+    integration = subject.find(slug)
+    revision = subject.get_revision(integration, request.GET.get("revision", ""))
+    description = get_object_or_404(Description.objects.for_revision(revision), name=name)
     filters = {key: truncate(request.GET.get(key, ""), 500).strip() for key in ("q", "kind", "entry")}
     entries = description.entries.filter(name=filters["entry"]) if filters["entry"] else description.entries.all()
     for word in filters["q"].casefold().split()[:MAX_WORDS]:
@@ -67,7 +68,8 @@ def reference(request: PageRequest, slug: str, name: str) -> HttpResponse:
     kinds = list(entries.values_list("kind").annotate(count=Count("id")).order_by("kind"))
     entries = entries.filter(kind=filters["kind"]) if filters["kind"] else entries
     page = paginate(entries.defer("words"), order="id", cursor=request.GET.get("cursor", ""), size=PAGE_SIZE)
-    context |= {"description": description, "filters": filters, "kinds": kinds, "page": page}
+    context = subject.build_head_context(integration, by=get_user(request), tab="design")
+    context |= {"revision": revision, "description": description, "filters": filters, "kinds": kinds, "page": page}
     return render(request, "console/authoring/descriptions/reference.html", context)
 
 
@@ -91,11 +93,7 @@ def remove(request: PageRequest, slug: str, name: str) -> HttpResponse:
         messages.error(request, f"{error.message} {error.fix}")
     else:
         messages.success(request, f"The description {name} was removed from the draft.")
-    return redirect("descriptions", slug)
+    return redirect(build_list_url(slug))
 
 
-def _build_context(request: PageRequest, slug: str) -> dict[str, Any]:
-    integration = subject.find(slug)
-    revision = subject.get_revision(integration, request.GET.get("revision", ""))
-    revision.integration = integration
-    return subject.build_head_context(integration, by=get_user(request), tab="descriptions") | {"revision": revision}
+overview = build_redirect("design#descriptions")

@@ -2,13 +2,14 @@
 
 import re
 
+from django.db.models import Value
 from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.utils.safestring import mark_safe
 from django.views.decorators.http import require_POST
 
-from console import subject
-from console.authoring import outline
+from console import fields, subject
+from console.authoring import descriptions, exports
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry.design.record import SECTIONS, DesignRecord
@@ -16,7 +17,7 @@ from registry.formats.exporters.html_page import build_page_css
 from registry.formats.exporters.pact import build_pacts
 from registry.formats.exporters.saga import render_saga_svg
 from registry.formats.exporters.topology import render_topology_svg
-from registry.models import Review, Revision, SignOff, Version
+from registry.models import Integration, Review, Revision, SignOff, System, Team, Version
 from registry.models.review.reviews import list_document_roles
 from registry.services.authoring import revisions
 from registry.services.monitoring import scenario_results
@@ -34,14 +35,20 @@ def document(request: PageRequest, slug: str) -> HttpResponse:
     version.revision.integration = integration
     record = version.record
     findings = revisions.list_findings(version.revision) if version.state in OPEN_STATES else []
-    headings = outline.build(record, findings)
-    topology = render_topology_svg(record)
-    context = subject.build_head_context(integration, by=get_user(request), tab="design") | {
+    system_names, team_names = load_names(record)
+    topology = render_topology_svg(record, system_names=system_names)
+    saga = render_saga_svg(_name_saga_systems(record, system_names))
+    context = subject.build_head_context(integration, by=get_user(request), tab="design")
+    context |= descriptions.build_list_context(version.revision)
+    context |= {
         "version": version,
         "revision": version.revision,
         "record": record,
-        "outline": headings,
-        "unused": {heading.anchor: heading for heading in headings if heading.is_unused},
+        "chapters": [(chapter, _has_content(chapter, record)) for chapter in fields.CHAPTERS],
+        "may_add": context["may_edit"] and _can_be_continued(integration, version),
+        "system_names": system_names,
+        "team_names": team_names,
+        "export_groups": exports.list_groups(version.revision) if "export" in request.GET else (),
         "contracts_kept_seconds": _get_contracts_cache_seconds(record),
         "is_large": len(record.contracts) > MAX_CONTRACTS_WITH_COLORED_SCHEMAS,
         "findings": findings,
@@ -49,7 +56,7 @@ def document(request: PageRequest, slug: str) -> HttpResponse:
         # Both diagrams come from the project's own exporters, which escape their text.
         "topology": mark_safe(topology),  # noqa: S308
         "topology_fits": _parse_width(topology) <= MAX_SHRUNK_WIDTH,
-        "saga": mark_safe(render_saga_svg(record)) if record.saga.steps else "",  # noqa: S308
+        "saga": mark_safe(saga),  # noqa: S308
         "pact_files": lambda: build_pacts(record),
         "scenario_results": scenario_results.load_last_results(version),
         "sign_offs": _list_sign_offs(version),
@@ -73,8 +80,49 @@ def print_styles(request: PageRequest, slug: str) -> HttpResponse:
 def start_draft(request: PageRequest, slug: str) -> HttpResponse:
     """Create a draft from the newest revision and open it in the editor."""
     revisions.start_draft(subject.find(slug), by=get_user(request))
-    section = request.POST.get("section", "")
+    section = request.POST.get("section") or request.GET.get("section", "")
     return redirect("edit", slug, section if section in SECTIONS else "overview")
+
+
+def load_names(record: DesignRecord) -> tuple[dict[str, str], dict[str, str]]:
+    """Return the names of the systems and of the teams in a record, by slug. One query."""
+    slugs = {record.saga.orchestrator, record.testing.pact.consumer, record.testing.pact.provider}
+    slugs.update(party.system for party in record.parties)
+    slugs.update(topic.producer for topic in record.topics)
+    slugs.update(step.service for step in record.saga.steps)
+    for contract in record.contracts:
+        slugs.update((contract.consumer, contract.provider))
+    for event in record.events:
+        slugs.update((event.published_by, *event.consumed_by))
+    systems = System.objects.filter(slug__in=slugs).order_by()
+    teams = Team.objects.filter(slug__in=[party.team for party in record.parties]).order_by()
+    rows = sorted(
+        systems.values_list("slug", "name", Value(True)).union(teams.values_list("slug", "name", Value(False)))
+    )
+    system_names = {slug: name for slug, name, is_system in rows if is_system}
+    return system_names, {slug: name for slug, name, is_system in rows if not is_system}
+
+
+def _name_saga_systems(record: DesignRecord, system_names: dict[str, str]) -> DesignRecord:
+    """Return the record with names instead of slugs in its saga, for the diagram."""
+    saga = record.saga
+    steps = tuple(
+        step.model_copy(update={"service": system_names.get(step.service or "", step.service)}) for step in saga.steps
+    )
+    orchestrator = system_names.get(saga.orchestrator or "", saga.orchestrator)
+    return record.model_copy(update={"saga": saga.model_copy(update={"steps": steps, "orchestrator": orchestrator})})
+
+
+def _has_content(chapter: fields.Chapter, record: DesignRecord) -> bool:
+    """The topology is also drawn from the parties, contracts and topics."""
+    is_drawn = chapter.name == "topology" and bool(record.parties or record.contracts or record.topics)
+    return is_drawn or chapter.is_used(record) or any(note.section == chapter.name for note in record.notes)
+
+
+def _can_be_continued(integration: Integration, version: Version) -> bool:
+    """Whether this version is the open draft, or the one that a new draft would copy."""
+    is_newest = version.revision.pk == integration.current_id and version.review is None
+    return is_newest and version.state != Revision.State.IN_REVIEW and integration.state != Integration.State.RETIRED
 
 
 def _get_contracts_cache_seconds(record: DesignRecord) -> int | None:

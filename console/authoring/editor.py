@@ -15,6 +15,7 @@ from console import fields, subject
 from console.authoring import choices, presence, progress, saving
 from console.comparison import build_comparison
 from console.current_user import get_user
+from console.form_pages import Link
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.merge import Side
@@ -116,7 +117,7 @@ def edit(request: PageRequest, slug: str, section: str) -> HttpResponse:
         raise Http404(section)
     integration, draft = load_draft(request, slug)
     if draft is None:
-        return render_no_draft(request, integration)
+        return render_no_draft(request, integration, section=section)
     if request.method == "POST":
         return _handle_post(request, integration, draft, section)
     state = _load_state(request, integration, draft, section)
@@ -135,15 +136,37 @@ def load_draft(request: PageRequest, slug: str) -> tuple[Integration, Revision |
     return integration, draft if draft.may_change or request.method == "POST" else None
 
 
-def render_no_draft(request: PageRequest, integration: Integration, *, status: int = 200) -> HttpResponse:
+def render_no_draft(
+    request: PageRequest, integration: Integration, *, status: int = 200, section: str = ""
+) -> HttpResponse:
     """Explain why there is no draft to edit, and what to do about it."""
-    context = subject.build_head_context(integration, by=get_user(request), tab="design") | {
-        "revision": integration.current
-    }
-    context["is_foreign"] = not context["may_edit"] and permissions.may_edit(get_user(request))
-    return render(
-        request, "console/authoring/edit_no_draft.html", context, status=status if context["may_edit"] else 403
-    )
+    user, revision = get_user(request), integration.current
+    assert revision is not None
+    design = Link("Read the design", reverse("design", args=[integration.slug]))
+    if not permissions.may_edit(user):
+        title, link, status = "Only architects can edit design records", design, 403
+        message = "Ask an architect to change it, or an administrator to make you an architect."
+    elif not permissions.may_edit(user, integration):
+        title, link, status = "This integration belongs to other teams", design, 403
+        message = "Ask one of its architects to change it, or an administrator to add you to one of its teams."
+    elif integration.state == Integration.State.RETIRED:
+        title = f"{integration.name} is retired"
+        message = "It can no longer be changed. You can start a new integration from a copy."
+        link = Link("New from a copy", reverse("integration-new", query={"copy": integration.slug}))
+    elif revision.state == Revision.State.IN_REVIEW:
+        title = f"Version {revision.version} is in review"
+        message = "To continue editing, withdraw the review. Signatures given so far become void."
+        link = Link("Open the review", reverse("review", args=[integration.slug]))
+    else:
+        context = {
+            "title": "No open draft",
+            "lead": f"Version {revision.version} is approved. A new draft starts as a copy of it.",
+            "crumb": Link(integration.name, design.url),
+            "action": reverse("draft-new", args=[integration.slug], query={"section": section} if section else None),
+            "button": "Start a draft",
+        }
+        return render(request, "console/form.html", context, status=status)
+    return render(request, "error.html", {"title": title, "message": message, "link": link}, status=status)
 
 
 def drop_empty_sections(document: dict[str, Any]) -> dict[str, Any]:

@@ -7,7 +7,9 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console import subject
+from console.authoring.descriptions import build_list_url
 from console.current_user import get_user
+from console.form_pages import Link
 from console.forms import add_form_errors
 from console.requests import PageRequest
 from registry.access import permissions
@@ -34,7 +36,6 @@ class SourceForm(forms.Form):
     schedule = forms.ChoiceField(label="Read it", choices=FollowedSource.Schedule.choices)
     contract = forms.CharField(
         required=False,
-        widget=forms.TextInput(attrs={"list": "contracts"}),
         help_text="The contract to update. If empty, the one with the same name or operations, or else a new one.",
     )
     only = forms.CharField(
@@ -63,10 +64,20 @@ def follow(request: PageRequest, slug: str) -> HttpResponse:
         initial=vars(existing_source) | {"only": ", ".join(existing_source.only)} if existing_source else None,
     )
     form.fields["url"].disabled = existing_source is not None
+    if integration.current and (
+        names := [contract.name for contract in integration.current.record.contracts if contract.name]
+    ):
+        form.fields["contract"].help_text += f" This record has: {', '.join(names)}."
     if form.is_valid() and (source := _try_follow(form, integration, by)):
         return _report_outcome(request, source)
-    context = {"integration": integration, "form": form}
-    return render(request, "console/authoring/descriptions/follow.html", context, status=422 if form.errors else 200)
+    context = {
+        "title": "Follow a source",
+        "lead": "Changes are saved to a draft in your name. Nothing is released without a review.",
+        "crumb": Link(integration.name, build_list_url(slug)),
+        "form": form,
+        "button": "Read and follow",
+    }
+    return render(request, "console/form.html", context, status=422 if form.errors else 200)
 
 
 def _try_follow(form: SourceForm, integration: Integration, by: Person) -> FollowedSource | None:
@@ -91,10 +102,10 @@ def read_or_unfollow(request: PageRequest, slug: str, key: int) -> HttpResponse:
         return _report_outcome(request, followed_sources.read_now(source, by=get_user(request)))
     followed_sources.unfollow(source, by=get_user(request))
     messages.success(request, "The source is no longer followed.")
-    return redirect("descriptions", slug)
+    return redirect(build_list_url(slug))
 
 
 def _report_outcome(request: PageRequest, source: FollowedSource) -> HttpResponse:
     level = messages.ERROR if source.outcome == FollowedSource.Outcome.FAILED else messages.SUCCESS
     messages.add_message(request, level, source.detail or "The source has not changed.")
-    return redirect("descriptions", source.integration.slug)
+    return redirect(build_list_url(source.integration.slug))

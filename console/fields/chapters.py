@@ -21,7 +21,7 @@ class Chapter:
         return self.sections[0]
 
     def is_used(self, record: DesignRecord) -> bool:
-        return any(is_stated(record, section) for section in self.sections)
+        return any(getattr(record, section) != getattr(_EMPTY_RECORD, section) for section in self.sections)
 
 
 CHAPTERS = (
@@ -34,7 +34,3 @@ CHAPTERS = (
     Chapter(7, "Monitoring and alerting", ("monitoring",)),
 )
 CHAPTER_OF_SECTION = {section: chapter for chapter in CHAPTERS for section in chapter.sections}
-
-
-def is_stated(record: DesignRecord, section: str) -> bool:
-    return bool(getattr(record, section) != getattr(_EMPTY_RECORD, section))

@@ -110,9 +110,35 @@ def test_invalid_values_are_reported_and_stay_in_the_form(visit: Callable[..., P
     expect(find_field(page, "sla.rto")).to_be_focused()
     find_field(page, "sla.rto").fill("PT1H")
     find_field(page, "sla.rpo").fill("PT5M")
-    page.get_by_role("button", name="Save and next").click()
-    expect(page.get_by_role("heading", name="Parties", level=1)).to_be_visible()
+    page.get_by_role("button", name="Next: Topology").click()
+    expect(page.get_by_role("heading", name="Topology", level=1)).to_be_visible()
     assert load_document()["sla"] == {"rto": "PT1H", "rpo": "PT5M"}
+
+
+def test_findings_appear_after_a_visit_and_titles_follow_a_save(visit: Callable[..., Page]) -> None:
+    page = visit("ann", "overview")
+    expect(page.get_by_role("button", name="Save", exact=True)).to_have_count(0)
+    find_field(page, "overview.criticality").select_option("critical")
+    wait_until_saved(page)
+    expect(page.locator("#f-overview-impact_if_down-notes")).to_be_hidden()
+    find_field(page, "overview.impact_if_down").focus()
+    find_field(page, "overview.impact_if_down").blur()
+    expect(page.locator("#f-overview-impact_if_down-notes")).to_contain_text("is not stated")
+    expect(page.locator("#f-overview-impact_if_down-help")).to_be_hidden()
+    page.get_by_role("link", name="Service contracts").click()
+    find_field(page, "contracts.0.name").fill("refunds")
+    find_field(page, "contracts.0.name").blur()
+    expect(page.get_by_role("heading", name="refunds")).to_be_visible()
+
+
+def test_attaching_a_file_saves_the_chapter_first(visit: Callable[..., Page]) -> None:
+    page = visit("ann", "attachments")
+    page.set_input_files("#file", {"name": "scope.txt", "mimeType": "text/plain", "buffer": b"Refunds"})
+    find_field(page, "overview.purpose").fill("Typed last.")
+    with page.expect_navigation():
+        page.get_by_role("button", name="Attach", exact=True).click()
+    expect(find_field(page, "attachments.0.name")).to_have_value("scope.txt")
+    assert load_document()["overview"]["purpose"] == "Typed last."
 
 
 def test_following_a_link_saves_first(visit: Callable[..., Page]) -> None:

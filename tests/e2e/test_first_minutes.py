@@ -77,7 +77,7 @@ def write_record(page):
     page.get_by_role("button", name="Create draft 0.1").click()
     page.locator("[name='overview.purpose']").fill("Take payments for orders.")
     page.locator("[name='overview.criticality']").select_option("low")
-    page.get_by_role("button", name="Save", exact=True).click()
+    page.keyboard.press("Control+s")
     expect(page.locator("#state .when-saved")).to_be_visible()
 
 

@@ -25,7 +25,7 @@ def edit(page: Page, section: str, name: str, value: str, *, folds: tuple[str, .
         if not field.is_visible():
             page.locator("summary", has_text=fold).first.click()
     field.fill(value)
-    page.get_by_role("button", name="Save", exact=True).click()
+    page.keyboard.press("Control+s")
     expect(page.locator("#state .when-saved")).to_be_visible()
 
 

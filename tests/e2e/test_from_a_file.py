@@ -84,9 +84,9 @@ def test_a_sparse_file_asks_only_for_what_it_does_not_say(visit: Visit, picture:
     for number in range(4):
         partitions = page.locator(f"[name='topics.{number}.partitions']")
         if not partitions.is_visible():
-            page.locator("details.fold-item > summary").nth(number).click()
+            page.locator("#f-topics details.fold-item > summary").nth(number).click()
         partitions.fill("6")
-    page.get_by_role("button", name="Save", exact=True).click()
+    page.keyboard.press("Control+s")
     expect(page.locator("#summary .is-error")).to_have_count(0)
     page.get_by_role("link", name="Submit…").click()
     expect(page.get_by_role("button", name="Submit for review")).to_be_visible()

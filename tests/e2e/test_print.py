@@ -66,7 +66,8 @@ def test_html_export_opens_without_the_registry(
 ) -> None:
     page = context.new_page()
     sign_in(page, live_server.url, ann)
-    page.goto(f"{live_server.url}/integrations/orders-to-payments/exports/")
+    page.goto(f"{live_server.url}/integrations/orders-to-payments/design/")
+    page.locator("summary", has_text="Export").click()
     with page.expect_download() as download:
         page.get_by_role("link", name="Download Web page").click()
     file = tmp_path / download.value.suggested_filename

@@ -13,11 +13,13 @@ from django.urls import reverse
 from django.views.decorators.http import require_http_methods, require_safe
 
 from console.authoring import progress
+from console.authoring.descriptions import build_list_url
 from console.authoring.editor import load_draft, render_no_draft
 from console.authoring.importing import import_preview
 from console.authoring.importing.import_preview import Answers, FileLines, Preview
 from console.comparison import build_comparison
 from console.current_user import get_user
+from console.form_pages import Link
 from console.requests import PageRequest
 from console.uploads import read_upload
 from registry.access import permissions
@@ -107,7 +109,7 @@ def new(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
     """Preview a new integration made from a file, and ask for what the file does not contain."""
     stored_upload = _find_upload(request, upload)
     if stored_upload is None:
-        return _render_expired(request, reverse("integration-new"))
+        return render_expired(request, reverse("integration-new"))
     answers = Answers.from_post(request.POST) if request.method == "POST" else None
     try:
         preview = import_preview.build_preview(stored_upload, answers, None)
@@ -174,7 +176,7 @@ def _describe_next_step(errors: list[Finding]) -> str:
         return "Nothing is missing. You can submit it for review."
     if len(errors) == 1:
         return "Fix this error before you submit it for review."
-    return f"Fix {len(errors)} errors before you submit it for review. The section list shows where they are."
+    return f"Fix {len(errors)} errors before you submit it for review. The list of chapters shows where they are."
 
 
 # --- into a draft -----------------------------------------------------------------------------------------------------
@@ -201,7 +203,7 @@ def into_draft(request: PageRequest, slug: str, upload: uuid.UUID) -> HttpRespon
         return render_no_draft(request, integration)
     stored_upload = _find_upload(request, upload)
     if stored_upload is None:
-        return _render_expired(request, reverse("import", args=[slug]))
+        return render_expired(request, reverse("import", args=[slug]))
     answers = Answers.from_post(request.POST) if request.method == "POST" else None
     try:
         preview = import_preview.build_preview(stored_upload, answers, draft)
@@ -235,7 +237,7 @@ def _save_import(request: PageRequest, preview: Preview, draft: Revision) -> Htt
         )
     if saved_descriptions and not changes:
         messages.success(request, "The API description is saved. The design record is the same.")
-        return redirect("descriptions", slug)
+        return redirect(build_list_url(slug))
     if not changes:
         messages.info(
             request, f"The draft already contains everything from {preview.upload.filename}. Nothing changed."
@@ -263,8 +265,13 @@ def _find_upload(request: PageRequest, key: uuid.UUID) -> Upload | None:
     return upload if upload and any(importer.name == upload.format for importer in importers.IMPORTERS) else None
 
 
-def _render_expired(request: PageRequest, retry_url: str) -> HttpResponse:
-    return render(request, "console/authoring/import/gone.html", {"again": retry_url}, status=404)
+def render_expired(request: PageRequest, retry_url: str) -> HttpResponse:
+    context = {
+        "title": "This import has expired",
+        "message": "Imported files are kept for one day. Nothing was changed.",
+        "link": Link("Import again", retry_url),
+    }
+    return render(request, "error.html", context, status=404)
 
 
 def _render_page(
@@ -342,7 +349,7 @@ def source(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
     """Show the lines of the file around a given line, each with how it was imported."""
     stored_upload = _find_upload(request, upload)
     if stored_upload is None:
-        return _render_expired(request, reverse("integration-new"))
+        return render_expired(request, reverse("integration-new"))
     requested_line = request.GET.get("line", "1")
     draft = import_preview.suggest_slug(request.GET.get("draft", "")[:100])
     parsed = uploads.read(bytes(stored_upload.content), stored_upload.filename, stored_upload.format)

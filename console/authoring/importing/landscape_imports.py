@@ -8,6 +8,7 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
+from console.authoring.importing.imports import render_expired
 from console.current_user import get_user
 from console.requests import PageRequest
 from console.uploads import read_upload
@@ -41,7 +42,7 @@ def preview(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
     permissions.require_landscape_importer(by)
     stored_upload = uploads.find(upload, by=by)
     if stored_upload is None:
-        return render(request, "console/authoring/import/gone.html", {"again": reverse("landscape-import")}, status=404)
+        return render_expired(request, reverse("landscape-import"))
     try:
         plan = landscape_imports.build_plan(bytes(stored_upload.content), stored_upload.filename, by=by)
         if request.method == "POST":

@@ -5,42 +5,33 @@ import re
 from django.test import Client
 from django.urls import reverse
 
-from registry.models import Integration, Person, Release, Revision
+from registry.models import Integration, Person, Release, Revision, System
 from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
+from tests.console.browsing import browse, text
 
 HEADINGS = """
 Document history
-1 Integration overview & context
+1 Overview and context
 Parties
-2 Integration topology diagram
+2 Topology
 3 Service contracts
-3.1 Integration: payments-api
-Authentication
-Request contract
-Error handling
+3.1 payments-api
 Retry policy
 Circuit breaker configuration
 Rate limiting
 Timeout configuration
-4 Event-driven integrations
-4.1 Event schemas (CloudEvents 1.0)
+Authentication
+Request contract
+Error handling
+4 Events
 4.2 Topics / queues
-4.3 Ordering guarantees
-4.4 Idempotency strategy
-5 Data consistency patterns
+5 Data consistency
 5.1 Consistency model
-5.2 Saga pattern
-6 Integration testing strategy
-6.1 Contract testing (Pact)
+6 Testing
 6.2 Integration test environments
-6.3 Test scenarios
-Happy path
-Error scenarios
-7 Monitoring & alerting
+7 Monitoring and alerting
 7.1 Key metrics
-7.2 Distributed tracing
-7.3 Alert routing
 Approval
 """
 
@@ -57,7 +48,6 @@ def list_headings(page: str) -> list[str]:
 
 
 def test_headings_follow_the_template_order_and_numbering(client: Client, ann: Person, draft: Revision) -> None:
-    assert "4 Event-driven integrations Not used" in list_headings(get_document_page(client, ann))
     sections = {
         "topics": [{"name": "orders"}],
         "consistency": {"model": "eventual"},
@@ -67,6 +57,39 @@ def test_headings_follow_the_template_order_and_numbering(client: Client, ann: P
     for section, value in sections.items():
         draft = revisions.save_section(draft, section, value, by=ann, if_match=draft.etag)
     assert list_headings(get_document_page(client, ann)) == HEADINGS.strip().splitlines() + ["Keyboard"]
+
+
+def test_design_and_the_editor_list_the_same_chapters(client: Client, ann: Person, draft: Revision) -> None:
+    contents = re.findall(r'<a href="#\w+">\d (.*?)</a>', get_document_page(client, ann))
+    editor = client.get(reverse("edit", args=["orders-to-payments", "overview"])).text
+    assert len(contents) == 7
+    assert re.findall('<span class="name">(.*?)</span>', editor) == contents
+
+
+def test_only_editors_can_add_what_is_unused(ann: Person, mallory: Person, approved: Integration) -> None:
+    url = reverse("design", args=["orders-to-payments"])
+    assert "Events Not used" in text(browse(mallory).get(url))
+    assert "/edit/" not in browse(mallory).get(url).text
+    client = browse(ann)
+    assert "Events Add events" in text(client.get(url))
+    offer = client.get(reverse("edit", args=["orders-to-payments", "events"]))
+    [action] = re.findall(r'action="([^"]*/draft/[^"]*)"', offer.text)
+    assert client.post(action)["Location"].endswith("/edit/events/")
+    assert "Add events" not in text(client.get(f"{url}?revision=1.0"))
+
+
+def test_systems_appear_by_their_current_names(client: Client, ann: Person, draft: Revision) -> None:
+    saga = {"orchestrator": "order-service", "steps": [{"name": "Pay", "service": "payment-service"}]}
+    draft = revisions.save_section(draft, "saga", saga, by=ann, if_match=draft.etag)
+    events = [{"name": "order.paid", "published_by": "payment-service", "consumed_by": ["order-service", "stranger"]}]
+    revisions.save_section(draft, "events", events, by=ann, if_match=draft.etag)
+    get_document_page(client, ann)
+    System.objects.filter(slug="order-service").update(name="Till")
+    page_text = text(client.get(reverse("design", args=["orders-to-payments"])))
+    document_text = page_text[page_text.index("Parties") :]
+    assert "Till → Payment Service" in document_text
+    assert "Till, stranger" in document_text
+    assert re.findall(".{0,40}order-service.{0,20}", document_text) == []
 
 
 def test_approved_document_names_all_five_signers(client: Client, ann: Person, approved: Integration) -> None:
@@ -106,7 +129,7 @@ def test_user_without_edit_rights_cannot_start_a_draft(client: Client, mallory: 
     client.force_login(mallory)
     response = client.post(reverse("draft-new", args=["orders-to-payments"]))
     assert response.status_code == 403
-    assert "You don't have permission" in response.content.decode()
+    assert "You don't have permission" in text(response)
 
 
 def test_second_draft_returns_409(client: Client, ann: Person, draft: Revision) -> None:

@@ -18,15 +18,18 @@ def by_ann(client: Client, ann: Person) -> Client:
     return client
 
 
-def test_page_lists_only_exports_with_content(approved: Integration, by_ann: Client) -> None:
-    page = by_ann.get(PAGE).content.decode()
-    assert [name for name in ("markdown", "html", "yaml", "json", "topology", "saga") if f'id="{name}"' in page] == [
-        "markdown",
-        "html",
-        "yaml",
-        "json",
-        "topology",
-    ]
+@pytest.mark.parametrize("headers", [{}, {"HX-Request": "true"}])
+def test_menu_lists_only_exports_with_content(approved: Integration, by_ann: Client, headers: dict[str, str]) -> None:
+    page = by_ann.get(PAGE, headers=headers, follow=True).text
+    names = ("all.zip", "markdown", "html", "yaml", "json", "topology", "saga")
+    assert [name for name in names if f"{PAGE}{name}/?revision=1.0" not in page] == ["saga"]
+
+
+def test_only_plain_text_is_shown_in_the_browser(approved: Integration, by_ann: Client) -> None:
+    response = by_ann.get(f"{PAGE}yaml/?view=1")
+    assert (response["Content-Type"], response.get("Content-Disposition")) == ("text/plain; charset=utf-8", None)
+    assert response.content == by_ann.get(f"{PAGE}yaml/").content
+    assert by_ann.get(f"{PAGE}html/?view=1")["Content-Disposition"].startswith("attachment")
 
 
 def test_markdown_carries_the_history_and_five_signatures(approved: Integration, by_ann: Client) -> None:

@@ -262,7 +262,7 @@ def test_page_says_when_no_other_consumer_uses_what_changed(judge_sync, ann, cli
     draft = Revision.objects.latest("number")
     assert consumers.find(draft, draft.record, verdict) == consumers.Consumers([])
     client.force_login(ann)
-    assert "No other recorded consumer uses" in browsing.text(client.get(f"{PAGES}/descriptions/"))
+    assert "No other recorded consumer uses" in browsing.text(client.get(f"{PAGES}/design/"))
 
 
 def test_dispute_is_shown_and_signed_and_keeps_the_major_version(judge_sync, ann, zoe, sign, client):
@@ -372,6 +372,6 @@ def test_external_users_do_not_learn_the_names_of_other_consumers(judge_sync, an
     erik.is_external = True
     erik.save()
     catalog.teams["checkout"].memberships.create(person=erik)
-    page = browsing.browse(erik).get(f"{PAGES}/descriptions/")
+    page = browsing.browse(erik).get(f"{PAGES}/design/")
     assert "Another integration" in browsing.text(page)
     assert "returns" not in page.text.lower()
