@@ -13,7 +13,6 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString, mark_safe
 
 from console import highlight, icons, policy_differences, verdicts, visible_text
-from console.authoring import outline
 from console.dead_letters import redrive_progress
 from registry.design.compatibility import Effect
 from registry.design.record import base, labels
@@ -280,7 +279,7 @@ def toggle_order(order: str, column: str) -> str:
 @register.filter
 def anchor(path: str) -> str:
     """Return the anchor in the document for a pointer."""
-    return outline.find_anchor(path)
+    return path.split(".")[0].split("[")[0]
 
 
 @register.filter
