@@ -382,7 +382,7 @@ def notify_source_read(source: FollowedSource) -> None:
         f"description.{source.outcome}",
         f"Source {source.outcome}: {integration.name}",
         f"{source.url}\n\n{source.detail}",
-        reverse("descriptions", args=[integration.slug]),
+        reverse("design", args=[integration.slug], fragment="descriptions"),
     )
 
 
