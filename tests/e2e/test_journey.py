@@ -71,7 +71,7 @@ def write(page: Page, picture: Callable[[Page, str], None]) -> None:
     retries.fill("1")
     retries.blur()
     expect(page.get_by_text("is not a whole number")).to_have_count(0)
-    page.get_by_role("button", name="Save", exact=True).click()
+    page.keyboard.press("Control+s")
     expect(page.locator("#state .when-saved")).to_be_visible()
     picture(page, "editor")
 
@@ -85,7 +85,7 @@ def fix(page: Page, picture: Callable[[Page, str], None]) -> None:
     waits = page.locator("[name='contracts.0.policy.retry.delays_ms']")
     expect(waits).to_be_visible()
     waits.fill("250")
-    page.get_by_role("button", name="Save", exact=True).click()
+    page.keyboard.press("Control+s")
     expect(page.locator("#state .when-saved")).to_be_visible()
 
 
@@ -154,11 +154,11 @@ def test_without_javascript_a_draft_is_edited_submitted_and_signed(visit: Callab
     page.get_by_role("button", name=re.compile("^Add a party")).click()
     expect(rows).to_have_count(before + 1)
     page.locator(f"[name='parties.{before}.contact']").fill("nobody yet")
-    page.get_by_role("button", name=re.compile("^Delete")).nth(before).click()
+    page.locator("#f-parties").get_by_role("button", name=re.compile("^Delete")).nth(before).click()
     expect(rows).to_have_count(before)
     page.get_by_role("button", name="Undo").click()
     expect(page.locator(f"[name='parties.{before}.contact']")).to_have_value("nobody yet")
-    page.get_by_role("button", name=re.compile("^Delete")).nth(before).click()
+    page.locator("#f-parties").get_by_role("button", name=re.compile("^Delete")).nth(before).click()
     page.get_by_role("button", name="Save", exact=True).click()
     page.goto("/integrations/delivery-slots/submit/")
     for justification in page.locator("textarea[name^='why:']").all():
@@ -187,7 +187,7 @@ PAGES = {
     "problems": "/problems/",
     "monitoring-none": "/integrations/delivery-slots/?show=checks",
     "history": "/integrations/orders-to-payments/changes/",
-    "exports": "/integrations/orders-to-stock/exports/",
+    "exports": "/integrations/orders-to-stock/design/?export=1",
     "diff": "/integrations/orders-to-payments/diff/?from=1.0&to=1.1",
     "review-open": "/integrations/shop-to-catalogue/review/",
     "review-done": "/integrations/orders-to-payments/review/",
