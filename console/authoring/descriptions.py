@@ -12,7 +12,6 @@ from django.views.decorators.http import require_POST, require_safe
 
 from console import subject
 from console.current_user import get_user
-from console.redirects import build_redirect
 from console.requests import PageRequest
 from registry.design.diff import compare
 from registry.formats import importers
@@ -94,6 +93,3 @@ def remove(request: PageRequest, slug: str, name: str) -> HttpResponse:
     else:
         messages.success(request, f"The description {name} was removed from the draft.")
     return redirect(build_list_url(slug))
-
-
-overview = build_redirect("design#descriptions")

@@ -180,7 +180,7 @@ def test_syntax_problem_appears_beside_the_field_with_a_position_link(browser: C
     form = browsing.form(browser.get(CONTRACTS), "sheet")
     typed = form | {"contracts.0.definition.proto": PROTO.replace("uint32 count", "Uint count")}
     page = browser.post(CONTRACTS, typed | {"check": "1"})
-    expected = "Error: Line 9, column 70 : “Uint” is not declared. Declare it, or correct the name. proto-invalid"
+    expected = "Error: Line 9, column 70 : “Uint” is not declared. Declare it, or correct the name. Why?"
     assert expected in list_notes(page)
     assert '<a href="#f-contracts-0-definition-proto" data-at="9:70">Line 9, column 70</a>' in page.content.decode()
 
