@@ -101,7 +101,7 @@ def test_monitoring_names_its_source(observed, ann):
     assert browse(ann).get(f"{PAYMENTS}/monitoring/charts/?format=json").json()["sources"] == [
         "OpenTelemetry HTTP client"
     ]
-    assert "from OpenTelemetry HTTP client" in text(
+    assert "No calls were measured before or after it." in text(
         browse(ann).get(f"{PAYMENTS}/live/diff/?environment=production&to=1")
     )
 
