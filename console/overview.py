@@ -4,7 +4,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from django.db.models import Value
 from django.http import HttpResponse
 from django.shortcuts import render
 from django.urls import reverse
@@ -13,13 +12,14 @@ from django.utils.safestring import mark_safe
 
 from console import history_charts, subject
 from console.authoring import document
+from console.authoring.document import load_names
 from console.current_user import get_user
 from console.monitoring import monitoring
 from console.requests import PageRequest
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
 from registry.formats.exporters.topology import LiveState, render_topology_svg
-from registry.models import Alert, DeadLetterSource, Environment, Integration, Observation, Revision, System, Team
+from registry.models import Alert, DeadLetterSource, Environment, Integration, Observation, Revision
 from registry.services.live import board
 from registry.services.live.board import Breaker
 from registry.services.monitoring import waiting_letters
@@ -51,7 +51,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     if request.htmx.target == "monitoring":
         return render(request, "console/monitoring/monitoring.html", checks)
     record = revision.record
-    system_names, team_names = _load_names(record)
+    system_names, team_names = load_names(record)
     environments = list(Environment.objects.all())
     environment = history_charts.choose_environment(request, environments) if integration.in_force else None
     breakers = board.load_breakers(integration, environment) if environment else {}
@@ -92,15 +92,6 @@ def _describe_observations(integration: Integration, record: DesignRecord) -> di
         "is_cut": len(rows) == MAX_OBSERVATIONS,
         "measured_contracts": load_estimates(record),
     }
-
-
-def _load_names(record: DesignRecord) -> tuple[dict[str, str], dict[str, str]]:
-    """Return the names of the parties' systems and of their teams, by slug. One query."""
-    systems = System.objects.filter(slug__in=[party.system for party in record.parties]).order_by()
-    teams = Team.objects.filter(slug__in=[party.team for party in record.parties]).order_by()
-    rows = systems.values_list("slug", "name", Value(True)).union(teams.values_list("slug", "name", Value(False)))
-    system_names = {slug: name for slug, name, is_system in rows if is_system}
-    return system_names, {slug: name for slug, name, is_system in rows if not is_system}
 
 
 def _summarize_breakers(breakers: list[Breaker]) -> tuple[int, int]:
