@@ -248,6 +248,16 @@ function isBeingTyped(part) {
   return id && part.id === `${id}-notes` && part.querySelector(".is-problem") && autosave.isIdle;
 }
 
+// Returns whether findings were waiting for this visit.
+function markVisited(element) {
+  const control = element.name ? element : element.closest(".CodeMirror")?.previousElementSibling;
+  if (!control?.closest(".field")) return false;
+  const { visited, noted } = editorForm.elements;
+  const names = control.name.split(".").map((_, index, steps) => steps.slice(0, index + 1).join("."));
+  visited.value = [...new Set([...visited.value.split(" "), ...names])].join(" ");
+  return noted.dataset.withheld.split(" ").some((name) => names.includes(name));
+}
+
 // Marks a field that another user changed, until it gets the focus.
 function markMergedField(control) {
   const field = control?.closest(".field");
@@ -308,13 +318,9 @@ if (editorForm?.dataset.savesTo) {
   });
 
   // The findings of a field, and of the groups and lists around it, appear once it has been left.
-  editorForm.addEventListener("focusout", ({ target }) => {
-    if (!target.name || !target.closest(".field")) return;
-    const { visited, noted } = editorForm.elements;
-    const names = target.name.split(".").map((_, index, steps) => steps.slice(0, index + 1).join("."));
-    visited.value = [...new Set([...visited.value.split(" "), ...names])].join(" ");
-    if (noted.dataset.withheld.split(" ").some((name) => names.includes(name))) autosave.schedule(autosave.LEFT);
-  });
+  // Those of source code appear while it is typed.
+  editorForm.addEventListener("focusout", ({ target }) => markVisited(target) && autosave.schedule(autosave.LEFT));
+  editorForm.addEventListener("input", ({ target }) => target.matches("textarea.is-code") && markVisited(target));
   editorForm.addEventListener("input", (event) => {
     if (!event.target.name?.startsWith("pasted")) autosave.handleEdit(event.target.matches("textarea.is-code") ? autosave.CODE : autosave.IDLE);
   });
