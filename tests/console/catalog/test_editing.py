@@ -202,6 +202,6 @@ def test_catalog_page_query_counts_are_constant(
     for number in range(30):
         document = landscape.build_document() | {"topics": [{"name": f"t{number}", "producer": "order-service"}]}
         integrations.create(name=f"Number {number}", slug=f"n-{number}", document=document, by=ann)
-    for name, slug, queries in (("system", "order-service", 16), ("team", "checkout", 10)):
+    for name, slug, queries in (("system", "order-service", 15), ("team", "checkout", 9)):
         with django_assert_num_queries(queries):
             by_ann.get(reverse(name, args=[slug]))
