@@ -81,7 +81,9 @@ def test_earlier_outage_does_not_roll_the_rollout_back(fleet: Fleet, oncall: Per
 
 def test_the_timeline_names_the_version_that_is_rolled_out(fleet: Fleet) -> None:
     fleet.start()
-    assert "Rollout started: 1.1" in text(browse(fleet.by).get(reverse("monitoring", args=[fleet.integration.slug])))
+    assert "Rollout started: 1.1" in text(
+        browse(fleet.by).get(reverse("integration", args=[fleet.integration.slug]), {"show": "checks"})
+    )
 
 
 def test_rollout_is_rolled_back_if_its_instances_stop_reporting(fleet: Fleet) -> None:

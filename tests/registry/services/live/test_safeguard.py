@@ -178,7 +178,7 @@ def test_an_alert_that_arrives_after_the_30_minutes_rolls_nothing_back(
 @WITH_ROLL_BACK
 def test_the_timeline_names_no_person_for_an_automatic_roll_back(second: Integration, oncall: Person) -> None:
     report(oncall)
-    page = text(browse(oncall).get(reverse("monitoring", args=[second.slug])))
+    page = text(browse(oncall).get(reverse("integration", args=[second.slug]), {"show": "checks"}))
     assert "Rolled back: 1.0 just now in Production by the registry" in page
     assert page.count("by the registry") == 1
     for address in ("/integrations/orders-to-payments/live/", "/environments/production/"):

@@ -101,7 +101,7 @@ def test_the_page_shows_a_refusal_until_the_secret_is_there(
 
     def read_page() -> str:
         pact_broker.read_all()
-        return text(browse(mallory).get(reverse("monitoring", args=[approved.slug])))
+        return text(browse(mallory).get(reverse("integration", args=[approved.slug]), {"show": "checks"}))
 
     monkeypatch.setattr(outgoing_http, "send", send)
     settings.CHECK_SECRETS = str(tmp_path)
