@@ -27,7 +27,7 @@ def test_uploaded_folder_becomes_a_searchable_reference_and_downloads_unchanged(
     preview = upload(client, f"{HOME}/import/", PAYMENTS).url
     assert "dryRun" in text(client.get(f"/imports/{Upload.objects.get().pk}/source/?file=api/paths/payments.yaml"))
     client.post(preview, form(client.get(preview)) | {"create": "1"})
-    assert client.get(f"{HOME}/descriptions/").url == f"{HOME}/design/#descriptions"
+    assert client.get(f"{HOME}/descriptions/")["Location"] == f"{HOME}/design/#descriptions"
     assert "3 files" in text(client.get(f"{HOME}/design/"))
     with django_assert_num_queries(7):
         assert "<strong>money</strong> &lt;script&gt;" in client.get(API).text
