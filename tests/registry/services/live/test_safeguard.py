@@ -115,7 +115,7 @@ def test_without_agreement_the_page_offers_to_roll_back(
     link = f"{reverse('roll-back', args=[second.slug])}?environment=production&amp;to=1"
     response = browse(zoe).get(page)
     assert link in response.content.decode()
-    assert "release 2 (1.1)" in text(response)
+    assert "after 1.1 went live" in text(response)
     assert link not in browse(mallory).get(page).content.decode()
 
 
@@ -181,8 +181,9 @@ def test_the_timeline_names_no_person_for_an_automatic_roll_back(second: Integra
     page = text(browse(oncall).get(reverse("integration", args=[second.slug]), {"show": "checks"}))
     assert "Rolled back: 1.0 just now in Production by the registry" in page
     assert page.count("by the registry") == 1
-    for address in ("/integrations/orders-to-payments/live/", "/environments/production/"):
-        assert re.search(r'"By">\s*the registry\s*<', browse(oncall).get(address).text)
+    changes = text(browse(oncall).get(reverse("changes", args=[second.slug])))
+    assert "Rolled back to 1.0 in Production just now by the registry" in changes
+    assert re.search(r'"By">\s*the registry\s*<', browse(oncall).get("/environments/production/").text)
 
 
 @WITH_ROLL_BACK
