@@ -174,7 +174,7 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/edit/<str:section>/", editor.edit, "edit"),
     protected_path("integrations/<plain:slug>/edit/<str:section>/autosave/", autosave.autosave, "autosave"),
     protected_path("integrations/<plain:slug>/edit/<str:section>/here/", autosave.heartbeat, "here"),
-    moved_path("integrations/<plain:slug>/descriptions/", "design#descriptions", "descriptions"),
+    protected_path("integrations/<plain:slug>/descriptions/", descriptions.redirect_to_list, "descriptions"),
     protected_path("integrations/<plain:slug>/descriptions/<plain:name>/", descriptions.reference, "description"),
     protected_path(
         "integrations/<plain:slug>/descriptions/<plain:name>/file/", descriptions.download, "description-download"
