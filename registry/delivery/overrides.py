@@ -82,8 +82,6 @@ def _lower_retries_of_operations(policy: dict[str, Any], max_retries: Any) -> No
         retry = operation.get("retry", {})
         if retry.get("max_retries", 0) > max_retries:
             retry["max_retries"] = max_retries
-        if "delays_ms" in retry:
-            retry["delays_ms"] = retry["delays_ms"][:max_retries]
 
 
 def narrow_to_environment(record: DesignRecord, environment: str) -> DesignRecord:

@@ -31,7 +31,7 @@ class Retry(Part):
     max_delay_ms: Integer | None = optional_field(5_000, ge=1, le=DAY_MS)
     """The maximum delay."""
     delays_ms: tuple[Integer, ...] = list_field([200, 400, 800])
-    """One delay per retry (explicit only)."""
+    """One delay per retry (explicit only). Fewer retries use the first ones."""
     jitter: Jitter | None = optional_field("full")
     """How much of each delay is random, so that consumers don't retry at the same moment."""
     attempt_timeout_ms: Integer | None = optional_field(2_000, ge=1, le=DAY_MS)
@@ -42,12 +42,16 @@ class Retry(Part):
         """The maximum number of calls, including the first."""
         return None if self.max_retries is None else self.max_retries + 1
 
+    def fit_delays_ms(self) -> tuple[int, ...]:
+        """One listed delay per retry: the list is shortened, or its last delay repeated."""
+        return (self.delays_ms + self.delays_ms[-1:] * (self.max_retries or 0))[: self.max_retries]
+
     def waits_ms(self) -> tuple[int, ...] | None:
         """The maximum length of each delay in ms, in order, or None if too little is stated."""
         if self.max_retries is None:
             return None
         if self.strategy == "explicit":
-            waits = self.delays_ms
+            waits = self.fit_delays_ms()
         elif self.base_delay_ms is None:
             return () if self.max_retries == 0 else None
         else:
@@ -211,11 +215,10 @@ class Policy(Part):
         parts = {name: _apply_overrides(getattr(overrides, name), getattr(self, name)) for name in OPERATION_PARTS}
         policy = Policy().model_copy(update=parts)
         retry = policy.retry
-        if overrides.retry.max_retries is None or overrides.retry.delays_ms or not retry.delays_ms:
+        if overrides.retry.max_retries is None or overrides.retry.delays_ms:
             return policy
-        # The contract's list of delays is shortened, or its last delay repeated, to fit the operation's retries.
-        delays_ms = (retry.delays_ms + retry.delays_ms[-1:] * overrides.retry.max_retries)[: retry.max_retries]
-        return policy.model_copy(update={"retry": retry.model_copy(update={"delays_ms": delays_ms})})
+        # An operation may have more retries than the contract has delays.
+        return policy.model_copy(update={"retry": retry.model_copy(update={"delays_ms": retry.fit_delays_ms()})})
 
 
 OPERATION_PARTS = ("retry", "timeouts")

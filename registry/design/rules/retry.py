@@ -29,17 +29,17 @@ def join_with_and(values: object) -> str:
     return f"{', '.join(leading)} and {last}" if leading else last
 
 
-@rule("retry-delays-count", Severity.ERROR, "Delays and retries disagree", on=Retry)
+@rule("retry-delays-count", Severity.ERROR, "Fewer delays than retries", on=Retry)
 def check_delays_count(place: Place[Retry]) -> RuleResults:
-    """With explicit delays, there is one delay before each retry. If the numbers differ, libraries behave differently:
-    some stop early, some don't wait, and some repeat the last delay.
+    """With explicit delays, each retry needs a delay. Fewer retries use the first delays of the list, but nothing
+    says how long further retries wait.
 
     Bad: max retries 3, delays 200, 400 ms. Good: max retries 3, delays 200, 400, 800 ms.
 
     List as many delays as there are retries, or choose the exponential strategy, which calculates them.
     """
     retry = place.part
-    if retry.strategy == "explicit" and retry.max_retries is not None and len(retry.delays_ms) != retry.max_retries:
+    if retry.strategy == "explicit" and retry.max_retries is not None and len(retry.delays_ms) < retry.max_retries:
         yield (
             "delays_ms",
             f"{format_count(len(retry.delays_ms), 'delay', 'delays')} for "

@@ -21,6 +21,9 @@ from registry.design.record.policy import CircuitBreaker, EnvironmentPolicy, Pol
         (Retry(max_retries=2, strategy="exponential", base_delay_ms=200, multiplier="0"), (200, 0)),
         (Retry(max_retries=2, strategy="fixed", base_delay_ms=50), (50, 50)),
         (Retry(max_retries=2, strategy="explicit", delays_ms=(10, 70)), (10, 70)),
+        (Retry(max_retries=1, strategy="explicit", delays_ms=(10, 70)), (10,)),
+        (Retry(max_retries=0, strategy="explicit", delays_ms=(10, 70)), ()),
+        (Retry(max_retries=3, strategy="explicit", delays_ms=(10, 70)), (10, 70, 70)),
         (Retry(max_retries=2, strategy="exponential"), None),
         (
             Retry(max_retries=10, strategy="exponential", base_delay_ms=86_400_000, multiplier="999999999999"),
