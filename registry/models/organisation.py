@@ -13,10 +13,16 @@ class ReviewMode(models.TextChoices):
 
 
 class Organisation(models.Model):
-    """The only row is written by the set-up page. Without a row, five roles sign."""
+    """The only row is written at set-up. Without a row, five roles sign every change of a complete record."""
 
     name = models.CharField(max_length=200, blank=True)
     review_mode = models.CharField(max_length=20, choices=ReviewMode, default=ReviewMode.FIVE_ROLES)
+    has_wording_rule = models.BooleanField(default=False, db_default=False)
+    """Whether the author and one approver are enough for a change of wording."""
+    requires_completeness = models.BooleanField(default=True, db_default=True)
+    """Whether what isn't stated is an error or a warning by criticality, and also someone who works alone justifies
+    warnings.
+    """
     shows_set_up_list = models.BooleanField(default=False)
     review_months = models.JSONField(default=dict, db_default={})
     """By criticality: after how many months an approval has to be confirmed."""
