@@ -12,7 +12,12 @@ from registry.design.record.characters import is_plain, reveal_hidden
 _PIECES = re.compile(r"(?:<textarea\b|<script\b).*?(?:</textarea>|</script>)|<[^>]*>", re.DOTALL | re.IGNORECASE)
 """Matches everything that is not displayed text. The values of form fields must stay unchanged."""
 _SPOKEN_ATTRIBUTES = re.compile(r"""(\s(?:title|aria-label|alt)=)("[^"]*"|'[^']*')""", re.IGNORECASE)
-_BUILTINS = ["django.templatetags.static", "console.templatetags.formatting", "console.templatetags.markup"]
+_BUILTINS = [
+    "django.templatetags.static",
+    "console.templatetags.formatting",
+    "console.templatetags.markup",
+    "console.templatetags.refusals",
+]
 """The tags and filters that need no `{% load %}`."""
 
 

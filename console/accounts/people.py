@@ -18,9 +18,10 @@ from console.current_user import get_user
 from console.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.models import AuthenticatorApp, Membership, Page, Passkey, Person, Team, paginate
+from registry.models import AuthenticatorApp, Membership, Page, Passkey, Person, Review, Team, paginate
 from registry.services.accounts import people
 
+MAX_REVIEWS = 20
 SEARCH_FIELDS = ("username", "first_name", "last_name", "email")
 PAGE_SIZE = 25
 
@@ -73,7 +74,21 @@ def person(request: PageRequest, key: int) -> HttpResponse:
         return redirect("people")
 
     form = functools.partial(people_forms.AccessForm, initial=people_forms.build_initial(people.get_access(user)))
-    return form_pages.handle(request, "console/accounts/person.html", form, submit, lambda: {"person": user})
+    return form_pages.handle(request, "console/accounts/person.html", form, submit, lambda: _describe_duties(user))
+
+
+def _describe_duties(user: Person) -> dict[str, Any]:
+    """Return what depends on this person, which their page lists before they are deactivated."""
+    others = Person.objects.filter(is_active=True).exclude(pk=user.pk)
+    other_leads = Membership.objects.filter(team=OuterRef("team"), is_lead=True, person__in=others)
+    led = user.memberships.filter(is_lead=True).annotate(has_other_lead=Exists(other_leads)).select_related("team")
+    return {
+        "person": user,
+        "led": led.order_by("has_other_lead", "team__name"),
+        "last_in": user.groups.exclude(Exists(others.filter(groups=OuterRef("pk")))),
+        "reviews": Review.objects.waiting_for(user).values("integration__name", "integration__slug")[:MAX_REVIEWS],
+        "most": MAX_REVIEWS,
+    }
 
 
 @require_POST
