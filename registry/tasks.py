@@ -10,7 +10,15 @@ from registry.dead_letters.redrives import jobs, sending
 from registry.services import outbox
 from registry.services.accounts import delegations
 from registry.services.audit import webhook_queue
-from registry.services.authoring import followed_sources, lifecycle, rechecks, review_dates, surveys, uploads
+from registry.services.authoring import (
+    attachments,
+    followed_sources,
+    lifecycle,
+    rechecks,
+    review_dates,
+    surveys,
+    uploads,
+)
 from registry.services.live import instances, overrides, rollouts, schedules
 from registry.services.monitoring import (
     alerts,
@@ -72,6 +80,7 @@ def survey() -> None:
 @shared_task(name="registry.tasks.prune_uploads")  # type: ignore[untyped-decorator]
 def prune_uploads() -> None:
     uploads.prune()
+    attachments.prune()
 
 
 @shared_task(name="registry.tasks.read_followed_sources")  # type: ignore[untyped-decorator]

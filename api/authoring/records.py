@@ -33,7 +33,7 @@ from registry.access import permissions
 from registry.design.record import DesignRecord
 from registry.design.record.upgrades import upgrade
 from registry.models import NOBODY, Integration, Revision, find_version, paginate
-from registry.services.authoring import integrations, revisions, verdicts
+from registry.services.authoring import corrections, integrations, revisions, verdicts
 from registry.services.review import submitting
 
 ORDERS = {
@@ -78,6 +78,7 @@ FILTER_HELP = {
     **PAGING_HELP,
 }
 FILTER_PARAMETERS = tuple(query_parameter(name, FILTER_HELP[name], FILTERS[name]) for name in FILTERS)
+BODY_PROBLEMS = ("malformed", "too-large", "unsupported-type", "invalid")
 DOCUMENT_TYPES = ("application/json", "application/yaml")
 
 
@@ -103,10 +104,7 @@ class IntegrationList(Endpoint):
 
     @describe(
         record_shapes.Integration,
-        "malformed",
-        "too-large",
-        "unsupported-type",
-        "invalid",
+        *BODY_PROBLEMS,
         status=201,
         request=record_shapes.NewIntegration,
         operation_id="create_integration",
@@ -130,6 +128,26 @@ class IntegrationDetail(Endpoint):
     def get(self, request: Request, slug: str) -> Response:
         """Get an integration with its latest version and the version in force."""
         return build_json_response(serialize_integration(get_integration(slug)))
+
+    @describe(
+        record_shapes.Integration,
+        "not-found",
+        *BODY_PROBLEMS,
+        request=record_shapes.NewName,
+        operation_id="rename_integration",
+    )
+    def patch(self, request: Request, slug: str) -> Response:
+        """Rename an integration. Its slug, its signatures and its served settings stay."""
+        by, integration = get_person(request), get_integration(slug)
+        permissions.require_writer(by, integration)
+        corrections.rename(integration, bodies.parse_body(request, record_shapes.NewName).name, by=by)
+        return self.get(request, slug)
+
+    @describe(None, "not-found", "conflict", status=204, operation_id="delete_integration")
+    def delete(self, request: Request, slug: str) -> Response:
+        """Delete an integration that was never approved, with its reviews and comments. Its audit log stays."""
+        corrections.delete(get_integration(slug), by=get_person(request))
+        return Response(status=204)
 
 
 class RevisionList(Endpoint):
@@ -197,6 +215,14 @@ class RevisionDetail(Endpoint):
         saved = revisions.save(draft, bodies.parse_object(request, bodies.JSON_OR_YAML), by=by, if_match=etag)
         return Response(saved.document, headers=build_document_headers(request, slug, saved))
 
+    @describe(None, "not-found", "conflict", "stale", status=204, operation_id="discard_draft")
+    def delete(self, request: Request, slug: str, version: str) -> Response:
+        """Discard a draft, and go back to the version in force. With `If-Match`, only if nobody has saved since."""
+        draft = get_revision(slug, version)
+        etag = read_if_match(request, draft) if "If-Match" in request.headers else ""
+        corrections.discard_draft(draft, by=get_person(request), if_match=etag)
+        return Response(status=204)
+
 
 class RevisionFindings(Endpoint):
     """Findings of a version."""
@@ -213,6 +239,7 @@ class RevisionFindings(Endpoint):
                 path=finding.path,
                 message=finding.message,
                 fix=finding.fix,
+                is_checklist=finding.is_checklist,
                 others=[record_shapes.Elsewhere.model_validate(asdict(other)) for other in finding.others],
             )
             for finding in revisions.list_findings(target)
@@ -239,10 +266,10 @@ class RevisionSubmit(Endpoint):
         operation_id="submit_revision",
     )
     def post(self, request: Request, slug: str, version: str) -> Response:
-        """Submit a draft for review by the five roles.
+        """Submit a draft for review.
 
-        Errors prevent it, and each warning needs a justification. Signing is only possible in the console, because it
-        requires the signer's password.
+        Errors prevent it, and warnings need a justification, unless you work alone and completeness isn't required.
+        Signing is only possible in the console, because it requires the signer's password.
         """
         by = get_person(request)
         draft = get_revision(slug, version)
@@ -255,6 +282,7 @@ class RevisionSubmit(Endpoint):
             if_match=etag,
             change_note=body.change_note,
             justifications=body.justifications,
+            justification=body.justification,
             author_name=body.author,
             dispute=body.dispute,
         )

@@ -58,11 +58,16 @@ class IntegrationPage(Page):
     """Up to 50 integrations, or the number given as `size`."""
 
 
-class NewIntegration(Shape):
-    """A new integration."""
+class NewName(Shape):
+    """The name of an integration."""
 
     name: Text = Field(examples=["Orders to payments"])
     """The display name, up to 200 characters on one line."""
+
+
+class NewIntegration(NewName):
+    """A new integration."""
+
     slug: Text = Field(examples=["orders-to-payments"])
     """The name used in URLs: lower-case letters, digits, dots and hyphens. It can't be changed later."""
     project: Text = Field(default="", examples=["Checkout"])
@@ -141,6 +146,8 @@ class Finding(Fixable):
     """Same as `fix`."""
     others: list[Elsewhere] = []
     """The fields in other integrations that it was compared with. Empty for rules that check a single record."""
+    is_checklist: bool = False
+    """Whether it is a hint about something that is not stated yet."""
 
 
 class Findings(Shape):
@@ -193,6 +200,8 @@ class Submission(Shape):
         default={}, examples=[{"breaker-without-alert contracts[ledger]": "The job alerts."}]
     )
     """A justification for each warning, by the finding's key."""
+    justification: Text = ""
+    """The justification for all warnings that have none of their own."""
     author: Text = ""
     """For a machine account: the username of the architect who signs as author. Default: its owner."""
     dispute: Text = ""

@@ -17,12 +17,31 @@ from console.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Environment, System, Team
-from registry.services.catalog import entries
+from registry.services.catalog import entries, removal
 from registry.support.errors import NotAllowed
 
 
 def edit_system(request: PageRequest, slug: str = "") -> HttpResponse:
     return _edit(request, System, SystemForm, entries.save_system, slug)
+
+
+def delete_system(request: PageRequest, slug: str) -> HttpResponse:
+    by, system = get_user(request), get_object_or_404(System, slug=slug)
+    permissions.require_catalog_editor(by)
+
+    def submit(_: FormData) -> HttpResponse:
+        removal.delete_system(system, by=by)
+        messages.success(request, f"{system.name} is deleted.")
+        return redirect("systems")
+
+    context = {
+        "title": f"Delete {system.name}?",
+        "lead": "That is only possible if no design, approval rule or token uses it.",
+        "button": "Delete",
+        "is_danger": True,
+        "crumb": Link(system.name, reverse("system", args=[slug])),
+    }
+    return form_pages.handle(request, form_pages.TEMPLATE, forms.Form, submit, lambda: context)
 
 
 def edit_team(request: PageRequest, slug: str = "") -> HttpResponse:
@@ -57,5 +76,6 @@ def _edit(
         "title": f"Edit {instance.name}" if instance else f"New {noun}",
         "crumb": Link(f"{noun.capitalize()}s", reverse(f"{noun}s")),
         "cancel_url": reverse(noun, args=[slug]) if instance else "",
+        "links": [Link("Delete…", reverse("system-delete", args=[slug]))] if instance and model is System else [],
     }
     return form_pages.handle(request, form_pages.TEMPLATE, build_form, submit, lambda: context)

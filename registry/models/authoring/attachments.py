@@ -7,7 +7,7 @@ from registry.design import attached_files
 
 
 class AttachedFile(models.Model):
-    """A file that is stored once, however many versions list it. It is never changed or deleted."""
+    """A file that is stored once, however many versions list it. Its content never changes."""
 
     sha256 = models.CharField(max_length=64, primary_key=True)
     content = models.BinaryField()
@@ -15,6 +15,8 @@ class AttachedFile(models.Model):
     media_type = models.CharField(max_length=40)
     """Detected from the content."""
     created_at = models.DateTimeField()
+    unnamed_since = models.DateTimeField(null=True)
+    """Since when no version or review lists it. It is removed 30 days later."""
 
     class Meta:
         constraints = (

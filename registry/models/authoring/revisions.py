@@ -22,6 +22,7 @@ class Revision(models.Model):
         IN_REVIEW = "in_review", "In review"
         APPROVED = "approved", "Approved"
         SUPERSEDED = "superseded", "Superseded"
+        DISCARDED = "discarded", "Discarded"
 
     integration = models.ForeignKey(Integration, on_delete=models.PROTECT, related_name="revisions")
     number = models.PositiveIntegerField()
@@ -55,7 +56,8 @@ class Revision(models.Model):
                 fields=("integration",), condition=Q(state="approved"), name="revision_one_approved"
             ),
             models.CheckConstraint(
-                condition=Q(state__in=["draft", "in_review", "approved", "superseded"]), name="revision_state_known"
+                condition=Q(state__in=["draft", "in_review", "approved", "superseded", "discarded"]),
+                name="revision_state_known",
             ),
             models.CheckConstraint(condition=Q(content_hash__regex=SHA256), name="revision_content_hash_is_sha256"),
             models.CheckConstraint(

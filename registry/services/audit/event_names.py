@@ -2,6 +2,8 @@
 
 LABELS: dict[str, str] = {
     "integration.created": "Integration created",
+    "integration.renamed": "Integration renamed",
+    "integration.deleted": "Integration deleted",
     "integration.deprecated": "Integration deprecated",
     "integration.end_changed": "Last day of an integration changed",
     "integration.retired": "Integration retired",
@@ -11,6 +13,7 @@ LABELS: dict[str, str] = {
     "integration.untagged": "Tags removed",
     "integration.owner_set": "Owner changed",
     "revision.started": "Draft created",
+    "revision.discarded": "Draft discarded",
     "revision.saved": "Draft saved",
     "revision.imported": "File imported into draft",
     "revision.confirmed": "Version in force confirmed",
@@ -125,6 +128,7 @@ LABELS: dict[str, str] = {
     "organisation.set_up": "Organisation set up",
     "organisation.changed": "Organisation changed",
     "organisation.review_mode_changed": "Review mode changed",
+    "organisation.rules_changed": "Rule for wording or completeness changed",
     "view.saved": "Shared view saved",
     "view.changed": "Shared view changed",
     "view.deleted": "Shared view deleted",

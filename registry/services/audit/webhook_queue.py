@@ -43,6 +43,8 @@ KINDS: dict[str, str] = {
         "thread.answered",
         "thread.resolved",
         "integration.created",
+        "integration.renamed",
+        "integration.deleted",
         "integration.deprecated",
         "integration.retired",
         "integration.retirement_requested",

@@ -10,7 +10,7 @@ from registry.access import permissions
 from registry.design import attached_files
 from registry.design.record import DesignRecord, characters, documents
 from registry.design.record.findings import Problem
-from registry.models import AttachedFile, Person, Review, Revision
+from registry.models import AttachedFile, Person, Review, Revision, sql
 from registry.services import locks
 from registry.services.authoring import revisions, uploads
 from registry.support.errors import Invalid
@@ -63,6 +63,11 @@ def store_imported(contents: Mapping[str, bytes], record: DesignRecord) -> None:
 
 def store(files: Iterable[AttachedFile]) -> None:
     AttachedFile.objects.bulk_create(files, batch_size=1, ignore_conflicts=True)
+
+
+def prune() -> None:
+    """Remove the files that no version or review has listed for 30 days."""
+    sql.select("SELECT registry_remove_unnamed_files()")
 
 
 def find(digest: str, *, by: Person) -> AttachedFile | None:

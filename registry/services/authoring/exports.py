@@ -57,7 +57,10 @@ def build_cover(revision: Revision, earlier_review: Review | None = None) -> Cov
     """Return the title block, the history, and the signatures of the latest round or of an earlier one."""
     integration = revision.integration
     past_revisions = (
-        integration.revisions.filter(number__lte=revision.number).select_related("created_by").order_by("number")
+        integration.revisions.filter(number__lte=revision.number)
+        .exclude(state="discarded", number__lt=revision.number)
+        .select_related("created_by")
+        .order_by("number")
     )
     review = earlier_review or Review.objects.filter(revision=revision).order_by("-round").first()
     revision_day = revision.approved_at or revision.updated_at

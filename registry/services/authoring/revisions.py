@@ -115,11 +115,13 @@ def _build_successor(integration: Integration, *, by: Person) -> Revision:
     base = integration.in_force
     if base is None:
         raise Conflict("No version has been approved yet.", "Continue with the first draft.")
+    # Discarded drafts keep their numbers.
+    newest = integration.revisions.only("number", "minor", "integration").latest("number")
     return Revision(
         integration=integration,
-        number=base.number + 1,
+        number=newest.number + 1,
         major=base.major,
-        minor=base.minor + 1,
+        minor=newest.minor + 1,
         based_on=base,
         created_by=by,
         created_at=timezone.now(),
@@ -315,7 +317,8 @@ def require_open(integration: Integration, revision: Revision) -> None:
             "Withdraw the review to edit it. Signatures given so far become void.",
         )
     if revision.state != Revision.State.DRAFT:
-        raise Conflict(f"Version {revision.version} is approved and can't be changed.", "Start a new draft.")
+        state = "approved" if revision.approved_at else "discarded"
+        raise Conflict(f"Version {revision.version} is {state} and can't be changed.", "Start a new draft.")
 
 
 def require_fresh(revision: Revision, if_match: str) -> None:

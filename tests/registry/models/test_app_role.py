@@ -35,6 +35,7 @@ TAMPERING = [
     "DELETE FROM registry_review",
     "UPDATE registry_revision SET document = '{}'",
     "DELETE FROM registry_revision",
+    "SELECT registry_delete_reviews_of_proposal(id) FROM registry_integration",
     "DELETE FROM django_migrations",
     "ALTER ROLE CURRENT_USER SUPERUSER",
 ]

@@ -1,0 +1,67 @@
+"""Renaming an integration, and discarding its draft."""
+
+from functools import partial
+
+from django import forms
+from django.contrib import messages
+from django.http import HttpResponse
+from django.shortcuts import redirect
+from django.urls import reverse
+
+from console import form_pages, subject
+from console.current_user import get_user
+from console.form_pages import FormData, Link
+from console.requests import PageRequest
+from registry.access import permissions
+from registry.services.authoring import corrections
+from registry.support.errors import Conflict
+
+
+class NameForm(forms.Form):
+    name = forms.CharField(max_length=200, help_text="Its address, signatures and live settings stay.")
+
+
+class SeenForm(forms.Form):
+    etag = forms.CharField(widget=forms.HiddenInput)
+
+
+def rename(request: PageRequest, slug: str) -> HttpResponse:
+    by, integration = get_user(request), subject.find(slug)
+    permissions.require_writer(by, integration)
+
+    def submit(cleaned: FormData) -> HttpResponse:
+        corrections.rename(integration, cleaned["name"], by=by)
+        return redirect("integration", slug)
+
+    form = partial(NameForm, initial={"name": integration.name})
+    context = {"title": "Rename", "crumb": Link(integration.name, reverse("integration", args=[slug]))}
+    return form_pages.handle(request, form_pages.TEMPLATE, form, submit, lambda: context)
+
+
+def discard(request: PageRequest, slug: str) -> HttpResponse:
+    """Discard the draft. If no version was approved, nothing would be left, so this deletes the integration."""
+    by, integration = get_user(request), subject.find(slug)
+    permissions.require_writer(by, integration)
+    draft, in_force = subject.get_revision(integration, ""), integration.in_force
+    if draft == in_force:
+        return redirect("integration", slug)
+
+    def submit(cleaned: FormData) -> HttpResponse:
+        if in_force:
+            corrections.discard_draft(draft, by=by, if_match=cleaned["etag"])
+        else:
+            corrections.delete(integration, by=by)
+        messages.success(request, "The draft is discarded." if in_force else f"{integration.name} is deleted.")
+        return redirect("integration", slug) if in_force else redirect("integrations")
+
+    editors = ", ".join(row.person.name for row in draft.contributions.select_related("person")) or "nobody"
+    loss = f"All changes since {in_force.version} are lost" if in_force else "Its draft, reviews and comments are lost"
+    context = {
+        "title": "Discard the draft?" if in_force else f"Delete {integration.name}?",
+        "lead": f"{loss}, and that can't be undone. It was edited by {editors}.",
+        "button": "Discard draft" if in_force else "Delete",
+        "is_danger": True,
+        "crumb": Link(integration.name, reverse("integration", args=[slug])),
+    }
+    form = partial(SeenForm, initial={"etag": draft.etag})
+    return form_pages.handle(request, form_pages.TEMPLATE, form, submit, lambda: context, catch=Conflict)

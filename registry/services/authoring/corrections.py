@@ -1,0 +1,90 @@
+"""Undoes mistakes: renames an integration, discards a draft, or deletes an integration that was never approved."""
+
+from typing import Any
+
+from django.db import transaction
+from django.urls import reverse
+from django.utils import timezone
+
+from registry.access import permissions
+from registry.models import Integration, Notice, Person, Revision, sql
+from registry.services import locks
+from registry.services.audit import events
+from registry.services.authoring import indexing, revisions
+from registry.services.deletion import delete_row
+from registry.services.validation import Validator
+from registry.support.errors import Conflict
+
+
+@transaction.atomic
+def rename(integration: Integration, name: str, *, by: Person) -> None:
+    """Change the name. It isn't part of the record, so signatures and served settings stay."""
+    permissions.require_writer(by, integration)
+    validator = Validator()
+    name = validator.clean_line("name", name)
+    validator.raise_if_invalid()
+    integration = locks.lock_integration(integration.pk)
+    if name != integration.name:
+        change = {"before": {"name": integration.name}, "after": {"name": name}}
+        integration.name = name
+        _index_newest_version(integration)
+        _record("integration.renamed", integration, change, by=by)
+
+
+@transaction.atomic
+def discard_draft(draft: Revision, *, by: Person, if_match: str = "") -> None:
+    """Go back to the version in force. A draft with reviews or comments is kept as discarded, because these stay."""
+    permissions.require_writer(by, draft.integration)
+    integration, draft = locks.lock_revision(draft.pk)
+    _require_draft(draft)
+    if integration.in_force is None:
+        raise Conflict("This draft is the only version.", "Delete the integration instead.")
+    if if_match:
+        revisions.require_fresh(draft, if_match)
+    integration.current = integration.in_force
+    _index_newest_version(integration)
+    if draft.reviews.exists() or draft.threads.exists():
+        Revision.objects.filter(pk=draft.pk).update(state=Revision.State.DISCARDED)
+    else:
+        Revision.objects.filter(pk=draft.pk).delete()
+    details = {"version": draft.version, "content_hash": draft.content_hash}
+    events.record(
+        "revision.discarded", by=by, integration=integration, subject=revisions.format_subject(draft), data=details
+    )
+
+
+@transaction.atomic
+def delete(integration: Integration, *, by: Person) -> None:
+    """Delete an integration with its draft, reviews and comments. Its audit log stays, with who signed what."""
+    permissions.require_writer(by, integration)
+    integration = locks.lock_integration(integration.pk)
+    draft = integration.current
+    if integration.in_force_id or draft is None:
+        raise Conflict(f"{integration.name} was approved, so it can't be deleted.", "Retire it instead.")
+    _require_draft(draft)
+    _record("integration.deleted", integration, {"name": integration.name, "content_hash": draft.content_hash}, by=by)
+    Notice.objects.filter(url__startswith=reverse("integration", args=[integration.slug])).delete()
+    sql.select("SELECT registry_delete_reviews_of_proposal(%(key)s)", key=integration.pk)
+    Integration.objects.filter(pk=integration.pk).update(current=None)
+    draft.delete()
+    delete_row(integration, integration.name, "Delete those first.")
+
+
+def _require_draft(revision: Revision) -> None:
+    if revision.state == Revision.State.IN_REVIEW:
+        raise Conflict(f"Version {revision.version} is in review.", "Withdraw the review first.")
+    if revision.state != Revision.State.DRAFT:
+        raise Conflict(f"Version {revision.version} is not a draft.", "Only a draft can be discarded.")
+
+
+def _index_newest_version(integration: Integration) -> None:
+    newest = integration.current
+    assert newest is not None
+    integration.updated_at = timezone.now()
+    findings = revisions.check_record_unredacted(newest, newest.record)
+    indexing.rewrite(integration, newest, newest.record, findings, at=integration.updated_at)
+    integration.save()
+
+
+def _record(kind: str, integration: Integration, details: dict[str, Any], *, by: Person) -> None:
+    events.record(kind, by=by, integration=integration, subject=f"integration/{integration.slug}", data=details)
