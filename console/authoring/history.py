@@ -14,12 +14,12 @@ from console.authoring.editor import render_no_draft
 from console.comparison import build_comparison
 from console.current_user import get_user
 from console.requests import PageRequest
-from console.review.review import list_awaited_signers
 from registry.access import permissions
 from registry.design.record import labels
 from registry.design.record.findings import Problem
 from registry.models import Environment, Integration, Revision, Version
 from registry.services.authoring import revisions
+from registry.services.signers import list_awaited_signers
 from registry.support.errors import DomainError, Invalid, Stale
 
 STALE = (

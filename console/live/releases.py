@@ -11,7 +11,7 @@ from django.urls import reverse
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console import subject
-from console.authoring.difference import render_comparison
+from console.comparison_page import render_comparison
 from console.current_user import get_user
 from console.error_pages import get_status, list_problems
 from console.listings import clean_param

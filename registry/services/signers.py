@@ -1,10 +1,11 @@
 """Determines who can sign each role of a review, before and during the review."""
 
+from collections import Counter
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 from typing import Any
 
-from django.db.models import Q
+from django.db.models import Q, prefetch_related_objects
 from django.utils import timezone
 
 from registry.access import permissions
@@ -132,3 +133,15 @@ def _list_leads(teams: Collection[str], members: Iterable[Membership]) -> list[P
 def _build_signers(role: Role, people: Iterable[Person], gap: str) -> Signers:
     unique_people = tuple(dict.fromkeys(people))
     return Signers(role, unique_people, "" if unique_people else gap)
+
+
+def list_awaited_signers(open_review: Review) -> list[tuple[Role, list[Person]]]:
+    """Return the roles that still lack a signature, each with the people who can give it."""
+    prefetch_related_objects([open_review], "sign_offs")
+    signed_counts = Counter(sign_off.role for sign_off in open_review.sign_offs.all() if sign_off.voided_at is None)
+    signer_ids = get_signed_ids(open_review)
+    return [
+        (signers.role, [person for person in signers.people if person.pk not in signer_ids])
+        for signers in list_signers(open_review, open_review.minimums)
+        if signed_counts[signers.role] < open_review.minimums[signers.role]
+    ]

@@ -102,15 +102,13 @@ def test_numbers_are_marked_with_units() -> None:
 
 def test_settings_are_read_in_the_order_of_the_document() -> None:
     body = {"contracts": {"api": {"timeouts": {"total_ms": 7500, "connect_ms": 500}, "protocol": "rest"}}}
-    assert settings_table.build_groups(body) == [
-        settings_table.Group("api", (settings_table.Value("Protocol", "protocol", "REST/HTTPS"),)),
-        settings_table.Group(
-            "api: timeouts",
-            (
-                settings_table.Value("Connect", "connect_ms", "500 ms"),
-                settings_table.Value("Total", "total_ms", "7,500 ms"),
-            ),
-        ),
+    [block] = settings_table.build_blocks(body, body)
+    assert block.details == [
+        settings_table.Group("Contract", (settings_table.Value("Protocol", "protocol", "REST/HTTPS"),))
+    ]
+    assert [(value.label, value.text) for value in block.groups[0].values] == [
+        ("Connect", "500 ms"),
+        ("Total", "7,500 ms"),
     ]
 
 

@@ -12,9 +12,9 @@ SLUG = "/integrations/orders-to-payments"
     ("username", "url", "fields", "label"),
     [
         ("ada", "/systems/new/", {"name": "<b>Shop", "slug": "No slug!"}, "Short name"),
-        ("ada", "/people/invite/", {"username": "x"}, "Name"),
+        ("ada", "/people/invite/", {"username": "x"}, "Full name"),
         ("ada", "/brokers/new/", {"slug": ""}, "Environment"),
-        ("ada", "/webhooks/new/", {"name": "Chat"}, "URL"),
+        ("ada", "/webhooks/new/", {"name": ""}, "Name"),
         ("ann", f"{SLUG}/rename/", {"name": ""}, "Name"),
         ("ann", f"{SLUG}/deprecate/", {"reason": "Old", "ends_on": "soon"}, "Last day"),
         ("ann", "/integrations/new/", {"name": ""}, ""),

@@ -221,7 +221,7 @@ def test_on_call_override_is_shown_on_every_page(
     assert override.patch == PATCH
     for url in (f"/integrations/{SLUG}/", "/integrations/", LIVE):
         assert "Overridden" in client.get(url).content.decode(), url
-    assert f"{LIVE}overrides/{override.pk}/" in client.get("/").content.decode()
+    assert f"{LIVE}overrides/{override.pk}/" in client.get("/problems/").content.decode()
     again = client.post(address, form_data | changes)
     assert again.status_code == 409
     page = client.get(f"{LIVE}overrides/{override.pk}/")
