@@ -82,6 +82,8 @@ class FileFinding(Shape):
     """How to fix it."""
     justification: str
     """For a warning: the reason from the file or the last review. Empty if there is none."""
+    is_checklist: bool = False
+    """Whether it is a hint about something that is not stated yet."""
 
 
 class PlanStep(Shape):
@@ -244,6 +246,7 @@ def _serialize_step(step: plans.Step) -> PlanStep:
             path=finding.path,
             message=finding.message,
             fix=finding.fix,
+            is_checklist=finding.is_checklist,
             justification=step.justifications.get(finding.key, ""),
         )
         for line, finding in step.findings

@@ -1,11 +1,9 @@
 """The page of a review."""
 
-from collections import Counter
 from dataclasses import dataclass
 from typing import Any
 
 from django.contrib import messages
-from django.db.models import prefetch_related_objects
 from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
@@ -91,18 +89,6 @@ def select_rounds(integration: Integration) -> Any:
     # Ordered by ID, because the clocks of several hosts may differ.
     rounds = Review.objects.filter(integration=integration).order_by("-id")
     return rounds.select_related("submitted_by", "ended_by", "revision__based_on").prefetch_related("sign_offs")
-
-
-def list_awaited_signers(open_review: Review) -> list[tuple[Role, list[Person]]]:
-    """Return the roles that still lack a signature, each with the people who can give it."""
-    prefetch_related_objects([open_review], "sign_offs")
-    signed_counts = Counter(sign_off.role for sign_off in open_review.sign_offs.all() if sign_off.voided_at is None)
-    signer_ids = get_signed_ids(open_review)
-    return [
-        (signers.role, [person for person in signers.people if person.pk not in signer_ids])
-        for signers in list_signers(open_review, open_review.minimums)
-        if signed_counts[signers.role] < open_review.minimums[signers.role]
-    ]
 
 
 def _find_round(rounds: list[Review], version: str, number: str) -> Review:
@@ -275,6 +261,8 @@ def _build_discussion_context(
 def _build_findings_context(selected_round: Review, record: DesignRecord) -> dict[str, Any]:
     """Return the findings that were stored with a round, and the impact of an open one on other integrations."""
     findings = [_build_finding(selected_round, stored) for stored in scoping.redact_stored(selected_round.findings)]
+    checklist = [finding for finding in findings if finding.get("is_checklist")]
+    findings = [finding for finding in findings if not finding.get("is_checklist")]
     impact = None
     if selected_round.is_open:
         base = selected_round.revision.based_on
@@ -284,6 +272,7 @@ def _build_findings_context(selected_round: Review, record: DesignRecord) -> dic
         "findings": findings,
         "serious": [finding for finding in findings if finding["severity"] != Severity.HINT],
         "hints": [finding for finding in findings if finding["severity"] == Severity.HINT],
+        "checklist": checklist,
     }
 
 

@@ -51,6 +51,7 @@ def submit(request: PageRequest, slug: str) -> HttpResponse:
             if_match=request.POST.get("etag", ""),
             change_note=request.POST.get("change_note", ""),
             justifications=justifications,
+            justification=request.POST.get("justification", ""),
             dispute=request.POST.get("dispute", ""),
         )
     except Invalid as invalid:
@@ -122,7 +123,15 @@ def _render_submit_page(
         "revision": draft,
         "errors": by_severity[Severity.ERROR],
         "warnings": by_severity[Severity.WARNING],
-        "hints": by_severity[Severity.HINT],
+        "hints": [question for question in by_severity[Severity.HINT] if not question.finding.is_checklist],
+        "checklist": [
+            {"message": question.finding.message, "path": question.finding.path, "url": question.url}
+            for question in questions
+            if question.finding.is_checklist
+        ],
+        "needs_justifications": requirements.needs_justifications(requirement),
+        "justification": request.POST.get("justification", ""),
+        "justification_problem": by_path.get("justification"),
         "change_note": request.POST.get("change_note", draft.change_note),
         "note_problem": by_path.get("change_note"),
         # The page scrolls to the first missing answer.

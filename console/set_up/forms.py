@@ -26,6 +26,22 @@ class OrganisationForm(forms.Form):
         return list(MODE_DESCRIPTIONS.items())
 
 
+class RulesForm(forms.Form):
+    """How much a change of wording and a first record need."""
+
+    has_wording_rule = forms.BooleanField(
+        required=False,
+        label="A change of wording needs only the author and one approver",
+        help_text="Wording is text that no service, alert, verdict or approval rule reads, such as the purpose.",
+    )
+    requires_completeness = forms.BooleanField(
+        required=False,
+        label="Require completeness by criticality",
+        help_text="What isn't stated is then an error or a warning instead of a checklist, and warnings need a "
+        "justification also when working alone.",
+    )
+
+
 class ReviewPeriodsForm(forms.Form):
     """The months between two checks of an approved design, by criticality."""
 

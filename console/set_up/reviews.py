@@ -3,13 +3,14 @@
 from http import HTTPStatus
 
 from django.contrib import messages
+from django.forms import model_to_dict
 from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
 
 from console.current_user import get_user
 from console.requests import PageRequest
-from console.set_up.forms import OrganisationForm, ReviewPeriodsForm
+from console.set_up.forms import OrganisationForm, ReviewPeriodsForm, RulesForm
 from registry.access import permissions
 from registry.design.rules import RULES
 from registry.models import ApprovalRule, HouseRule, Organisation, ReviewMode, Role
@@ -19,10 +20,14 @@ from registry.services.set_up import organisation
 
 def reviews_and_checks(request: PageRequest, periods_form: ReviewPeriodsForm | None = None) -> HttpResponse:
     """List the approval rules by weight, highest first, and the requirement that applies if no rule matches."""
+    if "set_rules" in request.POST and periods_form is None:
+        return _set_rules(request)
     current = Organisation.objects.first() or Organisation()
     mode = ReviewMode(current.review_mode)
     may_manage = permissions.may_manage_approval_rules(get_user(request))
     context = {
+        "organisation": current,
+        "rules_form": RulesForm(initial=model_to_dict(current, RulesForm.base_fields)),
         "mode": mode,
         "mode_form": OrganisationForm(initial={"review_mode": mode.value}),
         "periods_form": periods_form or ReviewPeriodsForm(initial=current.review_months),
@@ -35,6 +40,16 @@ def reviews_and_checks(request: PageRequest, periods_form: ReviewPeriodsForm | N
     }
     status = HTTPStatus.BAD_REQUEST if periods_form else HTTPStatus.OK
     return render(request, "console/set_up/reviews.html", context, status=status)
+
+
+def _set_rules(request: PageRequest) -> HttpResponse:
+    by = get_user(request)
+    permissions.require_organisation_editor(by)
+    if organisation.needs_set_up():
+        return redirect("set-up")
+    organisation.set_rules(**{name: name in request.POST for name in RulesForm.base_fields}, by=by)
+    messages.success(request, "Saved. This applies to drafts and new reviews.")
+    return redirect("approval-rules")
 
 
 def set_review_periods(request: PageRequest) -> HttpResponse:

@@ -10,6 +10,7 @@ from registry.access import permissions
 from registry.configuration.base import Entry, Fields, Names, Reference, Resource, Saved
 from registry.models import Environment, Membership, Person, System, Team
 from registry.services.catalog import entries, removal
+from registry.services.set_up import organisation
 
 Usernames = Annotated[Names, Reference(Person, "person", "username")]
 
@@ -49,6 +50,9 @@ class Environments(Resource[Environment]):
         return Environment.objects.select_related("promoted_from")
 
     def save(self, arguments: Fields, row: Environment | None, *, by: Person) -> Saved[Environment]:
+        # An installation that gets its first environment from a file or the API never sees the set-up page.
+        if organisation.needs_set_up():
+            organisation.set_rules(**organisation.FIRST_RULES, by=by)
         return Saved(entries.save_environment(**arguments, by=by))
 
 

@@ -60,6 +60,22 @@ print("in force:", Integration.objects.get().in_force.version)
 print(payloads.decrypt(DeadLetter.objects.get()).body.decode())
 """
 
+JUDGE_CHANGES = """
+from registry.design.record.documents import replace_value
+from registry.models import Integration, Person
+from registry.services.authoring import revisions
+from registry.services.review import requirements
+from registry.services.set_up import organisation
+base = Integration.objects.get().in_force
+reworded = replace_value(base.record, "overview.purpose", "Other words.")
+requirement = requirements.decide_requirement(base, base, Person.objects.get(username="ann"), reworded)
+print(f"set-up: {organisation.needs_set_up()}, wording: {'is_wording' in requirement}, ", end="")
+incomplete = replace_value(replace_value(base.record, "overview.criticality", "high"), "sla.rto", None)
+for finding in revisions.check_record(base, incomplete):
+    if finding.code == "rto-missing":
+        print(f"{finding.code}: {finding.severity}")
+"""
+
 
 @pytest.fixture(scope="module")
 def restored(request):
@@ -135,6 +151,12 @@ def test_older_database_can_finish_its_review_and_read_its_letter(restored, vers
     output = manage(restored, "shell", "--no-imports", "-c", FINISH_REVIEW)
     assert f"in force: {version}" in output
     assert '{"order": 1, "price": 19.90}' in output
+
+
+@pytest.mark.parametrize("restored", FORMATS, ids=["format 1", "format 2", "format 3"], indirect=True)
+def test_older_database_keeps_its_strict_rules(restored):
+    output = manage(restored, "shell", "--no-imports", "-c", JUDGE_CHANGES)
+    assert "set-up: False, wording: False, rto-missing: error" in output
 
 
 def dump_schema(database_url):

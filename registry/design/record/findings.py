@@ -40,6 +40,8 @@ class Finding:
     fix: str
     others: tuple[RelatedPlace, ...] = ()
     """The places in other integrations that were compared."""
+    is_checklist: bool = False
+    """Whether it is a hint about something that is not stated yet, because completeness is not required."""
 
     @property
     def section(self) -> str:

@@ -2,7 +2,7 @@
 
 import inspect
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, Generic, TypeVar
 
 from ..custom_values import Definition
@@ -41,6 +41,7 @@ class Catalog:
     """The size of each uploaded file by its hash, or None if that is unknown."""
     measured_loads: Mapping[tuple[str, str, str], int] = field(default_factory=dict, hash=False)
     """The usual calls per minute in production, by contract, consumer and provider."""
+    requires_completeness: bool = True
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,6 +77,8 @@ class Rule:
     part: str
     check: Callable[..., Iterator[Any]]
     """Asked about a place; of rules across integrations, about a landscape and one record in it."""
+    is_checklist: bool = False
+    """Whether it only finds what is not stated yet. That blocks nothing unless completeness is required."""
 
 
 RULES: dict[str, Rule] = {}
@@ -93,14 +96,14 @@ def add(rule: Rule, *parts: type[Part]) -> None:
 
 
 def rule(
-    code: str, severity: Severity, title: str, *, on: type[P] | tuple[type[P], ...]
+    code: str, severity: Severity, title: str, *, on: type[P] | tuple[type[P], ...], is_checklist: bool = False
 ) -> Callable[[Callable[[Place[P]], RuleResults]], Callable[[Place[P]], RuleResults]]:
     """Make a function a rule on every part of a type. Its docstring is the rule's help page."""
     parts = on if isinstance(on, tuple) else (on,)
 
     def register(check: Callable[[Place[P]], RuleResults]) -> Callable[[Place[P]], RuleResults]:
         names = ", ".join(part.__name__ for part in parts)
-        add(Rule(code, severity, title, extract_help(check), names, check), *parts)
+        add(Rule(code, severity, title, extract_help(check), names, check, is_checklist), *parts)
         return check
 
     return register
@@ -123,8 +126,16 @@ def check(record: DesignRecord, catalog: Catalog | None = None) -> list[Finding]
                     twins[_build_finding(part_rule, place.pointer, outcome)] = twin
     # A finding that applies everywhere is not repeated for each environment.
     findings = [finding for finding, twin in twins.items() if twin not in twins]
+    if catalog and not catalog.requires_completeness:
+        findings = [
+            _move_to_checklist(finding) if RULES[finding.code].is_checklist else finding for finding in findings
+        ]
     house_findings = house.check(record, catalog.house_rules, catalog.system_values) if catalog else []
     return sort_findings(record, [*findings, *house_findings])
+
+
+def _move_to_checklist(finding: Finding) -> Finding:
+    return replace(finding, severity=Severity.HINT, is_checklist=True)
 
 
 def sort_findings(record: DesignRecord, findings: Iterable[Finding]) -> list[Finding]:

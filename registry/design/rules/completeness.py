@@ -27,6 +27,8 @@ TYPES = {"synchronous": "S", "asynchronous": "A", "bidirectional": "B", "file_ba
 CALL_PROTOCOLS = ("rest", "grpc", "graphql", "soap")
 """Protocols with a call and an answer, which need all four policies."""
 _SEVERITIES = {"E": Severity.ERROR, "W": Severity.WARNING, "H": Severity.HINT}
+_AMBIGUOUS_FIELDS = ("type", "name", "kind", "strategy", "model", "condition", "headers", "source", "action")
+"""Fields that several parts have, or that mean nothing without their part."""
 
 
 def _applies_always(place: Place[Part]) -> bool:
@@ -265,6 +267,13 @@ REQUIREMENTS = (
            "The first person may not respond. State who is next and after what time."),
 )
 # fmt: on
+ESSENTIAL = frozenset(
+    {"type-missing", "criticality-missing", "party-incomplete"}
+    | {"contract-missing", "contract-incomplete", "operation-incomplete", "retry-incomplete", "retry-statuses-missing"}
+    | {"topics-missing", "topic-incomplete", "event-incomplete", "ordering-incomplete", "step-incomplete"}
+    | {"metric-incomplete", "alert-incomplete", "alert-route-incomplete"}
+)
+"""Without these, the wrong people sign, or something that the record describes can't work. The rest is the checklist."""
 
 
 def get_severity(requirement: Requirement, record: DesignRecord, contract: Contract = NO_CONTRACT) -> Severity | None:
@@ -312,9 +321,10 @@ def _is_absent(value: object) -> bool:
 
 def _describe_absence(part: type[Part], name: str) -> str:
     is_list = part.model_fields[name].default == ()
-    return (
-        f"Nothing is listed under {_get_title(part, name)}." if is_list else f"{_get_title(part, name)} is not stated."
-    )
+    title = _get_title(part, name)
+    if name in _AMBIGUOUS_FIELDS and part is not Overview:
+        title = f"{part.TITLE} {name}"
+    return f"Nothing is listed under {title}." if is_list else f"{title} is not stated."
 
 
 def _get_title(part: type[Part], name: str) -> str:
@@ -370,6 +380,7 @@ for _requirement in REQUIREMENTS:
             _build_help(_requirement),
             _requirement.part.__name__,
             partial(_check_requirement, _requirement),
+            is_checklist=_requirement.code not in ESSENTIAL,
         ),
         _requirement.part,
     )

@@ -443,7 +443,7 @@ def check_refresh_impossible(place: Place[Contract]) -> RuleResults:
             )
 
 
-@rule("errors-uncovered", Severity.HINT, "Unhandled responses", on=Contract)
+@rule("errors-uncovered", Severity.HINT, "Unhandled responses", on=Contract, is_checklist=True)
 def check_errors_uncovered(place: Place[Contract]) -> RuleResults:
     """Every HTTP provider returns 400, 401, 403, 429, 500 and 503 at some point. If the table doesn't cover a status,
     each consumer handles it differently.

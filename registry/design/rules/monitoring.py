@@ -3,6 +3,7 @@
 import re
 from decimal import Decimal
 
+from ..quantities.plurals import format_count
 from ..record import DesignRecord
 from ..record.base import format_duration, to_seconds
 from ..record.findings import Severity
@@ -248,7 +249,7 @@ def _list_distinctive_words(name: str) -> list[str]:
     return [word.removesuffix("s") for word in words if len(word) > 3 and word not in _COMMON_WORDS]
 
 
-@rule("key-metric-missing", Severity.HINT, "A key metric is missing", on=Monitoring)
+@rule("key-metric-missing", Severity.HINT, "A key metric is missing", on=Monitoring, is_checklist=True)
 def check_key_metric_missing(place: Place[Monitoring]) -> RuleResults:
     """Calls need metrics for requests, error rate, latency and open circuits; messages also need dead letters and
     consumer lag. Without them, users notice problems first.
@@ -266,7 +267,7 @@ def check_key_metric_missing(place: Place[Monitoring]) -> RuleResults:
             yield "metrics", f"No metric for {title}.", "Add a metric for it."
 
 
-@rule("alert-without-route", Severity.WARNING, "Alerts without a route", on=Monitoring)
+@rule("alert-without-route", Severity.WARNING, "Alerts without a route", on=Monitoring, is_checklist=True)
 def check_alert_without_route(place: Place[Monitoring]) -> RuleResults:
     """Metrics raise alerts here, but there is no alert route, so no one is notified.
 
@@ -276,7 +277,8 @@ def check_alert_without_route(place: Place[Monitoring]) -> RuleResults:
     """
     alerts = [metric.name for metric in place.part.metrics if metric.condition is not None]
     if alerts and not place.part.alert_routes:
-        yield "alert_routes", f"{len(alerts)} metrics have alerts, but there is no alert route.", "Add a route."
+        subject = format_count(len(alerts), "metric has an alert", "metrics have alerts")
+        yield "alert_routes", f"{subject}, but there is no alert route.", "Add a route."
 
 
 @rule("nobody-woken", Severity.WARNING, "Critical alerts without a pager", on=DesignRecord)

@@ -32,7 +32,7 @@ FAILURES = (
 )
 
 
-@rule("error-scenario-missing", Severity.WARNING, "Untested failure", on=Testing)
+@rule("error-scenario-missing", Severity.WARNING, "Untested failure", on=Testing, is_checklist=True)
 def check_error_scenario_missing(place: Place[Testing]) -> RuleResults:
     """These failures happen in every integration: a provider error, a timeout, an expired token, a rate limit, a
     duplicate message. If they were never tested, the consumer may not handle them.
@@ -60,7 +60,7 @@ def check_error_scenario_missing(place: Place[Testing]) -> RuleResults:
             )
 
 
-@rule("happy-scenario-missing", Severity.WARNING, "No success scenario", on=Testing)
+@rule("happy-scenario-missing", Severity.WARNING, "No success scenario", on=Testing, is_checklist=True)
 def check_happy_scenario_missing(place: Place[Testing]) -> RuleResults:
     """Failure scenarios only mean something if the normal case works, so it needs a test too.
 
@@ -84,7 +84,7 @@ def check_pact_one_side(place: Place[Pact]) -> RuleResults:
         yield "provider", f"{place.part.consumer} is on both sides.", "Correct one of the names."
 
 
-@rule("production-untested", Severity.HINT, "No tests in production", on=DesignRecord)
+@rule("production-untested", Severity.HINT, "No tests in production", on=DesignRecord, is_checklist=True)
 def check_production_untested(place: Place[DesignRecord]) -> RuleResults:
     """Staging always differs from production. A synthetic call every few minutes detects an expired certificate or a
     broken route before users do.

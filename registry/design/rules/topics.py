@@ -185,7 +185,7 @@ def check_ordering_topic_unknown(place: Place[Ordering]) -> RuleResults:
         yield "topic", f"{name} is not among the topics.", "Correct the name, or describe the topic."
 
 
-@rule("ordering-uncovered", Severity.HINT, "No ordering stated for a topic", on=Topic)
+@rule("ordering-uncovered", Severity.HINT, "No ordering stated for a topic", on=Topic, is_checklist=True)
 def check_ordering_uncovered(place: Place[Topic]) -> RuleResults:
     """If only some topics state their ordering, readers don't know whether the others were forgotten.
 

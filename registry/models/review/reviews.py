@@ -315,6 +315,7 @@ class Review(models.Model):
     """The `rule`, its `minimums` by role, and `threads_block`. If other teams sign than the record names, `teams` has a
     list of groups for each lead's role. Each group needs the signature of a lead of one of its `teams`.
     `mode` names a review mode other than five roles, and `restarted` who restarted the review, and why.
+    `is_wording` says that the rule for changes of wording applied.
     """
     state = models.CharField(max_length=20, choices=State, default=State.OPEN)
     submitted_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from registry.access import permissions
-from registry.design.record import documents
+from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.rules import house
 from registry.formats.importers.reading.folders import get_stem
@@ -14,6 +14,7 @@ from registry.models import Event, Integration, Person, Revision
 from registry.models.audit import IMPORTED, SAVED
 from registry.services.accounts import machines
 from registry.services.authoring import descriptions, integrations, readiness, revisions, uploads
+from registry.services.review import requirements
 from registry.services.validation import Validator
 from registry.support.errors import Invalid
 
@@ -52,6 +53,11 @@ class Step:
     obstacles: list[str] = field(default_factory=list)
     note: str = ""
     """What happens to a draft with edits that didn't come from the user's files."""
+
+    @property
+    def revision(self) -> Revision:
+        """The newest version, or an unsaved one for a new integration."""
+        return self.current or Revision(integration=Integration(slug=self.slug), number=1, major=0, minor=1)
 
     @property
     def state(self) -> str:
@@ -102,7 +108,7 @@ def _read(step: Step, text: str, *, is_unique: bool) -> RecordFile:
 
 
 def _check(step: Step, file: RecordFile, rules: list[house.HouseRule]) -> None:
-    revision = step.current or Revision(integration=Integration(slug=step.slug), number=1, major=0, minor=1)
+    revision = step.revision
     findings = list(dict.fromkeys([*revisions.check_record(revision, file.record), *house.check(file.record, rules)]))
     step.findings = sorted(((file.find_line(finding.path), finding) for finding in findings), key=lambda pair: pair[0])
     last_justifications = readiness.load_last_justifications(revision.integration, findings) if step.current else {}
@@ -137,19 +143,23 @@ def _decide(step: Step, file: RecordFile, request: PlanRequest, *, by: Person) -
     if obstacle:
         step.obstacles.append(obstacle)
     if step.submits:
-        _check_submission(step, request.author, by=by)
+        _check_submission(step, file.record, request.author, by=by)
 
 
-def _check_submission(step: Step, author_name: str, *, by: Person) -> None:
+def _check_submission(step: Step, record: DesignRecord, author_name: str, *, by: Person) -> None:
+    author = by
     if not step.obstacles:
         try:
-            machines.choose_author(step.current.integration if step.current else None, author_name, by=by)
+            author = machines.choose_author(step.current.integration if step.current else None, author_name, by=by)
         except Invalid as error:
             step.obstacles.append(f"{error.message}. {error.fix}")
+    revision = step.revision
+    requirement = requirements.decide_requirement(revision.integration.in_force, revision, author, record)
+    needs_reasons = requirements.needs_justifications(requirement)
     for _, finding in step.findings:
         if finding.severity == Severity.ERROR:
             step.obstacles.append(f"Fix the error {finding.key}.")
-        elif finding.severity == Severity.WARNING and finding.key not in step.justifications:
+        elif needs_reasons and finding.severity == Severity.WARNING and finding.key not in step.justifications:
             step.obstacles.append(f'Fix the warning, or add to justifications: "{finding.key}": <reason>')
 
 

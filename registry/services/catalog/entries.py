@@ -22,6 +22,7 @@ from registry.models import (
     IndexedParty,
     Measurement,
     Membership,
+    Organisation,
     Person,
     ReleaseCounter,
     System,
@@ -287,9 +288,9 @@ def load_catalog(record: DesignRecord, integration_id: int | None = None) -> Cat
     # One statement, because every save of a draft runs it. Most organisations need no further ones.
     team_names = Team.objects.filter(slug__in=teams).order_by().values_list("slug", Value("team"))
     environment_names = Environment.objects.order_by().values_list("slug", Value("environment"))
-    names = list(
-        team_names.union(environment_names, CustomField.objects.order_by().values_list("subject", Value("field")))
-    )
+    field_subjects = CustomField.objects.order_by().values_list("subject", Value("field"))
+    checklist = Organisation.objects.filter(requires_completeness=False).values_list("name", Value("checklist"))
+    names = list(team_names.union(environment_names, field_subjects, checklist))
     has_fields = (CustomField.Subject.INTEGRATION.value, "field") in names
     digests = [attachment.sha256 for attachment in record.attachments if attachment.sha256]
     return Catalog(
@@ -299,6 +300,7 @@ def load_catalog(record: DesignRecord, integration_id: int | None = None) -> Cat
         teams=frozenset(slug for slug, noun in names if noun == "team"),
         environments=frozenset(slug for slug, noun in names if noun == "environment"),
         measured_loads=measured_loads,
+        requires_completeness=all(noun != "checklist" for _, noun in names),
         house_rules=tuple(rule.parse() for rule in HouseRule.objects.all()),
         custom_fields=CustomField.load(CustomField.Subject.INTEGRATION) if has_fields else (),
         system_values={system: values for system, *_, values in rows},

@@ -5,8 +5,11 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import Any
 
+from django.db.models import QuerySet
+
 from registry.access import permissions
 from registry.design.diff import compare
+from registry.design.diff.wording import is_wording_change
 from registry.design.record import DesignRecord
 from registry.design.record.classification import UNCLASSIFIED
 from registry.formats.importers import updates
@@ -23,29 +26,57 @@ from registry.models import (
     Tag,
 )
 from registry.models.review.reviews import build_default_requirement
+from registry.services.live.forecasts import forecast_approval
 from registry.services.review import signing_teams
 
 TAG_EVENTS = ("integration.tagged", "integration.untagged")
 
 
-def decide_requirement(base: Revision | None, draft: Revision, author: Person) -> dict[str, Any]:
-    """Return the signatures that a draft needs after `base`, the version in force.
+def decide_requirement(
+    base: Revision | None, draft: Revision, author: Person, record: DesignRecord | None = None
+) -> dict[str, Any]:
+    """Return the signatures that a draft, or `record` in its place, needs after `base`, the version in force.
 
     Rules are matched for both versions and each role gets the higher number, so that a change can't choose its rule.
     """
     before = base.record if base else None
+    after = record or draft.record
+    organisation = Organisation.objects.first() or Organisation()
     rules = list(ApprovalRule.objects.filter(is_active=True).order_by("-weight"))
-    ownership = signing_teams.load_ownership(before, draft.record)
-    matcher = _Matcher(rules, _list_changed_sections(base, draft), ownership, _choose_mode(author))
+    ownership = signing_teams.load_ownership(before, after)
+    matcher = _Matcher(rules, _list_changed_sections(base, draft, after), ownership, _choose_mode(organisation, author))
     tags, *earlier_tags = _load_tag_history(base, draft) if any(rule.tags for rule in rules) else [frozenset[str]()]
-    requirement = matcher.match(draft.record, tags)
+    requirement = matcher.match(after, tags)
     if before is not None:
         for old_tags in earlier_tags or [tags]:
             requirement = _combine(matcher.match(before, old_tags), requirement)
-    requirement |= signing_teams.choose_teams(before, draft.record, requirement["minimums"], author, ownership)
+    # An approval ends the history of tags, so a light one would free later changes from the rule of a removed tag.
+    has_same_tags = all(old_tags == tags for old_tags in earlier_tags)
+    may_be_lighter = organisation.has_wording_rule and has_same_tags and requirement.get("mode") != ReviewMode.ALONE
+    if base and may_be_lighter and not matcher.is_section_watched(after, tags) and _is_wording(base, draft, after):
+        minimums = {Role.AUTHOR.value: 1, Role.APPROVER.value: 1}
+        return {"rule": "", "is_wording": True, "minimums": minimums, "threads_block": requirement["threads_block"]}
+    requirement |= signing_teams.choose_teams(before, after, requirement["minimums"], author, ownership)
     for role, groups in requirement.get("teams", {}).items():
         requirement["minimums"][role] = max(requirement["minimums"][role], len(groups))
     return requirement
+
+
+def needs_justifications(requirement: dict[str, Any]) -> bool:
+    """Whether warnings need a justification. Someone who works alone has no one to convince."""
+    is_alone = requirement.get("mode") == ReviewMode.ALONE
+    return not (is_alone and Organisation.objects.filter(requires_completeness=False).exists())
+
+
+def _is_wording(base: Revision, draft: Revision, record: DesignRecord) -> bool:
+    """Whether only wording changes, and the approval changes nothing in an environment that serves other settings."""
+    if not is_wording_change(base.record, record) or _select_new_descriptions(base, draft).exists():
+        return False
+    return not any(
+        forecast.changes or forecast.ends_rollout or forecast.ends_override or forecast.cancelled_schedule
+        for forecast in forecast_approval(draft.integration, record).environments
+        if forecast.is_released
+    )
 
 
 def build_mode_requirement(mode: ReviewMode) -> dict[str, Any]:
@@ -77,6 +108,10 @@ class _Matcher:
                 minimums[role.value] = count
         return {"rule": rules[0].name, "minimums": minimums, "threads_block": rules[0].threads_block}
 
+    def is_section_watched(self, record: DesignRecord, tags: frozenset[str]) -> bool:
+        """Whether a rule asks for signatures on every change of a changed section."""
+        return any(rule.touches and self._applies(rule, record, tags) for rule in self.rules)
+
     def _applies(self, rule: ApprovalRule, record: DesignRecord, tags: frozenset[str]) -> bool:
         systems = [party.system for party in record.parties if party.system]
         classifications = [contract.classification for contract in record.contracts]
@@ -93,9 +128,9 @@ class _Matcher:
         )
 
 
-def _choose_mode(author: Person) -> ReviewMode:
+def _choose_mode(organisation: Organisation, author: Person) -> ReviewMode:
     """Working alone removes the second person, but gives no one the right to approve."""
-    mode = Organisation.load_review_mode()
+    mode = ReviewMode(organisation.review_mode)
     if mode == ReviewMode.ALONE and not permissions.has_permission(author, "approve_revision"):
         return ReviewMode.ONE_APPROVER
     return mode
@@ -104,7 +139,9 @@ def _choose_mode(author: Person) -> ReviewMode:
 def _load_tag_history(base: Revision | None, draft: Revision) -> list[frozenset[str]]:
     """Return the integration's tags, then those it has had since the last approval. Authors change tags unreviewed."""
     integration = draft.integration
-    history = [frozenset(Tag.objects.filter(taggings__integration=integration).values_list("slug", flat=True))]
+    history = [
+        frozenset(Tag.objects.filter(taggings__integration__slug=integration.slug).values_list("slug", flat=True))
+    ]
     if base is not None:
         changes = Event.objects.filter(chain=integration.slug, kind__in=TAG_EVENTS, at__gte=base.approved_at)
         for event_data in changes.order_by("-sequence").values_list("data", flat=True):
@@ -124,11 +161,17 @@ def _combine(previous: dict[str, Any], new: dict[str, Any]) -> dict[str, Any]:
     }
 
 
-def _list_changed_sections(base: Revision | None, draft: Revision) -> set[str]:
+def _select_new_descriptions(base: Revision, draft: Revision) -> QuerySet[Description]:
+    return Description.objects.filter(
+        integration=base.integration_id, revision__number__range=(base.number + 1, draft.number)
+    )
+
+
+def _list_changed_sections(base: Revision | None, draft: Revision, record: DesignRecord) -> set[str]:
     """Return the sections that a change affects. A changed API description affects those that were imported from it."""
-    sections = {change.section for change in compare(base.record if base else None, draft.record)}
+    sections = {change.section for change in compare(base.record if base else None, record)}
     if base is None:
         return sections
-    for document in Description.objects.filter(revision=draft).values_list("document", flat=True):
+    for document in _select_new_descriptions(base, draft).values_list("document", flat=True):
         sections.update(name for name in updates.SECTIONS if document.get(name))
     return sections

@@ -11,6 +11,7 @@ from django.utils import timezone
 from registry.access import permissions, scoping
 from registry.delivery.document import compile_settings
 from registry.design.diff import compare
+from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding, Problem, Severity
 from registry.models import Environment, Integration, Person, Review, Revision
@@ -36,11 +37,13 @@ def submit(
     if_match: str,
     change_note: str,
     justifications: Mapping[str, str] | None = None,
+    justification: str = "",
     author_name: str = "",
     dispute: str = "",
 ) -> Review:
     """Lock the draft and request signatures. Errors prevent this; each warning needs a justification, given by the
-    finding's key. A machine account submits for the user `author_name`, or for its owner.
+    finding's key. `justification` covers the others. A machine account submits for the user `author_name`, or for its
+    owner.
 
     `dispute` says why a change that isn't judged harmless breaks no consumer.
     """
@@ -48,6 +51,7 @@ def submit(
     validator = Validator()
     note = validator.clean_text("change_note", change_note, max_length=2_000)
     dispute = validator.clean_text("dispute", dispute, max_length=2_000, required=False)
+    justification = validator.clean_text("justification", justification, max_length=2_000, required=False)
     author = machines.choose_author(draft.integration, author_name, by=by)
     if author != by:
         note += f"\n\nSubmitted for {author.name} by the machine account {by.username}."
@@ -58,7 +62,11 @@ def submit(
     visible_findings = scoping.redact(findings)
     _refuse_errors(visible_findings)
     _refuse_oversized(locked_draft.record)
-    reasons = _validate_justifications(visible_findings, justifications or {}, validator)
+    requirement = requirements.decide_requirement(integration.in_force, locked_draft, author)
+    is_required = requirements.needs_justifications(requirement)
+    reasons = _validate_justifications(
+        visible_findings, justifications or {}, justification, validator, is_required=is_required
+    )
     validator.raise_if_invalid()
     verdict = verdicts.judge_draft(integration.in_force, locked_draft)
     now = timezone.now()
@@ -81,7 +89,7 @@ def submit(
         justifications=reasons,
         dispute="" if verdict.name == "harmless" else dispute,
         **_measure_change(integration.in_force, locked_draft, verdict),
-        requirement=requirements.decide_requirement(integration.in_force, locked_draft, author),
+        requirement=requirement,
         submitted_by=author,
         submitted_at=now,
         due_at=now + REVIEW_TIME,
@@ -121,7 +129,7 @@ def _refuse_errors(findings: list[Finding]) -> None:
         if finding.severity == Severity.ERROR
     ]
     if errors:
-        raise Invalid(errors, f"{len(errors)} errors must be fixed before this can be reviewed.")
+        raise Invalid(errors, f"{format_count(len(errors), 'error')} must be fixed before this can be reviewed.")
 
 
 def _refuse_oversized(record: DesignRecord) -> None:
@@ -133,16 +141,16 @@ def _refuse_oversized(record: DesignRecord) -> None:
 
 
 def _validate_justifications(
-    findings: list[Finding], justifications: Mapping[str, str], validator: Validator
+    findings: list[Finding], justifications: Mapping[str, str], shared: str, validator: Validator, *, is_required: bool
 ) -> dict[str, str]:
     """Return the justification of each warning. Missing ones are reported by the finding's key."""
     reasons = {}
     for finding in findings:
         if finding.severity == Severity.WARNING:
-            reasons[finding.key] = validator.clean_text(
-                finding.key, justifications.get(finding.key, ""), max_length=2_000, required=False
-            )
-            if not reasons[finding.key]:
+            text = justifications.get(finding.key, "")
+            if reason := validator.clean_text(finding.key, text, max_length=2_000, required=False) or shared:
+                reasons[finding.key] = reason
+            elif is_required:
                 validator.add_error(
                     finding.key,
                     f"needs a justification: {finding.message}",
@@ -160,6 +168,7 @@ def _dump_finding(finding: Finding) -> dict[str, Any]:
         "message": finding.message,
         "mend": finding.fix,
         "others": [asdict(other) for other in finding.others],
+        **({"is_checklist": True} if finding.is_checklist else {}),
     }
 
 

@@ -1,4 +1,4 @@
-"""Sets up an empty registry, and changes the organisation's name and review mode."""
+"""Sets up an empty registry, and changes the organisation's name and how it reviews."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
@@ -25,6 +25,8 @@ FIRST_ROLES = frozenset({"lead-architects", "approvers"})
 MAX_REVIEW_MONTHS = 120
 MAX_ENVIRONMENTS = 10
 PRODUCTION_SLUGS = ("production", "prod", "prd", "live")
+FIRST_RULES = {"has_wording_rule": True, "requires_completeness": False}
+"""What a new installation starts with. The columns' defaults are the stricter rules of upgraded ones."""
 
 
 def invite_first_administrator() -> str:
@@ -54,7 +56,7 @@ def set_up(*, name: str, own_name: str, environments: Sequence[str], review_mode
     _validate_mode(validator, review_mode)
     validator.raise_if_invalid()
     by = locks.lock_people([by.pk])[by.pk]
-    fields = {"name": name, "review_mode": review_mode}
+    fields = {"name": name, "review_mode": review_mode, **FIRST_RULES}
     organisation, is_new = Organisation.objects.get_or_create(pk=1, defaults=fields | {"shows_set_up_list": True})
     if not is_new or Environment.objects.exists():
         raise Conflict("This registry is already set up.", "Change it under Settings.")
@@ -93,6 +95,20 @@ def change(*, name: str | None = None, review_mode: str | None = None, by: Perso
     kind = "organisation.changed" if before["review_mode"] == review_mode else "organisation.review_mode_changed"
     events.record(kind, by=by, subject="organisation", data={"before": before, "after": after})
     return organisation
+
+
+@transaction.atomic
+def set_rules(*, has_wording_rule: bool, requires_completeness: bool, by: Person) -> None:
+    """Turn the rule for wording and required completeness on or off. Open reviews keep their signers and findings."""
+    permissions.require_organisation_editor(by)
+    organisation, _ = Organisation.objects.select_for_update().get_or_create(pk=1)
+    after = {"has_wording_rule": has_wording_rule, "requires_completeness": requires_completeness}
+    before = {name: getattr(organisation, name) for name in after}
+    if before != after:
+        Organisation.objects.update(**after)
+        events.record(
+            "organisation.rules_changed", by=by, subject="organisation", data={"before": before, "after": after}
+        )
 
 
 @transaction.atomic

@@ -1,0 +1,49 @@
+"""Tells a change of wording from a change of the design."""
+
+import re
+from typing import Any
+
+from ..record import DesignRecord
+from ..record.base import Part
+from ..record.consistency import Consistency
+from ..record.contracts import UNREAD_PROTOCOLS, Authentication, Column, Contract, ErrorRow, Operation, Parameter
+from ..record.notes import Note
+from ..record.overview import Overview
+from ..record.saga import SagaStep
+from ..record.testing import Scenario, TestEnvironment
+
+WORDING: dict[type[Part], tuple[str, ...]] = {
+    Overview: ("purpose", "impact_if_down"),
+    Contract: ("fallback",),
+    Authentication: ("rotation_process",),
+    Operation: ("summary",),
+    Parameter: ("description",),
+    Column: ("description",),
+    ErrorRow: ("notes",),
+    Consistency: ("notes",),
+    SagaStep: ("notes",),
+    TestEnvironment: ("purpose",),
+    Scenario: ("how_verified",),
+    Note: ("text",),
+}
+"""The texts that no service, alert or verdict reads. Any other field, also a future one, is part of the design."""
+_LINK = re.compile(r"(?://|www\.|\]\(\s*|\]:\s*)\S+")
+"""An address, or the target of a link or picture in Markdown."""
+
+
+def is_wording_change(before: DesignRecord, after: DesignRecord) -> bool:
+    """Whether the records differ, and only in wording."""
+    # Notes are the only definition of these protocols.
+    if before.notes != after.notes and any(contract.protocol in UNREAD_PROTOCOLS for contract in before.contracts):
+        return False
+    return before != after and _drop_wording(before) == _drop_wording(after)
+
+
+def _drop_wording(node: Any) -> Any:
+    """Return the design in its order. Of wording, only the links remain."""
+    if isinstance(node, tuple):
+        return [_drop_wording(element) for element in node]
+    if not isinstance(node, Part):
+        return node
+    wording = WORDING.get(type(node), ())
+    return {name: _LINK.findall(field or "") if name in wording else _drop_wording(field) for name, field in node}
