@@ -3,13 +3,22 @@
 from typing import Any, NamedTuple
 
 from django.db.models import Case, Exists, F, OuterRef, When
-from django.http import Http404
-from django.shortcuts import get_object_or_404
+from django.http import Http404, HttpResponse
+from django.shortcuts import get_object_or_404, redirect
 from django.urls import reverse
 
 from console import status
 from registry.access import permissions
-from registry.models import DeadLetterSource, Integration, Person, Revision, Version, find_version, to_version
+from registry.models import (
+    DeadLetterSource,
+    Environment,
+    Integration,
+    Person,
+    Revision,
+    Version,
+    find_version,
+    to_version,
+)
 
 TABS = {
     "Overview": ("", {"overview", "monitoring", "observations"}),
@@ -81,8 +90,13 @@ def build_head_context(integration: Integration, *, by: Person, tab: str) -> dic
         "integration_status": status.decide(integration),
         "has_topics": bool(record.get("topics")),
         "may_edit": permissions.may_edit(by, integration),
+        "may_override": permissions.may_override(by) and integration.state != Integration.State.RETIRED,
         "links": [link for link in record.get("overview", {}).get("links", ()) if link.get("url")],
     }
+
+
+def redirect_to_live(integration: Integration, environment: Environment) -> HttpResponse:
+    return redirect(reverse("live", args=[integration.slug], query={"environment": environment.slug}))
 
 
 def _build_tabs(integration: Integration, page: str) -> list[TabLink]:

@@ -52,6 +52,10 @@ def connect(request: PageRequest, *, invitation: str = "") -> HttpResponse:
     return _leave(request, _build_provider_url(request, intent, fresh=True))
 
 
+def is_needed_to_sign(person: Person) -> bool:
+    return bool(settings.OIDC_ISSUER) and not person.has_usable_password()
+
+
 def confirm(request: PageRequest, form: dict[str, str]) -> HttpResponse:
     """Have the user authenticate again, and return to this address, where `take_confirmation` has the result."""
     return _leave(request, _build_provider_url(request, {"form": form, "next": request.path}, fresh=True))

@@ -13,9 +13,10 @@ from console.live import settings_table
 from console.live.release_comparison import build_served_record
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.delivery.document import compile_settings
+from registry.delivery.document import compile_settings, extract_served_part
+from registry.design.record import SECTIONS
 from registry.models import Alert, Integration, Override, Person, Release
-from registry.services.live import board, safeguard
+from registry.services.live import board, roll_backs, safeguard
 from registry.services.live.board import EnvironmentStatus
 
 MAX_INSTANCES = 50
@@ -47,8 +48,9 @@ def live(request: PageRequest, slug: str) -> HttpResponse:
     may_release = _may_release(integration, by)
     context |= subject.build_head_context(integration, by=by, tab="live") | {
         "may_release": may_release,
-        "may_override": permissions.may_override(by) and integration.state != Integration.State.RETIRED,
+        "may_end_override": permissions.may_end_override(by),
         "earlier": _find_earlier_release(release) if release and may_release else None,
+        "sections_to_restore": _list_sections_to_restore(integration, release) if release else [],
         **_build_alert_context(integration, selected),
         "to_review": Override.objects.to_review().filter(integration=integration).select_related("environment"),
         "url": request.build_absolute_uri(f"/api/v1/settings/{integration.slug}"),
@@ -66,8 +68,17 @@ def _build_settings_context(release: Release) -> dict[str, Any]:
     return {
         "blocks": [(block, pictures.pop(block.name, None)) for block in settings_table.build_blocks(body, designed)],
         "body": json.dumps(body),
-        "section": "topics" if record.topics and not record.contracts else "contracts",
+        "contract_names": [contract.name for contract in record.contracts if contract.name],
     }
+
+
+def _list_sections_to_restore(integration: Integration, release: Release) -> list[str]:
+    """After a roll-back, return the sections in which the newest version has other settings than the served one."""
+    newest, served = subject.get_revision(integration, "").record, release.revision.record
+    if release.revision_id == integration.in_force_id or not roll_backs.list_roll_backs(release, newest):
+        return []
+    newest_part, served_part = (extract_served_part(record, release.environment.slug) for record in (newest, served))
+    return [section for section in SECTIONS if getattr(newest_part, section) != getattr(served_part, section)]
 
 
 def _find_earlier_release(release: Release) -> Release | None:

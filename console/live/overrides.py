@@ -1,34 +1,26 @@
-"""Overrides: the form that starts one, and the page on which it is ended and reviewed."""
+"""Overrides: the forms that start one, and the page on which it is ended and reviewed."""
 
-from collections.abc import Iterable
-from dataclasses import dataclass
-from http import HTTPStatus
 from typing import Any
 
+from django import forms
 from django.contrib import messages
-from django.http import Http404, HttpResponse, QueryDict
+from django.http import Http404, HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods, require_POST
-from pydantic import ValidationError
 
-from console import policy_picture, subject
+from console import form_pages, policy_picture, subject
 from console.current_user import get_user
 from console.error_pages import get_status, list_problems
-from console.fields.quantity_fields import explain_problem
-from console.fields.specs import Spec, format_for_control, get_specs
-from console.fields.text import parse_control
 from console.listings import clean_param
+from console.live.policy_form import TEMPLATE, PolicyForm
 from console.live.release_comparison import compare_releases
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.delivery.overrides import FIELDS, narrow_to_environment
-from registry.design.record.contracts import Contract
-from registry.design.record.findings import Problem
-from registry.design.record.operation_policies import narrow_to_operation
-from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS, Policy
-from registry.models import Environment, Integration, Override, Release
+from registry.delivery.overrides import apply_patch, merge_patches
+from registry.design.record.findings import InvalidRecord
+from registry.models import Environment, Integration, Override, Person, Release
 from registry.services.live import overrides, releases
 from registry.support.errors import DomainError
 
@@ -40,92 +32,96 @@ DURATION_CHOICES = (
     (240, "4 hours"),
     (480, "8 hours"),
 )
-DRAWN_PARTS = ("retry", "retry_budget", "timeouts")
 FORCED_CHOICES = (
-    ("", "Automatic"),
+    ("", "As it is"),
     ("open", "Force open: block all calls"),
     ("closed", "Force closed: allow all calls"),
 )
 
 
-@dataclass(frozen=True, slots=True)
-class Setting:
-    """A setting that can be overridden, with its current value and the typed one."""
+class EmergencyForm(forms.Form):
+    reason = forms.CharField(max_length=500, widget=forms.TextInput({"autofocus": True}))
 
-    spec: Spec
-    name: str
-    now: str
-    typed: str
-    problem: Problem | None
-
-    @property
-    def id(self) -> str:
-        """The control's ID."""
-        return self.name.replace(".", "-")
-
-
-@dataclass(frozen=True, slots=True)
-class Group:
-    """The settings of one part of the policy."""
-
-    title: str
-    help: str
-    settings: tuple[Setting, ...]
-    is_open: bool
+    def __init__(self, posted: Any, names: list[str]) -> None:
+        super().__init__(posted)
+        choices = [("", "All contracts"), *((name, name) for name in names)]
+        widget = forms.Select if len(names) > 1 else forms.HiddenInput
+        self.fields["contract"] = forms.ChoiceField(required=False, choices=choices, widget=widget)
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
 def begin(request: PageRequest, slug: str) -> HttpResponse:
-    """Start an override. Empty fields keep the value of the design."""
+    """Start an override with the values that were changed in the form, or add them to the running one."""
     by = get_user(request)
-    integration = subject.find(slug)
-    permissions.require_overrider(by)
-    environment, before, contracts, contract = _find_target(request, integration)
-    operation, target = _find_operation(request, contract)
-    problems: list[Problem] = []
-    status = HTTPStatus.OK
-    if request.method == "POST":
+    integration, before = _find_release(request, slug)
+    form = _build_form(request, before)
+    minutes = parse_number(request.POST.get("minutes", ""))
+    refusal: DomainError | None = None
+    if request.method == "POST" and "preview" not in request.POST:
         try:
-            parts = parse_patch(request.POST)
-            patch = {"contracts": {contract.name: {"operations": {operation: parts}} if operation else parts}}
             new_override = overrides.begin(
                 integration,
-                environment,
-                patch=patch,
+                before.environment,
+                patch=form.require_patch(),
                 reason=request.POST.get("reason", ""),
-                minutes=parse_number(request.POST.get("minutes", "")) or 0,
+                minutes=minutes or 0,
                 by=by,
                 seen=parse_number(request.POST.get("seen", "")),
+                adds=True,
             )
         except DomainError as error:
-            problems, status = list_problems(error), get_status(error)
+            refusal = error
         else:
-            until = f"until {new_override.expires_at:%H:%M} UTC; then the design is served again."
-            messages.success(request, f"{environment.name} is overridden {until}")
-            return redirect(f"{reverse('live', args=[slug])}?environment={environment.slug}")
-    problems_by_control = {_get_control_name(problem.path, operation): problem for problem in problems}
-    groups = _build_groups(target, OPERATION_PARTS if operation else FIELDS, request.POST, problems_by_control)
-    control_names = {setting.name for group in groups for setting in group.settings} | {
-        "reason",
-        "minutes",
-        "circuit_breaker.forced",
-    }
+            return _confirm(request, new_override, f"{before.environment.name} is overridden")
     context = subject.build_head_context(integration, by=by, tab="live") | {
-        "environment": environment,
+        **form.build_context(list_problems(refusal) if refusal else [], ("reason", "minutes")),
         "before": before,
-        "contract": contract,
-        "contracts": contracts,
-        "operation": operation,
-        "picture": _draw_override(target, request.POST),
-        "groups": groups,
-        "problems": problems_by_control,
-        "elsewhere": [problem for name, problem in problems_by_control.items() if name not in control_names],
-        "posted": request.POST,
+        "picture": _draw(before, form),
         "minutes": DURATION_CHOICES,
-        "chosen": parse_number(request.POST.get("minutes", "")) or overrides.DEFAULT_MINUTES,
+        "chosen": minutes or overrides.DEFAULT_MINUTES,
         "forced": FORCED_CHOICES,
     }
-    return render(request, "console/live/override_new.html", context, status=status)
+    return render(request, TEMPLATE, context, status=get_status(refusal) if refusal else 200)
+
+
+@require_http_methods(["GET", "HEAD", "POST"])
+def stop_retries(request: PageRequest, slug: str) -> HttpResponse:
+    return _handle_emergency(request, slug, {"retry": {"max_retries": 0}}, "Stop retries", "Retries are stopped")
+
+
+@require_http_methods(["GET", "HEAD", "POST"])
+def open_breaker(request: PageRequest, slug: str) -> HttpResponse:
+    parts = {"circuit_breaker": {"forced": "open"}}
+    return _handle_emergency(request, slug, parts, "Open the breaker", "The breaker is forced open")
+
+
+def _handle_emergency(request: PageRequest, slug: str, parts: dict[str, Any], action: str, done: str) -> HttpResponse:
+    """Override all contracts, or the chosen one, for the default duration."""
+    integration, before = _find_release(request, slug)
+    environment = before.environment
+    names = [contract.name for contract in before.revision.record.contracts if contract.name]
+
+    def submit(cleaned: form_pages.FormData) -> HttpResponse:
+        patch = {"contracts": {name: parts for name in names if cleaned["contract"] in ("", name)}}
+        new_override = overrides.begin(
+            integration, environment, patch=patch, reason=cleaned["reason"], by=get_user(request), adds=True
+        )
+        return _confirm(request, new_override, f"{done} in {environment.name}")
+
+    page = {
+        "title": f"{action} in {environment.name}",
+        "lead": "For 1 hour, unless someone ends the override. Then the design is served again.",
+        "button": action,
+        "crumb": form_pages.Link(integration.name, reverse("live", args=[slug], query=request.GET)),
+    }
+    return form_pages.handle(
+        request, form_pages.TEMPLATE, lambda posted: EmergencyForm(posted, names), submit, lambda: page
+    )
+
+
+def _confirm(request: PageRequest, override: Override, done: str) -> HttpResponse:
+    messages.success(request, f"{done} until {override.expires_at:%H:%M} UTC; then the design is served again.")
+    return subject.redirect_to_live(override.integration, override.environment)
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
@@ -176,115 +172,44 @@ def override(request: PageRequest, slug: str, key: int) -> HttpResponse:
 @require_POST
 def picture(request: PageRequest, slug: str) -> HttpResponse:
     """Draw the policy as it is, and as it would be with what is typed into the form."""
+    _, before = _find_release(request, slug)
+    return render(request, "components/policy_picture.html", {"picture": _draw(before, _build_form(request, before))})
+
+
+def _find_release(request: PageRequest, slug: str) -> tuple[Integration, Release]:
+    """Return the integration and its release in the chosen environment, which by default is production."""
     integration = subject.find(slug)
     permissions.require_overrider(get_user(request))
-    *_, contract = _find_target(request, integration)
-    _, contract = _find_operation(request, contract)
-    return render(request, "components/policy_picture.html", {"picture": _draw_override(contract, request.POST)})
-
-
-def _draw_override(contract: Contract, post: QueryDict) -> policy_picture.Picture | None:
-    patch = parse_patch(post)
-    parts = {name: getattr(contract.policy, name).model_dump() | patch.get(name, {}) for name in DRAWN_PARTS}
-    try:
-        policy = Policy.model_validate(parts)
-    except ValidationError:
-        return policy_picture.draw(contract)
-    if all(getattr(policy, name) == getattr(contract.policy, name) for name in DRAWN_PARTS):
-        return policy_picture.draw(contract)
-    return policy_picture.draw_change(contract, contract.model_copy(update={"policy": policy}), ("Now", "Overridden"))
-
-
-def _find_target(
-    request: PageRequest, integration: Integration
-) -> tuple[Environment, Release, list[Contract], Contract]:
-    """Return the environment, its release, the contracts that can be overridden, and the chosen one."""
-    environment = get_object_or_404(Environment, slug=clean_param(request.GET.get("environment", "")))
-    before = releases.get_in_force(integration, environment)
+    requested_slug = clean_param(request.GET.get("environment", ""))
+    environments = Environment.objects.filter(slug=requested_slug) if requested_slug else Environment.objects.all()
+    environment = min(environments, key=lambda candidate: candidate.distance, default=None)
+    before = releases.get_in_force(integration, environment) if environment else None
     if before is None:
         raise Http404("No settings are served there.")
-    contracts = [
-        candidate
-        for candidate in narrow_to_environment(before.revision.record, environment.slug).contracts
-        if candidate.name
-    ]
-    requested_name = request.GET.get("contract", "")
-    contract = next(
-        (candidate for candidate in contracts if candidate.name == requested_name), contracts[0] if contracts else None
-    )
-    if contract is None:
-        raise Http404("This integration has no contract with settings that can be overridden.")
-    return environment, before, contracts, contract
+    return integration, before
 
 
-def _find_operation(request: PageRequest, contract: Contract) -> tuple[str, Contract]:
-    """Return the chosen operation, or "" for the whole contract, and the settings that apply to it."""
-    name = request.GET.get("operation", "")
-    if not name:
-        return "", contract
-    for operation_policy in contract.policy.operations:
-        if operation_policy.operation == name:
-            return name, narrow_to_operation(contract, operation_policy)
-    raise Http404("This operation has no policy of its own.")
+def _build_form(request: PageRequest, before: Release) -> PolicyForm:
+    record = before.revision.record
+    if before.override:
+        record = apply_patch(record, before.environment.slug, before.override.patch).record
+    return PolicyForm.build(record, before.environment, request.GET, request.POST)
 
 
-def _end(override: Override, by: Any, note: str) -> str:
+def _draw(before: Release, form: PolicyForm) -> policy_picture.Picture | None:
+    patch = merge_patches(before.override.patch if before.override else {"contracts": {}}, form.parse_patch())
+    try:
+        record = apply_patch(before.revision.record, before.environment.slug, patch).record
+    except InvalidRecord:
+        record = None
+    return form.draw(record, "With the override")
+
+
+def _end(override: Override, by: Person, note: str) -> str:
     release = overrides.end(override, by=by, note=note)
     return f"{release.revision.version} is live again in {override.environment.name}, without the override."
 
 
-def _review(override: Override, by: Any, note: str) -> str:
+def _review(override: Override, by: Person, note: str) -> str:
     overrides.review(override, by=by, note=note)
     return "Override reviewed."
-
-
-def parse_patch(post: QueryDict) -> dict[str, dict[str, Any]]:
-    """Return the patch from a form. It has only the fields that were filled in; `none` empties a list."""
-    patch: dict[str, dict[str, Any]] = {}
-    for part, spec in _list_overridable():
-        typed = post.get(f"{part}.{spec.name}", "")
-        if typed.strip():
-            is_cleared = spec.kind == "words" and typed.strip().lower() == "none"
-            patch.setdefault(part, {})[spec.name] = None if is_cleared else parse_control(spec, typed)
-    if forced := post.get("circuit_breaker.forced", ""):
-        patch.setdefault("circuit_breaker", {})["forced"] = forced
-    return patch
-
-
-def _list_overridable() -> list[tuple[str, Spec]]:
-    return [
-        (part, spec) for part, names in FIELDS.items() for spec in get_specs(LIVE_PARTS[part]) if spec.name in names
-    ]
-
-
-def _build_groups(
-    contract: Contract, parts: Iterable[str], post: QueryDict, problems: dict[str, Problem]
-) -> list[Group]:
-    groups = []
-    for part in parts:
-        policy_part = getattr(contract.policy, part)
-        settings = tuple(
-            Setting(
-                spec,
-                f"{part}.{spec.name}",
-                format_for_control(spec, getattr(policy_part, spec.name)),
-                post.get(f"{part}.{spec.name}", ""),
-                _explain_problem(spec, post.get(f"{part}.{spec.name}", ""), problems.get(f"{part}.{spec.name}")),
-            )
-            for spec_part, spec in _list_overridable()
-            if spec_part == part
-        )
-        is_open = part in ("retry", "timeouts") or any(setting.typed or setting.problem for setting in settings)
-        groups.append(Group(policy_part.TITLE, (type(policy_part).__doc__ or "").strip(), settings, is_open))
-    return groups
-
-
-def _explain_problem(spec: Spec, typed: str, problem: Problem | None) -> Problem | None:
-    return explain_problem(spec.quantity, typed, problem) if problem and spec.quantity else problem
-
-
-def _get_control_name(path: str, operation: str) -> str:
-    """Return the control for the path of a problem: `contracts[x].policy.retry.max_retries` becomes
-    `retry.max_retries`.
-    """
-    return path.partition("].policy.")[2].removeprefix(f"operations[{operation}].").partition("[")[0] or path

@@ -1,5 +1,5 @@
-"""Applies an override to a design record: a JSON merge patch of policy fields, validated by the record's types and
-rules. Pure functions.
+"""Applies a JSON merge patch of policy fields to a design record: as an override, validated by the record's types and
+rules, or for good. Pure functions.
 """
 
 from collections.abc import Iterator, Mapping
@@ -62,6 +62,35 @@ def apply_patch(record: DesignRecord, environment: str, patch: Patch) -> Overrid
         if parts.get("circuit_breaker", {}).get("forced")
     }
     return OverriddenRecord(patched_record, forced, _normalize_patch(patched_record, contract_patches))
+
+
+def patch_design(record: DesignRecord, environment: str, patch: Patch) -> dict[str, Any]:
+    """Return the document with new values: in the environment's own policy if that has the value, else for all."""
+    document: dict[str, Any] = dump(record)
+    for contract in document["contracts"]:
+        parts = patch.get("contracts", {}).get(contract.get("name"), {})
+        policy = contract.setdefault("policy", {})
+        own_policy: Patch = next(
+            (own for own in policy.get("environments", ()) if own.get("environment") == environment), {}
+        )
+        for part in parts.keys() & LIVE_PARTS:
+            for name, value in parts[part].items():
+                values = own_policy[part] if name in own_policy.get(part, {}) else policy.setdefault(part, {})
+                values[name] = value
+        _patch_policy(policy, {"operations": parts.get("operations", {})})
+    return document
+
+
+def merge_patches(earlier: Patch, later: Patch) -> dict[str, Any]:
+    """Return one patch with the values of both. No retries for a contract means none for its operations."""
+    merged = dict(earlier)
+    for name, value in later.items():
+        is_nested = isinstance(value, dict) and isinstance(earlier.get(name), dict)
+        merged[name] = merge_patches(earlier[name], value) if is_nested else value
+    if later.get("retry", {}).get("max_retries") == 0 and "operations" in earlier:
+        stopped = {operation: {"retry": {"max_retries": 0}} for operation in earlier["operations"]}
+        merged["operations"] = merge_patches(merged["operations"], stopped)
+    return merged
 
 
 def _patch_policy(policy: dict[str, Any], parts: Patch) -> None:

@@ -61,6 +61,7 @@ QUERIES = {
     "/live/roll-back/": "?environment=staging&to=<release>",
     "/live/release/": "?environment=belgium",
     "/live/override/": "?environment=production",
+    "/live/change/": "?environment=production",
     "/can-release": "?environment=production",
     "/lists/integrations/labels/": "?act=tag&all=1",
 }

@@ -181,8 +181,8 @@ def test_the_override_form_draws_the_typed_policy_beside_the_served_one(approved
     url = reverse("override-picture", args=[approved.slug], query={"environment": "production"})
     page = text(browse(oncall).post(url, {"retry.max_retries": "0"}))
     assert "Now. Worst case:" in page
-    assert "Overridden. Worst case: 1 attempt in" in page
-    assert "Overridden" not in text(browse(oncall).post(url, {"retry.max_retries": "many"}))
+    assert "With the override. Worst case: 1 attempt in" in page
+    assert "With the override" not in text(browse(oncall).post(url, {"retry.max_retries": "many"}))
     assert browse(mallory).post(url).status_code == 403
 
 

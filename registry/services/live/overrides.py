@@ -10,7 +10,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.delivery.overrides import OverriddenRecord, apply_override
+from registry.delivery.overrides import OverriddenRecord, apply_override, merge_patches
 from registry.design.record.findings import InvalidRecord
 from registry.models import Environment, Integration, Override, Person, Release
 from registry.models.live.overrides import MAX_OVERRIDE
@@ -35,10 +35,12 @@ def begin(
     minutes: int = DEFAULT_MINUTES,
     by: Person,
     seen: int | None = None,
+    adds: bool = False,
 ) -> Override:
     """Serve other values temporarily: creates a release now, and another one when the override ends.
 
-    `seen` is the number of the release the user saw.
+    `seen` is the number of the release the user saw. With `adds`, a running override is replaced by one with the
+    values and reasons of both, which ends no earlier. If it has the values already, it stays.
     """
     permissions.require_overrider(by)
     validator = Validator()
@@ -48,9 +50,30 @@ def begin(
     validator.raise_if_invalid()
     locked_integration = locks.lock_integration(integration.pk)
     releases.require_not_retired(locked_integration)
-    before = _get_release_to_override(locked_integration, environment, seen)
-    overlay = _apply_patch(before, environment, patch)
+    running = Override.objects.running().filter(integration=integration, environment=environment).first()
+    if running and not adds:
+        raise Conflict(
+            f"{running.begun_by.name} overrides {environment.name} until {running.expires_at:%H:%M} UTC: "
+            f"{running.reason}",
+            "End that one first. Only one override can be active.",
+        )
+    before = releases.require_seen_in_force(locked_integration, environment, seen)
+    if before is None:
+        raise Conflict(
+            f"Nothing of {integration.name} is served in {environment.name}.", "There is nothing to override."
+        )
     now = timezone.now()
+    expires_at = now + timedelta(minutes=minutes)
+    if running and running.expires_at > now:
+        patch = merge_patches(running.patch, patch)
+        if patch == running.patch:
+            return running
+        reason = f"{reason} (before: {running.reason})"[:MAX_REMARK_LENGTH]
+        expires_at = max(expires_at, running.expires_at)
+    overlay = _apply_patch(before, environment, patch)
+    if running:
+        # Without a release of its own, so that the design's values aren't served in between.
+        releases.end_override(running, "Replaced by the next override.", by=by, at=now)
     override = Override.objects.create(
         integration=locked_integration,
         environment=environment,
@@ -58,7 +81,7 @@ def begin(
         reason=reason,
         begun_by=by,
         begun_at=now,
-        expires_at=now + timedelta(minutes=minutes),
+        expires_at=expires_at,
     )
     [release] = releases.issue(
         before.revision, [environment], kind=Release.Kind.OVERRIDDEN, by=by, at=now, reason=reason
@@ -129,21 +152,6 @@ def review(override: Override, *, by: Person, note: str = "") -> Override:
     data = {"override": locked_override.pk, "note": note}
     events.record("override.reviewed", by=by, integration=integration, subject=subject, data=data)
     return locked_override
-
-
-def _get_release_to_override(integration: Integration, environment: Environment, seen_release: int | None) -> Release:
-    running = Override.objects.running().filter(integration=integration, environment=environment)
-    if other := running.select_related("begun_by").first():
-        raise Conflict(
-            f"{other.begun_by.name} overrides {environment.name} until {other.expires_at:%H:%M} UTC: {other.reason}",
-            "End that one first. Only one override can be active.",
-        )
-    before = releases.require_seen_in_force(integration, environment, seen_release)
-    if before is None:
-        raise Conflict(
-            f"Nothing of {integration.name} is served in {environment.name}.", "There is nothing to override."
-        )
-    return before
 
 
 def _apply_patch(before: Release, environment: Environment, patch: Mapping[str, Any]) -> OverriddenRecord:

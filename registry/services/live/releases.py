@@ -174,13 +174,19 @@ def _apply_override(
         return apply_override(revision.record, environment.slug, override.patch)
     except InvalidRecord as error:
         problem = error.problems[0]
-        override.ended_at = at
-        override.end_note = f"It does not fit {revision.version}: {problem.path} {problem.message}."[:500]
-        override.save(update_fields=("ended_at", "end_note"))
-        data = {"override": override.pk, "note": override.end_note}
-        subject = f"integration/{revision.integration.slug}/{environment.slug}/override/{override.pk}"
-        events.record("override.ended", by=None, integration=revision.integration, subject=subject, data=data)
+        note = f"It does not fit {revision.version}: {problem.path} {problem.message}."
+        end_override(override, note[:MAX_REMARK_LENGTH], by=None, at=at)
         return None
+
+
+def end_override(override: Override, note: str, *, by: Person | None, at: datetime) -> None:
+    """End an override for a caller that issues the next release itself."""
+    override.ended_at, override.ended_by, override.end_note = at, by, note
+    override.save(update_fields=("ended_at", "ended_by", "end_note"))
+    integration = override.integration
+    subject = f"integration/{integration.slug}/{override.environment.slug}/override/{override.pk}"
+    data = {"override": override.pk, "note": note}
+    events.record("override.ended", by=by, integration=integration, subject=subject, data=data)
 
 
 def _issue(

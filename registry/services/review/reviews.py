@@ -73,7 +73,7 @@ def sign(
     """
     if role not in Role.values:
         raise Invalid([Problem("role", "is not a role of a review", f"Choose from {', '.join(Role.values)}.")])
-    proof = single_sign_on.confirm(by, identity) if identity else _confirm(by, password, review=review, role=role)
+    proof = confirm_signer(by, password, identity, signed=review, role=role)
     return _sign_and_send(
         review, Role(role), by=by, proof=proof, seen_hash=seen_hash, seen_forecast=seen_forecast, carry_over=False
     )
@@ -92,7 +92,7 @@ def carry_over(
     """Apply the user's signature of an earlier round to this one. All sections of the role must be unchanged."""
     if role not in Role.values:
         raise Invalid([Problem("role", "is not a role of a review", f"Choose from {', '.join(Role.values)}.")])
-    proof = single_sign_on.confirm(by, identity) if identity else _confirm(by, password, review=review, role=role)
+    proof = confirm_signer(by, password, identity, signed=review, role=role)
     return _sign_and_send(
         review, Role(role), by=by, proof=proof, seen_hash=seen_hash, seen_forecast=seen_forecast, carry_over=True
     )
@@ -206,7 +206,7 @@ def _sign_and_send(
     they have to be resolved too.
     """
     try:
-        return _sign(
+        return sign_confirmed(
             review.pk, role, by=by, proof=proof, seen_hash=seen_hash, seen_forecast=seen_forecast, carry_over=carry_over
         )
     except UnresolvedThreads as error:
@@ -217,7 +217,7 @@ def _sign_and_send(
 
 
 @transaction.atomic
-def _sign(
+def sign_confirmed(
     key: int,
     role: Role,
     *,
@@ -225,8 +225,9 @@ def _sign(
     proof: dict[str, Any],
     seen_hash: str,
     seen_forecast: str | None,
-    carry_over: bool,
+    carry_over: bool = False,
 ) -> SignOff:
+    """Sign the review with this key. `proof` comes from `confirm_signer`."""
     integration, revision, review = locks.lock_review(key)
     _require_open(review)
     if seen_hash != review.content_hash:
@@ -499,17 +500,21 @@ def _select_valid_sign_offs(review: Review) -> Any:
     return SignOff.objects.filter(review=review, voided_at__isnull=True)
 
 
-def _confirm(by: Person, password: str, *, review: Review, role: str) -> dict[str, Any]:
-    """Verify the user's password again. After five wrong ones, signing is blocked for 15 minutes.
+def confirm_signer(
+    by: Person, password: str, identity: Identity | None, *, signed: Review | Revision, role: str
+) -> dict[str, Any]:
+    """Verify the user's new sign-in or password. After five wrong ones, signing is blocked for 15 minutes.
 
     Each wrong password is logged outside the transaction, which is rolled back.
     """
+    if identity:
+        return single_sign_on.confirm(by, identity)
     try:
         person = passwords.confirm(by, password)
     except passwords.WrongPassword:
         with transaction.atomic():
-            integration = review.integration
-            event_subject = f"integration/{integration.slug}/{review.version}"
+            integration = signed.integration
+            event_subject = f"integration/{integration.slug}/{signed.version}"
             events.record(
                 "review.password_refused", by=by, integration=integration, subject=event_subject, data={"role": role}
             )

@@ -130,13 +130,6 @@ def test_an_override_is_marked_at_its_values_and_ended_beside_them(
     assert f'action="{LIVE}overrides/{override.pk}/"' in page.content.decode()
 
 
-def test_change_starts_or_opens_the_draft_at_the_contracts(approved: Integration, browse: Any, ann: Person) -> None:
-    client, editor = browse(ann), reverse("edit", args=[SLUG, "contracts"])
-    assert 'name="section" value="contracts">Change' in client.get(LIVE).content.decode()
-    assert client.post(reverse("draft-new", args=[SLUG]), {"section": "contracts"}).headers["Location"] == editor
-    assert f'href="{editor}">Change' in client.get(LIVE).content.decode()
-
-
 @pytest.mark.parametrize(("seen", "reloads"), [(1, True), (2, False)])
 def test_the_page_reloads_when_other_settings_go_live(
     second: Revision, browse: Any, ann: Person, seen: int, reloads: bool
@@ -206,7 +199,7 @@ def test_on_call_override_is_shown_on_every_page(
     client = browse(oncall)
     address = f"{LIVE}override/?environment=production"
     form_data = form(client.get(address))
-    assert (form_data["seen"], form_data["minutes"], form_data["retry.max_retries"]) == ("1", "60", "")
+    assert (form_data["seen"], form_data["minutes"], form_data["retry.max_retries"]) == ("1", "60", "2")
     wrong = client.post(address, form_data | {"retry.max_retries": "many", "rate_limit.requests_per_minute": "1"})
     assert wrong.status_code == 400
     redisplayed = form(wrong)
@@ -327,7 +320,7 @@ def test_board_says_which_instances_ignore_which_setting(
 def test_one_operation_is_overridden(with_newer_settings: None, browse: Any, oncall: Person) -> None:
     address = f"{reverse('override-new', args=[SLUG])}?environment=production&operation=export"
     client = browse(oncall)
-    assert "Now 60000" in text(client.get(address)).replace(",", "")
+    assert form(client.get(address))["timeouts.total_ms"] == "60000"
     client.post(address, {"timeouts.total_ms": "90000", "reason": "A large export", "minutes": "60", "seen": "2"})
     operations = {"export": {"timeouts": {"total_ms": 90_000}}}
     assert Override.objects.get().patch == {"contracts": {"payments-api": {"operations": operations}}}

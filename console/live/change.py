@@ -1,0 +1,140 @@
+"""The form that changes a policy for good: it drafts, submits and signs, or adds to the open draft."""
+
+from typing import Any
+
+from django.contrib import messages
+from django.http import Http404, HttpResponse
+from django.shortcuts import get_object_or_404, redirect, render
+from django.views.decorators.http import require_http_methods
+
+from console import subject
+from console.accounts import single_sign_on
+from console.comparison import build_comparison
+from console.current_user import get_user
+from console.error_pages import get_status, list_problems
+from console.listings import clean_param
+from console.live.policy_form import TEMPLATE, UNCHANGED, PolicyForm
+from console.requests import PageRequest
+from registry.access import permissions
+from registry.delivery.overrides import patch_design
+from registry.design.record import DesignRecord, documents
+from registry.design.record.policy import LIVE_PARTS
+from registry.models import Environment, Integration, Revision
+from registry.services.accounts.identities import Identity
+from registry.services.authoring import across, revisions
+from registry.services.live.forecasts import forecast_approval
+from registry.services.review import quick_changes
+from registry.support.errors import Conflict, DomainError, Invalid
+
+TARGET_PARAMS = ("environment", "contract", "operation")
+
+
+@require_http_methods(["GET", "HEAD", "POST"])
+def change(request: PageRequest, slug: str) -> HttpResponse:
+    """Show the form, preview what is typed, or send it."""
+    confirmation = single_sign_on.take_confirmation(request)
+    query = {name: clean_param(request.GET.get(name, "")) for name in TARGET_PARAMS}
+    # After a new sign-in, the address has lost its query.
+    params = confirmation.form if confirmation else request.POST.dict() | query
+    integration, form = _load_form(request, slug, params)
+    if "etag" not in params or "preview" in params:
+        return _render_page(request, integration, form)
+    try:
+        return _send(request, integration, form, confirmation.identity if confirmation else None)
+    except DomainError as error:
+        refusal = error
+    integration, form = _load_form(request, slug, params)
+    current = subject.get_revision(integration, "")
+    if isinstance(refusal, Conflict) and params["etag"] != current.etag:
+        if form.parse_patch() and _try_patch(current, form) == current.record:
+            messages.info(request, f"Version {current.version} has this change already.")
+            return redirect("changes", slug)
+        refusal = Conflict("The design has changed since you opened this form.", "Check it, then send it again.")
+    return _render_page(request, integration, form, refusal)
+
+
+def _load_form(request: PageRequest, slug: str, params: dict[str, Any]) -> tuple[Integration, PolicyForm]:
+    integration = subject.find(slug)
+    permissions.require_writer(get_user(request), integration)
+    if integration.in_force is None or integration.state == Integration.State.RETIRED:
+        raise Http404("No settings are live.")
+    environment = get_object_or_404(Environment, slug=params["environment"])
+    return integration, PolicyForm.build(subject.get_revision(integration, "").record, environment, params, params)
+
+
+def _send(request: PageRequest, integration: Integration, form: PolicyForm, identity: Identity | None) -> HttpResponse:
+    by = get_user(request)
+    posted = dict(form.posted)
+    password = posted.pop("password", "")
+    current = subject.get_revision(integration, "")
+    revisions.require_fresh(current, posted["etag"])
+    record = _patch(current, form)
+    if record == current.record:
+        raise Invalid([UNCHANGED])
+    if "add" in posted:
+        revisions.save(current, documents.dump(record), by=by, if_match=posted["etag"])
+        messages.success(request, f"Added to draft {current.version}. It goes live when the draft is approved.")
+        return redirect("edit", integration.slug, "contracts")
+    if identity is None and single_sign_on.is_needed_to_sign(by):
+        return single_sign_on.confirm(request, posted)
+    seen = quick_changes.Seen(
+        posted["etag"], posted.get("warnings", "").splitlines(), posted.get("meaning", ""), posted.get("forecast", "")
+    )
+    review = quick_changes.submit_and_sign(
+        integration, record, by=by, note=posted.get("change_note", ""), seen=seen, password=password, identity=identity
+    )
+    if review.is_open:
+        messages.success(request, f"Version {review.version} is signed and in review.")
+        return redirect("review", integration.slug)
+    messages.success(request, f"Version {review.revision.version} is signed and approved.")
+    return subject.redirect_to_live(integration, form.environment)
+
+
+def _patch(revision: Revision, form: PolicyForm) -> DesignRecord:
+    return revisions.parse(patch_design(revision.record, form.environment.slug, form.parse_patch()))
+
+
+def _try_patch(revision: Revision, form: PolicyForm) -> DesignRecord | None:
+    try:
+        return _patch(revision, form)
+    except Invalid:
+        return None
+
+
+def _render_page(
+    request: PageRequest, integration: Integration, form: PolicyForm, refusal: DomainError | None = None
+) -> HttpResponse:
+    by = get_user(request)
+    current = subject.get_revision(integration, "")
+    record = _try_patch(current, form) or current.record
+    context = subject.build_head_context(integration, by=by, tab="live") | {
+        **form.build_context(list_problems(refusal) if refusal else [], ("change_note",)),
+        "picture": form.draw(record, "With the change"),
+        "scopes": _describe_scopes(form),
+        "comparison": build_comparison(current.record, record),
+        "impact": across.compute_impact(current, current.record, record),
+    }
+    if current == integration.in_force:
+        context["preview"] = quick_changes.preview(current, record, by=by)
+        context["forecast"] = forecast_approval(integration, record)
+    return render(request, TEMPLATE, context, status=get_status(refusal) if refusal else 200)
+
+
+def _describe_scopes(form: PolicyForm) -> dict[str, str]:
+    """Say, by control, where a changed value doesn't apply everywhere."""
+    if form.operation:
+        return {}
+    names = dict(Environment.objects.values_list("slug", "name"))
+    policy = form.contract.policy
+    owners = [(names.get(own.environment or "", own.environment), own) for own in policy.environments]
+    keepers: dict[str, list[str | None]] = {}
+    for owner, own_policy in [*owners, *((own.operation, own) for own in policy.operations)]:
+        for part, values in documents.dump(own_policy).items():
+            for name in values if part in LIVE_PARTS else ():
+                keepers.setdefault(f"{part}.{name}", []).append(owner)
+    return {
+        control: f"Changes only in {form.environment.name}, which has its own value."
+        if form.environment.name in owner_names
+        else f"Doesn't change for {', '.join(map(str, owner_names))}."
+        for control, owner_names in keepers.items()
+    }

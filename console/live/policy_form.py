@@ -1,0 +1,135 @@
+"""The form with the values of one policy, which changes and overrides share."""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import Any, NamedTuple
+
+from django.http import Http404
+
+from console import policy_picture
+from console.fields.quantity_fields import explain_problem
+from console.fields.specs import Spec, format_for_control, get_specs
+from console.fields.text import parse_control
+from registry.delivery.overrides import FIELDS
+from registry.design.record import DesignRecord
+from registry.design.record.contracts import Contract
+from registry.design.record.findings import Problem
+from registry.design.record.operation_policies import narrow_to_operation
+from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS
+from registry.models import Environment
+from registry.support.errors import Invalid
+
+TEMPLATE = "console/live/policy_form.html"
+UNCHANGED = Problem("", "No value is different.", "Change one, or cancel.")
+Params = Mapping[str, Any]
+
+
+class Setting(NamedTuple):
+    """A control, with the current value and the text in it."""
+
+    spec: Spec
+    name: str
+    now: str
+    text: str
+    problem: Problem | None
+
+
+@dataclass(frozen=True, slots=True)
+class PolicyForm:
+    """The policy of a contract or of one of its operations in an environment, and what was typed over it."""
+
+    environment: Environment
+    contracts: list[Contract]
+    contract: Contract
+    operation: str
+    posted: Params
+
+    @classmethod
+    def build(cls, record: DesignRecord, environment: Environment, query: Params, posted: Params) -> "PolicyForm":
+        contracts = [contract for contract in record.contracts if contract.name]
+        name = query.get("contract", "")
+        contract = next((contract for contract in contracts if name in ("", contract.name)), None)
+        if contract is None:
+            raise Http404("This integration has no such contract.")
+        operation = query.get("operation", "")
+        if operation and operation not in [policy.operation for policy in contract.policy.operations]:
+            raise Http404("This operation has no policy of its own.")
+        return cls(environment, contracts, contract, operation, posted)
+
+    def parse_patch(self) -> dict[str, Any]:
+        """Return a merge patch of the record with the values that were changed. An emptied value is removed."""
+        parts: dict[str, dict[str, Any]] = {}
+        for part, spec in self._iter_specs():
+            typed = self._get_typed(f"{part}.{spec.name}")
+            if typed is not None:
+                is_cleared = spec.kind == "words" and typed.lower() == "none"
+                parts.setdefault(part, {})[spec.name] = None if is_cleared else parse_control(spec, typed)
+        if forced := self.posted.get("circuit_breaker.forced"):
+            parts.setdefault("circuit_breaker", {})["forced"] = forced
+        contract_patch = {"operations": {self.operation: parts}} if self.operation else parts
+        return {"contracts": {self.contract.name: contract_patch}} if parts else {}
+
+    def require_patch(self) -> dict[str, Any]:
+        if patch := self.parse_patch():
+            return patch
+        raise Invalid([UNCHANGED])
+
+    def draw(self, changed: DesignRecord | None, label: str) -> policy_picture.Picture | None:
+        """Draw the policy as it is and, if that looks different, as it is in the changed record."""
+        before = after = self._narrow(self.contract)
+        for contract in changed.contracts if changed else ():
+            if contract.name == self.contract.name:
+                after = self._narrow(contract)
+        if policy_picture.build_timeline(before) == policy_picture.build_timeline(after):
+            return policy_picture.draw(before)
+        return policy_picture.draw_change(before, after, ("Now", label))
+
+    def build_context(self, problems: list[Problem], other_controls: tuple[str, ...]) -> dict[str, Any]:
+        """Return the controls by part of the policy, and the problems that no control shows."""
+        problems_by_control = {self._get_control_name(problem): problem for problem in problems}
+        policy = self._narrow(self.contract).policy
+        groups: dict[str, list[Setting]] = {}
+        for part, spec in self._iter_specs():
+            name = f"{part}.{spec.name}"
+            now = format_for_control(spec, getattr(getattr(policy, part), spec.name))
+            typed = self._get_typed(name)
+            problem = problems_by_control.pop(name, None)
+            if problem:
+                # The messages of rules are sentences, and a field adds the full stop.
+                problem = replace(problem, message=problem.message.rstrip("."))
+            if problem and spec.quantity:
+                problem = explain_problem(spec.quantity, typed or "", problem)
+            setting = Setting(spec, name, now, now if typed is None else typed, problem)
+            groups.setdefault(LIVE_PARTS[part].TITLE, []).append(setting)
+        return {
+            "policy_form": self,
+            "groups": [
+                (title, settings, any(setting.problem or setting.text != setting.now for setting in settings))
+                for title, settings in groups.items()
+            ],
+            "control_problems": {name: problems_by_control.pop(name, None) for name in other_controls},
+            "other_problems": list(problems_by_control.values()),
+            "is_refused": bool(problems),
+        }
+
+    def _iter_specs(self) -> Iterator[tuple[str, Spec]]:
+        for part in dict.fromkeys(("timeouts", *(OPERATION_PARTS if self.operation else FIELDS))):
+            yield from ((part, spec) for spec in get_specs(LIVE_PARTS[part]) if spec.name in FIELDS[part])
+
+    def _get_typed(self, name: str) -> str | None:
+        """Return a control's text if it differs from what the page showed, so that a stale form undoes nothing."""
+        typed: str = self.posted.get(name, "").strip()
+        return typed if name in self.posted and typed != self.posted.get(f"was:{name}", "") else None
+
+    def _narrow(self, contract: Contract) -> Contract:
+        contract = contract.model_copy(update={"policy": contract.policy.for_environment(self.environment.slug)})
+        for operation_policy in contract.policy.operations:
+            if operation_policy.operation == self.operation:
+                return narrow_to_operation(contract, operation_policy)
+        return contract
+
+    def _get_control_name(self, problem: Problem) -> str:
+        """`contracts[x].policy.retry.delays_ms[0]` becomes `retry.delays_ms`. Paths of other policies stay."""
+        own = f"operations[{self.operation}]." if self.operation else f"environments[{self.environment.slug}]."
+        name = problem.path.removeprefix(f"contracts[{self.contract.name}].policy.").removeprefix(own)
+        return name.partition("[")[0] if name.partition(".")[0] in FIELDS else problem.path

@@ -1,0 +1,85 @@
+"""Takes a small change from the version in force to a review that its author has signed, in one step."""
+
+from dataclasses import dataclass
+
+from django.db import transaction
+
+from registry.access import permissions
+from registry.design.record import DesignRecord
+from registry.design.record.findings import Finding, Severity
+from registry.models import Integration, Person, Review, Revision, Role
+from registry.services import locks
+from registry.services.accounts.identities import Identity
+from registry.services.authoring import revisions
+from registry.services.review import requirements, reviews, submitting
+from registry.support.errors import Conflict
+
+
+@dataclass(frozen=True, slots=True)
+class Preview:
+    new_warnings: list[Finding]
+    meaning: str
+    is_alone: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Seen:
+    """What the author was shown before signing."""
+
+    etag: str
+    warning_keys: list[str]
+    meaning: str
+    forecast: str
+
+
+def submit_and_sign(
+    integration: Integration,
+    record: DesignRecord,
+    *,
+    by: Person,
+    note: str,
+    seen: Seen,
+    password: str = "",
+    identity: Identity | None = None,
+) -> Review:
+    """Draft `record`, submit it and sign as its author, or do none of it. The note justifies new warnings."""
+    permissions.require_writer(by, integration)
+    assert integration.in_force is not None
+    # Outside the transaction, so that a wrong password stays counted and logged.
+    proof = reviews.confirm_signer(by, password, identity, signed=integration.in_force, role=Role.AUTHOR)
+    with transaction.atomic():
+        base = locks.lock_integration(integration.pk).in_force
+        assert base is not None
+        revisions.require_fresh(base, seen.etag)
+        new_keys = [warning.key for warning in preview(base, record, by=by).new_warnings]
+        if not set(new_keys) <= set(seen.warning_keys):
+            raise Conflict("This change has new warnings.", "Read them, say why in the note, and send it again.")
+        draft = revisions.start_draft(integration, by=by)
+        draft = revisions.replace(draft.integration, draft, record, by=by)
+        justifications = _get_approval(base).justifications | dict.fromkeys(new_keys, note)
+        review = submitting.submit(draft, by=by, if_match=draft.etag, change_note=note, justifications=justifications)
+        if review.get_meaning(Role.AUTHOR) != seen.meaning:
+            raise Conflict("Your signature would confirm another statement.", "Read it, and send the change again.")
+        reviews.sign_confirmed(
+            review.pk, Role.AUTHOR, by=by, proof=proof, seen_hash=review.content_hash, seen_forecast=seen.forecast
+        )
+    return Review.objects.select_related("revision").get(pk=review.pk)
+
+
+def preview(base: Revision, record: DesignRecord, *, by: Person) -> Preview:
+    """Return what the author has to see before signing `record` as the successor of `base`."""
+    requirement = requirements.decide_requirement(base, base, by, record)
+    approval = _get_approval(base)
+    accepted_keys = set(approval.justifications)
+    if not requirements.needs_justifications(requirement):
+        accepted_keys |= {finding["key"] for finding in approval.findings}
+    findings = revisions.check_record(base, record)
+    warnings = [finding for finding in findings if finding.severity == Severity.WARNING]
+    review = Review(requirement=requirement, section_hashes=base.section_hashes)
+    new_warnings = [warning for warning in warnings if warning.key not in accepted_keys]
+    return Preview(new_warnings, review.get_meaning(Role.AUTHOR), review.is_alone)
+
+
+def _get_approval(base: Revision) -> Review:
+    approval = base.reviews.filter(state=Review.State.APPROVED).defer("document").first()
+    return approval or Review(findings=[], justifications={})

@@ -1,0 +1,231 @@
+"""Changing a policy in one form, and the overrides for an outage."""
+
+import json
+import re
+from typing import Any
+
+import pytest
+from django.test import Client
+
+from registry.models import Environment, Event, Integration, Override, Person, Release, Review, Revision, SignOff
+from registry.services.authoring import revisions
+from registry.services.live import overrides, releases
+from registry.services.set_up import organisation
+from tests import landscape
+from tests.console.browsing import form, text
+from tests.registry.services.live.test_overrides import approve_next
+
+LIVE = "/integrations/orders-to-payments/live/"
+CHANGE = f"{LIVE}change/?environment=production"
+SIGNED = {"change_note": "The bank is faster now", "password": "ann"}
+FASTER = {"timeouts.connect_ms": "321"}
+
+
+def browse(person: Person) -> Client:
+    client = Client()
+    client.force_login(person)
+    return client
+
+
+def fill(client: Client, values: dict[str, str], address: str = CHANGE) -> dict[str, Any]:
+    return form(client.get(address)) | SIGNED | values
+
+
+def load_served(environment: str = "production") -> dict[str, Any]:
+    release = Release.objects.filter(environment__slug=environment).latest("number")
+    return dict(json.loads(bytes(release.body))["contracts"]["payments-api"])
+
+
+def load_newest_policy() -> Any:
+    return Revision.objects.latest("number").record.contracts[0].policy
+
+
+@pytest.fixture
+def with_own_policies(approved: Integration, ann: Person, sign: Any) -> None:
+    """Listed delays, and an environment and an operation with values of their own."""
+
+    def change(policy: dict[str, Any]) -> None:
+        policy["retry"] |= {"strategy": "explicit", "delays_ms": [100, 200]}
+        policy["environments"] = [
+            {"environment": "staging", "timeouts": {"connect_ms": 444}, "retry": {"max_retries": 1}}
+        ]
+        policy["operations"] = [
+            {"operation": "export", "path": "/export", "retry": {"max_retries": 2, "delays_ms": [50, 60, 70]}}
+        ]
+
+    approve_next(approved, ann, sign, change)
+
+
+def test_one_form_drafts_submits_and_signs_once(approved: Integration, ann: Person) -> None:
+    client = browse(ann)
+    posted = fill(client, FASTER)
+    assert "1.1 is signed and in review" in text(client.post(CHANGE, posted, follow=True))
+    assert "1.1 has this change already" in text(client.post(CHANGE, posted, follow=True))
+    review = Review.objects.get(state="open")
+    assert (review.changed_fields, review.record.contracts[0].policy.timeouts.connect_ms) == (1, 321)
+    assert review.justifications == Review.objects.get(state="approved").justifications
+    assert list(SignOff.objects.filter(review=review).values_list("role", "person")) == [("author", ann.pk)]
+    kinds = Event.objects.filter(chain=approved.slug).order_by("sequence").values_list("kind", flat=True)
+    assert list(kinds)[-4:] == ["revision.started", "revision.saved", "revision.submitted", "review.signed"]
+
+
+@pytest.mark.parametrize(
+    ("values", "message"),
+    [
+        ({"password": "wrong"}, "Wrong password."),
+        ({"change_note": " "}, "Is missing."),
+        ({"retry.max_retries": "11"}, "Is more than 10."),
+        ({"timeouts.total_ms": "1"}, "Nothing was changed."),
+        ({"meaning": "Something else"}, "another statement"),
+        ({"forecast": "outdated"}, "What the environments serve has changed"),
+    ],
+)
+def test_a_refusal_leaves_no_draft_and_keeps_the_text(
+    approved: Integration, ann: Person, values: dict[str, str], message: str
+) -> None:
+    client = browse(ann)
+    response = client.post(CHANGE, fill(client, FASTER | values))
+    assert 400 <= response.status_code < 500
+    assert message in text(response)
+    assert form(response)["timeouts.connect_ms"] == "321"
+    assert Revision.objects.count() == 1
+    assert Event.objects.filter(kind="review.password_refused").exists() == ("password" in values)
+
+
+def test_the_same_value_in_another_unit_is_no_change(approved: Integration, ann: Person) -> None:
+    client = browse(ann)
+    same = {"timeouts.connect_ms": f"{load_newest_policy().timeouts.connect_ms} ms"}
+    assert "No value is different." in text(client.post(CHANGE, fill(client, same)))
+
+
+def test_a_stale_form_is_noticed_and_undoes_nothing(approved: Integration, ann: Person, sign: Any) -> None:
+    client = browse(ann)
+    posted = fill(client, FASTER)
+    approve_next(approved, ann, sign, lambda policy: policy["retry"].update(max_retries=1))
+    response = client.post(CHANGE, posted)
+    assert (response.status_code, "has changed since you opened" in text(response)) == (409, True)
+    client.post(CHANGE, form(response) | SIGNED)
+    assert (load_newest_policy().retry.max_retries, load_newest_policy().timeouts.connect_ms) == (1, 321)
+
+
+def test_a_new_warning_is_shown_before_the_note_justifies_it(approved: Integration, ann: Person) -> None:
+    client = browse(ann)
+    response = client.post(CHANGE, fill(client, {"retry.jitter": "none"}))
+    assert (response.status_code, "All callers wait equally long" in text(response)) == (409, True)
+    assert client.post(CHANGE, form(response) | SIGNED).status_code == 302
+    assert SIGNED["change_note"] in Review.objects.get(state="open").justifications.values()
+
+
+def test_an_older_warning_keeps_its_justification(approved: Integration, ann: Person, sign: Any) -> None:
+    approve_next(approved, ann, sign, lambda policy: policy["retry"].update(jitter="none"))
+    client = browse(ann)
+    assert client.post(CHANGE, fill(client, FASTER)).status_code == 302
+    assert "It is a test." in Review.objects.get(state="open").justifications.values()
+
+
+def test_alone_fewer_retries_are_live_at_once(with_own_policies: None, ann: Person, ada: Person) -> None:
+    ann.groups.add(landscape.get_group("approvers"))
+    organisation.change(name="", review_mode="alone", by=ada)
+    client = browse(ann)
+    assert client.post(CHANGE, fill(client, {"retry.max_retries": "1"})).status_code == 302
+    assert load_served()["retry"]["delays_ms"] == [100]
+    assert load_served()["operations"][0]["retry"]["delays_ms"] == [50, 60]
+
+
+def test_more_retries_than_delays_are_explained(with_own_policies: None, ann: Person) -> None:
+    client = browse(ann)
+    previewed = form(client.post(CHANGE, fill(client, {"retry.max_retries": "3", "preview": "1"})))
+    assert "2 delays for 3 retries. List 3" in text(client.post(CHANGE, previewed | SIGNED))
+
+
+@pytest.mark.parametrize(
+    ("environment", "scope", "timeouts_ms"),
+    [("staging", "Changes only in Staging", (500, 321)), ("production", "change for Staging", (321, 444))],
+)
+def test_an_environment_keeps_or_changes_its_own_value(
+    with_own_policies: None, ann: Person, environment: str, scope: str, timeouts_ms: tuple[int, int]
+) -> None:
+    client, address = browse(ann), f"{LIVE}change/?environment={environment}"
+    assert scope in text(client.get(address))
+    client.post(address, fill(client, FASTER, address))
+    policy = load_newest_policy()
+    assert (policy.timeouts.connect_ms, policy.environments[0].timeouts.connect_ms) == timeouts_ms
+
+
+def test_one_operation_is_changed(with_own_policies: None, ann: Person) -> None:
+    client, address = browse(ann), f"{CHANGE}&operation=export"
+    client.post(address, fill(client, FASTER, address))
+    policy = load_newest_policy()
+    assert (policy.timeouts.connect_ms, policy.operations[0].timeouts.connect_ms) == (500, 321)
+
+
+def test_an_open_draft_is_added_to_and_not_submitted(approved: Integration, ann: Person) -> None:
+    client = browse(ann)
+    posted = fill(client, FASTER)
+    revisions.start_draft(approved, by=ann)
+    response = client.post(CHANGE, posted)
+    assert (response.status_code, "Add to the draft" in text(response)) == (409, True)
+    client.post(CHANGE, form(response) | {"add": "1"})
+    assert (Revision.objects.latest("number").state, load_newest_policy().timeouts.connect_ms) == ("draft", 321)
+
+
+def test_during_a_review_the_typed_value_goes_to_an_override(approved: Integration, ann: Person) -> None:
+    ann.groups.add(landscape.get_group("on-call"))
+    client, override = browse(ann), f"{LIVE}override/?environment=production"
+    client.post(CHANGE, fill(client, FASTER))
+    assert "Override for now" in text(client.get(CHANGE))
+    page = client.post(override, fill(client, {"retry.max_retries": "1", "preview": "1"}))
+    client.post(override, form(page) | {"reason": "It can't wait"})
+    assert Override.objects.get().patch == {"contracts": {"payments-api": {"retry": {"max_retries": 1}}}}
+
+
+def test_query_count_and_access(
+    approved: Integration, ann: Person, oncall: Person, django_assert_num_queries: Any
+) -> None:
+    client = browse(ann)
+    with django_assert_num_queries(22):
+        client.get(CHANGE)
+    assert browse(oncall).get(CHANGE).status_code == 403
+    assert client.post(f"{LIVE}stop-retries/", {"reason": "Down"}).status_code == 403
+
+
+def test_emergencies_add_to_the_running_override(with_own_policies: None, oncall: Person) -> None:
+    integration, production = Integration.objects.get(), Environment.objects.get(slug="production")
+    parts = {"timeouts": {"connect_ms": 321}, "operations": {"export": {"retry": {"max_retries": 1}}}}
+    patch = {"contracts": {"payments-api": parts}}
+    first = overrides.begin(integration, production, patch=patch, reason="Slow", minutes=240, by=oncall)
+    client, release_count = browse(oncall), Release.objects.count()
+    for action in ("stop-retries", "stop-retries", "open-breaker"):
+        assert client.post(f"{LIVE}{action}/", {"reason": "Down"}).status_code == 302
+    served = load_served()
+    assert (served["timeouts"]["connect_ms"], served["circuit_breaker"]["forced"]) == (321, "open")
+    for retry in (served["retry"], served["operations"][0]["retry"]):
+        assert (retry["max_retries"], retry["delays_ms"]) == (0, [])
+    assert Release.objects.count() == release_count + 2
+    assert Override.objects.running().get().expires_at == first.expires_at
+    assert load_served("staging")["retry"]["delays_ms"] == [100]
+
+
+def test_a_refused_override_does_not_look_like_success(approved: Integration, oncall: Person) -> None:
+    client, address = browse(oncall), f"{LIVE}override/?environment=production"
+    page = text(client.post(address, form(client.get(address)) | {"retry.max_retries": "0"}))
+    assert "Nothing was overridden." in page
+    assert "Overridden" not in page
+    assert client.post(f"{LIVE}stop-retries/", {"reason": " "}).status_code == 400
+    assert not Override.objects.exists()
+
+
+def test_one_click_drafts_the_version_that_keeps_a_roll_back(
+    approved: Integration, ann: Person, zoe: Person, sign: Any
+) -> None:
+    first = Revision.objects.get()
+    approve_next(approved, ann, sign, lambda policy: policy["retry"].update(max_retries=1))
+    client = browse(ann)
+    assert "Make the roll-back permanent" not in text(client.get(LIVE))
+    releases.publish(first, Environment.objects.get(slug="production"), by=zoe)
+    markup = client.get(LIVE).content.decode()
+    [(action, fields)] = re.findall(r'action="([^"]*/restore/[^"]*)"(.*?)</form>', markup, re.DOTALL)
+    client.post(action, {"section": re.findall(r'name="section" value="(\w+)"', fields)})
+    draft = Revision.objects.get(state="draft")
+    assert draft.record.contracts == first.record.contracts
+    assert "Make the roll-back permanent" not in text(client.get(LIVE))
