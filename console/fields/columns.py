@@ -13,8 +13,6 @@ from registry.formats.importers.documents.template import TABLES, find_table_for
 
 from .specs import Spec, format_for_control, get_specs
 
-__all__ = ["Column", "Header", "normalize_label", "parse_cell", "parse_header"]
-
 CellParser = Callable[[str], dict[str, Any] | None]
 
 

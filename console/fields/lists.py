@@ -2,8 +2,6 @@
 
 import re
 
-__all__ = ["escape_value", "split_values"]
-
 _VALUE = re.compile(r"(?:\\[,;]|[^,;\n])+")
 
 

@@ -36,37 +36,6 @@ from .rabbitmq_description import RABBITMQ
 from .redis_streams_description import REDIS_STREAMS
 from .sqs_description import SQS
 
-__all__ = [
-    "ATTEMPT",
-    "BROKERS",
-    "ELSEWHERE",
-    "MAX_BYTES",
-    "MESSAGE_ID",
-    "Broker",
-    "BrokerError",
-    "BrokerMessage",
-    "Depth",
-    "Description",
-    "Headers",
-    "IdKind",
-    "ListedPlace",
-    "MessageBatch",
-    "Mode",
-    "NoSuchPlace",
-    "OutgoingMessage",
-    "PeekResult",
-    "Place",
-    "QueueBusy",
-    "SendOutcome",
-    "SendStatus",
-    "Unreachable",
-    "UnsupportedOperation",
-    "Value",
-    "connect",
-    "get_header",
-    "to_text",
-]
-
 BROKERS = {"kafka": KAFKA, "nats": NATS, "rabbitmq": RABBITMQ, "redis-streams": REDIS_STREAMS, "sqs": SQS}
 
 

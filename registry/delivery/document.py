@@ -13,9 +13,6 @@ from registry.design.record.topics import Topic
 
 from .operations import list_routes
 
-__all__ = ["compile_settings", "extract_served_part"]
-
-
 _SERVED = ("name", "protocol", "consumer", "provider", "idempotent", "idempotency_header", "errors")
 _NOT_FORCED: Mapping[str, str] = {}
 

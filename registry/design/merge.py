@@ -8,8 +8,6 @@ from .record import DesignRecord, labels, pointers
 from .record.base import Part
 from .record.documents import dump
 
-__all__ = ["Conflict", "MergeResult", "Side", "match", "merge"]
-
 Side = Literal["mine", "theirs"]
 _Positions = tuple[int | None, int | None, int | None]
 """The positions of an item in the base, in mine and in theirs; None if it is absent."""

@@ -20,16 +20,6 @@ from .authoring.index import IndexedContract, IndexedEvent, IndexedParty, Indexe
 from .authoring.integrations import Integration
 from .live.releases import Release
 
-__all__ = [
-    "MAX_COUNTED",
-    "MAX_NEAR",
-    "MapFilters",
-    "count_uses_between_teams",
-    "list_agreements",
-    "list_agreements_near",
-    "list_catalog_systems",
-]
-
 MAX_NEAR = 400
 """The maximum number of integrations shown around one system, the nearest first."""
 MAX_WALK_LENGTH = 12

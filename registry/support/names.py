@@ -5,8 +5,6 @@ import unicodedata
 
 from anyascii import anyascii
 
-__all__ = ["slugify", "transliterate"]
-
 UNSUPPORTED_SCRIPTS = ("CJK", "ARABIC", "HEBREW", "SYRIAC")
 """Scripts that can't be transliterated reliably, because their characters don't determine the pronunciation."""
 

@@ -7,14 +7,3 @@ from .findings import redact, redact_stored
 from .people import select_people
 from .statements import Scope, admit, build_cache_key, lift_limits
 from .tables import select_own_integrations
-
-__all__ = [
-    "Scope",
-    "admit",
-    "build_cache_key",
-    "lift_limits",
-    "redact",
-    "redact_stored",
-    "select_own_integrations",
-    "select_people",
-]

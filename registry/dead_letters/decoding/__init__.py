@@ -23,17 +23,6 @@ from .base import (
 )
 from .framing import Frame
 
-__all__ = [
-    "MAX_PARSED_SIZE",
-    "DecodeError",
-    "DecodedPayload",
-    "EncodeError",
-    "MissingSchema",
-    "SchemaFinder",
-    "WriterSchema",
-    "decode",
-]
-
 
 @dataclass(frozen=True, slots=True)
 class DecodedPayload(PlainPayload):

@@ -19,23 +19,6 @@ from .meanings import explain_reason
 from .stacks import find_root_error
 from .topic_guessing import guess_topic
 
-__all__ = [
-    "FAMILIES",
-    "Detail",
-    "Failure",
-    "Family",
-    "compute_group_key",
-    "explain_reason",
-    "find_root_error",
-    "guess_topic",
-    "interpret_number",
-    "is_owned",
-    "list_lost_headers",
-    "normalize",
-    "parse",
-    "strip",
-]
-
 FAMILIES: list[Family] = [
     *kafka.FAMILIES,
     *dotnet.FAMILIES,

@@ -6,8 +6,6 @@ from .http import HttpApi, compare_http
 from .messages import MessageApi, compare_messages
 from .protobuf import ProtoApi, compare_proto
 
-__all__ = ["Effect", "Interface", "compare", "find_worst", "to_key"]
-
 Interface = HttpApi | MessageApi | ProtoApi | GraphqlApi
 
 

@@ -9,8 +9,6 @@ from .bodies import get_body
 from .schema_traversal import Definitions
 from .schemas import find_problem, is_too_large, read
 
-__all__ = ["generate"]
-
 MAX_STEPS = 2_000
 MAX_DEPTH = 12
 MAX_ITEMS = 20

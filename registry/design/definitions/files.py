@@ -9,8 +9,6 @@ from functools import lru_cache
 
 from ..record.contracts import Definition
 
-__all__ = ["FilePattern", "find_encoding_problem", "get_extension", "has_matching_extension", "list_examples", "read"]
-
 _PARTS = re.compile(
     r"(?P<place>\$?\{(?P<name>[^{}]*)\})|(?P<angle><(?P<word>[^<>]*)>)|(?P<date>%[-_]?.?)|(?P<class>\[!?\]?[^\]]*\])"
     r"|(?P<any>\*+|\?)|(?P<loose>[{}<>\[\]])|(?P<plain>[^{}<>%*?\[\]$]+|\$)",

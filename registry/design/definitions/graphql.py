@@ -58,20 +58,6 @@ from graphql.validation.specified_rules import specified_sdl_rules
 
 from .syntax_problems import MAX_PROBLEMS, START, ParseError, Position, SyntaxProblem, locate, refuse
 
-__all__ = [
-    "Argument",
-    "Field",
-    "Operation",
-    "ParseResult",
-    "Type",
-    "build_schema",
-    "format_signature",
-    "get_type_name",
-    "iter_operations",
-    "parse_document",
-    "read",
-]
-
 MAX_LENGTH = 200_000
 MAX_IMPORTED_LENGTH = 10_000_000
 CHARACTERS_PER_TOKEN = 5

@@ -2,8 +2,6 @@
 
 import re
 
-__all__ = ["PARAMETER", "to_regex"]
-
 PARAMETER = re.compile(r"\{([^}]+)\}")
 
 

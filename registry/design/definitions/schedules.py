@@ -14,8 +14,6 @@ from croniter import CroniterBadCronError, CroniterBadDateError, croniter
 
 from ..record import base
 
-__all__ = ["Schedule", "read"]
-
 _FIELD = r"[0-9A-Za-z*/,#?-]+"
 _CRON = re.compile(rf"(?:cron\b:?\s*)?((?:{_FIELD}\s+){{4}}{_FIELD})", re.IGNORECASE)
 _CRON_SIGNS = re.compile(

@@ -5,16 +5,3 @@ from .consequence import Consequence
 from .consequences import assess, describe_consequences
 from .verdicts import Verdict, judge_records
 from .worst_cases import WorstCase, compute_worst_case
-
-__all__ = [
-    "Change",
-    "Consequence",
-    "Kind",
-    "Verdict",
-    "WorstCase",
-    "assess",
-    "compare",
-    "compute_worst_case",
-    "describe_consequences",
-    "judge_records",
-]

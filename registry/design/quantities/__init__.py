@@ -3,5 +3,3 @@
 from .fields import Quantity, get_quantity
 from .numbers import UnclearQuantity
 from .times import format_iso, parse_duration
-
-__all__ = ["Quantity", "UnclearQuantity", "format_iso", "get_quantity", "parse_duration"]

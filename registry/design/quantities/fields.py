@@ -16,8 +16,6 @@ from .numbers import AMOUNT, DIGITS, UnclearQuantity, format_number, parse_amoun
 from .rates import COUNT_NOUNS, parse_rate
 from .times import MAX_LENGTH, SECONDS, parse_duration, parse_lengths
 
-__all__ = ["Quantity", "get_quantity"]
-
 Measure = Literal["duration", "percent", "decimal", "whole"]
 PERIODS = {"per second": 1, "per minute": 60, "per day": 86_400}
 CAN_BE_NONE = ("rto", "rpo", "max_lag_seconds", "max_retries")

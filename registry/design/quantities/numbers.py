@@ -4,17 +4,6 @@ import re
 from dataclasses import dataclass
 from fractions import Fraction
 
-__all__ = [
-    "AMOUNT",
-    "DIGITS",
-    "Number",
-    "UnclearQuantity",
-    "format_number",
-    "parse_amount",
-    "parse_number",
-    "strip_qualifiers",
-]
-
 _GROUPING = "'’_ \u00a0\u2009\u202f"
 DIGITS = rf"[0-9]{{1,15}}(?:[.,{_GROUPING}][0-9]{{1,15}}){{0,9}}"
 _GROUPED = re.compile(

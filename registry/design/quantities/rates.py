@@ -6,8 +6,6 @@ from fractions import Fraction
 from .numbers import AMOUNT, parse_amount, strip_qualifiers
 from .times import get_unit_seconds, parse_lengths
 
-__all__ = ["COUNT_NOUNS", "parse_rate"]
-
 COUNT_NOUNS = (
     r"(?:api |trial |test |http )?(?:requests?|reqs?|calls?|messages?|msgs?|events?|transactions?|hits?|times?|retries|"
     r"retry|trials?|partitions?|replicas?|copies|brokers?|anfragen?|aufrufe?)"

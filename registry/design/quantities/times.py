@@ -9,8 +9,6 @@ from pydantic import TypeAdapter, ValidationError
 from ..record.base import Duration, to_seconds
 from .numbers import DIGITS, UnclearQuantity, format_number, parse_number, strip_qualifiers
 
-__all__ = ["SECONDS", "format_iso", "get_unit_seconds", "parse_duration", "parse_lengths"]
-
 SECONDS = {
     "ms": Fraction(1, 1_000),
     "s": Fraction(1),

@@ -18,8 +18,6 @@ from .testing import Testing
 from .topics import Topic
 from .topology import Topology
 
-__all__ = ["FREE_SECTIONS", "SECTIONS", "DesignRecord"]
-
 
 class DesignRecord(Part):
     """The design of an integration."""

@@ -4,8 +4,6 @@ import itertools
 import re
 import unicodedata
 
-__all__ = ["MAX_DESCRIBED", "describe_hidden", "escape_hidden", "is_plain", "remove_hidden", "reveal_hidden"]
-
 MAX_DESCRIBED = 3
 _HIDDEN = (
     "\u00ad\u034f\u061c\u115f\u1160\u17b4\u17b5\u180e\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\u3164\ufeff\uffa0"

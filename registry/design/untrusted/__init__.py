@@ -9,8 +9,6 @@ from .json_text import MAX_DIGITS, read_json
 from .texts import decode
 from .yaml_text import Bounds, Lines, read_yaml
 
-__all__ = ["MAX_LONG_DIGITS", "Lines", "parse_long_yaml", "parse_untrusted"]
-
 MAX_LONG_DIGITS = 20
 """Schemas of other tools contain the limits of 64-bit integers."""
 YAML = Bounds(characters=500_000, values=15_000, digits=MAX_DIGITS)

@@ -7,8 +7,6 @@ from typing import Any, NoReturn
 
 from .texts import quote_short, refuse, refuse_at
 
-__all__ = ["MAX_DIGITS", "has_too_many_brackets", "read_json"]
-
 MAX_BRACKETS = 250_000
 MAX_DIGITS = 18
 

@@ -5,8 +5,6 @@ from typing import NoReturn
 
 from ..record.findings import InvalidRecord, Problem
 
-__all__ = ["decode", "describe_unprintable", "quote_short", "refuse", "refuse_at"]
-
 HIDDEN = re.compile("[\x00\ud800-\udfff]")
 
 

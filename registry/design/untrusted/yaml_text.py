@@ -10,8 +10,6 @@ import yaml
 from ..record.findings import InvalidRecord
 from .texts import HIDDEN, describe_unprintable, quote_short, refuse, refuse_at
 
-__all__ = ["Bounds", "Lines", "read_yaml"]
-
 MAX_LINES = 500_000
 LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 _UNPRINTABLE = re.compile("[^\t\n\r -~\x85\xa0-\ud7ff\ue000-\ufefe\uff00-\ufffd\U00010000-\U0010ffff]")

@@ -22,8 +22,6 @@ from .spring_cloud_gateway import SPRING_CLOUD_GATEWAY
 from .traefik import TRAEFIK
 from .urllib3 import URLLIB3
 
-__all__ = ["DIALECTS", "Dialect", "Loss", "Rendering", "Settings", "find"]
-
 DIALECTS = (
     RESILIENCE4J, SMALLRYE, DOTNET, OPOSSUM, P_RETRY, GOT, AXIOS_RETRY, COCKATIEL, URLLIB3, TENACITY, FAILSAFE_GO,
     GOBREAKER, GRPC, ENVOY, ISTIO, GATEWAY_API, ENVOY_GATEWAY, DAPR, NGINX, HAPROXY, TRAEFIK, KONG,

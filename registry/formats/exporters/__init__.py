@@ -20,8 +20,6 @@ from .schemas import write_json_schema
 from .topology import write_topology_mermaid
 from .yaml_json import write_json, write_yaml
 
-__all__ = ["ARCHIVE", "EVIDENCE", "EXPORTERS", "GROUPS", "CannotExport", "Exporter", "File", "find", "list_files"]
-
 
 def _reveal_hidden_in(write: Callable[..., str]) -> Callable[[DesignRecord, Cover], str]:
     """Show invisible characters by their code points in formats for readers. YAML and JSON have escapes for them."""

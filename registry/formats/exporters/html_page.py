@@ -19,8 +19,6 @@ from .saga import render_saga_svg
 from .svg_text import escape_xml
 from .topology import render_topology_svg
 
-__all__ = ["CSS", "build_page_css", "write_html"]
-
 _END_OF_NOTE = re.compile(r"<!-- end of note (\d+)-\w+ -->")
 CSS = Path(__file__).parent / "css"
 POLICY = "default-src 'none'; img-src data:; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'"

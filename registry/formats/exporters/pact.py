@@ -12,8 +12,6 @@ from registry.design.record.contracts import Operation, Response
 from registry.design.record.events import Event
 from registry.design.record.testing import Pact
 
-__all__ = ["PactFile", "build_pacts", "list_titles"]
-
 JSON = "application/json"
 CLOUD_EVENT = "application/cloudevents+json"
 BY_TYPE = {"$": {"combine": "AND", "matchers": [{"match": "type"}]}}

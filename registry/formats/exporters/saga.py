@@ -12,8 +12,6 @@ from .grid import Edge, Point, render_svg
 from .mermaid import Mermaid
 from .svg_text import Text, format_coord
 
-__all__ = ["render_saga_svg", "write_saga_mermaid"]
-
 MARGIN = 8.0
 HEAD = 38.0
 NOTE = 28.0

@@ -25,8 +25,6 @@ from .grid import LABEL, LINE, MARGIN, TITLE, TRACK, ZONE_PAD, Box, Column, Edge
 from .mermaid import write_flowchart
 from .svg_text import Text, format_coord
 
-__all__ = ["list_topology_boxes", "render_topology_svg", "write_topology_mermaid"]
-
 ZONES = {
     "consumer": ("consumer", "consumer breaker", "consumer retry"),
     "integration": ("middle",),

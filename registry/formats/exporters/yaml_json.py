@@ -10,8 +10,6 @@ from registry.design.record import DesignRecord
 from registry.design.record.characters import escape_hidden, is_plain
 from registry.design.record.documents import dump
 
-__all__ = ["as_json", "as_yaml", "drop_empty", "write_json", "write_yaml"]
-
 _LIKE_A_NUMBER = re.compile(r"[-+.]?\d")
 _ODD_BREAK = re.compile("[\r\x85\u2028\u2029\ufeff]")
 

@@ -8,27 +8,3 @@ from .one_file import IMPORTERS, get_label, read
 from .reading.files import MAX_FILE_SIZE, decode_text
 from .reading.folders import Folder
 from .system_guesses import apply_sides, guess_sides
-
-__all__ = [
-    "IMPORTERS",
-    "MAX_FILE_SIZE",
-    "Description",
-    "Folder",
-    "Group",
-    "ImportOptions",
-    "ImportResult",
-    "Importer",
-    "Kind",
-    "MergeResult",
-    "Note",
-    "Role",
-    "Sides",
-    "apply_sides",
-    "decode_text",
-    "get_label",
-    "guess_domain",
-    "guess_sides",
-    "merge",
-    "read",
-    "read_folder",
-]

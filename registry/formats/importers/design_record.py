@@ -9,8 +9,6 @@ from .base import Importer, ImportOptions, ImportResult, accept_nothing
 from .reading.source import read_source
 from .report import ImportReport
 
-__all__ = ["DESIGN_RECORD"]
-
 
 def read(text: str, options: ImportOptions) -> ImportResult:
     """Read a design record. Raises InvalidRecord if the text contains none of its sections."""

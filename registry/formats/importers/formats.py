@@ -12,8 +12,6 @@ from registry.design.untrusted.json_text import has_too_many_brackets
 from .base import Importer
 from .reading.source import is_json, strip_comments
 
-__all__ = ["detect_importer", "strip_code_fence"]
-
 HEAD_LENGTH = 20_000
 MIN_SENTENCES = 3
 _SENTENCE_END = re.compile(r"[^\W\d_][.?!](?:\s|$)|。")

@@ -21,8 +21,6 @@ from .reading.folders import Folder, MainFile, get_stem, in_file
 from .report import MAX_GROUPS, MAX_NOTES
 from .system_guesses import guess_sides
 
-__all__ = ["read_folder", "read_main_file"]
-
 EXTENSIONS = (".json", ".yaml", ".yml", ".avsc", ".proto", ".graphql", ".graphqls", ".gql", ".md", ".markdown")
 LISTS = ("contracts", "events", "topics")
 MAX_MAIN_FILES = 200

@@ -9,8 +9,6 @@ from registry.design.record import documents, labels, pointers
 from registry.design.record.base import Part
 from registry.design.record.documents import get_part_type
 
-__all__ = ["MergeResult", "merge"]
-
 
 @dataclass(frozen=True, slots=True)
 class MergeResult:

@@ -23,8 +23,6 @@ from .documents.design_document import MARKDOWN
 from .formats import detect_importer, strip_code_fence
 from .reading.files import refuse
 
-__all__ = ["IMPORTERS", "get_label", "read", "report_hidden_characters"]
-
 IMPORTERS: list[Importer] = [MARKDOWN, OPENAPI, ASYNCAPI, POSTMAN, DESIGN_RECORD, PROTO, GRAPHQL, EVENT]
 MAX_NODES, MAX_STEPS = 1_500, 8_000
 """Limits for validating the examples of one file against their schemas. The rules validate all of them later."""

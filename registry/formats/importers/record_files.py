@@ -9,8 +9,6 @@ from registry.design.rules import house
 
 from .reading.source import Source, read_source
 
-__all__ = ["RecordFile", "read_house_rules", "read_record"]
-
 
 @dataclass(frozen=True, slots=True)
 class RecordFile:

@@ -5,8 +5,6 @@ from typing import Any
 
 from .base import OPPOSITE, ImportResult, Role, Sides
 
-__all__ = ["apply_sides", "guess_sides"]
-
 Values = dict[str, Any]
 ONE_SIDED_FORMATS = ("openapi", "asyncapi", "postman", "proto", "graphql", "event")
 """Formats that describe only one side."""

@@ -7,16 +7,6 @@ from typing import Any
 from .base import Description, Sides
 from .system_guesses import apply_sides
 
-__all__ = [
-    "UpdateResult",
-    "adapt_description",
-    "apply_removal",
-    "apply_update",
-    "get_call_key",
-    "rename_contract",
-    "undo_removal",
-]
-
 Values = dict[str, Any]
 SECTIONS = ("contracts", "events", "topics")
 INTERFACE = frozenset({"operations", "definition", "data_schema", "avro_schema", "proto_schema"})

@@ -13,8 +13,6 @@ from .prometheus_rules import render_prometheus_rules
 from .rule_tests import render_rule_tests
 from .subject import MonitoredEnvironment, Subject
 
-__all__ = ["RENDERINGS", "MonitoredEnvironment", "Rendering", "Subject", "find"]
-
 
 @dataclass(frozen=True, slots=True)
 class Rendering:

@@ -4,8 +4,6 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from decimal import Decimal
 
-__all__ = ["CUSTOM", "SIGNALS", "SYNTHETIC_CHECK", "Signal", "find_signal"]
-
 BY_CONTRACT = "by (integration, environment, contract)"
 MIN_BUCKET_MS, MAX_BUCKET_MS = 5, 30_000
 """The limits of the first and the last bucket in which durations are counted."""

@@ -10,16 +10,6 @@ from registry.design.definitions import paths, schedules
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract, Operation
 
-__all__ = [
-    "CannotCheck",
-    "SyntheticRequest",
-    "build_synthetic_request",
-    "compute_next_run",
-    "find_default_path",
-    "get_trigger",
-    "list_environments",
-]
-
 FILE_PROBES = {"sftp": "sftp", "ftp": "ftp", "ftps": "ftp", "s3": "s3", "http": "http", "https": "http"}
 """The probe for each scheme of a location."""
 READ_METHODS = ("GET", "HEAD")

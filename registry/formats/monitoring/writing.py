@@ -7,8 +7,6 @@ mappings, lists and scalars, so the `json` library writes the scalars here: JSON
 import json
 from typing import Any
 
-__all__ = ["dump_yaml", "escape_template", "format_comment", "format_literal"]
-
 _encode = json.JSONEncoder(ensure_ascii=False).encode
 
 

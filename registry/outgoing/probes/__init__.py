@@ -8,8 +8,6 @@ from registry.formats.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing.outgoing_http import BlockedAddressError, RequestError
 from registry.outgoing.probes.access import Access
 
-__all__ = ["Access", "Result", "run"]
-
 
 @dataclass(frozen=True, slots=True)
 class Result:

@@ -8,8 +8,6 @@ from registry.outgoing.outgoing_http import Network
 from . import git_hosts, schema_registries
 from .client import Client
 
-__all__ = ["open_folder"]
-
 
 def open_folder(url: str, credential: str, allowed: Iterable[Network]) -> Folder:
     """Fetch the file at an address. Files that it refers to are fetched as they are needed. Raises InvalidRecord."""

@@ -9,21 +9,6 @@ from .parse import parse
 from .tree import Enum, Field, Import, Message, Method, ProtoFile, Service, Value
 from .wellknown import FILES
 
-__all__ = [
-    "Enum",
-    "Field",
-    "Import",
-    "Message",
-    "Method",
-    "ParseResult",
-    "ProtoFile",
-    "Service",
-    "Value",
-    "list_missing_imports",
-    "parse",
-    "read",
-]
-
 
 @dataclass(frozen=True, slots=True)
 class ParseResult:

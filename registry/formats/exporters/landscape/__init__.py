@@ -5,30 +5,3 @@ from .graphviz import Layout, LayoutError, LayoutTimeout, arrange
 from .parts import build_teams_graph, focus_on_team, select_nearest
 from .picture import LineStatus, build_layout_request, render_landscape_svg, write_landscape_mermaid
 from .reach import Reach, filter_systems, find_blast_radius
-
-__all__ = [
-    "Agreement",
-    "Contract",
-    "Event",
-    "Graph",
-    "Layout",
-    "LayoutError",
-    "LayoutTimeout",
-    "LineStatus",
-    "Link",
-    "Party",
-    "Place",
-    "Reach",
-    "System",
-    "Topic",
-    "arrange",
-    "build_graph",
-    "build_layout_request",
-    "build_teams_graph",
-    "filter_systems",
-    "find_blast_radius",
-    "focus_on_team",
-    "render_landscape_svg",
-    "select_nearest",
-    "write_landscape_mermaid",
-]

@@ -7,20 +7,6 @@ from typing import Literal
 
 from registry.design.record import labels
 
-__all__ = [
-    "LEVELS",
-    "Agreement",
-    "Contract",
-    "Event",
-    "Graph",
-    "Link",
-    "Party",
-    "Place",
-    "System",
-    "Topic",
-    "build_graph",
-]
-
 LEVELS = ("low", "medium", "high", "critical")
 HANDED_OVER = ("amqp", "file")
 """Protocols in which the provider delivers something that the consumer fetches."""

@@ -9,8 +9,6 @@ from typing import Any
 
 from .label_positions import place_labels
 
-__all__ = ["Layout", "LayoutError", "LayoutTimeout", "arrange"]
-
 TIMEOUT_SECONDS = 10.0
 CHILD = Path(__file__).with_name("dot.py")
 Point = tuple[float, float]

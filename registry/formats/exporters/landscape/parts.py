@@ -7,8 +7,6 @@ from typing import Literal
 from .graph import Graph, Link, Place
 from .reach import filter_systems, find_blast_radius
 
-__all__ = ["build_teams_graph", "focus_on_team", "select_nearest"]
-
 
 def select_nearest(graph: Graph, key: str, limit: int) -> Graph:
     """Return a system with those it needs and all that need it: the nearest ones, with at most `limit` systems."""

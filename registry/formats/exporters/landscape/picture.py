@@ -11,8 +11,6 @@ from ..svg_text import Text, escape_xml, format_coord
 from .graph import LEVELS, Graph, Link, Place
 from .graphviz import Layout
 
-__all__ = ["LineStatus", "build_layout_request", "render_landscape_svg", "write_landscape_mermaid"]
-
 HEIGHTS = {"system": 60.0, "topic": 40.0, "team": 46.0}
 MIN_WIDTH, MAX_WIDTH = 104.0, 220.0
 MAX_FACTS_WIDTH = 130.0

@@ -6,8 +6,6 @@ from dataclasses import dataclass
 
 from .graph import Agreement, Graph, Link, Place
 
-__all__ = ["Reach", "filter_systems", "find_blast_radius"]
-
 
 @dataclass(frozen=True, slots=True)
 class Reach:

@@ -15,8 +15,6 @@ from .contracts import write_contracts
 from .notes import write_attachments, write_notes
 from .sections import write_consistency, write_events, write_monitoring, write_overview, write_testing, write_topology
 
-__all__ = ["Cover", "HistoryRow", "Material", "SignatureRow", "write_markdown"]
-
 
 @dataclass(frozen=True, slots=True)
 class HistoryRow:

@@ -10,24 +10,6 @@ from typing import Any
 from registry.design.record import labels
 from registry.design.record.base import format_duration
 
-__all__ = [
-    "UNSTATED",
-    "RawMarkdown",
-    "escape",
-    "escape_heading",
-    "escape_line_start",
-    "escape_words",
-    "format_choice",
-    "format_iso_duration",
-    "format_quantity",
-    "join_list",
-    "write_bullets",
-    "write_fence",
-    "write_heading",
-    "write_lines",
-    "write_table",
-]  # fmt: skip
-
 UNSTATED = "—"
 PLACEHOLDER = re.compile(r"\{\{\s*\w+\s*\}\}")
 _MARKUP = re.compile(r"[\\|<*`\[~]|(?<![^\W_])_|_(?![^\W_])|&(?=#?\w+;)|(?<=\{)\{")

@@ -34,8 +34,6 @@ from .interfaces import MessageApiBuilder
 from .messages import Messages, Use
 from .schemas import Schemas
 
-__all__ = ["ASYNCAPI"]
-
 SOCKET_PROTOCOLS = ("ws", "wss", "http", "https")
 AUTHENTICATIONS = {
     "userPassword": "basic",

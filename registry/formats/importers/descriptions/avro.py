@@ -3,8 +3,6 @@
 from collections.abc import Callable
 from typing import Any
 
-__all__ = ["get_full_name", "inline_types", "to_json_schema"]
-
 MAX_DEPTH = 30
 MAX_TYPES = 2_000
 _PRIMITIVES: dict[str, dict[str, Any]] = {

@@ -11,15 +11,6 @@ from registry.design.record.events import Event
 from ..coercion import as_text, to_kebab_case, to_slug
 from .schemas import find_example_problem
 
-__all__ = [
-    "build_envelope",
-    "build_event_source",
-    "build_event_type",
-    "extract_payload",
-    "generate_example",
-    "guess_domain",
-]
-
 MAX_EXAMPLE_LENGTH = 20_000
 MAIL_PROVIDERS = ("gmail", "googlemail", "outlook", "hotmail", "live", "yahoo", "icloud", "proton", "protonmail", "gmx")
 CLOUDS = ("amazonaws.com", "azure.com", "windows.net", "confluent.cloud", "googleapis.com", "aivencloud.com")

@@ -2,8 +2,6 @@
 
 import re
 
-__all__ = ["guess_environment"]
-
 WORDS = {
     "production": ("production", "prod", "prd", "live", "produktion", "productie"),
     "staging": ("staging", "stage", "stg", "uat", "acceptance", "preproduction", "preprod", "abnahme", "acceptatie"),

@@ -10,8 +10,6 @@ from ..coercion import as_dict, as_list, as_text, to_line
 from ..report import ImportReport
 from .schemas import Schemas
 
-__all__ = ["ErrorResponses"]
-
 ACTIONS = {
     "401": "refresh_credentials_and_retry_once",
     "403": "alert_and_stop",

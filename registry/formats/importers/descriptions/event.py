@@ -22,8 +22,6 @@ from .cloudevents import build_event_source, build_event_type, generate_example,
 from .interfaces import build_event_api
 from .schemas import Schemas
 
-__all__ = ["EVENT"]
-
 GENERIC_WORDS = ("api", "avro", "data", "event", "events", "message", "messages", "model", "schema", "schemas", "www")
 """Parts of names that do not identify the publisher."""
 SCHEMA_NAMES = ("$defs", "allOf", "anyOf", "definitions", "enum", "oneOf", "properties", "type")

@@ -17,8 +17,6 @@ from ..reading.files import refuse
 from ..reference.graphql import iter_entries
 from ..report import ImportReport
 
-__all__ = ["GRAPHQL", "read"]
-
 EXTENSIONS = (".graphql", ".graphqls", ".gql")
 MAX_OPERATIONS = 10_000
 EXCERPT_COMMENT = "# An excerpt: the scalars stand for types that the API description declares in full."

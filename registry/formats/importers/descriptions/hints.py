@@ -12,8 +12,6 @@ from registry.design.quantities.rates import parse_rate
 from ..coercion import as_text, to_line
 from ..documents.retries import list_retried_statuses
 
-__all__ = ["find_policy_hints"]
-
 _WAIT = Quantity("whole", "ms")
 _COUNT = Quantity("whole")
 Hint = tuple[str, str, Any]

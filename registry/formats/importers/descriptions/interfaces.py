@@ -20,8 +20,6 @@ from .paths import Operation, iter_callbacks, select_operations
 from .schemas import Schemas
 from .swagger import upgrade_operation
 
-__all__ = ["MessageApiBuilder", "build_event_api", "build_http_api"]
-
 
 def _build_document(source: Source) -> Document:
     return Document(source.value, lambda reference: (source.resolve(reference) or (None,))[0])

@@ -20,8 +20,6 @@ from .cloudevents import (
 )
 from .schemas import Schemas, find_example_problem
 
-__all__ = ["Messages", "Use", "choose_name"]
-
 MAX_EXAMPLES = 60
 """The maximum number of events with a generated example, because validating the examples takes time."""
 

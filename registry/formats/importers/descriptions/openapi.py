@@ -35,8 +35,6 @@ from .paths import Operation, build_groups, iter_callbacks, list_operations, sel
 from .schemas import Schemas, find_example_problem, mask_secrets
 from .servers import read_base_urls
 
-__all__ = ["OPENAPI", "read_parsed"]
-
 IDEMPOTENCY = re.compile(r"(?:x-)?idempotency-?(?:key|id|token)", re.IGNORECASE)
 TRACING = ("x-request-id", "x-correlation-id", "traceparent", "tracestate", "b3", "x-b3-traceid")
 READ_VERBS = ("get", "head", "options")

@@ -16,8 +16,6 @@ from ..reading.source import Source
 from ..report import ImportReport
 from .schemas import Schemas, describe_broken_reference
 
-__all__ = ["Operation", "build_groups", "iter_callbacks", "list_operations", "select_operations"]
-
 VERBS = tuple(method.lower() for method in METHODS)
 OTHER_VERBS = ("trace", "query")
 MAX_GROUPS = 60

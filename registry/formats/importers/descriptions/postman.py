@@ -16,8 +16,6 @@ from ..reading.files import MAX_FILE_SIZE, refuse
 from ..reading.source import Source, read_source, strip_comments
 from .openapi import read_parsed
 
-__all__ = ["POSTMAN"]
-
 _VARIABLE = re.compile(r"\{\{([^{}]{1,100})\}\}")
 _ADDRESS = re.compile(r"((?:[\w{}]+://)?[^/?#]*)([^?#]*)\??([^#]*)")
 _SECRET_NAME = re.compile(r"(?:authorization|cookie|token|secret|password|(?:api|secret|private).?key)$", re.IGNORECASE)

@@ -17,8 +17,6 @@ from ..report import ImportReport
 from .proto_imports import ProtoSource, join_sources, read_with_imports
 from .schemas import MAX_TOTAL_LENGTH
 
-__all__ = ["PROTO", "format_signature", "read"]
-
 
 def read(text: str, options: ImportOptions) -> ImportResult:
     """Read a .proto source. Raises InvalidRecord with line and column for anything else."""

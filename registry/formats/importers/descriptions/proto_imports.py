@@ -9,8 +9,6 @@ from registry.design.definitions.syntax_problems import ParseError
 from ..reading.files import refuse
 from ..reading.folders import MainFile
 
-__all__ = ["ProtoSource", "join_sources", "read_with_imports"]
-
 MAX_DEPTH = 100
 _TOKENS = re.compile(r"""//[^\n]*|/\*.*?\*/|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[{};]|\w+""", re.DOTALL)
 HEADER = ("syntax", "edition", "package", "import", "option")

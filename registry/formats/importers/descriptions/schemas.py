@@ -14,8 +14,6 @@ from ..coercion import make_unique, to_json_text
 from ..reading.source import Source, format_reference
 from ..report import ImportReport
 
-__all__ = ["Schemas", "find_example_problem"]
-
 MAX_NODES = 4_000
 """The maximum number of values that are inlined in one schema. Beyond that, references to $defs are kept."""
 MAX_TOTAL_NODES = 150_000

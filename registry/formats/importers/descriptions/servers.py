@@ -9,8 +9,6 @@ from ..report import ImportReport
 from .environments import guess_environment
 from .paths import Operation
 
-__all__ = ["read_base_urls"]
-
 Servers = list[tuple[Path, Any]]
 """Servers with their locations."""
 

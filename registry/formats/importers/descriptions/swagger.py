@@ -7,8 +7,6 @@ from ..coercion import as_dict, as_list, as_text
 from ..reading.source import Source
 from .paths import Operation
 
-__all__ = ["upgrade", "upgrade_operation"]
-
 FLOWS = {"application": "clientCredentials", "accessCode": "authorizationCode"}
 NON_SCHEMA_KEYS = ("name", "in", "required", "collectionFormat", "allowEmptyValue")
 

@@ -5,20 +5,6 @@ import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
-__all__ = [
-    "Block",
-    "Fence",
-    "Heading",
-    "Pair",
-    "Table",
-    "Text",
-    "parse_pairs",
-    "split_blocks",
-    "split_list",
-    "strip_markdown",
-    "to_short_text",
-]
-
 MAX_PAIRS = 100
 """The maximum number of labelled values on one line. A line with more is treated as text."""
 MAX_VALUE_LENGTH = 1_000

@@ -3,8 +3,6 @@
 import itertools
 import re
 
-__all__ = ["find_selected"]
-
 _TICKED = r"\\?\[[xX✓✔]\\?\]|[☒☑✓✔✅◉●■]"
 _EMPTY = r"\\?\[ ?\\?\]|[☐□◯○]"
 _BOX = re.compile(rf"({_TICKED})|(?:{_EMPTY})")

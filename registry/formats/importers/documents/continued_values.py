@@ -10,8 +10,6 @@ from .headings import parse_bare_heading
 from .synonyms import to_template_label
 from .template import PAIRS, ignore_value
 
-__all__ = ["join_continued_values"]
-
 PROSE = ("business purpose", "impact if down", "notes", "fallback")
 """Labels whose values can have several lines."""
 _VALUES = frozenset(

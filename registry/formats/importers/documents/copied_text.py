@@ -5,8 +5,6 @@ from collections.abc import Callable
 
 from .blocks import MAX_VALUE_LENGTH, Block, Fence, Table, Text
 
-__all__ = ["find_copied_blocks"]
-
 _LENGTH = r"\S+(?: (?:ms|s|sec|min|h|(?:second|minute|hour|day|week|month)s?))?"
 _CHANNEL = r"(?:PagerDuty|Slack|E-?mail|Webhook)(?: [#a-z{]\S*)?"
 TABLES: dict[str, str] = {

@@ -19,8 +19,6 @@ from .markdown import MarkdownReader
 from .parsed_values import ExplicitItem
 from .template import Values
 
-__all__ = ["MARKDOWN"]
-
 MAX_LENGTH = 2_000_000
 MAX_LINES = 60_000
 MAX_BLOCKS = 60_000

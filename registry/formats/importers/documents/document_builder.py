@@ -14,8 +14,6 @@ from .parsed_values import AnnotatedValues, ExplicitItem, FieldParser
 from .phrases import CHOICES
 from .template import ValueParser, Values
 
-__all__ = ["NOTHING", "PLACEHOLDER", "DocumentBuilder", "Frame", "drop_empty"]
-
 NOTHING = re.compile(r"\s*(?:—|–|-+)?\s*")
 PLACEHOLDER = re.compile(r"\{\{\s*\w+\s*\}\}")
 DERIVED_FIELDS = ("delays_ms", "listed")

@@ -5,17 +5,6 @@ from collections.abc import Iterable
 
 from .blocks import Heading
 
-__all__ = [
-    "NAMED_HEADING",
-    "NUMBERS",
-    "PLACES",
-    "find_place",
-    "get_section",
-    "normalize_label",
-    "parse_bare_heading",
-    "place_by_number",
-]
-
 PLACES = {
     r"(?:integration )?overview": "overview",
     r"(?:integration )?topology": "topology",

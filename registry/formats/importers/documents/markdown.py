@@ -35,8 +35,6 @@ from .template import (
     split_row,
 )
 
-__all__ = ["MarkdownReader"]
-
 SCENARIOS = {"happy path": "happy", "error scenarios": "error", "other scenarios": None}
 NODES = {
     "c_svc": "consumer_service",

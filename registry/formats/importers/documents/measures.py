@@ -16,18 +16,6 @@ from .blocks import strip_markdown, to_short_text
 from .parsed_values import ExplicitItem, FieldParser
 from .phrases import parse_identifier, parse_name
 
-__all__ = [
-    "append_unit",
-    "build_delays_parser",
-    "build_field_parser",
-    "build_window_parser",
-    "parse_alert_condition",
-    "parse_breaker_threshold",
-    "parse_open_duration",
-    "parse_rotation",
-    "parse_sampling",
-]
-
 ValueParser = Callable[[str], dict[str, Any] | None]
 _TEMPLATE_REMARK = re.compile(r"\s*\(keep processed_events for this duration\)$", re.IGNORECASE)
 

@@ -4,8 +4,6 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-__all__ = ["AnnotatedValues", "ExplicitItem", "FieldParser"]
-
 
 class AnnotatedValues(dict[str, Any]):
     """Values of a part's fields, with the text that was not imported, and the values that are only implied."""

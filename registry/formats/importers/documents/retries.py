@@ -8,8 +8,6 @@ from registry.design.record.policy import Retry
 
 from .parsed_values import AnnotatedValues
 
-__all__ = ["list_retried_statuses", "parse_max_retries", "parse_retry_on"]
-
 RETRYABLE_STATUSES = (408, 425, 429, 500, 502, 503, 504)
 """The statuses in a range such as 5xx that are worth retrying. Others, such as 501 and 505, are permanent."""
 _STATUS = r"[1-5](?:[0-9]{2}|xx)(?: ?[-–] ?[1-5][0-9]{2})?"

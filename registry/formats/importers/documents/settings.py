@@ -11,8 +11,6 @@ from registry.design.record.policy import LIVE_PARTS, EnvironmentPolicy, Operati
 from .blocks import strip_markdown
 from .phrases import find_exact_choice, parse_flag
 
-__all__ = ["parse_setting"]
-
 
 def parse_setting(label: str, value: str) -> tuple[str, str, Any] | None:
     """Return the part of the policy, the field and its value. Raises UnclearQuantity for an ambiguous value."""

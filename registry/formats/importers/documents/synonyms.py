@@ -5,8 +5,6 @@ from collections.abc import Iterable, Iterator
 
 from .headings import normalize_label
 
-__all__ = ["to_template_columns", "to_template_label"]
-
 LABELS = {
     "purpose": "business purpose",
     "impact": "impact if down",

@@ -10,8 +10,6 @@ from ..reading.folders import Folder, in_file
 from . import backstage, sheets, tables
 from .model import Landscape, Names, NewIntegration
 
-__all__ = ["Landscape", "NewIntegration", "read"]
-
 SHEETS = (".csv", ".tsv", ".xlsx", ".xlsm", ".xls", ".ods")
 CATALOGS = (".yaml", ".yml", ".json")
 

@@ -9,8 +9,6 @@ from collections.abc import Iterable
 
 from .files import MAX_FILE_SIZE, refuse
 
-__all__ = ["MAX_FILES", "clean_path", "is_clutter", "is_zip", "pack", "unpack"]
-
 MAX_FILES = 5_000
 MAX_PATH_LENGTH = 300
 MAX_ARCHIVE_SIZE = MAX_FILE_SIZE + MAX_FILES * 1_000

@@ -5,8 +5,6 @@ from typing import NoReturn
 
 from registry.design.record.findings import InvalidRecord, Problem
 
-__all__ = ["MAX_FILE_SIZE", "decode_text", "refuse"]
-
 MAX_FILE_SIZE = 25_000_000
 """The maximum size in bytes, also of all files of one import together."""
 _SIGNATURES = (

@@ -15,8 +15,6 @@ from . import archives, conversion
 from .files import decode_text, refuse
 from .word import is_word
 
-__all__ = ["Folder", "MainFile", "get_stem", "in_file"]
-
 
 class Folder:
     """Files by path. `fetch` returns further files when they are first needed, or None if they don't exist."""

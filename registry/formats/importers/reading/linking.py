@@ -11,8 +11,6 @@ from .files import refuse
 from .folders import MainFile, get_stem, in_file
 from .source import Source, read_source
 
-__all__ = ["read_linked_source"]
-
 PLAIN_TEXT = (".md", ".markdown", ".txt", ".html", ".xml", ".xsd", ".proto", ".graphql", ".csv")
 _NOT_LOCAL = re.compile(r"""\$ref(?!["']?\s*:\s*["']#)""")
 CODE_SAMPLES = ("x-codeSamples", "x-code-samples")

@@ -13,8 +13,6 @@ from ..base import OTHER_FILE, Path
 from ..report import ImportReport, to_json_pointer
 from .files import MAX_FILE_SIZE
 
-__all__ = ["Source", "format_reference", "is_json", "read_source", "read_yaml", "strip_comments"]
-
 MAX_LINE_DEPTH = 9
 LONG_TEXT = 2_000_000
 MAX_LINE_DEPTH_IN_LONG_TEXT = 4

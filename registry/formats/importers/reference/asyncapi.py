@@ -11,8 +11,6 @@ from ..reading.source import Source
 from .entries import Entry, Row
 from .schemas import SchemaTables, build_overview_entry
 
-__all__ = ["iter_entries"]
-
 
 def iter_entries(source: Source, channels: list[tuple[str, dict[str, Any], list[Use]]]) -> Iterator[Entry]:
     schemas = SchemaTables(source)

@@ -5,8 +5,6 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import NamedTuple
 
-__all__ = ["Entry", "Row", "limit_entries"]
-
 MAX_ENTRIES = 50_000
 MAX_LENGTH = 60_000_000
 ROW_LENGTH = 30

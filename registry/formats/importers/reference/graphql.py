@@ -8,8 +8,6 @@ from registry.design.definitions import graphql
 
 from .entries import Entry, Row
 
-__all__ = ["iter_entries"]
-
 
 def iter_entries(document: DocumentNode) -> Iterator[Entry]:
     types = list(graphql.iter_types(document))

@@ -10,8 +10,6 @@ from ..reading.source import Source
 from .entries import Entry, Row
 from .schemas import SchemaTables, build_overview_entry
 
-__all__ = ["iter_entries"]
-
 MAX_RESPONSES = 100
 
 

@@ -6,8 +6,6 @@ from registry.design.definitions.proto import Enum, Message, ProtoFile
 
 from .entries import Entry, Row
 
-__all__ = ["iter_entries"]
-
 
 def iter_entries(files: list[ProtoFile]) -> Iterator[Entry]:
     types: dict[str, Message | Enum] = {

@@ -11,8 +11,6 @@ from ..coercion import as_dict, as_list, as_text, to_line, to_prose
 from ..reading.source import Source, format_reference
 from .entries import Entry, Row
 
-__all__ = ["SchemaTables", "build_overview_entry", "iter_event_entries"]
-
 MAX_ROWS = 500
 MAX_DEPTH = 12
 LIMITS = ("default", "const", "minimum", "maximum", "minLength", "maxLength", "minItems", "maxItems", "pattern")
