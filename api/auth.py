@@ -3,7 +3,6 @@
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from django.contrib.auth.models import AnonymousUser
 from drf_spectacular.extensions import OpenApiAuthenticationExtension
 from rest_framework.authentication import BaseAuthentication, SessionAuthentication
 from rest_framework.exceptions import AuthenticationFailed
@@ -27,9 +26,6 @@ class ServiceCaller:
     token: Token
     is_authenticated: bool = True
     is_active: bool = True
-
-
-Caller = Person | ServiceCaller | AnonymousUser
 
 
 class TokenAuthentication(BaseAuthentication):

@@ -56,7 +56,14 @@ def describe(
     not_modified: bool = False,
     **kwargs: Any,
 ) -> Callable[[Endpoint], Endpoint]:
-    """Describe the responses of an endpoint: its result, and each problem it can return."""
+    """Describe the responses of an endpoint: its result, and each problem it can return.
+
+    Those that come with a request body or with `If-Match` needn't be named.
+    """
+    if request is not None:
+        problems += ("malformed", "too-large", "unsupported-type", "invalid")
+    if IF_MATCH in parameters:
+        problems += ("stale", "if-match-needed")
     responses: Responses = {status: OpenApiResponse(description="Done.")}
     if response_type:
         summary = _get_summary(response_type)

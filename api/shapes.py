@@ -12,8 +12,6 @@ Text = Annotated[str, StringConstraints(strict=True)]
 IntegrationState = Literal["proposed", "active", "deprecated", "retired"]
 RevisionState = Literal["draft", "in_review", "approved", "superseded", "discarded"]
 ReviewState = Literal["open", "approved", "withdrawn", "changes_requested"]
-IntegrationType = Literal["synchronous", "asynchronous", "bidirectional", "file_based"]
-Criticality = Literal["critical", "high", "medium", "low"]
 
 
 class Shape(BaseModel):

@@ -107,9 +107,6 @@ class DescriptionList(Endpoint):
         DescriptionUpdate,
         "not-found",
         "conflict",
-        "too-large",
-        "unsupported-type",
-        "invalid",
         request=dict.fromkeys(imports.TYPES, OpenApiTypes.BINARY),
         parameters=(
             imports.FILENAME,

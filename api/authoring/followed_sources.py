@@ -76,12 +76,8 @@ class FollowedSourceList(Endpoint):
 
     @describe(
         FollowedSource,
-        "malformed",
         "not-found",
         "conflict",
-        "too-large",
-        "unsupported-type",
-        "invalid",
         request=NewFollowedSource,
         operation_id="follow_source",
     )

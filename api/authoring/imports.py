@@ -44,10 +44,6 @@ class Import(Endpoint):
 
     @describe(
         shapes.ImportedFile,
-        "malformed",
-        "too-large",
-        "unsupported-type",
-        "invalid",
         request=dict.fromkeys(TYPES, OpenApiTypes.BINARY),
         parameters=PARAMETERS,
         operation_id="import_file",

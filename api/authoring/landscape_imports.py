@@ -51,10 +51,6 @@ class LandscapeImport(Endpoint):
 
     @describe(
         ImportedLandscape,
-        "malformed",
-        "too-large",
-        "unsupported-type",
-        "invalid",
         request=dict.fromkeys((imports.TYPES[0], "text/csv", "application/yaml"), OpenApiTypes.BINARY),
         parameters=(imports.FILENAME, query_parameter("apply", "Whether to save the result. Default: false", BOOLEANS)),
         operation_id="import_landscape",

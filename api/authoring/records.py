@@ -78,7 +78,6 @@ FILTER_HELP = {
     **PAGING_HELP,
 }
 FILTER_PARAMETERS = tuple(query_parameter(name, FILTER_HELP[name], FILTERS[name]) for name in FILTERS)
-BODY_PROBLEMS = ("malformed", "too-large", "unsupported-type", "invalid")
 DOCUMENT_TYPES = ("application/json", "application/yaml")
 
 
@@ -104,7 +103,6 @@ class IntegrationList(Endpoint):
 
     @describe(
         record_shapes.Integration,
-        *BODY_PROBLEMS,
         status=201,
         request=record_shapes.NewIntegration,
         operation_id="create_integration",
@@ -132,7 +130,6 @@ class IntegrationDetail(Endpoint):
     @describe(
         record_shapes.Integration,
         "not-found",
-        *BODY_PROBLEMS,
         request=record_shapes.NewName,
         operation_id="rename_integration",
     )
@@ -192,15 +189,9 @@ class RevisionDetail(Endpoint):
 
     @describe(
         DesignRecord,
-        "malformed",
         "not-found",
         "not-acceptable",
         "conflict",
-        "stale",
-        "too-large",
-        "unsupported-type",
-        "invalid",
-        "if-match-needed",
         request=dict.fromkeys(DOCUMENT_TYPES, DesignRecord),
         parameters=(IF_MATCH, ETAG),
         media_types=DOCUMENT_TYPES,
@@ -252,14 +243,8 @@ class RevisionSubmit(Endpoint):
 
     @describe(
         record_shapes.Review,
-        "malformed",
         "not-found",
         "conflict",
-        "stale",
-        "too-large",
-        "unsupported-type",
-        "invalid",
-        "if-match-needed",
         status=201,
         request=record_shapes.Submission,
         parameters=(IF_MATCH,),
@@ -296,14 +281,8 @@ class RevisionRestore(Endpoint):
 
     @describe(
         record_shapes.Revision,
-        "malformed",
         "not-found",
         "conflict",
-        "stale",
-        "too-large",
-        "unsupported-type",
-        "invalid",
-        "if-match-needed",
         request=record_shapes.Restoration,
         parameters=(IF_MATCH, ETAG),
         operation_id="restore_version",

@@ -23,10 +23,6 @@ class InstanceReports(APIView):
 
     @describe(
         report_shapes.ReportTaken,
-        "malformed",
-        "too-large",
-        "unsupported-type",
-        "invalid",
         request=report_shapes.InstanceReport,
         operation_id="report_instance",
         tags=["settings"],

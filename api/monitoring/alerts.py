@@ -113,10 +113,6 @@ class AlertWebhook(Endpoint):
 
     @describe(
         AlertsReceived,
-        "malformed",
-        "too-large",
-        "unsupported-type",
-        "invalid",
         request=AlertmanagerMessage,
         operation_id="receive_alerts",
     )

@@ -96,11 +96,7 @@ class ScenarioResultList(Endpoint):
 
     @describe(
         ScenarioResults,
-        "malformed",
         "not-found",
-        "too-large",
-        "unsupported-type",
-        "invalid",
         request=ScenarioReport,
         operation_id="report_scenario_results",
     )

@@ -103,12 +103,8 @@ class SyntheticCheckDetail(Endpoint):
 
     @describe(
         SyntheticCheckResult,
-        "malformed",
         "not-found",
         "conflict",
-        "too-large",
-        "unsupported-type",
-        "invalid",
         request=NewSyntheticCheck,
         operation_id="start_synthetic_check",
     )

@@ -1,7 +1,6 @@
 """Template tags and filters that format states, times, durations and code."""
 
 import functools
-import re
 from collections.abc import Iterable, Mapping
 from datetime import datetime, timedelta
 from typing import Any
@@ -347,12 +346,6 @@ def is_blank(part: base.Part) -> bool:
 @functools.cache
 def _build_empty(kind: type[base.Part]) -> base.Part:
     return kind()
-
-
-@register.filter
-def part_names(classes: str) -> str:
-    """Return the labels of the parts that a rule checks."""
-    return re.sub(r"(?<=[a-z])(?=[A-Z])", " ", classes).lower()
 
 
 @register.filter

@@ -111,13 +111,6 @@ def advance_when_idle(lease: Lease) -> int:
     return 0
 
 
-def finish_if_over(job: RedriveJob) -> None:
-    """Finish a redrive if it has nothing left to send. Its row must be locked."""
-    counts = _count_by_state(job)
-    if _is_over(counts):
-        _finish(job, counts)
-
-
 def _count_by_state(job: RedriveJob) -> dict[str, int]:
     return dict(RedriveItem.objects.filter(job=job).order_by().values_list("state").annotate(Count("pk")))
 

@@ -222,7 +222,6 @@ Percent = Annotated[
 Integer = Annotated[int, Strict()]
 YesNo = Annotated[bool, Strict()]
 Status = Annotated[int, Strict(), Field(ge=100, le=599)]
-Port = Annotated[int, Strict(), Field(ge=1, le=65_535)]
 
 _DURATION = re.compile(r"P(?:(\d+)W)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)S)?)?")
 

@@ -7,7 +7,6 @@ from typing import Any
 
 from ..coercion import as_dict, format_iso, pick_value, to_duration, to_line
 
-DAY = 86_400
 QUEUES = ("amqp", "amqp1", "sqs", "jms", "ibmmq", "anypointmq")
 IGNORED_KEYS = ("bindingVersion",)
 
