@@ -17,21 +17,25 @@ from server.places import PROJECT
 RELEASED = "307f565"
 MAX_RATIO = 1.3
 BASE = "/integrations/orders-to-payments"
-PAGES = {
-    "inbox": "/",
+SAME_PAGES = {
     "integrations": "/integrations/",
-    "first screen of an integration": f"{BASE}/",
-    "document": f"{BASE}/?revision=1.0",
+    "design": f"{BASE}/design/",
     "live settings": f"{BASE}/live/",
-    "monitoring": f"{BASE}/monitoring/",
-    "history": f"{BASE}/history/",
     "editor of contracts": "{draft}/edit/contracts/",
     "review": "{review}/review/",
-    "operations board": "/live/",
     "map": "/landscape/",
     "dead letters": "/dead-letters/",
     "search": "/search/?q=payments",
 }
+MERGED_PAGES = {
+    "inbox": ("/", ["/", "/notices/"]),
+    "overview with checks": (f"{BASE}/?show=checks", [f"{BASE}/", f"{BASE}/monitoring/", f"{BASE}/observations/"]),
+    "changes": (f"{BASE}/changes/", [f"{BASE}/history/", f"{BASE}/live/releases/?environment=production"]),
+    "problems": ("/problems/", ["/live/", "/alerts/", "/findings/", "/observations/"]),
+    "account": ("/account/", ["/account/", "/account/security/"]),
+}
+"""The address of each, and those of the released pages that it replaces."""
+PAGES = {name: (url, [url]) for name, url in SAME_PAGES.items()} | MERGED_PAGES
 # Runs in both checkouts, so it only uses what both have.
 MEASURE = """
 import json, logging, os, statistics, time
@@ -51,13 +55,15 @@ def measure(url):
     assert client.get(url).status_code == 200, url
     return read_clock() - started
 bases = {"draft": find_base("draft"), "review": find_base("in_review")}
-pages = {name: url.format(**bases) for name, url in json.loads(os.environ["PAGES"]).items()}
-print(json.dumps({name: statistics.median([measure(url) for _ in range(14)][5:]) for name, url in pages.items()}))
+def measure_all(urls):
+    return sum(statistics.median([measure(url.format(**bases)) for _ in range(14)][5:]) for url in urls)
+print(json.dumps({name: measure_all(urls) for name, urls in json.loads(os.environ["PAGES"]).items()}))
 """
 
 
 def measure(site: Deployment, code: Path) -> dict[str, float]:
-    output = site.run("manage.py", "shell", "--no-imports", "-c", MEASURE, code=code, PAGES=json.dumps(PAGES))
+    pages = {name: [url] if code == PROJECT else released_urls for name, (url, released_urls) in PAGES.items()}
+    output = site.run("manage.py", "shell", "--no-imports", "-c", MEASURE, code=code, PAGES=json.dumps(pages))
     return dict(json.loads(output.splitlines()[-1]))
 
 
@@ -91,7 +97,7 @@ def main() -> int:
 
 `python -m bench.pages.against_release`, {datetime.now(UTC):%F}, on {machine.describe()}, at a load of \
 {os.getloadavg()[1]:.1f}. Processor time of Python and PostgreSQL for the demo's pages, as a multiple of that at \
-{options.commit}; medians of {options.rounds} rounds in turns.
+{options.commit}; medians of {options.rounds} rounds in turns. A merged page is compared with the sum of those it replaces.
 
 | page | ratio |
 |---|---:|
