@@ -65,9 +65,11 @@ class NewName(Shape):
     """The display name, up to 200 characters on one line."""
 
 
-class NewIntegration(NewName):
+class NewIntegration(Shape):
     """A new integration."""
 
+    name: Text = Field(examples=["Orders to payments"])
+    """The display name, up to 200 characters on one line."""
     slug: Text = Field(examples=["orders-to-payments"])
     """The name used in URLs: lower-case letters, digits, dots and hyphens. It can't be changed later."""
     project: Text = Field(default="", examples=["Checkout"])

@@ -97,7 +97,8 @@ def main() -> int:
 
 `python -m bench.pages.against_release`, {datetime.now(UTC):%F}, on {machine.describe()}, at a load of \
 {os.getloadavg()[1]:.1f}. Processor time of Python and PostgreSQL for the demo's pages, as a multiple of that at \
-{options.commit}; medians of {options.rounds} rounds in turns. A merged page is compared with the sum of those it replaces.
+{options.commit}; medians of {options.rounds} rounds in turns.
+A merged page is compared with the sum of those it replaces.
 
 | page | ratio |
 |---|---:|
