@@ -74,8 +74,9 @@ def get_guide(code: str) -> Guide:
 def group_guides() -> dict[str, tuple[Guide, ...]]:
     """Return all rules by topic, in the order of the document."""
     order = list(_map_part_paths())
+    codes = [code for code, rule in RULES.items() if code not in rule.codes[1:]]
     guides = sorted(
-        map(get_guide, RULES), key=lambda guide: (not guide.is_across, order.index(guide.rule.part.split(",")[0]))
+        map(get_guide, codes), key=lambda guide: (not guide.is_across, order.index(guide.rule.part.split(",")[0]))
     )
     names = dict.fromkeys(guide.group for guide in guides)
     return {name: tuple(guide for guide in guides if guide.group == name) for name in names}
@@ -88,7 +89,8 @@ def search(query: str, severity: str) -> dict[str, tuple[Guide, ...]]:
         name: tuple(
             guide
             for guide in guides
-            if severity in ("", guide.rule.severity) and all(word in _build_search_text(guide) for word in words)
+            if severity in ("", *_list_severities(guide.rule))
+            and all(word in _build_search_text(guide) for word in words)
         )
         for name, guides in group_guides().items()
     }
@@ -97,11 +99,19 @@ def search(query: str, severity: str) -> dict[str, tuple[Guide, ...]]:
 
 def list_related(guide: Guide) -> list[Guide]:
     """Other rules about the same part."""
-    return [other for other in group_guides()[guide.group] if other.rule.part == guide.rule.part and other is not guide]
+    return [
+        other
+        for other in group_guides()[guide.group]
+        if other.rule.part == guide.rule.part and other.rule.check != guide.rule.check
+    ]
+
+
+def _list_severities(rule: Rule) -> list[str]:
+    return [RULES[code].severity for code in rule.codes or [rule.code]]
 
 
 def _build_search_text(guide: Guide) -> str:
-    return f"{guide.rule.code} {guide.rule.title} {guide.rule.help}".lower()
+    return f"{guide.rule.code} {' '.join(guide.rule.codes)} {guide.rule.title} {guide.rule.help}".lower()
 
 
 def _parse_examples(text: str) -> Iterator[Example]:

@@ -8,11 +8,11 @@ from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
 
+from console.authoring import rule_guides
 from console.current_user import get_user
 from console.requests import PageRequest
 from console.set_up.forms import OrganisationForm, ReviewPeriodsForm, RulesForm
 from registry.access import permissions
-from registry.design.rules import RULES
 from registry.models import ApprovalRule, HouseRule, Organisation, ReviewMode, Role
 from registry.services.review import requirements
 from registry.services.set_up import organisation
@@ -33,7 +33,7 @@ def reviews_and_checks(request: PageRequest, periods_form: ReviewPeriodsForm | N
         "periods_form": periods_form or ReviewPeriodsForm(initial=current.review_months),
         "rules": [(rule, _list_minimums(rule.minimums)) for rule in ApprovalRule.objects.all()],
         "otherwise": _list_minimums(requirements.build_mode_requirement(mode)["minimums"]),
-        "rule_count": len(RULES),
+        "rule_count": sum(map(len, rule_guides.group_guides().values())),
         "house_rule_count": HouseRule.objects.count(),
         "may_manage": may_manage,
         "may_change": may_manage and not organisation.needs_set_up(),

@@ -19,6 +19,9 @@ P = TypeVar("P", bound=Part)
 RuleResults = Iterator[tuple[str, str, str] | tuple[str, str, str, Severity]]
 """What a rule yields: the path below the part, what is wrong, the fix; and a severity where it weighs less."""
 
+MergedResults = Iterator[tuple[str, str, str, str]]
+"""What a rule with several codes yields: the code, the path below the part, what is wrong, and the fix."""
+
 NO_CONTRACT = Contract()
 
 
@@ -79,6 +82,8 @@ class Rule:
     """Asked about a place; of rules across integrations, about a landscape and one record in it."""
     is_checklist: bool = False
     """Whether it only finds what is not stated yet. That blocks nothing unless completeness is required."""
+    codes: tuple[str, ...] = ()
+    """If one check reports several codes: all of them. They share a help page, which is listed under the first."""
 
 
 RULES: dict[str, Rule] = {}
@@ -105,6 +110,25 @@ def rule(
         names = ", ".join(part.__name__ for part in parts)
         add(Rule(code, severity, title, extract_help(check), names, check, is_checklist), *parts)
         return check
+
+    return register
+
+
+def merged_rule(
+    title: str, *, on: type[P] | tuple[type[P], ...], errors: str = "", warnings: str = "", hints: str = ""
+) -> Callable[[Callable[[Place[P]], MergedResults]], None]:
+    """Make a function one rule with several codes, which are separated by spaces. Justifications, filters and reports
+    refer to codes, so each case keeps its own.
+    """
+    parts = on if isinstance(on, tuple) else (on,)
+    names = ", ".join(part.__name__ for part in parts)
+    code_lists = zip(Severity, (errors, warnings, hints), strict=True)
+    severities = {code: severity for severity, codes in code_lists for code in codes.split()}
+
+    def register(check: Callable[[Place[P]], MergedResults]) -> None:
+        for position, (code, severity) in enumerate(severities.items()):
+            entry = Rule(code, severity, title, extract_help(check), names, check, codes=tuple(severities))
+            add(entry, *(() if position else parts))
 
     return register
 
@@ -145,6 +169,8 @@ def sort_findings(record: DesignRecord, findings: Iterable[Finding]) -> list[Fin
 
 
 def _build_finding(rule: Rule, pointer: str, outcome: tuple[Any, ...]) -> Finding:
+    if rule.codes:
+        rule, outcome = RULES[outcome[0]], outcome[1:]
     severity = outcome[3] if len(outcome) == 4 else rule.severity
     return Finding(
         rule.code, severity, pointers.join(pointer, outcome[0]) if outcome[0] else pointer, outcome[1], outcome[2]

@@ -2,6 +2,7 @@
 
 from decimal import Decimal
 
+from ..quantities.plurals import format_count
 from ..record.findings import Severity
 from ..record.policy import CircuitBreaker, Policy
 from .base import Place, RuleResults, rule
@@ -30,8 +31,8 @@ def check_never_opens(place: Place[CircuitBreaker]) -> RuleResults:
         if load is not None and (calls := load * breaker.window_seconds // 60) < breaker.minimum_calls:
             yield (
                 "minimum_calls",
-                f"{load:,} {origin}calls a minute put {calls:,} in a window of {breaker.window_seconds:,} s; "
-                f"the breaker needs {breaker.minimum_calls:,}.",
+                f"{format_count(load, origin + 'call')} a minute put {calls:,} "
+                f"in a window of {breaker.window_seconds:,} s; the breaker needs {breaker.minimum_calls:,}.",
                 _suggest_minimum(calls),
                 severity,
             )
@@ -163,22 +164,6 @@ def check_below_normal(place: Place[CircuitBreaker]) -> RuleResults:
             f"The breaker opens at {threshold} % of failures, but {normal} % may fail by the service levels.",
             f"Use much more than {normal} %, or promise a lower error rate.",
         )
-
-
-@rule("breaker-slow-incomplete", Severity.ERROR, "Slow calls are only half described", on=CircuitBreaker)
-def check_slow_incomplete(place: Place[CircuitBreaker]) -> RuleResults:
-    """To count slow calls, a breaker needs the time after which a call is slow, and the percentage at which it opens.
-    One of them alone has no effect.
-
-    Bad: slow after 1,500 ms, no percentage. Good: slow after 1,500 ms, opens at 80 percent.
-
-    State both values, or neither.
-    """
-    threshold_ms, percent = place.part.slow_call_threshold_ms, place.part.slow_calls_percent
-    if threshold_ms is not None and percent is None:
-        yield "slow_calls_percent", "Slow calls never open the breaker.", "State a percentage, such as 80."
-    if threshold_ms is None and percent is not None:
-        yield "slow_call_threshold_ms", "No call counts as slow.", "State a time, such as 1,500 ms."
 
 
 @rule("breaker-slow-unreachable", Severity.WARNING, "No call can be slow", on=Policy)

@@ -5,18 +5,19 @@ from dataclasses import dataclass
 from functools import partial
 
 from ..record import DesignRecord, labels
-from ..record.base import Part
+from ..record.base import Part, to_seconds
 from ..record.consistency import Consistency
-from ..record.contracts import HTTP, Authentication, Contract, Definition, Operation
+from ..record.contracts import HTTP, Authentication, Contract, Definition, ErrorRow, Operation
 from ..record.deduplication import Deduplication
 from ..record.events import Event
 from ..record.findings import Severity
 from ..record.monitoring import AlertRoute, Metric, Monitoring, Tracing
+from ..record.notes import Note
 from ..record.ordering import Ordering
 from ..record.overview import Overview
 from ..record.parties import Party
-from ..record.policy import CircuitBreaker, RateLimit, Retry, Timeouts
-from ..record.saga import SagaStep
+from ..record.policy import CircuitBreaker, RateLimit, Retry, RetryBudget, Timeouts
+from ..record.saga import Saga, SagaStep
 from ..record.sla import ServiceLevels
 from ..record.testing import Pact, Scenario, Testing
 from ..record.topics import Topic
@@ -27,7 +28,21 @@ TYPES = {"synchronous": "S", "asynchronous": "A", "bidirectional": "B", "file_ba
 CALL_PROTOCOLS = ("rest", "grpc", "graphql", "soap")
 """Protocols with a call and an answer, which need all four policies."""
 _SEVERITIES = {"E": Severity.ERROR, "W": Severity.WARNING, "H": Severity.HINT}
-_AMBIGUOUS_FIELDS = ("type", "name", "kind", "strategy", "model", "condition", "headers", "source", "action")
+_AMBIGUOUS_FIELDS = (
+    "type",
+    "name",
+    "kind",
+    "strategy",
+    "model",
+    "condition",
+    "headers",
+    "source",
+    "action",
+    "status",
+    "title",
+    "scope",
+    "details",
+)
 """Fields that several parts have, or that mean nothing without their part."""
 
 
@@ -88,25 +103,46 @@ def _build_protocol_filter(*protocols: str) -> Callable[[Place[Part]], bool]:
     return has_protocol
 
 
+def _build_field_filter(description: str, *names: str, among: tuple[str, ...] = ()) -> Callable[[Place[Part]], bool]:
+    """Select the parts that state one of these fields, if `among` is given with one of its values."""
+
+    def has_field(place: Place[Part]) -> bool:
+        stated = [getattr(place.part, name) for name in names]
+        return any(choice in among if among else not _is_absent(choice) for choice in stated)
+
+    has_field.__doc__ = description
+    return has_field
+
+
+def _calculates_delays(place: Place[Part]) -> bool:
+    """retries with exponential or fixed delays"""
+    retry = place.part
+    return isinstance(retry, Retry) and bool(retry.max_retries) and retry.strategy in ("exponential", "fixed")
+
+
+def _may_lose_nothing(place: Place[Part]) -> bool:
+    """topics of integrations with an RPO of 0"""
+    rpo = place.record.sla.rpo
+    return rpo is not None and to_seconds(rpo) == 0 and _is_partitioned(place)
+
+
+def _has_exchange(place: Place[Part]) -> bool:
+    """contracts over AMQP with an exchange"""
+    return place.contract.protocol == "amqp" and place.contract.definition.exchange is not None
+
+
 def _takes_no_dead_letters(place: Place[Part]) -> bool:
     """topics that don't receive dead letters"""
     targets = {topic.dead_letter for topic in place.record.topics} | {place.record.topology.dead_letter_queue}
     return isinstance(place.part, Topic) and place.part.name not in targets
 
 
-def _is_partitioned(place: Place[Part]) -> bool:
-    """topics, not queues"""
-    return isinstance(place.part, Topic) and place.part.kind == "topic"
+_is_partitioned = _build_field_filter("topics, not queues", "kind", among=("topic",))
 
 
 def _deduplicates(place: Place[Part]) -> bool:
     """integrations that deduplicate"""
     return isinstance(place.part, Deduplication) and place.part.strategy not in (None, "none")
-
-
-def _has_alert(place: Place[Part]) -> bool:
-    """metrics with an alert"""
-    return isinstance(place.part, Metric) and place.part.condition is not None
 
 
 def _needs_tracing(place: Place[Part]) -> bool:
@@ -252,7 +288,7 @@ REQUIREMENTS = (
     Requirement("metric-incomplete",  Metric,         ("name", "type"),                               "SABF", "EEEE",
            "The name identifies the metric, and its type determines how it is read."),
     Requirement("alert-incomplete",   Metric,         ("threshold", "lasting", "severity"),           "SABF", "EEWW",
-           "An alert needs a threshold, how long it must be exceeded, and a severity, which determines who is notified.", _has_alert),
+           "An alert needs a threshold, how long it must be exceeded, and a severity, which determines who is notified.", _build_field_filter("metrics with an alert", "condition")),
     Requirement("tracing-missing",    Tracing,        ("headers",),                                   "SABF", "EWHH",
            "To trace a request across both systems, both must forward the same header."),
     Requirement("sampling-missing",   Tracing,        ("sampling",),                                  "SABF", "WWHH",
@@ -265,13 +301,43 @@ REQUIREMENTS = (
            "An alert route needs a condition, a channel and a recipient."),
     Requirement("escalation-missing", AlertRoute,     ("escalation",),                                "SABF", "EWHH",
            "The first person may not respond. State who is next and after what time."),
+    Requirement("authentication-unexplained", Authentication, ("details",),                           "SABF", "WWWW",
+           "“Other” tells neither reviewers nor consumers how to authenticate.", _build_field_filter("the method “other”", "type", "second_type", among=("other",))),
+    Requirement("scopes-missing",     Authentication, ("scopes",),                                    "SABF", "HHHH",
+           "A token should only allow what this integration needs. Without scopes, a leaked token gives access to everything.", _has_token_endpoint),
+    Requirement("body-missing",       Operation,      ("request_schema",),                            "SABF", "HHHH",
+           "Without the schema of the body, developers of the consumer have to guess.", _build_field_filter("POST, PUT and PATCH", "method", among=("POST", "PUT", "PATCH"))),
+    Requirement("answer-missing",     Operation,      ("responses",),                                 "SABF", "WWWW",
+           "Developers of the consumer need to know the successful response, even if it is 204 without a body.", _build_protocol_filter("rest")),
+    Requirement("error-row-incomplete", ErrorRow,     ("status", "action"),                           "SABF", "EEEE",
+           "Each row states an error and what the consumer does. A library can't use a row without both."),
+    Requirement("exchange-type-missing", Definition,  ("exchange_type",),                             "SABF", "HHHH",
+           "The exchange type determines whether order.* is a pattern or a literal key.", _has_exchange),
+    Requirement("retry-base-delay",   Retry,          ("base_delay_ms",),                             "SABF", "EEEE",
+           "All delays are calculated from the first one. Without it, each library uses its own default, from 0 to 2,000 ms.", _calculates_delays),
+    Requirement("retry-budget-incomplete", RetryBudget, ("share_percent",),                           "SABF", "EEEE",
+           "Without a share of calls there is no budget, and the minimum has no effect.", _build_field_filter("budgets with a minimum", "minimum_retries")),
+    Requirement("breaker-slow-incomplete", CircuitBreaker, ("slow_call_threshold_ms", "slow_calls_percent"), "SABF", "EEEE",
+           "A breaker needs the time after which a call is slow, and the percentage at which it opens. One alone has no effect.",
+           _build_field_filter("breakers that count slow calls", "slow_call_threshold_ms", "slow_calls_percent")),
+    Requirement("replication-unstated", Topic,        ("replication_factor",),                        "SABF", "HHHH",
+           "If no message may be lost, each must be stored on several brokers. The cluster's default is often 1.", _may_lose_nothing),
+    Requirement("strict-scope-missing", Ordering,     ("scope",),                                     "SABF", "WWWW",
+           "Strict order applies within a scope: a tenant, an order, or the whole topic.", _build_field_filter("strict order", "guarantee", among=("strict",))),
+    Requirement("lag-unstated",       Consistency,    ("max_lag_seconds",),                           "SABF", "WWWW",
+           "“Eventual” can mean a second or a day. Alerts and users need a number.", _build_field_filter("eventual or causal consistency", "model", among=("eventual", "causal"))),
+    Requirement("orchestrator-missing", Saga,         ("orchestrator",),                              "SABF", "WWWW",
+           "When a step fails, one service must undo the previous steps, even after a crash.", _build_field_filter("sagas with steps", "steps")),
+    Requirement("note-untitled",      Note,           ("title",),                                     "SABF", "EEEE",
+           "The contents, the list of changes and comments name a note by its title."),
 )
 # fmt: on
 ESSENTIAL = frozenset(
     {"type-missing", "criticality-missing", "party-incomplete"}
     | {"contract-missing", "contract-incomplete", "operation-incomplete", "retry-incomplete", "retry-statuses-missing"}
     | {"topics-missing", "topic-incomplete", "event-incomplete", "ordering-incomplete", "step-incomplete"}
-    | {"metric-incomplete", "alert-incomplete", "alert-route-incomplete"}
+    | {"metric-incomplete", "alert-incomplete", "alert-route-incomplete", "note-untitled"}
+    | {"error-row-incomplete", "retry-base-delay", "retry-budget-incomplete", "breaker-slow-incomplete"}
 )
 """Without these, the wrong people sign, or something that the record describes can't work. The rest is the checklist."""
 
@@ -324,7 +390,8 @@ def _describe_absence(part: type[Part], name: str) -> str:
     title = _get_title(part, name)
     if name in _AMBIGUOUS_FIELDS and part is not Overview:
         title = f"{part.TITLE} {name}"
-    return f"Nothing is listed under {title}." if is_list else f"{title} is not stated."
+    is_plural = title.endswith("s") and not title.endswith(("status", "errors"))
+    return f"Nothing is listed under {title}." if is_list else f"{title} {'are' if is_plural else 'is'} not stated."
 
 
 def _get_title(part: type[Part], name: str) -> str:

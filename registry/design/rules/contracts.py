@@ -8,7 +8,8 @@ from ..record import DesignRecord, labels, pointers
 from ..record.base import format_duration, to_seconds
 from ..record.contracts import HTTP, Authentication, Contract, ErrorRow, Operation
 from ..record.findings import Severity
-from .base import Place, RuleResults, rule
+from ..record.testing import Pact
+from .base import MergedResults, Place, RuleResults, merged_rule, rule
 from .completeness import CRITICALITIES
 from .retry import ASK_FOR_RETRY, UNSAFE_METHODS, join_with_and
 
@@ -87,89 +88,53 @@ def check_contract_more_critical(place: Place[Contract]) -> RuleResults:
         yield "criticality", message, f"Make the integration {contract_level}."
 
 
-@rule("authentication-unexplained", Severity.WARNING, "Another method without details", on=Authentication)
-def check_authentication_unexplained(place: Place[Authentication]) -> RuleResults:
-    """“Other” tells neither reviewers nor consumers how to authenticate.
-
-    Example: the type other, with the details “SAML assertion in the SOAP header”.
-
-    Describe the method under Details.
-    """
-    authentication = place.part
-    if "other" in (authentication.type, authentication.second_type) and authentication.details is None:
-        yield "details", "The method is not described.", "Say how it works."
-
-
-@rule("same-system-twice", Severity.ERROR, "A system that calls itself", on=Contract)
-def check_same_system_twice(place: Place[Contract]) -> RuleResults:
-    """A contract is between two systems. If both are the same, no one signs for the other side.
+@merged_rule("The same system on both sides", on=(Contract, Pact), errors="same-system-twice pact-one-side")
+def check_same_system_twice(place: Place[Contract | Pact]) -> MergedResults:
+    """A contract or a Pact is between two systems. If both are the same, no one signs or tests for the other side.
 
     Bad: consumer order-service, provider order-service. Good: consumer order-service, provider payment-service.
 
     Correct one of them.
     """
-    contract = place.part
-    if contract.consumer is not None and contract.consumer == contract.provider:
-        yield "provider", f"{contract.consumer} is both consumer and provider.", "Name the other system."
+    sides = place.part
+    if sides.consumer is not None and sides.consumer == sides.provider:
+        code = "pact-one-side" if isinstance(sides, Pact) else "same-system-twice"
+        yield code, "provider", f"{sides.consumer} is both consumer and provider.", "Name the other system."
 
 
-@rule("idempotency-header-twice", Severity.WARNING, "Two names for the idempotency header", on=Contract)
-def check_idempotency_header_twice(place: Place[Contract]) -> RuleResults:
-    """The idempotency key is sent in one header. If the contract says Idempotency-Key and an operation says
-    X-Idempotency-Key, the provider doesn't find the key, and every retry can cause a second payment.
+@merged_rule(
+    "The idempotency header is stated in conflicting ways",
+    on=Contract,
+    warnings="idempotency-header-twice idempotency-header-unstated idempotency-header-unsent idempotency-denied",
+)
+def check_idempotency_header(place: Place[Contract]) -> MergedResults:
+    """Libraries read the header's name from the contract, and the key only protects calls that contain it. If the
+    contract and its operations disagree, the provider doesn't find the key, and a retry can cause a second payment.
 
-    Bad: Idempotency-Key in the contract, X-Idempotency-Key in an operation. Good: the same name in both.
+    Bad: Idempotency-Key in the contract, and X-Idempotency-Key or none among an operation's headers. Good: the same
+    name in both. Bad: idempotent: no, with a header. Good: idempotent: yes with the header, or no without.
 
-    Use one name. Idempotency-Key is the name in the IETF draft.
+    Use one name everywhere. Idempotency-Key is the name in the IETF draft.
     """
-    contract_header = place.part.idempotency_header
-    if contract_header is None:
-        return
-    for name in dict.fromkeys(_iter_idempotency_headers(place.part)):
-        if name.lower() != contract_header.lower():
-            yield (
-                "idempotency_header",
-                f"The contract says {contract_header}, an operation says {name}.",
-                "Use one name.",
-            )
-
-
-@rule("idempotency-header-unstated", Severity.WARNING, "An idempotency header only in the operations", on=Contract)
-def check_idempotency_header_unstated(place: Place[Contract]) -> RuleResults:
-    """Libraries read the header's name from the contract. If only an operation names it, they don't send it.
-
-    Bad: X-Idempotency-Key among an operation's headers, nothing in the contract. Good: the contract names it too.
-
-    Name the header in the contract.
-    """
+    header, path = place.part.idempotency_header, "idempotency_header"
     names = list(dict.fromkeys(_iter_idempotency_headers(place.part)))
-    if names and place.part.idempotency_header is None:
-        yield (
-            "idempotency_header",
-            f"An operation sends {join_with_and(names)}, but the contract names no idempotency header.",
-            f"State {names[0]}.",
-        )
-
-
-@rule("idempotency-header-unsent", Severity.WARNING, "A write does not send the idempotency key", on=Contract)
-def check_idempotency_header_unsent(place: Place[Contract]) -> RuleResults:
-    """The idempotency key only protects calls that contain it. If an operation lists its headers without this one,
-    consumers will call it without a key.
-
-    Bad: POST /payments with headers Authorization and Content-Type. Good: the same and Idempotency-Key.
-
-    Add the header to the operation.
-    """
-    contract_header = place.part.idempotency_header
-    for operation in place.part.operations if contract_header is not None else ():
-        names = [(header.name or "").lower() for header in operation.headers]
-        if operation.method in UNSAFE_METHODS and names and not any("idempotency" in name for name in names):
-            call = operation.name or operation.path or "A write"
-            yield (
-                "idempotency_header",
-                f"{call} does not send {contract_header}.",
-                f"Add {contract_header} to its headers.",
-            )
+    if header is None:
+        if names:
+            message = f"An operation sends {join_with_and(names)}, but the contract names no idempotency header."
+            yield "idempotency-header-unstated", path, message, f"State {names[0]}."
+        return
+    for name in names:
+        if name.lower() != header.lower():
+            message = f"The contract says {header}, an operation says {name}."
+            yield "idempotency-header-twice", path, message, "Use one name."
+    for operation in place.part.operations:
+        sent = [(sent_header.name or "").lower() for sent_header in operation.headers]
+        if operation.method in UNSAFE_METHODS and sent and not any("idempotency" in name for name in sent):
+            message = f"{operation.name or operation.path or 'A write'} does not send {header}."
+            yield "idempotency-header-unsent", path, message, f"Add {header} to its headers."
+    if place.part.idempotent is False:
+        message = f"Marked as not idempotent, but {header} is the idempotency header."
+        yield "idempotency-denied", "idempotent", message, "Correct one of the two."
 
 
 def _iter_idempotency_headers(contract: Contract) -> Iterator[str]:
@@ -179,46 +144,20 @@ def _iter_idempotency_headers(contract: Contract) -> Iterator[str]:
                 yield header.name
 
 
-@rule("idempotency-denied", Severity.WARNING, "An idempotency header on a contract that is not idempotent", on=Contract)
-def check_idempotency_denied(place: Place[Contract]) -> RuleResults:
-    """An idempotency header means that a repeated call has no second effect. “Not idempotent” means the opposite.
+@merged_rule("Weak authentication", on=Authentication, warnings="authentication-none", hints="authentication-basic")
+def check_weak_authentication(place: Place[Authentication]) -> MergedResults:
+    """Without authentication, anyone on the network can call the provider, also on a private one. Basic authentication
+    sends a password that doesn't expire with every call, so it can end up in proxies and logs.
 
-    Bad: idempotent: no, header Idempotency-Key. Good: idempotent: yes with the header, or no without.
+    Bad: none, or basic. Good: mutual TLS or OAuth 2 client credentials.
 
-    Correct one of the two. It determines whether calls may be retried.
-    """
-    if place.part.idempotent is False and place.part.idempotency_header is not None:
-        yield (
-            "idempotent",
-            f"Marked as not idempotent, but {place.part.idempotency_header} is the idempotency header.",
-            "Correct one of the two.",
-        )
-
-
-@rule("authentication-none", Severity.WARNING, "No authentication", on=Authentication)
-def check_authentication_none(place: Place[Authentication]) -> RuleResults:
-    """Without authentication, anyone on the network can call the provider, and calls can't be traced to a caller. A
-    private network alone is not enough protection.
-
-    Bad: none. Good: mutual TLS or OAuth 2 client credentials.
-
-    Choose a method, or explain when you submit why none is needed.
+    Use tokens or mutual TLS, or explain when you submit why none is needed.
     """
     if place.part.type == "none":
-        yield "type", "Calls are not authenticated.", "Choose a method, or explain why none is needed."
-
-
-@rule("authentication-basic", Severity.HINT, "A password in every call", on=Authentication)
-def check_authentication_basic(place: Place[Authentication]) -> RuleResults:
-    """Basic authentication sends the password with every call, so it can end up in proxies and logs. The password
-    doesn't expire automatically.
-
-    Example: basic with a rotation of 90 days. Better: OAuth 2 client credentials, whose tokens are valid for minutes.
-
-    Use tokens or mutual TLS if the provider supports them.
-    """
+        fix = "Choose a method, or explain why none is needed."
+        yield "authentication-none", "type", "Calls are not authenticated.", fix
     if place.part.type == "basic":
-        yield "type", "The password is sent with every call.", "Prefer tokens or mutual TLS."
+        yield "authentication-basic", "type", "The password is sent with every call.", "Prefer tokens or mutual TLS."
 
 
 @rule("authentication-header", Severity.WARNING, "The header does not fit the method", on=Authentication)
@@ -238,71 +177,26 @@ def check_authentication_header(place: Place[Authentication]) -> RuleResults:
         yield "header", "The API key's header is not stated.", "Name it, such as X-API-Key."
 
 
-@rule("scopes-missing", Severity.HINT, "A token without scopes", on=Authentication)
-def check_scopes_missing(place: Place[Authentication]) -> RuleResults:
-    """A token should only allow what this integration needs. Without scopes, a leaked token gives access to everything.
+@merged_rule("Long-lived credentials", on=Authentication, warnings="rotation-slow token-outlives-key token-long-lived")
+def check_lifetimes(place: Place[Authentication]) -> MergedResults:
+    """Anyone who finds a key or a token can use it until it is replaced or expires. If tokens are valid for longer than
+    a key, they are refused early, or the old key must stay valid and replacing it has no effect.
 
-    Example: no scopes. Better: payments:write.
+    Bad: keys change every 730 days, tokens are valid for 30 days. Good: every 90 days, and for an hour.
 
-    List the scopes the provider checks.
-    """
-    if place.part.type == "oauth2_client_credentials" and not place.part.scopes:
-        yield "scopes", "No scopes are listed.", "List what the token must allow, such as payments:write."
-
-
-@rule("rotation-slow", Severity.WARNING, "Credentials live for more than a year", on=Authentication)
-def check_rotation_slow(place: Place[Authentication]) -> RuleResults:
-    """Anyone who finds a leaked credential can use it until it is replaced. If credentials are only replaced every few
-    years, no one has practice when it is urgent.
-
-    Bad: every 730 days. Good: every 90 days, two keys valid for a day.
-
-    Replace credentials more often, ideally automatically.
-    """
-    period = place.part.rotation_period
-    if period is not None and to_seconds(period) > YEAR:
-        yield (
-            "rotation_period",
-            f"Credentials change every {format_duration(period)}.",
-            "Change them every 90 days, such as P90D.",
-        )
-
-
-@rule("token-outlives-key", Severity.WARNING, "A token lives longer than the keys", on=Authentication)
-def check_token_outlives_key(place: Place[Authentication]) -> RuleResults:
-    """Keys are replaced so that leaked credentials stop working. If tokens are valid for longer than a key, either they
-    are refused early because their key is gone, or the old key must stay valid and replacing it has no effect.
-
-    Bad: keys change every 7 days, tokens are valid for 30 days. Good: keys change every 90 days, tokens are valid for
-    an hour.
-
-    Use a shorter token lifetime, or replace keys less often.
+    Replace keys at least once a year, ideally automatically, and let tokens live for hours at most.
     """
     period, lifetime = place.part.rotation_period, place.part.token_lifetime
+    if period is not None and to_seconds(period) > YEAR:
+        message = f"Credentials change every {format_duration(period)}."
+        yield "rotation-slow", "rotation_period", message, "Change them every 90 days, such as P90D."
     if period is not None and lifetime is not None and to_seconds(lifetime) >= to_seconds(period):
-        yield (
-            "token_lifetime",
-            f"A token lives for {format_duration(lifetime)}, but keys change every {format_duration(period)}.",
-            f"Use much less than {format_duration(period)}, such as PT1H.",
-        )
-
-
-@rule("token-long-lived", Severity.WARNING, "A token that works for days", on=Authentication)
-def check_token_long_lived(place: Place[Authentication]) -> RuleResults:
-    """Anyone who finds a token, for example in a log, can use it until it expires. Consumers can request a new token
-    automatically, so tokens don't need to be valid for long.
-
-    Bad: a token for 30 days. Good: a token for an hour, renewed a minute before it expires.
-
-    Use a lifetime of hours at most.
-    """
-    lifetime = place.part.token_lifetime
+        message = f"A token lives for {format_duration(lifetime)}, but keys change every {format_duration(period)}."
+        fix = f"Use much less than {format_duration(period)}, such as PT1H."
+        yield "token-outlives-key", "token_lifetime", message, fix
     if lifetime is not None and to_seconds(lifetime) > DAY:
-        yield (
-            "token_lifetime",
-            f"A leaked token works for up to {format_duration(lifetime)}.",
-            "Use a day at most, such as PT1H.",
-        )
+        message = f"A leaked token works for up to {format_duration(lifetime)}."
+        yield "token-long-lived", "token_lifetime", message, "Use a day at most, such as PT1H."
 
 
 @rule("plain-http", Severity.WARNING, "Credentials over plain HTTP", on=Contract)
@@ -355,19 +249,6 @@ def check_settings_undistinguished(place: Place[Contract]) -> RuleResults:
             f"{join_with_and(environments)} have the same limits and timeouts.",
             "State the differences, or ignore this if there are none.",
         )
-
-
-@rule("error-row-incomplete", Severity.ERROR, "An error without an action", on=ErrorRow)
-def check_error_row_incomplete(place: Place[ErrorRow]) -> RuleResults:
-    """Each row states an error and what the consumer does. A library can't use a row without both.
-
-    Bad: 409 without an action. Good: 409, CONFLICT, log and skip.
-
-    State both.
-    """
-    for name in ("status", "action"):
-        if getattr(place.part, name) is None:
-            yield name, f"The {name} is not stated.", f"State the {name}."
 
 
 @rule("error-rows-overlap", Severity.WARNING, "Two rows for one status", on=Contract)
@@ -516,43 +397,22 @@ def check_operation_twice(place: Place[Contract]) -> RuleResults:
             yield "operations", f"{call[:120]} is described {count} times.", "Merge them, or correct a path."
 
 
-@rule("body-unexpected", Severity.WARNING, "Request body not allowed", on=Operation)
-def check_body_unexpected(place: Place[Operation]) -> RuleResults:
-    """Servers, proxies and caches drop the body of GET and HEAD requests, and often of DELETE requests.
+@merged_rule("A body that never arrives", on=Operation, errors="answer-body-unexpected", warnings="body-unexpected")
+def check_body_unexpected(place: Place[Operation]) -> MergedResults:
+    """Servers, proxies and caches drop the body of GET and HEAD requests. Responses with status 204 or 304 have none.
 
-    Bad: GET /payments with a request schema. Good: GET /payments?status=open, or POST /payments/search.
+    Bad: GET /payments with a request schema. Good: GET /payments?status=open. Bad: 204 with {"id": "1"}. Good: 200.
 
-    Move the data to the query, or use POST.
+    Use the query or POST for a request, and 200 for a response. Or remove the body.
     """
     operation = place.part
     if operation.method in ("GET", "HEAD") and (operation.request_schema or operation.request_example):
-        yield "request_schema", f"{operation.method} has a request body.", "Move it to the query, or use POST."
-
-
-@rule("body-missing", Severity.HINT, "A write without a body", on=Operation)
-def check_body_missing(place: Place[Operation]) -> RuleResults:
-    """POST, PUT and PATCH requests usually have a body. Without its schema and an example, developers of the consumer
-    have to guess.
-
-    Example: POST /payments without a schema. Better: with {"type": "object", "required": ["orderId"]} and an example.
-
-    Add the schema and an example. If the request really has no body, no change is needed.
-    """
-    operation = place.part
-    if operation.method in ("POST", "PUT", "PATCH") and operation.request_schema is None:
-        yield "request_schema", f"{operation.method} has no request schema.", "Add the schema and an example."
-
-
-@rule("answer-missing", Severity.WARNING, "No successful response", on=Operation)
-def check_response_missing(place: Place[Operation]) -> RuleResults:
-    """Developers of the consumer need to know the successful response. Errors are described in the error table.
-
-    Bad: POST /payments without a response. Good: 201 with the body's schema and an example.
-
-    Add the response, even if it is 204 without a body.
-    """
-    if place.contract.protocol == "rest" and not place.part.responses:
-        yield "responses", "No successful response is stated.", "Add one, such as 201 with its body."
+        fix = "Move it to the query, or use POST."
+        yield "body-unexpected", "request_schema", f"{operation.method} has a request body.", fix
+    for response in operation.responses:
+        if response.status in (204, 304) and (response.body_schema or response.body_example):
+            fix = "Use 200, or remove the body."
+            yield "answer-body-unexpected", "responses", f"{response.status} has no body.", fix
 
 
 @rule("answer-is-failure", Severity.WARNING, "A failure among the successful responses", on=Operation)
@@ -569,16 +429,3 @@ def check_response_is_failure(place: Place[Operation]) -> RuleResults:
     ]
     if failures:
         yield "responses", f"{join_with_and(failures)} is not a success status.", "Move it to the error responses."
-
-
-@rule("answer-body-unexpected", Severity.ERROR, "Response body not allowed", on=Operation)
-def check_response_body_unexpected(place: Place[Operation]) -> RuleResults:
-    """Responses with status 204 or 304 have no body. A body described for them is never received.
-
-    Bad: 204 with {"id": "1"}. Good: 200 with {"id": "1"}, or 204 without.
-
-    Use 200, or remove the body.
-    """
-    for response in place.part.responses:
-        if response.status in (204, 304) and (response.body_schema or response.body_example):
-            yield "responses", f"{response.status} has no body.", "Use 200, or remove the body."

@@ -5,7 +5,7 @@ from ..definitions.syntax_problems import SyntaxProblem
 from ..record import labels
 from ..record.contracts import Definition
 from ..record.findings import Severity
-from .base import Place, RuleResults, rule
+from .base import MergedResults, Place, RuleResults, merged_rule, rule
 
 
 def _read_proto(place: Place[Definition]) -> proto.ParseResult | None:
@@ -62,19 +62,19 @@ def check_source_unchecked(place: Place[Definition]) -> RuleResults:
 # --- Protocol Buffers -------------------------------------------------------------------------------------------------
 
 
-@rule("proto-invalid", Severity.ERROR, "protoc refuses the .proto source", on=Definition)
-def check_proto_invalid(place: Place[Definition]) -> RuleResults:
-    """Clients and servers are generated from this source, and protoc refuses it: for example because of an undeclared
-    type, a number that is used twice, conflicting names or a missing bracket.
+@merged_rule("The .proto or GraphQL source has errors", on=Definition, errors="proto-invalid graphql-invalid")
+def check_source_invalid(place: Place[Definition]) -> MergedResults:
+    """Clients and servers are generated from this source. protoc and GraphQL servers refuse an undeclared type, a
+    number that is used twice, conflicting names, a missing bracket, or a query that doesn't match the schema.
 
     Bad: message Order { string id = 1; Money sum = 1; } without a message Money. Good: the same with Money declared,
-    and the number 2.
+    and the number 2. Bad: type Query { order(id: ID!): Ordre }. Good: the same with Order, and type Order.
 
     Correct the source at the line and column shown.
     """
-    parsed = _read_proto(place)
-    for problem in parsed.problems if parsed else ():
-        yield "proto", _format_problem(problem), problem.fix
+    for field, parsed in (("proto", _read_proto(place)), ("graphql", _read_graphql(place))):
+        for problem in parsed.problems if parsed else ():
+            yield f"{field}-invalid", field, _format_problem(problem), problem.fix
 
 
 @rule("proto-import-missing", Severity.WARNING, "The .proto source imports another file", on=Definition)
@@ -119,20 +119,6 @@ def check_proto_empty(place: Place[Definition]) -> RuleResults:
 # --- GraphQL ----------------------------------------------------------------------------------------------------------
 
 
-@rule("graphql-invalid", Severity.ERROR, "The GraphQL source has errors", on=Definition)
-def check_graphql_invalid(place: Place[Definition]) -> RuleResults:
-    """Servers refuse a schema with undeclared types, and queries that don't match the schema. If the record contains
-    queries without a schema, only the queries themselves are checked.
-
-    Bad: type Query { order(id: ID!): Ordre }. Good: type Query { order(id: ID!): Order } with type Order.
-
-    Correct the source at the line and column shown.
-    """
-    parsed = _read_graphql(place)
-    for problem in parsed.problems if parsed else ():
-        yield "graphql", _format_problem(problem), problem.fix
-
-
 @rule("graphql-empty", Severity.ERROR, "No types or queries in the GraphQL", on=Definition)
 def check_graphql_empty(place: Place[Definition]) -> RuleResults:
     """A GraphQL contract contains either the schema (type Query { … }) or the queries and mutations that the consumer
@@ -161,24 +147,6 @@ def check_routing_mismatch(place: Place[Definition]) -> RuleResults:
     Correct the key or the exchange type. In patterns, * stands for one word between dots and # for any number of words.
     """
     yield from routing.find_problems(place.part)
-
-
-@rule("exchange-type-missing", Severity.HINT, "The exchange's type is not stated", on=Definition)
-def check_exchange_type_missing(place: Place[Definition]) -> RuleResults:
-    """The exchange type determines whether order.* is a pattern or a literal key. Without it, consumers have to guess
-    how to bind their queues.
-
-    Example: exchange orders, routing key order.*. Better: the same with the type topic.
-
-    State the type.
-    """
-    definition = place.part
-    if definition.exchange is not None and definition.exchange_type is None and place.contract.protocol == "amqp":
-        yield (
-            "exchange_type",
-            f"The type of the exchange {definition.exchange[:80]} is not stated.",
-            "State it, such as topic.",
-        )
 
 
 # --- files ------------------------------------------------------------------------------------------------------------
@@ -211,94 +179,51 @@ def check_file_pattern_invalid(place: Place[Definition]) -> RuleResults:
         yield "file_pattern", f"In {pattern} {problem}.", fix
 
 
-@rule("file-format-unfit", Severity.WARNING, "File extension and format differ", on=Definition)
-def check_file_format_mismatch(place: Place[Definition]) -> RuleResults:
-    """Many tools detect the format by the file extension: a CSV file called .json is read by the wrong parser.
+@merged_rule("A detail does not fit the file format", on=Definition, warnings="file-format-unfit file-text-unfit")
+def check_file_format(place: Place[Definition]) -> MergedResults:
+    """Many tools detect the format by the file extension. Only CSV files have a delimiter, and binary formats such as
+    Parquet and Avro have no encoding. A file with an unknown encoding can't be read.
 
-    Bad: settlement-{date}.json, format CSV. Good: settlement-{date}.csv, format CSV.
+    Bad: settlement-{date}.json, format CSV, encoding UTF8-LATIN. Good: settlement-{date}.csv, format CSV, UTF-8.
 
-    Correct the name or the format.
+    Correct the name, the format or the encoding, or remove the field that doesn't apply.
     """
-    definition = place.part
+    definition, encoding = place.part, place.part.file_encoding
+    format_name = labels.format_choice(definition.file_format or "")
     if not files.has_matching_extension(definition):
-        yield (
-            "file_format",
-            f"{definition.file_pattern} ends in .{files.get_extension(definition.file_pattern or '')}.",
-            ("Correct the name or the format."),
-        )
+        message = f"{definition.file_pattern} ends in .{files.get_extension(definition.file_pattern or '')}."
+        yield "file-format-unfit", "file_format", message, "Correct the name or the format."
+    if definition.delimiter is not None and definition.file_format not in (None, "csv"):
+        yield "file-text-unfit", "delimiter", f"{format_name} has no delimiter.", "Remove it, or correct the format."
+    if encoding is not None and definition.file_format in ("parquet", "avro"):
+        yield "file-text-unfit", "file_encoding", f"{format_name} is not a text format.", "Remove the encoding."
+    elif encoding is not None and (problem := files.find_encoding_problem(encoding)):
+        yield "file-text-unfit", "file_encoding", f"{problem}.", "Write one such as UTF-8 or ISO-8859-1."
 
 
-@rule("file-text-unfit", Severity.WARNING, "Encoding or delimiter does not fit the format", on=Definition)
-def check_file_text_mismatch(place: Place[Definition]) -> RuleResults:
-    """Only CSV files have a delimiter, and binary formats such as Parquet and Avro have no encoding. A file with an
-    unknown encoding can't be read.
+@merged_rule(
+    "Unclear schedule",
+    on=Definition,
+    errors="schedule-invalid",
+    warnings="schedule-zone-missing",
+    hints="schedule-unread",
+)
+def check_schedule(place: Place[Definition]) -> MergedResults:
+    """From a cron expression, an ISO 8601 interval or words such as “daily at 02:30 UTC”, the registry shows when the
+    next file is due. 30 February doesn't exist, and without a time zone each side may read 02:30 as its local time.
 
-    Bad: format JSON, delimiter semicolon; encoding UTF8-LATIN. Good: format CSV, delimiter semicolon, encoding UTF-8.
+    Bad: 61 2 * * *, or daily at 02:30. Good: 30 2 * * * Europe/Amsterdam, or daily at 02:30 Europe/Amsterdam.
 
-    Correct the encoding, or remove the field that doesn't apply.
+    Use one of these forms, with a time zone. If there is no fixed time, describe it in words.
     """
-    definition = place.part
-    if definition.delimiter is not None and definition.file_format is not None and definition.file_format != "csv":
-        yield (
-            "delimiter",
-            f"{labels.format_choice(definition.file_format)} has no delimiter.",
-            "Remove it, or correct the format.",
-        )
-    if (
-        definition.file_encoding is not None
-        and definition.file_format is not None
-        and definition.file_format in ("parquet", "avro")
-    ):
-        yield (
-            "file_encoding",
-            f"{labels.format_choice(definition.file_format)} is not a text format.",
-            "Remove the encoding.",
-        )
-    elif definition.file_encoding is not None and (problem := files.find_encoding_problem(definition.file_encoding)):
-        yield "file_encoding", f"{problem}.", "Write one such as UTF-8 or ISO-8859-1."
-
-
-@rule("schedule-invalid", Severity.ERROR, "Impossible schedule", on=Definition)
-def check_schedule_invalid(place: Place[Definition]) -> RuleResults:
-    """This text looks like a cron expression, an interval or a time zone, but it is not valid: for example, 30 February
-    and the time zone Europe/Amsterdm don't exist.
-
-    Bad: 61 2 * * *. Good: 30 2 * * * Europe/Amsterdam, or daily at 02:30 Europe/Amsterdam.
-
-    Correct it, or describe the schedule in words.
-    """
-    if place.part.schedule is not None:
-        for problem, fix in schedules.read(place.part.schedule).problems:
-            yield "schedule", f"{problem[:1].upper()}{problem[1:]}.", fix
-
-
-@rule("schedule-unread", Severity.HINT, "Schedule not machine-readable", on=Definition)
-def check_schedule_unread(place: Place[Definition]) -> RuleResults:
-    """For schedules such as “daily at 02:30 UTC”, cron expressions and ISO 8601 intervals, the registry shows when the
-    next file is due. Any other text is shown as it is.
-
-    Example: when the ledger is closed. Better: daily at 02:30 Europe/Amsterdam, where there is such a time.
-
-    Use one of these forms. If there is no fixed time, no change is needed.
-    """
-    if place.part.schedule is not None and not schedules.read(place.part.schedule).is_understood:
-        yield (
-            "schedule",
-            "No times can be calculated from this text.",
-            "Write it like daily at 02:30 Europe/Amsterdam.",
-        )
-
-
-@rule("schedule-zone-missing", Severity.WARNING, "A time of day without a time zone", on=Definition)
-def check_schedule_zone_missing(place: Place[Definition]) -> RuleResults:
-    """Without a time zone, each side may read 02:30 as its own local time, and daylight saving time moves it twice a
-    year. The registry assumes UTC.
-
-    Bad: daily at 02:30. Good: daily at 02:30 Europe/Amsterdam.
-
-    Add the time zone, or UTC.
-    """
-    if place.part.schedule is not None:
-        schedule = schedules.read(place.part.schedule)
-        if schedule.is_by_clock and not schedule.zone:
-            yield "schedule", "It names a time of day, but no time zone.", "Add one such as Europe/Amsterdam, or UTC."
+    if place.part.schedule is None:
+        return
+    schedule = schedules.read(place.part.schedule)
+    for problem, fix in schedule.problems:
+        yield "schedule-invalid", "schedule", f"{problem[:1].upper()}{problem[1:]}.", fix
+    if not schedule.is_understood:
+        fix = "Write it like daily at 02:30 Europe/Amsterdam."
+        yield "schedule-unread", "schedule", "No times can be calculated from this text.", fix
+    if schedule.is_by_clock and not schedule.zone:
+        fix = "Add one such as Europe/Amsterdam, or UTC."
+        yield "schedule-zone-missing", "schedule", "It names a time of day, but no time zone.", fix

@@ -10,21 +10,40 @@ from ..definitions.bodies import WITH_JSON, Body, get_body, validate_example
 from ..record.base import Part
 from ..record.events import Event
 from ..record.findings import Severity
-from .base import Place, RuleResults, rule
+from .base import MergedResults, Place, RuleResults, merged_rule, rule
+
+_EVENT_FORMS = {
+    "source": (r"[A-Za-z0-9._~:/?#\[\]@!$&'()*+,;=%-]+", "is not a URI", "https://orders.example.com/orders"),
+    "type": (
+        r"[a-z]{2,20}(?:\.[A-Za-z0-9_-]+){2,}",
+        "does not begin with a reversed domain name",
+        "com.example.orders.order.placed",
+    ),
+    "name": (r"(?:[a-z][A-Za-z0-9_-]*\.)+[A-Z][A-Z0-9_]*", "is not of the form entity.ACTION", "order.PLACED"),
+}
 
 
-@rule("json-unreadable", Severity.ERROR, "Not JSON", on=WITH_JSON)
-def check_json_unreadable(place: Place[Part]) -> RuleResults:
-    """Schemas and examples are read by validators, documentation tools and tests. None of them can read invalid JSON.
+@merged_rule("Unreadable JSON or schema", on=WITH_JSON, errors="json-unreadable schema-invalid schema-remote")
+def check_json(place: Place[Part]) -> MergedResults:
+    """Validators, documentation tools and tests need valid JSON, and schemas that follow JSON Schema 2020-12. A schema
+    can't refer to another document, because that could change after signing.
 
-    Bad: {"id": "1",}. Good: {"id": "1"}.
+    Bad: {"id": "1",}. Good: {"id": "1"}. Bad: {"type": "strnig"}. Good: {"type": "string"}. Bad: {"$ref":
+    "https://schemas.example.com/money.json"}. Good: {"$ref": "#/$defs/Money"} with Money under $defs.
 
-    Correct the JSON at the line and column shown.
+    Correct it at the place shown. Write definitions under $defs and refer to them as #/$defs/Name.
     """
     body = get_body(place.part)
     for name, text in ((body.schema_field, body.schema), (body.example_field, body.example)):
         if text is not None and schemas.read(text).problem:
-            yield name, f"Is not JSON: {schemas.read(text).problem}.", schemas.read(text).fix
+            yield "json-unreadable", name, f"Is not JSON: {schemas.read(text).problem}.", schemas.read(text).fix
+    if body.schema is None or schemas.read(body.schema).problem:
+        return
+    if problem := schemas.find_problem(body.schema):
+        yield "schema-invalid", body.schema_field, f"Is not a JSON Schema (2020-12): {problem}", "Fix the schema there."
+    for reference in schema_traversal.list_remote_references(_read_schema(body)):
+        fix = "Copy that definition under $defs and refer to it there."
+        yield "schema-remote", body.schema_field, f"Refers to {reference[:200]}.", fix
 
 
 def _read_schema(body: Body) -> Any:
@@ -32,41 +51,6 @@ def _read_schema(body: Body) -> Any:
     return (
         schemas.read(body.schema).value if body.schema is not None and not schemas.read(body.schema).problem else None
     )
-
-
-@rule("schema-invalid", Severity.ERROR, "Not a JSON Schema", on=WITH_JSON)
-def check_schema_invalid(place: Place[Part]) -> RuleResults:
-    """Schemas must follow JSON Schema 2020-12. With an unknown type or a reference that can't be resolved, validators
-    fail or accept everything.
-
-    Bad: {"type": "strnig"}. Good: {"type": "string"}.
-
-    Correct the schema at the place shown. Write definitions under $defs and refer to them as #/$defs/Name.
-    """
-    body = get_body(place.part)
-    if body.schema is None or schemas.read(body.schema).problem:
-        return
-    problem = schemas.find_problem(body.schema)
-    if problem:
-        yield body.schema_field, f"Is not a JSON Schema (2020-12): {problem}", "Fix the schema there."
-
-
-@rule("schema-remote", Severity.ERROR, "The schema refers to another document", on=WITH_JSON)
-def check_schema_remote(place: Place[Part]) -> RuleResults:
-    """The design record is signed with everything in it. An external document could change after signing or become
-    unavailable, and the registry doesn't fetch it.
-
-    Bad: {"$ref": "https://schemas.example.com/money.json"}. Good: {"$ref": "#/$defs/Money"} with Money under $defs.
-
-    Copy the definition under $defs.
-    """
-    body = get_body(place.part)
-    for reference in schema_traversal.list_remote_references(_read_schema(body)):
-        yield (
-            body.schema_field,
-            f"Refers to {reference[:200]}.",
-            "Copy that definition under $defs and refer to it there.",
-        )
 
 
 @rule("schema-pattern-risky", Severity.WARNING, "Slow pattern", on=WITH_JSON)
@@ -177,95 +161,44 @@ def _is_timestamp(value: Any) -> bool:
     return True
 
 
-@rule("event-example-differs", Severity.ERROR, "Example and event differ", on=Event)
-def check_event_example_differs(place: Place[Event]) -> RuleResults:
-    """Consumers filter events by type and source and copy them from the example, so the example must contain the values
-    stated for the event.
+@merged_rule("Example and event differ", on=Event, errors="event-example-differs", warnings="event-without-data")
+def check_event_example(place: Place[Event]) -> MergedResults:
+    """Consumers copy the type, the source and the data from the example, so it must show what the event states.
 
     Bad: type com.example.order.placed, example with "type": "com.example.order.created". Good: both the same.
 
-    Correct the example or the event.
+    Correct the example or the event. If the event has a schema, add data to the example.
     """
     example = _read_example(place.part)
     if not isinstance(example, dict):
         return
     for name, declared in (("type", place.part.type), ("source", place.part.source)):
-        example_value = example.get(name)
-        if declared is not None and isinstance(example_value, str) and example_value and example_value != declared:
-            yield (
-                "example",
-                f"Its {name} is {example_value[:200]}, but the event's is {declared}.",
-                f"Make both {name}s the same.",
-            )
+        shown = example.get(name)
+        if declared is not None and isinstance(shown, str) and shown and shown != declared:
+            message = f"Its {name} is {shown[:200]}, but the event's is {declared}."
+            yield "event-example-differs", "example", message, f"Make both {name}s the same."
+    if place.part.data_schema is not None and not {"data", "data_base64"} & set(example):
+        message = "Has no data, although the event has a schema."
+        yield "event-without-data", "example", message, "Add data that fits the schema."
 
 
-@rule("event-without-data", Severity.WARNING, "The example has no data", on=Event)
-def check_event_without_data(place: Place[Event]) -> RuleResults:
-    """The schema describes the data in the envelope. An example without data doesn't show what consumers receive.
+@merged_rule(
+    "The form of an event's source, type and name",
+    on=Event,
+    errors="event-source-form",
+    warnings="event-type-form",
+    hints="event-name-form",
+)
+def check_event_form(place: Place[Event]) -> MergedResults:
+    """CloudEvents requires the source to be a URI reference. A type that starts with the publisher's reversed domain
+    name is unique among all publishers. Names of one form are easier to sort and find.
 
-    Bad: schema with orderId, envelope without data. Good: "data": {"orderId": "1"}.
+    Bad: source order service. Good: https://orders.example.com/orders, or /orders. Bad: type OrderPlaced. Good:
+    com.example.orders.order.placed. Bad: name new order event. Good: order.PLACED.
 
-    Add data to the example.
+    Write it as shown. If the event is already published, keep its type: a new one breaks consumers.
     """
-    example = _read_example(place.part)
-    if place.part.data_schema is not None and isinstance(example, dict) and not {"data", "data_base64"} & set(example):
-        yield "example", "Has no data, although the event has a schema.", "Add data that fits the schema."
-
-
-@rule("event-type-form", Severity.WARNING, "The event type is not a reverse DNS name", on=Event)
-def check_event_type_form(place: Place[Event]) -> RuleResults:
-    """A consumer receives events of many publishers. A type that starts with the publisher's reversed domain name is
-    unique.
-
-    Bad: OrderPlaced. Good: com.example.orders.order.placed.
-
-    Start with your domain name, last part first. If the event is already published, keep its type: a new one breaks
-    consumers.
-    """
-    event_type = place.part.type
-    if event_type is not None and not re.fullmatch(r"[a-z]{2,20}(?:\.[A-Za-z0-9_-]+){2,}", event_type):
-        yield (
-            "type",
-            f"{event_type} does not begin with a reversed domain name.",
-            "Write it like com.example.orders.order.placed.",
-        )
-
-
-@rule("event-source-form", Severity.ERROR, "The event source is not a URI", on=Event)
-def check_event_source_form(place: Place[Event]) -> RuleResults:
-    """CloudEvents requires the source to be a URI reference. Deduplication also uses it: source and id together
-    identify an event.
-
-    Bad: order service. Good: https://orders.example.com/orders, or /orders.
-
-    Write an address without spaces.
-    """
-    source = place.part.source
-    if source is not None and not re.fullmatch(r"[A-Za-z0-9._~:/?#\[\]@!$&'()*+,;=%-]+", source):
-        yield "source", f"{source[:100]} is not a URI.", "Write an address such as https://orders.example.com/orders."
-
-
-@rule("event-name-form", Severity.HINT, "The event name is not entity.ACTION", on=Event)
-def check_event_name_form(place: Place[Event]) -> RuleResults:
-    """Names of the same form are easier to sort and find: the entity, a dot, and what happened to it in capitals.
-
-    Bad: new order event. Good: order.PLACED.
-
-    Rename the event. The name is only used in this record and its diagrams; messages contain the type.
-    """
-    name = place.part.name
-    if name is not None and not re.fullmatch(r"[a-z][A-Za-z0-9_-]*(?:\.[a-z][A-Za-z0-9_-]*)*\.[A-Z][A-Z0-9_]*", name):
-        yield "name", f"{name} is not of the form entity.ACTION.", "Write it like order.PLACED."
-
-
-@rule("event-topic-unknown", Severity.ERROR, "An event on an unknown topic", on=Event)
-def check_event_topic_unknown(place: Place[Event]) -> RuleResults:
-    """The topic of an event must be listed in the record, with its retention and its consumers.
-
-    Bad: the topic order.events, while the record lists orders.events. Good: orders.events in both places.
-
-    Correct the name, or add the topic.
-    """
-    topic = place.part.topic
-    if topic is not None and all(listed.name != topic for listed in place.record.topics):
-        yield "topic", f"{topic} is not among the topics.", "Correct the name, or add the topic."
+    for field, (pattern, problem, example) in _EVENT_FORMS.items():
+        text = getattr(place.part, field)
+        if text is not None and not re.fullmatch(pattern, text):
+            yield f"event-{field}-form", field, f"{text[:100]} {problem}.", f"Write it like {example}."

@@ -1,91 +1,43 @@
 """Rate limits: whether they agree with each other, with the traffic expected and with the provider."""
 
+from ..quantities.plurals import format_count
 from ..record.contracts import HTTP
 from ..record.findings import Severity
 from ..record.policy import Policy, RateLimit
-from .base import Place, RuleResults, rule
+from .base import MergedResults, Place, RuleResults, merged_rule, rule
 
 REJECTIONS = ("reject_with_retry_after", "reject_immediately", "reject_and_contact_support")
 
 
-@rule("burst-below-rate", Severity.WARNING, "The burst limit keeps the rate from being reached", on=RateLimit)
-def check_burst_below_rate(place: Place[RateLimit]) -> RuleResults:
-    """The calls allowed in 60 seconds at the burst limit must add up to at least the limit per minute. Otherwise the
-    limit per minute can never be reached.
+@merged_rule(
+    "Limits that do not fit each other",
+    on=RateLimit,
+    warnings="burst-below-rate burst-above-rate quota-unreachable quota-in-minutes",
+)
+def check_limits_fit(place: Place[RateLimit]) -> MergedResults:
+    """The limits per second, minute and day each have an effect only if the others let them be reached. A quota that is
+    used up within an hour stops the consumer for the rest of the day.
 
-    Bad: 600 a minute and 5 a second, which is 300 a minute. Good: 600 a minute and 20 a second.
+    Bad: 600 a minute, with 5 or 1,000 a second. Good: 20 a second. Bad: 600 a minute (864,000 a day at most), with a
+    quota of 6,000 or 1,000,000. Good: a quota of 500,000.
 
-    Raise the burst limit, or lower the limit per minute.
+    Change one of the limits, or leave it out.
     """
-    limit = place.part
-    if limit.burst_per_second is not None and limit.requests_per_minute is not None:
-        max_per_minute = limit.burst_per_second * 60
-        if max_per_minute < limit.requests_per_minute:
-            yield (
-                "burst_per_second",
-                f"{limit.burst_per_second:,} a second are {max_per_minute:,} a minute, below "
-                f"{limit.requests_per_minute:,}.",
-                f"Use {-(-limit.requests_per_minute // 60):,} or more.",
-            )
-
-
-@rule("burst-above-rate", Severity.WARNING, "The burst limit can never be reached", on=RateLimit)
-def check_burst_above_rate(place: Place[RateLimit]) -> RuleResults:
-    """If the burst limit per second is higher than the limit per minute, it never has an effect.
-
-    Bad: 60 a minute and 100 a second. Good: 60 a minute and 10 a second.
-
-    Set the burst limit below the limit per minute.
-    """
-    limit = place.part
-    burst, rate = limit.burst_per_second, limit.requests_per_minute
-    if burst is not None and rate is not None and burst > rate:
-        yield (
-            "burst_per_second",
-            f"{limit.burst_per_second:,} a second are more than {limit.requests_per_minute:,} in a minute.",
-            f"Use less than {limit.requests_per_minute:,}.",
-        )
-
-
-@rule("quota-unreachable", Severity.WARNING, "The daily quota can never be reached", on=RateLimit)
-def check_quota_unreachable(place: Place[RateLimit]) -> RuleResults:
-    """A day has 1,440 minutes. A daily quota above 1,440 times the limit per minute never has an effect.
-
-    Bad: 600 a minute (864,000 a day at most) and a quota of 1,000,000. Good: a quota of 500,000.
-
-    Lower the quota, or leave it out.
-    """
-    limit = place.part
-    if limit.daily_quota is not None and limit.requests_per_minute is not None:
-        max_per_day = limit.requests_per_minute * 1_440
-        if limit.daily_quota > max_per_day:
-            yield (
-                "daily_quota",
-                f"{limit.requests_per_minute:,} a minute are {max_per_day:,} a day; the quota is "
-                f"{limit.daily_quota:,}.",
-                f"Use less than {max_per_day:,}, or leave the quota out.",
-            )
-
-
-@rule("quota-in-minutes", Severity.WARNING, "Daily quota used up within an hour", on=RateLimit)
-def check_quota_in_minutes(place: Place[RateLimit]) -> RuleResults:
-    """If the quota is used up in less than an hour at the allowed rate, the consumer can't call the provider for the
-    rest of the day.
-
-    Bad: 600 a minute and a quota of 6,000, which is used up after 10 minutes. Good: 600 a minute and a quota of
-    500,000.
-
-    Raise the quota, or lower the limit per minute.
-    """
-    limit = place.part
-    if limit.daily_quota is not None and limit.requests_per_minute is not None:
-        minutes = limit.daily_quota // limit.requests_per_minute
-        if minutes < 60:
-            yield (
-                "daily_quota",
-                f"At {limit.requests_per_minute:,} a minute {limit.daily_quota:,} last {minutes} minutes.",
-                "Raise the quota or lower the rate.",
-            )
+    burst, rate, quota = place.part.burst_per_second, place.part.requests_per_minute, place.part.daily_quota
+    if rate is None:
+        return
+    if burst is not None and burst * 60 < rate:
+        message = f"{burst:,} a second are {burst * 60:,} a minute, below {rate:,}."
+        yield "burst-below-rate", "burst_per_second", message, f"Use {-(-rate // 60):,} or more."
+    if burst is not None and burst > rate:
+        message = f"{burst:,} a second are more than {rate:,} in a minute."
+        yield "burst-above-rate", "burst_per_second", message, f"Use less than {rate:,}."
+    if quota is not None and quota > rate * 1_440:
+        message = f"{rate:,} a minute are {rate * 1_440:,} a day; the quota is {quota:,}."
+        yield "quota-unreachable", "daily_quota", message, f"Use less than {rate * 1_440:,}, or leave the quota out."
+    if quota is not None and quota // rate < 60:
+        message = f"At {rate:,} a minute {quota:,} last {format_count(quota // rate, 'minute')}."
+        yield "quota-in-minutes", "daily_quota", message, "Raise the quota or lower the rate."
 
 
 @rule("quota-below-load", Severity.WARNING, "The daily quota is less than a day's ordinary traffic", on=RateLimit)
@@ -100,13 +52,14 @@ def check_quota_below_load(place: Place[RateLimit]) -> RuleResults:
     if quota is not None and expected is not None and quota < expected * 480:
         yield (
             "daily_quota",
-            f"{expected:,} calls a minute are {expected * 480:,} in eight hours, more than the quota of {quota:,}.",
+            f"{format_count(expected, 'call')} a minute are {expected * 480:,} in eight hours, "
+            f"more than the quota of {quota:,}.",
             "Raise the quota, or correct the expected calls.",
         )
     elif quota is not None and (measured := place.measured_load) and quota < measured * 480:
         yield (
             "daily_quota",
-            f"{measured:,} measured calls a minute are {measured * 480:,} in eight hours, "
+            f"{format_count(measured, 'measured call')} a minute are {measured * 480:,} in eight hours, "
             f"more than the quota of {quota:,}.",
             "Raise the quota.",
         )
@@ -125,55 +78,43 @@ def check_limit_below_load(place: Place[RateLimit]) -> RuleResults:
     if allowed is not None and expected is not None and allowed < expected:
         yield (
             "requests_per_minute",
-            f"{expected:,} calls a minute are expected, but {allowed:,} allowed.",
+            f"{format_count(expected, 'call')} a minute are expected, but {allowed:,} allowed.",
             f"Allow more than {expected:,}, or correct the expected calls.",
         )
     elif allowed is not None and (measured := place.measured_load) and allowed < measured:
         yield (
             "requests_per_minute",
-            f"{measured:,} calls a minute were measured over all instances, but {allowed:,} are allowed.",
+            f"{format_count(measured, 'call')} a minute were measured over all instances, but {allowed:,} are allowed.",
             f"Allow more than {measured:,}.",
             Severity.WARNING,
         )
 
 
-@rule("limit-above-provider", Severity.ERROR, "More is allowed than the provider accepts", on=RateLimit)
-def check_limit_above_provider(place: Place[RateLimit]) -> RuleResults:
-    """The consumer's limit should stop calls before the provider refuses them. If it is higher than the provider's
-    limit, it never has an effect.
+@merged_rule(
+    "More is sent than the provider accepts",
+    on=Policy,
+    errors="limit-above-provider",
+    warnings="retries-above-provider",
+)
+def check_above_provider(place: Place[Policy]) -> MergedResults:
+    """The consumer's limit should stop calls before the provider refuses them. The provider counts retries too, and its
+    429 causes even more of them.
 
-    Bad: 1,500 a minute allowed, the provider accepts 1,200. Good: 600 allowed.
-
-    Lower the limit below the provider's, or agree on a higher one.
-    """
-    allowed, accepted = place.part.requests_per_minute, place.part.provider_requests_per_minute
-    if allowed is not None and accepted is not None and allowed > accepted:
-        yield (
-            "requests_per_minute",
-            f"{allowed:,} a minute are allowed, but the provider accepts {accepted:,}.",
-            f"Use {accepted:,} or less.",
-        )
-
-
-@rule("retries-above-provider", Severity.WARNING, "With its retries it exceeds the provider's limit", on=Policy)
-def check_retries_above_provider(place: Place[Policy]) -> RuleResults:
-    """When calls fail, each is made several times. The provider counts all attempts and refuses some with 429, which
-    causes even more retries.
-
-    Bad: 600 a minute with 3 retries are up to 2,400; the provider accepts 1,200. Good: 600 with 1 retry.
+    Bad: 1,500 a minute, or 600 with 3 retries; the provider accepts 1,200. Good: 600 with 1 retry.
 
     Lower the limit or the retries, or agree on a higher limit.
     """
-    limit = place.part.rate_limit
-    attempts = place.part.retry.attempts
+    limit, attempts, path = place.part.rate_limit, place.part.retry.attempts, "rate_limit.requests_per_minute"
     allowed, accepted = limit.requests_per_minute, limit.provider_requests_per_minute
-    if allowed is None or accepted is None or attempts is None or allowed > accepted or allowed * attempts <= accepted:
+    if allowed is None or accepted is None:
         return
-    yield (
-        "rate_limit.requests_per_minute",
-        f"With {attempts - 1} retries {allowed:,} a minute become {allowed * attempts:,}; {accepted:,} are accepted.",
-        f"Use {accepted // attempts:,} a minute, or fewer retries.",
-    )
+    if allowed > accepted:
+        message = f"{allowed:,} a minute are allowed, but the provider accepts {accepted:,}."
+        yield "limit-above-provider", path, message, f"Use {accepted:,} or less."
+    elif attempts is not None and allowed * attempts > accepted:
+        retries = format_count(attempts - 1, "retry", "retries")
+        message = f"With {retries} {allowed:,} a minute become {allowed * attempts:,}; {accepted:,} are accepted."
+        yield "retries-above-provider", path, message, f"Use {accepted // attempts:,} a minute, or fewer retries."
 
 
 @rule("limit-unhandled", Severity.WARNING, "429 is not handled", on=RateLimit)
@@ -233,6 +174,7 @@ def check_concurrency_below_load(place: Place[RateLimit]) -> RuleResults:
     if open_calls > limit:
         yield (
             "max_concurrent_calls",
-            f"{expected:,} calls a minute of {latency_ms:,} ms keep {open_calls:,} open; the limit is {limit:,}.",
+            f"{format_count(expected, 'call')} a minute of {latency_ms:,} ms keep {open_calls:,} open; "
+            f"the limit is {limit:,}.",
             f"Use {open_calls:,} or more, unless several instances share the traffic.",
         )

@@ -8,7 +8,7 @@ from ..record import DesignRecord
 from ..record.base import format_duration, to_seconds
 from ..record.findings import Severity
 from ..record.monitoring import AlertRoute, Metric, Monitoring, Tracing
-from .base import Place, RuleResults, rule
+from .base import MergedResults, Place, RuleResults, merged_rule, rule
 
 KEY_METRICS = {
     "requests": ("SABF", r"request|message|file"),
@@ -170,53 +170,31 @@ def check_counter_alert(place: Place[Metric]) -> RuleResults:
         )
 
 
-@rule("metric-name-form", Severity.ERROR, "Not a metric name", on=Metric)
-def check_metric_name_form(place: Place[Metric]) -> RuleResults:
-    """Names of Prometheus metrics contain only letters, digits and underscores. With any other name, Prometheus refuses
-    the whole rule file.
+@merged_rule(
+    "The form of a metric's name",
+    on=Metric,
+    errors="metric-name-form",
+    hints="metric-histogram-p99 metric-unit-abbreviated",
+)
+def check_metric_name(place: Place[Metric]) -> MergedResults:
+    """Prometheus refuses a whole rule file if a name has more than letters, digits and underscores. Dashboards expect
+    base units such as seconds and bytes. A histogram has all percentiles, so its name shouldn't contain one of them.
 
-    Bad: error rate (%). Good: integration_orders_payments_error_rate.
+    Bad: error rate (%). Good: integration_error_rate. Bad: histogram latency_p99_ms. Good: latency_seconds.
 
-    Rename the metric.
-    """
-    name = place.part.name
-    if name is not None and not re.fullmatch(r"[a-zA-Z_:][a-zA-Z0-9_:]*", name):
-        yield "name", f"{name[:100]} has characters other than letters, digits and underscores.", "Rename it."
-
-
-@rule("metric-histogram-p99", Severity.HINT, "A histogram named after one percentile", on=Metric)
-def check_metric_histogram_p99(place: Place[Metric]) -> RuleResults:
-    """All percentiles can be calculated from a histogram, so its name shouldn't contain one of them.
-
-    Example: histogram integration_x_latency_p99_ms. Better: histogram integration_latency_seconds, and a rule that
-    records the p99 under the old name.
-
-    If this name is agreed, no change is needed: the generated recording rule publishes it.
+    Rename the metric. If a unit or percentile in the name is agreed, the generated recording rule publishes it.
     """
     name = place.part.name or ""
+    if name and not re.fullmatch(r"[a-zA-Z_:][a-zA-Z0-9_:]*", name):
+        message = f"{name[:100]} has characters other than letters, digits and underscores."
+        yield "metric-name-form", "name", message, "Rename it."
     if place.part.type == "histogram" and re.search(r"p\d{2,3}(_|$)", name):
-        yield (
-            "name",
-            f"{name} is a histogram named after one percentile.",
-            "No change is needed: a recording rule publishes this name.",
-        )
-
-
-@rule("metric-unit-abbreviated", Severity.HINT, "Non-standard unit in a metric name", on=Metric)
-def check_metric_unit_abbreviated(place: Place[Metric]) -> RuleResults:
-    """Prometheus metrics use base units with their full names, such as seconds and bytes. Dashboards made for these
-    units show a metric in milliseconds a thousand times too large.
-
-    Example: integration_latency_ms above 1500. Better: integration_latency_seconds above 1.5.
-
-    Rename the metric and divide the threshold. If this name is agreed, no change is needed: the generated recording
-    rule publishes it.
-    """
-    name = place.part.name or ""
-    match = re.search(r"_(ms|millis(?:econds)?|us|kb|mb|kib|mib|mins?|minutes)(?:_|$)", name, re.IGNORECASE)
-    if match:
+        fix = "No change is needed: a recording rule publishes this name."
+        yield "metric-histogram-p99", "name", f"{name} is a histogram named after one percentile.", fix
+    if match := re.search(r"_(ms|millis(?:econds)?|us|kb|mb|kib|mib|mins?|minutes)(?:_|$)", name, re.IGNORECASE):
         base = "bytes" if match[1].lower().endswith("b") else "seconds"
-        yield "name", f"{name} counts in {match[1]}, not in {base}.", f"Use {base}, if the name can still be changed."
+        fix = f"Use {base}, if the name can still be changed."
+        yield "metric-unit-abbreviated", "name", f"{name} counts in {match[1]}, not in {base}.", fix
 
 
 @rule("metric-of-one-integration", Severity.HINT, "A metric name for each integration", on=Monitoring)

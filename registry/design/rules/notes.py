@@ -14,18 +14,6 @@ _CODE = re.compile(r"^ {0,3}(```|~~~).*?(?:^ {0,3}\1|\Z)|`[^`\n]*`", re.MULTILIN
 _PICTURE = re.compile(r"!\[[^\]\n]{0,500}\]\(<?([^\s<>()]{1,500})")
 
 
-@rule("note-untitled", Severity.ERROR, "A note without a title", on=Note)
-def check_note_untitled(place: Place[Note]) -> RuleResults:
-    """The contents, the list of changes and comments name a note by its title.
-
-    Example: a note that only has text.
-
-    Give it a title, such as Scope.
-    """
-    if place.part.title is None:
-        yield "title", "The note has no title.", "Give it one, such as Scope."
-
-
 @rule("picture-missing", Severity.WARNING, "A picture that is not attached", on=Note)
 def check_picture_missing(place: Place[Note]) -> RuleResults:
     """Notes only show attached pictures, because signatures cover those. A picture at a web address is shown as a link.

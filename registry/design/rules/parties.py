@@ -15,7 +15,7 @@ from ..record.parties import Party
 from ..record.policy import EnvironmentPolicy
 from ..record.testing import TestEnvironment
 from ..record.topics import Topic
-from .base import Place, RuleResults, rule
+from .base import MergedResults, Place, RuleResults, merged_rule, rule
 
 
 def get_systems(record: DesignRecord) -> set[str]:
@@ -163,31 +163,27 @@ def check_parties_one_team(place: Place[DesignRecord]) -> RuleResults:
         yield "parties", f"{next(iter(teams))} is on both sides.", "Ignore this if it is correct."
 
 
-@rule("system-unknown", Severity.ERROR, "Unknown system", on=Party)
-def check_system_unknown(place: Place[Party]) -> RuleResults:
-    """Only systems in the catalog can get tokens and live settings.
+@merged_rule(
+    "A name that is not in the catalog",
+    on=(Party, BaseUrl, EnvironmentPolicy, Sampling),
+    errors="system-unknown team-unknown environment-unknown",
+)
+def check_name_unknown(place: Place[Part]) -> MergedResults:
+    """Only systems in the catalog get tokens, only its teams have a lead who signs, and live settings are only served
+    in its environments.
 
-    Bad: order-servcie. Good: order-service, as in the catalog.
+    Bad: order-servcie, chekout, prod. Good: order-service, checkout, production, as in the catalog.
 
-    Correct the name, or add the system to the catalog.
+    Correct the name, or have it added to the catalog.
     """
-    name = place.part.system
-    if place.catalog is not None and name is not None and name not in place.catalog.systems:
-        yield "system", f"{name} is not in the catalog.", "Correct the name, or add the system under Catalog → Systems."
-
-
-@rule("team-unknown", Severity.ERROR, "Unknown team", on=Party)
-def check_team_unknown(place: Place[Party]) -> RuleResults:
-    """The team's lead signs for the party. A team that isn't in the catalog has no lead, so the design record can't be
-    approved.
-
-    Bad: chekout. Good: checkout, as in the catalog.
-
-    Correct the name, or ask an administrator to add the team.
-    """
-    name = place.part.team
-    if place.catalog is not None and name is not None and name not in place.catalog.teams:
-        yield "team", f"{name} is not in the catalog.", "Correct the name, or ask an administrator to add the team."
+    catalog = place.catalog
+    if catalog is None:
+        return
+    for field, names in (("system", catalog.systems), ("team", catalog.teams), ("environment", catalog.environments)):
+        name = getattr(place.part, field, None)
+        if name is not None and name not in names:
+            fix = f"Correct the name, or ask an administrator to add the {field}."
+            yield f"{field}-unknown", field, f"{name} is not in the catalog.", fix
 
 
 @rule("team-not-owner", Severity.WARNING, "Another team owns the system", on=Party)
@@ -207,28 +203,6 @@ def check_team_not_owner(place: Place[Party]) -> RuleResults:
     if owner != team:
         fix = f"Write {owner}, or ask an administrator to correct the catalog."
         yield "team", f"{system} belongs to {owner}, not {team}. A lead of {owner} signs for it.", fix
-
-
-@rule(
-    "environment-unknown",
-    Severity.ERROR,
-    "Unknown environment",
-    on=(BaseUrl, EnvironmentPolicy, Sampling),
-)
-def check_environment_unknown(place: Place[Part]) -> RuleResults:
-    """Live settings are only served in environments of the catalog, so values for any other environment have no effect.
-
-    Bad: prod. Good: production, as in the catalog.
-
-    Correct the name, or ask an administrator to add the environment.
-    """
-    name = getattr(place.part, "environment", None)
-    if place.catalog is not None and name is not None and name not in place.catalog.environments:
-        yield (
-            "environment",
-            f"{name} is not in the catalog.",
-            "Correct the name, or ask an administrator to add the environment.",
-        )
 
 
 @rule(

@@ -9,8 +9,8 @@ from ..record import labels
 from ..record.contracts import HTTP, Contract
 from ..record.findings import Severity
 from ..record.operation_policies import list_ordinary_operations
-from ..record.policy import DAY_MS, Retry, RetryBudget
-from .base import Place, RuleResults, rule
+from ..record.policy import DAY_MS, Retry
+from .base import MergedResults, Place, RuleResults, merged_rule, rule
 
 FORBID_RETRY = ("fix_request", "alert_and_stop", "check_resource", "skip_as_duplicate", "escalate")
 ASK_FOR_RETRY = ("retry_with_backoff", "back_off_retry_after")
@@ -80,77 +80,32 @@ def check_delay_range(place: Place[Retry]) -> RuleResults:
         yield "delays_ms", f"Contains {invalid_delays[0]:,} ms.", "Write delays from 1 to 86,400,000 ms."
 
 
-@rule("retry-delays-shrink", Severity.WARNING, "Decreasing delays", on=Retry)
-def check_delays_shrink(place: Place[Retry]) -> RuleResults:
-    """A provider that has failed twice needs more time, not less. With decreasing delays, it gets the most calls when
-    it can handle the fewest.
+@merged_rule("Waits that do not grow", on=Retry, warnings="retry-delays-shrink retry-multiplier retry-cap-below-base")
+def check_waits_grow(place: Place[Retry]) -> MergedResults:
+    """A provider that has failed twice needs more time, not less. Otherwise it gets the most calls when it can handle
+    the fewest.
 
-    Bad: delays 800, 400, 200 ms. Good: delays 200, 400, 800 ms.
+    Bad: delays 800, 400, 200 ms; a multiplier of 1; base 500 ms with a maximum of 200 ms. Good: 200, 400, 800 ms.
 
-    Put the delays in ascending order.
+    Put the delays in ascending order, or raise the multiplier or the maximum. For equal waits, choose fixed delays.
     """
-    delays = place.part.delays_ms
-    for before, after in itertools.pairwise(delays):
+    retry = place.part
+    for before, after in itertools.pairwise(retry.delays_ms):
         if after < before:
-            yield (
-                "delays_ms",
-                f"The wait of {after:,} ms follows one of {before:,} ms.",
-                "Put the delays in ascending order.",
-            )
-            return
-
-
-@rule("retry-base-delay", Severity.ERROR, "No base delay", on=Retry)
-def check_base_delay(place: Place[Retry]) -> RuleResults:
-    """The exponential and fixed strategies calculate all delays from the first one. Without it, each library uses its
-    own default, from 0 to 2,000 ms.
-
-    Bad: exponential, 3 retries, no base delay. Good: exponential, 3 retries, base delay 200 ms.
-
-    State the base delay.
-    """
-    retry = place.part
-    if retry.strategy in ("exponential", "fixed") and retry.max_retries and retry.base_delay_ms is None:
-        yield (
-            "base_delay_ms",
-            f"{format_count(retry.max_retries, 'retry', 'retries')}, {retry.strategy}, but no base delay.",
-            "State the wait before the first retry, such as 200 ms.",
-        )
-
-
-@rule("retry-multiplier", Severity.WARNING, "Exponential waits that do not grow", on=Retry)
-def check_multiplier(place: Place[Retry]) -> RuleResults:
-    """Exponential delays are multiplied after each retry. With a multiplier of 1 they stay the same, and with less than
-    1 they decrease.
-
-    Bad: base 200 ms, multiplier 1: 200, 200, 200. Good: base 200 ms, multiplier 2: 200, 400, 800.
-
-    Choose a multiplier above 1, or the fixed strategy if you want equal delays.
-    """
-    retry = place.part
+            message = f"The wait of {after:,} ms follows one of {before:,} ms."
+            yield "retry-delays-shrink", "delays_ms", message, "Put the delays in ascending order."
+            break
     if retry.strategy == "exponential" and retry.multiplier is not None and Decimal(retry.multiplier) <= 1:
+        message = f"Waits are multiplied by {retry.multiplier}, so they do not grow."
         yield (
+            "retry-multiplier",
             "multiplier",
-            f"Waits are multiplied by {retry.multiplier}, so they do not grow.",
+            message,
             "Choose a multiplier above 1, such as 2, or the fixed strategy.",
         )
-
-
-@rule("retry-cap-below-base", Severity.WARNING, "The longest wait is shorter than the first", on=Retry)
-def check_cap_below_base(place: Place[Retry]) -> RuleResults:
-    """No delay is longer than the maximum. If the maximum is below the base delay, all delays are the same.
-
-    Bad: base 500 ms, maximum 200 ms: 200, 200, 200. Good: base 200 ms, maximum 5,000 ms.
-
-    Raise the maximum delay, or lower the base delay.
-    """
-    retry = place.part
     if retry.max_delay_ms is not None and retry.base_delay_ms is not None and retry.max_delay_ms < retry.base_delay_ms:
-        yield (
-            "max_delay_ms",
-            f"The maximum delay is {retry.max_delay_ms:,} ms, but the first wait is {retry.base_delay_ms:,} ms.",
-            "Raise the maximum delay or lower the base delay.",
-        )
+        message = f"The maximum delay is {retry.max_delay_ms:,} ms, but the first wait is {retry.base_delay_ms:,} ms."
+        yield "retry-cap-below-base", "max_delay_ms", message, "Raise the maximum delay or lower the base delay."
 
 
 @rule("retry-no-jitter", Severity.WARNING, "No jitter", on=Retry)
@@ -166,84 +121,47 @@ def check_no_jitter(place: Place[Retry]) -> RuleResults:
         yield "jitter", "All callers wait equally long, so they retry at the same time.", "Choose full or equal jitter."
 
 
-@rule("retry-many", Severity.WARNING, "Very many retries", on=Retry)
-def check_many_retries(place: Place[Retry]) -> RuleResults:
+@merged_rule("Too many retries", on=Retry, warnings="retry-many retry-grpc-attempts")
+def check_many_retries(place: Place[Retry]) -> MergedResults:
     """Each retry is another call to a provider that is already failing. Call chains multiply them: with three services
-    that make 6 attempts each, one call becomes 216.
+    that make 6 attempts each, one call becomes 216. gRPC clients make at most 5 attempts, without a warning.
 
     Bad: max retries 9. Good: max retries 2 or 3, then the breaker.
 
     Lower max retries. For work that must succeed eventually, use a queue.
     """
-    retries = place.part.max_retries
-    if retries is not None and retries > MANY_RETRIES:
-        yield (
-            "max_retries",
-            f"{retries} retries turn each call into up to {retries + 1} calls while the provider is failing.",
-            f"Use {MANY_RETRIES} or fewer, and a queue for work that must succeed in the end.",
-        )
+    retries = place.part.max_retries or 0
+    if retries > MANY_RETRIES:
+        message = f"{retries} retries turn each call into up to {retries + 1} calls while the provider is failing."
+        fix = f"Use {MANY_RETRIES} or fewer, and a queue for work that must succeed in the end."
+        yield "retry-many", "max_retries", message, fix
+    if place.contract.protocol == "grpc" and retries > 4:
+        message = f"{retries} retries are {retries + 1} attempts; gRPC makes at most 5."
+        yield "retry-grpc-attempts", "max_retries", message, "Use 4 retries or fewer."
 
 
-@rule("retry-grpc-attempts", Severity.WARNING, "More attempts than gRPC makes", on=Retry)
-def check_grpc_attempts(place: Place[Retry]) -> RuleResults:
-    """gRPC clients make at most 5 attempts, including the first call. They treat a higher number as 5 without a
-    warning.
-
-    Bad: max retries 5 (6 attempts). Good: max retries 4 (5 attempts).
-
-    Use 4 retries or fewer on a gRPC contract.
-    """
-    retry = place.part
-    if place.contract.protocol == "grpc" and retry.max_retries is not None and retry.max_retries > 4:
-        yield (
-            "max_retries",
-            f"{retry.max_retries} retries are {retry.max_retries + 1} attempts; gRPC makes at most 5.",
-            "Use 4 retries or fewer.",
-        )
-
-
-@rule("retry-unsafe", Severity.ERROR, "Retry of a write that is not idempotent", on=Retry)
-def check_unsafe(place: Place[Retry]) -> RuleResults:
+@merged_rule("Retry of a write that is not idempotent", on=Retry, errors="retry-unsafe", warnings="retry-without-key")
+def check_unsafe(place: Place[Retry]) -> MergedResults:
     """A call that timed out may have succeeded. If it is retried, it is carried out twice, unless the provider
-    recognizes the duplicate.
+    recognizes the duplicate by a key that both sides know.
 
-    Bad: POST /payments, not idempotent, 3 retries: the customer may pay four times. Good: the same with an idempotency
-    key that the provider remembers.
+    Bad: POST /payments with 3 retries, not idempotent or without a header: the customer may pay four times. Good: the
+    same with an Idempotency-Key that the provider remembers.
 
-    Make the provider support an idempotency key and state it in the contract, or set max retries to 0. Retrying only on
-    429 is also safe, because such a call was refused before it was processed.
+    Name the header with the key, or set max retries to 0. Retrying only on 429 is also safe, because such a call was
+    refused before it was processed. If a field of the body identifies the request, say so when you submit.
     """
-    retry = place.part
     contract = place.contract
-    if contract.idempotent is not False or not _may_repeat_completed_call(retry):
+    if not _may_repeat_completed_call(place.part):
         return
     writes = _list_writes(contract)
-    if writes or contract.protocol in ("grpc", "graphql"):
-        yield (
-            "max_retries",
-            f"{join_with_and(writes or ['The call'])} is retried {_format_retry_count(retry)}, but is not idempotent.",
-            "Make the provider support an idempotency key, or set max retries to 0.",
-        )
-
-
-@rule("retry-without-key", Severity.WARNING, "A write is retried without an idempotency key", on=Retry)
-def check_without_key(place: Place[Retry]) -> RuleResults:
-    """A provider can't recognize a repeated POST or PATCH request by itself. It needs a key that both sides know.
-
-    Bad: idempotent: yes, POST /payments, no header. Good: idempotent: yes, header Idempotency-Key.
-
-    Name the header that contains the key. If a field of the body identifies the request, such as an order number with a
-    unique index, say so when you submit.
-    """
-    retry = place.part
-    contract = place.contract
-    writes = _list_writes(contract)
-    if contract.idempotent and not contract.idempotency_header and writes and _may_repeat_completed_call(retry):
-        yield (
-            "max_retries",
-            f"{join_with_and(writes)} is retried {_format_retry_count(retry)}, but no idempotency header is named.",
-            "Name the header, such as Idempotency-Key.",
-        )
+    repetition = f"{join_with_and(writes or ['The call'])} is retried {_format_retry_count(place.part)}"
+    if contract.idempotent is False and (writes or contract.protocol in ("grpc", "graphql")):
+        fix = "Make the provider support an idempotency key, or set max retries to 0."
+        yield "retry-unsafe", "max_retries", f"{repetition}, but is not idempotent.", fix
+    if contract.idempotent and not contract.idempotency_header and writes:
+        fix = "Name the header, such as Idempotency-Key."
+        yield "retry-without-key", "max_retries", f"{repetition}, but no idempotency header is named.", fix
 
 
 def _may_repeat_completed_call(retry: Retry) -> bool:
@@ -261,23 +179,34 @@ def _list_writes(contract: Contract) -> list[str]:
     ]
 
 
-@rule("retry-forbidden", Severity.ERROR, "Retried, although the error table forbids it", on=Retry)
-def check_forbidden(place: Place[Retry]) -> RuleResults:
-    """The error table states what the consumer does after each error. If the retry list contradicts it, a library can
-    only follow one of them.
+@merged_rule(
+    "A status that must not be retried", on=Retry, errors="retry-forbidden retry-success", warnings="retry-client-error"
+)
+def check_retried_statuses(place: Place[Retry]) -> MergedResults:
+    """A status below 400 means that the work is done. A 4xx status other than 408, 425 and 429 means that the request
+    is wrong, so it fails again. If the retry list contradicts the error table, a library can only follow one of them.
 
-    Bad: 422 escalate in the error table, and 422 among the statuses retried. Good: 422 only in the error table.
+    Bad: retry on 202, on 404, or on 422 with “escalate” in the error table. Good: retry on 429, 500, 502, 503.
 
-    Remove the status from the retry list, or change its action to “retry with back-off”.
+    Remove the status from the list. If a retry does help, give it the action “retry with back-off” in the error table.
     """
+    path = "retry_on_statuses"
     for status in dict.fromkeys(place.part.retry_on_statuses):
         row = place.contract.find_error_row(status)
         if row is not None and row.action in FORBID_RETRY:
+            action = labels.format_choice(row.action)
+            fix = f"Remove {status} from the list, or change its action in the error table."
             yield (
-                "retry_on_statuses",
-                f"{status} is retried, but for {row.status} the error table says “{labels.format_choice(row.action)}”.",
-                f"Remove {status} from the list, or change its action in the error table.",
+                "retry-forbidden",
+                path,
+                f"{status} is retried, but for {row.status} the error table says “{action}”.",
+                fix,
             )
+        if row is None and 400 <= status < 500 and status not in RETRYABLE_CLIENT_ERRORS:
+            message = f"{status} is a client error. Repeating the request doesn't help."
+            yield "retry-client-error", path, message, f"Remove {status}, or explain it in the error table."
+        if status < 400:
+            yield "retry-success", path, f"{status} is not an error status.", f"Remove {status} from the list."
 
 
 @rule("retry-credentials", Severity.ERROR, "401 retried more than once", on=Retry)
@@ -353,41 +282,6 @@ def check_promised_retry(place: Place[Retry]) -> RuleResults:
             )
 
 
-@rule("retry-client-error", Severity.WARNING, "Client error is retried", on=Retry)
-def check_client_error(place: Place[Retry]) -> RuleResults:
-    """A 4xx status means that the request is wrong, so repeating it fails again. Exceptions are 408, 425 and 429.
-
-    Bad: retry on 404, 500. Good: retry on 429, 500, 502, 503.
-
-    Remove the status. If the provider returns 404 for a short time after creating something, state this in the error
-    table with the action “retry with back-off”.
-    """
-    for status in dict.fromkeys(place.part.retry_on_statuses):
-        if (
-            400 <= status < 500
-            and status not in RETRYABLE_CLIENT_ERRORS
-            and place.contract.find_error_row(status) is None
-        ):
-            yield (
-                "retry_on_statuses",
-                f"{status} is a client error. Repeating the request doesn't help.",
-                f"Remove {status}, or explain it in the error table.",
-            )
-
-
-@rule("retry-success", Severity.ERROR, "A success is retried", on=Retry)
-def check_success(place: Place[Retry]) -> RuleResults:
-    """A status below 400 is not an error. Retrying it repeats work that has already been done.
-
-    Bad: retry on 202, 500. Good: retry on 500, and poll the resource that the 202 names.
-
-    Remove the status from the list.
-    """
-    for status in dict.fromkeys(place.part.retry_on_statuses):
-        if status < 400:
-            yield "retry_on_statuses", f"{status} is not an error status.", f"Remove {status} from the list."
-
-
 @rule("retry-statuses-without-http", Severity.HINT, "HTTP statuses on a contract without HTTP", on=Retry)
 def check_statuses_without_http(place: Place[Retry]) -> RuleResults:
     """Contracts for gRPC, AMQP, WebSocket and files have no HTTP statuses, so this list has no effect.
@@ -399,16 +293,3 @@ def check_statuses_without_http(place: Place[Retry]) -> RuleResults:
     protocol = place.contract.protocol
     if place.part.retry_on_statuses and protocol is not None and protocol not in HTTP:
         yield "retry_on_statuses", f"The protocol {protocol} has no HTTP statuses.", "Remove them; use the error table."
-
-
-@rule("retry-budget-incomplete", Severity.ERROR, "A retry budget without a share", on=RetryBudget)
-def check_budget_incomplete(place: Place[RetryBudget]) -> RuleResults:
-    """A retry budget allows a share of calls to be retried. Without the share there is no budget, and the minimum has
-    no effect.
-
-    Bad: minimum retries 3, no share. Good: share 20 percent, minimum retries 3.
-
-    State the share, or remove the minimum.
-    """
-    if place.part.minimum_retries is not None and place.part.share_percent is None:
-        yield "share_percent", "A minimum is stated, but no share.", "State the share, such as 20."

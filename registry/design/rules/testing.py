@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from ..record import DesignRecord
 from ..record.findings import Severity
-from ..record.testing import Pact, Testing
+from ..record.testing import Testing
 from .base import Place, RuleResults, rule
 
 
@@ -70,18 +70,6 @@ def check_happy_scenario_missing(place: Place[Testing]) -> RuleResults:
     """
     if place.part.scenarios and all(scenario.kind == "error" for scenario in place.part.scenarios):
         yield "scenarios", "All scenarios are failures.", "Add one for the happy path."
-
-
-@rule("pact-one-side", Severity.ERROR, "A Pact with itself", on=Pact)
-def check_pact_one_side(place: Place[Pact]) -> RuleResults:
-    """A Pact is a contract between a consumer and a provider. Each needs its own name in the Pact broker.
-
-    Bad: consumer and provider both order-service. Good: order-service and payment-service.
-
-    Correct one of the names.
-    """
-    if place.part.consumer is not None and place.part.consumer == place.part.provider:
-        yield "provider", f"{place.part.consumer} is on both sides.", "Correct one of the names."
 
 
 @rule("production-untested", Severity.HINT, "No tests in production", on=DesignRecord, is_checklist=True)

@@ -2,14 +2,14 @@
 
 from ..record.findings import Severity
 from ..record.policy import Policy
-from .base import Place, RuleResults, rule
+from .base import MergedResults, Place, RuleResults, merged_rule, rule
 
 MIN_MS = 10
 """What Polly takes at least."""
 
 
-@rule("budget-exceeded", Severity.ERROR, "Retries do not fit the total timeout", on=Policy)
-def check_budget_exceeded(place: Place[Policy]) -> RuleResults:
+@merged_rule("Retries do not fit the total timeout", on=Policy, errors="budget-exceeded waits-above-total")
+def check_budget_exceeded(place: Place[Policy]) -> MergedResults:
     """The total timeout covers the whole call: all attempts and the waits between them. If they don't fit, the last
     retries are never made.
 
@@ -21,34 +21,18 @@ def check_budget_exceeded(place: Place[Policy]) -> RuleResults:
     """
     retry, total = place.part.retry, place.part.timeouts.total_ms
     longest = retry.compute_longest_ms()
-    waits = retry.waits_ms()
-    if not retry.max_retries or longest is None or waits is None or total is None or longest <= total:
+    waiting = sum(retry.waits_ms() or ())
+    if total is None:
         return
-    yield (
-        "timeouts.total_ms",
-        f"{retry.attempts} attempts of {retry.attempt_timeout_ms:,} ms and waits of {sum(waits):,} ms "
-        f"come to {longest:,} ms, more than the total of {total:,} ms.",
-        f"Raise the total to {longest:,} ms, shorten the attempts, or make fewer retries.",
-    )
-
-
-@rule("waits-above-total", Severity.ERROR, "The waits alone are longer than the whole call", on=Policy)
-def check_waits_above_total(place: Place[Policy]) -> RuleResults:
-    """The total timeout covers the whole call, including the waits between attempts. If the waits alone take longer,
-    there is no time for the last attempt.
-
-    Bad: waits of 1, 2 and 4 s, total 5,000 ms. Good: the same with a total of 15,000 ms.
-
-    Raise the total timeout, or use shorter waits.
-    """
-    retry, total = place.part.retry, place.part.timeouts.total_ms
-    waits = retry.waits_ms()
-    if waits and total is not None and retry.attempt_timeout_ms is None and sum(waits) > total:
-        yield (
-            "timeouts.total_ms",
-            f"The waits come to {sum(waits):,} ms, more than the total of {total:,} ms.",
-            f"Raise the total well above {sum(waits):,} ms, or wait less.",
-        )
+    excess = f"more than the total of {total:,} ms."
+    if retry.max_retries and longest is not None and longest > total:
+        attempts = f"{retry.attempts} attempts of {retry.attempt_timeout_ms:,} ms"
+        message = f"{attempts} and waits of {waiting:,} ms come to {longest:,} ms, {excess}"
+        fix = f"Raise the total to {longest:,} ms, shorten the attempts, or make fewer retries."
+        yield "budget-exceeded", "timeouts.total_ms", message, fix
+    if retry.attempt_timeout_ms is None and waiting > total:
+        fix = f"Raise the total well above {waiting:,} ms, or wait less."
+        yield "waits-above-total", "timeouts.total_ms", f"The waits come to {waiting:,} ms, {excess}", fix
 
 
 @rule("timeout-tiny", Severity.ERROR, "Timeout too short", on=Policy)
@@ -74,57 +58,26 @@ def check_tiny_timeout(place: Place[Policy]) -> RuleResults:
             )
 
 
-@rule("attempt-above-total", Severity.ERROR, "One attempt is longer than the whole call", on=Policy)
-def check_attempt_above_total(place: Place[Policy]) -> RuleResults:
-    """The total timeout ends the whole call. If the attempt timeout is longer, it never has an effect, and a call that
-    times out is never retried. Some libraries don't start with such settings.
+@merged_rule(
+    "A timeout that can never fire", on=Policy, errors="attempt-above-total read-above-total connect-above-total"
+)
+def check_above_total(place: Place[Policy]) -> MergedResults:
+    """The total timeout ends the whole call, so a longer attempt, read or connect timeout never has an effect, and a
+    call that times out is never retried. Some libraries don't start with such settings.
 
     Bad: attempt 5,000 ms, total 3,000 ms. Good: attempt 1,000 ms, total 3,000 ms.
 
-    Lower the attempt timeout, or raise the total timeout.
+    Lower that timeout, or raise the total timeout.
     """
-    attempt, total = place.part.retry.attempt_timeout_ms, place.part.timeouts.total_ms
-    if attempt is not None and total is not None and attempt > total:
-        yield (
-            "retry.attempt_timeout_ms",
-            f"One attempt may take {attempt:,} ms, but the whole call only {total:,} ms.",
-            f"Lower the attempt timeout to {total:,} ms or less, or raise the total.",
-        )
-
-
-@rule("read-above-total", Severity.ERROR, "The read timeout can never fire", on=Policy)
-def check_read_above_total(place: Place[Policy]) -> RuleResults:
-    """The total timeout ends the whole call, so a longer read timeout never has an effect.
-
-    Bad: read 10,000 ms, total 5,000 ms. Good: read 2,000 ms, total 5,000 ms.
-
-    Lower the read timeout, or raise the total timeout.
-    """
-    read, total = place.part.timeouts.read_ms, place.part.timeouts.total_ms
-    if read is not None and total is not None and read > total:
-        yield (
-            "timeouts.read_ms",
-            f"The read timeout of {read:,} ms is longer than the total of {total:,} ms.",
-            f"Lower it to {total:,} ms or less, or raise the total.",
-        )
-
-
-@rule("connect-above-total", Severity.ERROR, "The connect timeout can never fire", on=Policy)
-def check_connect_above_total(place: Place[Policy]) -> RuleResults:
-    """The total timeout ends the whole call. If connecting may take longer, there is no time to retry with another
-    host.
-
-    Bad: connect 5,000 ms, total 3,000 ms. Good: connect 500 ms, total 3,000 ms.
-
-    Lower the connect timeout. Within one network, 500 ms is enough.
-    """
-    connect, total = place.part.timeouts.connect_ms, place.part.timeouts.total_ms
-    if connect is not None and total is not None and connect > total:
-        yield (
-            "timeouts.connect_ms",
-            f"The connect timeout of {connect:,} ms is longer than the total of {total:,} ms.",
-            f"Lower it below {total:,} ms.",
-        )
+    timeouts, total = place.part.timeouts, place.part.timeouts.total_ms
+    for name, path, limit in (
+        ("attempt", "retry.attempt_timeout_ms", place.part.retry.attempt_timeout_ms),
+        ("read", "timeouts.read_ms", timeouts.read_ms),
+        ("connect", "timeouts.connect_ms", timeouts.connect_ms),
+    ):
+        if limit is not None and total is not None and limit > total:
+            message = f"The {name} timeout of {limit:,} ms is longer than the total of {total:,} ms."
+            yield f"{name}-above-total", path, message, f"Lower it to {total:,} ms or less, or raise the total."
 
 
 @rule("connect-above-read", Severity.WARNING, "Connect timeout exceeds read timeout", on=Policy)
@@ -163,37 +116,20 @@ def check_attempt_below_read(place: Place[Policy]) -> RuleResults:
             )
 
 
-@rule("total-below-latency", Severity.WARNING, "Timeout below the agreed latency", on=Policy)
-def check_total_below_latency(place: Place[Policy]) -> RuleResults:
-    """The service levels promise that 99 of 100 calls finish within the p99 latency. With a shorter total timeout,
-    calls fail although the provider keeps its promise.
+@merged_rule("Timeout below the agreed latency", on=Policy, warnings="total-below-latency attempt-below-latency")
+def check_below_latency(place: Place[Policy]) -> MergedResults:
+    """The service levels promise that 99 of 100 calls finish within the p99 latency. With a shorter timeout, calls fail
+    although the provider keeps its promise, and retries add load exactly when it is slow.
 
-    Bad: p99 of 3,000 ms, total timeout 2,000 ms. Good: p99 of 800 ms, total timeout 2,000 ms.
+    Bad: p99 of 3,000 ms, total or attempt timeout 2,000 ms. Good: p99 of 800 ms, timeout 2,000 ms.
 
-    Raise the total timeout, or promise a lower p99.
+    Raise the timeout above the p99, or promise a lower p99.
     """
-    promised, total = place.record.sla.latency_p99_ms, place.part.timeouts.total_ms
-    if promised is not None and total is not None and total < promised:
-        yield (
-            "timeouts.total_ms",
-            f"Calls end after {total:,} ms, but the promised p99 is {promised:,} ms.",
-            f"Raise the total above {promised:,} ms, or promise a lower p99.",
-        )
-
-
-@rule("attempt-below-latency", Severity.WARNING, "More than one attempt in a hundred times out", on=Policy)
-def check_attempt_below_latency(place: Place[Policy]) -> RuleResults:
-    """If the attempt timeout is below the promised p99, normal slow responses are abandoned and requested again. This
-    adds load exactly when the provider is slow.
-
-    Bad: p99 of 1,500 ms, attempt timeout 1,000 ms. Good: attempt timeout 2,000 ms.
-
-    Raise the attempt timeout above the p99.
-    """
-    promised, attempt = place.record.sla.latency_p99_ms, place.part.retry.attempt_timeout_ms
-    if place.part.retry.max_retries and promised is not None and attempt is not None and attempt < promised:
-        yield (
-            "retry.attempt_timeout_ms",
-            f"Attempts end after {attempt:,} ms, but the promised p99 is {promised:,} ms.",
-            f"Raise the attempt timeout above {promised:,} ms.",
-        )
+    promised, retry = place.record.sla.latency_p99_ms, place.part.retry
+    for name, subject, path, limit in (
+        ("total", "Calls", "timeouts.total_ms", place.part.timeouts.total_ms),
+        ("attempt", "Attempts", "retry.attempt_timeout_ms", retry.attempt_timeout_ms if retry.max_retries else None),
+    ):
+        if promised is not None and limit is not None and limit < promised:
+            message = f"{subject} end after {limit:,} ms, but the promised p99 is {promised:,} ms."
+            yield f"{name}-below-latency", path, message, f"Raise it above {promised:,} ms, or promise a lower p99."

@@ -3,15 +3,24 @@
 import re
 
 from ..record import DesignRecord
-from ..record.base import format_duration, to_seconds
+from ..record.base import Part, format_duration, to_seconds
 from ..record.consistency import Consistency
 from ..record.deduplication import Deduplication
+from ..record.events import Event
 from ..record.findings import Severity
 from ..record.ordering import Ordering
 from ..record.saga import Saga
 from ..record.topics import Topic
 from ..record.topology import Topology
-from .base import Place, RuleResults, rule
+from .base import MergedResults, Place, RuleResults, merged_rule, rule
+
+_TOPIC_REFERENCES: dict[type[Part], tuple[str, ...]] = {
+    Event: ("event-topic-unknown", "topic"),
+    Ordering: ("ordering-topic-unknown", "topic"),
+    Topic: ("dead-letter-unknown", "dead_letter"),
+    Topology: ("topology-name-unknown", "queue", "dead_letter_queue"),
+}
+"""The code, and the fields that name a topic."""
 
 
 def find_topic(record: DesignRecord, name: str | None) -> Topic | None:
@@ -26,18 +35,30 @@ def get_dead_letter_names(record: DesignRecord) -> set[str]:
     }
 
 
-@rule("dead-letter-unknown", Severity.WARNING, "The dead-letter destination is not described", on=Topic)
-def check_dead_letter_unknown(place: Place[Topic]) -> RuleResults:
-    """A destination that isn't described has no retention and no owner. If the queue doesn't exist, the broker creates
-    it with default settings or drops the message.
+@merged_rule(
+    "A topic that is not described",
+    on=(Event, Ordering, Topic, Topology),
+    errors="event-topic-unknown ordering-topic-unknown",
+    warnings="dead-letter-unknown topology-name-unknown",
+)
+def check_topic_unknown(place: Place[Part]) -> MergedResults:
+    """Events, ordering, dead-letter destinations and the diagram refer to topics by name. A topic that isn't described
+    has no retention and no readers. If it doesn't exist, the broker creates it with defaults or drops the message.
 
-    Bad: dead letters go to orders.dlq, which no topic describes. Good: orders.dlq is a topic with retention P14D.
+    Bad: the topic order.events, while the record lists orders.events. Good: orders.events in both places.
 
-    Add the destination to the topics.
+    Correct the name, or describe the topic.
     """
-    name = place.part.dead_letter
-    if name is not None and name != place.part.name and find_topic(place.record, name) is None:
-        yield "dead_letter", f"{name} is not among the topics.", "Describe it there, with its retention."
+    topics = place.record.topics
+    names = {None, *(topic.name for topic in topics)}
+    if isinstance(place.part, Topology):
+        if not topics:
+            return
+        names |= {topic.dead_letter for topic in topics}
+    code, *fields = _TOPIC_REFERENCES[type(place.part)]
+    for field in fields:
+        if (name := getattr(place.part, field)) not in names:
+            yield code, field, f"{name} is not among the topics.", "Correct the name, or describe the topic."
 
 
 @rule("dead-letter-itself", Severity.ERROR, "Circular dead-letter destinations", on=Topic)
@@ -117,25 +138,6 @@ def check_replication_below_rpo(place: Place[Topic]) -> RuleResults:
         )
 
 
-@rule("replication-unstated", Severity.HINT, "Replication factor missing", on=Topic)
-def check_replication_unstated(place: Place[Topic]) -> RuleResults:
-    """An RPO of 0 means that no message may be lost, so each message must be stored on several brokers. If the
-    replication factor isn't stated, the cluster's default applies, which is often 1.
-
-    Example: RPO 0, topic orders.events without a replication factor. Better: replication factor 3.
-
-    State the replication factor.
-    """
-    rpo = place.record.sla.rpo
-    if (
-        rpo is not None
-        and to_seconds(rpo) == 0
-        and place.part.kind == "topic"
-        and place.part.replication_factor is None
-    ):
-        yield "replication_factor", "The RPO is 0, but the replication factor is not stated.", "State it: 3."
-
-
 @rule("retention-below-rto", Severity.ERROR, "Retention shorter than the recovery time", on=Topic)
 def check_retention_below_rto(place: Place[Topic]) -> RuleResults:
     """A consumer may be down for as long as the RTO. If messages are kept for a shorter time, some are deleted before
@@ -153,36 +155,6 @@ def check_retention_below_rto(place: Place[Topic]) -> RuleResults:
             f"{format_duration(rto)}.",
             "Keep them for longer than the RTO.",
         )
-
-
-@rule("topology-name-unknown", Severity.WARNING, "Dead-letter queue in the diagram is not described", on=Topology)
-def check_topology_name_unknown(place: Place[Topology]) -> RuleResults:
-    """The diagram is generated from these names. This queue is not among the topics: its name may be misspelled, or its
-    topic may be missing.
-
-    Bad: queue orders-events in the topology, topic orders.events. Good: the same name in both.
-
-    Use the topic's name, or describe the topic.
-    """
-    names = {topic.name for topic in place.record.topics} | {topic.dead_letter for topic in place.record.topics}
-    for field in ("queue", "dead_letter_queue"):
-        name = getattr(place.part, field)
-        if name is not None and place.record.topics and name not in names:
-            yield field, f"{name} is not among the topics.", "Use a topic's name, or describe it."
-
-
-@rule("ordering-topic-unknown", Severity.ERROR, "Ordering for an unknown topic", on=Ordering)
-def check_ordering_topic_unknown(place: Place[Ordering]) -> RuleResults:
-    """An ordering guarantee belongs to a topic. If the topic isn't described in this record, the guarantee has no
-    effect.
-
-    Bad: ordering for order.events, topic orders.events. Good: the same name in both.
-
-    Correct the name, or describe the topic.
-    """
-    name = place.part.topic
-    if name is not None and find_topic(place.record, name) is None:
-        yield "topic", f"{name} is not among the topics.", "Correct the name, or describe the topic."
 
 
 @rule("ordering-uncovered", Severity.HINT, "No ordering stated for a topic", on=Topic, is_checklist=True)
@@ -207,58 +179,27 @@ def check_ordering_uncovered(place: Place[Topic]) -> RuleResults:
         )
 
 
-@rule("strict-without-key", Severity.ERROR, "Strict order without a key", on=Ordering)
-def check_strict_without_key(place: Place[Ordering]) -> RuleResults:
-    """A broker keeps the order within one partition, and the key determines the partition. Without a key, messages are
-    distributed, and two messages of the same order can be processed in the wrong sequence.
+@merged_rule("The key does not keep the order", on=Ordering, errors="strict-without-key strict-scope-differs")
+def check_strict_order(place: Place[Ordering]) -> MergedResults:
+    """A broker keeps the order within one partition, and the key determines the partition. Without a key, or with
+    another one than the order is promised for, two messages of one customer can be processed in the wrong sequence.
 
-    Bad: strict, 12 partitions, no key. Good: strict per tenantId, 12 partitions, key tenantId.
+    Bad: strict per customerId, 12 partitions, key orderId or none. Good: strict per tenantId, key tenantId.
 
-    State the topic's key, use one partition, or choose a weaker guarantee.
+    Use the same field for the scope and the key, or choose a weaker guarantee. Global order needs one partition.
     """
-    topic = find_topic(place.record, place.part.topic)
-    if place.part.guarantee == "strict" and topic is not None and topic.key is None and (topic.partitions or 1) > 1:
-        yield (
-            "guarantee",
-            f"{topic.name} has {topic.partitions:,} partitions and no key.",
-            "State the topic's key, use 1 partition, or choose a weaker guarantee.",
-        )
-
-
-@rule("strict-scope-differs", Severity.ERROR, "Ordering scope and key differ", on=Ordering)
-def check_strict_scope_differs(place: Place[Ordering]) -> RuleResults:
-    """Only messages with the same key are kept in order. If order is promised per customer but the key is the order ID,
-    two orders of one customer can be processed in the wrong sequence.
-
-    Bad: strict per customerId, key orderId. Good: strict per tenantId, key tenantId. Global order needs one partition.
-
-    Use the same field for the scope and the key.
-    """
-    row = place.part
-    topic = find_topic(place.record, place.part.topic)
-    if row.guarantee != "strict" or row.scope is None or topic is None or (topic.partitions or 1) == 1:
+    scope, topic = place.part.scope, find_topic(place.record, place.part.topic)
+    if place.part.guarantee != "strict" or topic is None or (topic.partitions or 1) == 1:
         return
-    if row.scope.lower() == "global":
-        yield (
-            "scope",
-            f"Global order cannot be kept over {topic.partitions:,} partitions.",
-            "Use 1 partition, or a key.",
-        )
-    elif topic.key is not None and topic.key.lower() not in row.scope.lower():
-        yield "scope", f"The order is promised per {row.scope}, but the key is {topic.key}.", "Make them the same."
-
-
-@rule("strict-scope-missing", Severity.WARNING, "Scope of strict ordering missing", on=Ordering)
-def check_strict_scope_missing(place: Place[Ordering]) -> RuleResults:
-    """Strict order always applies within a scope: a tenant, an order, or the whole topic if it has one partition.
-    Consumers need to know which.
-
-    Bad: strict. Good: strict per tenantId.
-
-    State the scope.
-    """
-    if place.part.guarantee == "strict" and place.part.scope is None:
-        yield "scope", "The scope of the strict order is not stated.", "State it, such as tenantId."
+    if topic.key is None:
+        fix = "State the topic's key, use 1 partition, or choose a weaker guarantee."
+        yield "strict-without-key", "guarantee", f"{topic.name} has {topic.partitions:,} partitions and no key.", fix
+    if scope and scope.lower() == "global":
+        message = f"Global order cannot be kept over {topic.partitions:,} partitions."
+        yield "strict-scope-differs", "scope", message, "Use 1 partition, or a key."
+    elif scope and topic.key is not None and topic.key.lower() not in scope.lower():
+        message = f"The order is promised per {scope}, but the key is {topic.key}."
+        yield "strict-scope-differs", "scope", message, "Make them the same."
 
 
 @rule("strict-with-dead-letters", Severity.HINT, "Dead letters break the order", on=Ordering)
@@ -433,22 +374,6 @@ def check_deduplication_key_missing(place: Place[Deduplication]) -> RuleResults:
         yield "strategy", "No contract names an idempotency header.", "Name it in the contract."
 
 
-@rule("lag-unstated", Severity.WARNING, "Acceptable lag missing", on=Consistency)
-def check_lag_unstated(place: Place[Consistency]) -> RuleResults:
-    """“Eventual” can mean a second or a day. Alerts and users need a number.
-
-    Bad: eventual. Good: eventual, at most 60 s.
-
-    State the longest acceptable lag.
-    """
-    if place.part.model in ("eventual", "causal") and place.part.max_lag_seconds is None:
-        yield (
-            "max_lag_seconds",
-            f"{place.part.model.capitalize()}, but the acceptable lag is not stated.",
-            "State it, such as 60 s.",
-        )
-
-
 @rule("strong-with-lag", Severity.WARNING, "Strong consistency with a lag", on=Consistency)
 def check_strong_with_lag(place: Place[Consistency]) -> RuleResults:
     """Strong consistency means that everyone sees a change immediately. With a lag, or with events between the systems,
@@ -487,18 +412,6 @@ def check_lag_below_retries(place: Place[Consistency]) -> RuleResults:
             f"A lag of at most {lag:,} s is accepted, but a call may take {max(totals):,} ms.",
             "Accept a longer lag, or shorten the timeouts.",
         )
-
-
-@rule("orchestrator-missing", Severity.WARNING, "Saga without an orchestrator", on=Saga)
-def check_orchestrator_missing(place: Place[Saga]) -> RuleResults:
-    """When a step fails, one service must undo the previous steps, even after a crash. The record must name it.
-
-    Bad: three steps, no orchestrator. Good: orchestrator order-service.
-
-    Name the orchestrator.
-    """
-    if place.part.steps and place.part.orchestrator is None:
-        yield "orchestrator", "No orchestrator is stated.", "Name the service that undoes failed steps."
 
 
 @rule("saga-single-step", Severity.HINT, "A saga of one step", on=Saga)

@@ -111,7 +111,7 @@ def test_review_with_legacy_findings_is_rendered(
 
 def test_every_rule_has_a_complete_guide_in_a_single_group() -> None:
     codes = [entry.rule.code for group in rule_guides.group_guides().values() for entry in group]
-    assert sorted(codes) == sorted(RULES)
+    assert sorted(code for listed in codes for code in RULES[listed].codes or [listed]) == sorted(RULES)
     for code in RULES:
         guide = rule_guides.get_guide(code)
         assert guide.reason
@@ -141,6 +141,6 @@ def test_rules_are_searched_by_words_and_severity(by_ann: Client) -> None:
     assert by_ann.get("/rules/", {"q": "401 twice"}).context["count"] >= 0
     assert "No matching rules" in text(by_ann.get("/rules/", {"q": "zebra"}))
     every = by_ann.get("/rules/")
-    assert every.context["count"] == len(RULES)
+    assert every.context["count"] == len({rule.check for rule in RULES.values()})
     assert next(iter(every.context["groups"])) == "Across integrations"
     assert len(every.context["groups"]["Across integrations"]) == len(CROSS_RULES)

@@ -26,7 +26,7 @@ def test_the_editor_and_the_submit_page_show_the_finding_with_a_link(rule, clien
 
 
 def test_an_error_blocks_submission_until_the_rule_is_deleted(rule, draft, ann, ada):
-    with pytest.raises(Invalid, match="errors must be fixed"):
+    with pytest.raises(Invalid, match="must be fixed"):
         submitting.submit(draft, by=ann, if_match=draft.etag, change_note="First")
     house_rules.delete(rule, by=ada)
     assert submitting.submit(draft, by=ann, if_match=draft.etag, change_note="First").is_open

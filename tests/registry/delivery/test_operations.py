@@ -104,7 +104,7 @@ def test_only_fewer_retries_in_an_override_apply_to_every_operation(max_retries:
         ([], "is empty"),
         ({"get": {"timeouts": {"total_ms": 50_000}}}, "has no policy of its own"),
         ({"search": {"circuit_breaker": {"forced": "open"}}}, "cannot be overridden this way"),
-        ({"search": {"timeouts": {"total_ms": 500}}}, "but the whole call only 500 ms"),
+        ({"search": {"timeouts": {"total_ms": 500}}}, "is longer than the total of 500 ms"),
     ],
 )
 def test_invalid_override_of_an_operation_is_refused(operations: Any, message: str) -> None:

@@ -28,7 +28,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
     ),
     (
         {"notes": [{"text": "Later."}]},
-        [("note-untitled", "notes[#1].title", "The note has no title.", "Give it one, such as Scope.")],
+        [("note-untitled", "notes[#1].title", "Note title is not stated.", "The note's title. For example: Scope.")],
     ),
     (
         {"notes": [{"title": "Flow", "text": "![a](img/flow%201.png) `![b](b.png)` ![c](https://a.example/c.png)"}]},
@@ -113,8 +113,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "authentication-unexplained",
                 "contracts[payments-api].authentication.details",
-                "The method is not described.",
-                "Say how it works.",
+                "Authentication details are not stated.",
+                "How it works, if the type doesn't say enough. For example: HMAC-SHA256 of the timestamp and the body.",
             )
         ],
     ),
@@ -125,7 +125,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "event-topic-unknown",
                 "events[paid].topic",
                 "nowhere is not among the topics.",
-                "Correct the name, or add the topic.",
+                "Correct the name, or describe the topic.",
             )
         ],
     ),
@@ -183,8 +183,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-base-delay",
                 "contracts[payments-api].policy.retry.base_delay_ms",
-                "2 retries, exponential, but no base delay.",
-                "State the wait before the first retry, such as 200 ms.",
+                "Base delay is not stated.",
+                "The delay before the first retry. For example: 200.",
             )
         ],
     ),
@@ -398,8 +398,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "attempt-above-total",
                 "contracts[payments-api].policy.retry.attempt_timeout_ms",
-                "One attempt may take 2,000 ms, but the whole call only 1,500 ms.",
-                "Lower the attempt timeout to 1,500 ms or less, or raise the total.",
+                "The attempt timeout of 2,000 ms is longer than the total of 1,500 ms.",
+                "Lower it to 1,500 ms or less, or raise the total.",
             )
         ],
     ),
@@ -421,7 +421,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "connect-above-total",
                 "contracts[payments-api].policy.timeouts.connect_ms",
                 "The connect timeout of 500 ms is longer than the total of 400 ms.",
-                "Lower it below 400 ms.",
+                "Lower it to 400 ms or less, or raise the total.",
             )
         ],
     ),
@@ -454,7 +454,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "total-below-latency",
                 "contracts[payments-api].policy.timeouts.total_ms",
                 "Calls end after 8,000 ms, but the promised p99 is 9,000 ms.",
-                "Raise the total above 9,000 ms, or promise a lower p99.",
+                "Raise it above 9,000 ms, or promise a lower p99.",
             )
         ],
     ),
@@ -465,7 +465,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "attempt-below-latency",
                 "contracts[payments-api].policy.retry.attempt_timeout_ms",
                 "Attempts end after 2,000 ms, but the promised p99 is 2,500 ms.",
-                "Raise the attempt timeout above 2,500 ms.",
+                "Raise it above 2,500 ms, or promise a lower p99.",
             )
         ],
     ),
@@ -508,8 +508,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-budget-incomplete",
                 "contracts[payments-api].policy.retry_budget.share_percent",
-                "A minimum is stated, but no share.",
-                "State the share, such as 20.",
+                "Share is not stated.",
+                "Retries allowed in any 10 seconds, as a percentage of the calls in that time. For example: 20.",
             )
         ],
     ),
@@ -519,8 +519,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "breaker-slow-incomplete",
                 "contracts[payments-api].policy.circuit_breaker.slow_calls_percent",
-                "Slow calls never open the breaker.",
-                "State a percentage, such as 80.",
+                "Slow calls are not stated.",
+                "The circuit breaker opens when this percentage of calls in the window is slow. For example: 80.",
             )
         ],
     ),
@@ -874,8 +874,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "scopes-missing",
                 "contracts[payments-api].authentication.scopes",
-                "No scopes are listed.",
-                "List what the token must allow, such as payments:write.",
+                "Nothing is listed under Scopes.",
+                "The scopes the credential needs. For example: payments:write.",
             )
         ],
     ),
@@ -918,8 +918,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "error-row-incomplete",
                 "contracts[payments-api].errors[400].action",
-                "The action is not stated.",
-                "State the action.",
+                "Error action is not stated.",
+                "What the consumer does. Its client library follows this. For example: back_off_retry_after.",
             )
         ],
     ),
@@ -1080,8 +1080,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "body-missing",
                 "contracts[payments-api].operations[create-payment].request_schema",
-                "POST has no request schema.",
-                "Add the schema and an example.",
+                "Request schema is not stated.",
+                'The request body\'s JSON Schema (2020-12). For example: {"type": "object"}.',
             )
         ],
     ),
@@ -1091,8 +1091,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "answer-missing",
                 "contracts[payments-api].operations[create-payment].responses",
-                "No successful response is stated.",
-                "Add one, such as 201 with its body.",
+                "Nothing is listed under Responses.",
+                "Successful responses.",
             )
         ],
     ),
@@ -1252,7 +1252,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "event-source-form",
                 "events[payment.CAPTURED].source",
                 "payment service is not a URI.",
-                "Write an address such as https://orders.example.com/orders.",
+                "Write it like https://orders.example.com/orders.",
             )
         ],
     ),
@@ -1274,7 +1274,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "dead-letter-unknown",
                 "topics[payments.events].dead_letter",
                 "nowhere is not among the topics.",
-                "Describe it there, with its retention.",
+                "Correct the name, or describe the topic.",
             )
         ],
     ),
@@ -1346,7 +1346,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "topology-name-unknown",
                 "topology.queue",
                 "payments-events is not among the topics.",
-                "Use a topic's name, or describe it.",
+                "Correct the name, or describe the topic.",
             )
         ],
     ),
@@ -1400,8 +1400,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "strict-scope-missing",
                 "ordering[payments.events].scope",
-                "The scope of the strict order is not stated.",
-                "State it, such as tenantId.",
+                "Ordering scope is not stated.",
+                "Where the order applies: within a message key, or globally. For example: tenantId.",
             )
         ],
     ),
@@ -1488,8 +1488,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "lag-unstated",
                 "consistency.max_lag_seconds",
-                "Eventual, but the acceptable lag is not stated.",
-                "State it, such as 60 s.",
+                "Max lag is not stated.",
+                "The longest time until both sides have the same data. For example: 60.",
             )
         ],
     ),
@@ -1521,8 +1521,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "orchestrator-missing",
                 "saga.orchestrator",
-                "No orchestrator is stated.",
-                "Name the service that undoes failed steps.",
+                "Orchestrator is not stated.",
+                "The service that coordinates the steps. For example: order-service.",
             )
         ],
     ),
@@ -1596,7 +1596,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "system-unknown",
                 "parties[order-servcie].system",
                 "order-servcie is not in the catalog.",
-                "Correct the name, or add the system under Catalog → Systems.",
+                "Correct the name, or ask an administrator to add the system.",
             )
         ],
     ),
@@ -1797,8 +1797,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "pact-one-side",
                 "testing.pact.provider",
-                "order-service is on both sides.",
-                "Correct one of the names.",
+                "order-service is both consumer and provider.",
+                "Name the other system.",
             )
         ],
     ),
@@ -1968,8 +1968,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "replication-unstated",
                 "topics[payments.events].replication_factor",
-                "The RPO is 0, but the replication factor is not stated.",
-                "State it: 3.",
+                "Replication factor is not stated.",
+                "The number of brokers that store each message. For example: 3.",
             )
         ],
     ),
@@ -2081,9 +2081,9 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "exchange-type-missing",
                 "contracts[payments-api].definition.exchange_type",
-                "The type of the exchange orders is not stated.",
-                "State it, such as topic.",
-            ),
+                "Exchange type is not stated.",
+                "AMQP: how the exchange routes messages. For example: topic.",
+            )
         ],
     ),
     (

@@ -10,6 +10,7 @@ from registry.design.rules import RULES, check
 from registry.design.rules.completeness import CRITICALITIES, REQUIREMENTS, Requirement
 
 from .sample import SAMPLE, edit_sample, list_findings
+from .test_coherence import CASES
 
 EMPTY: dict[str, dict[str, Any]] = {
     "grpc": {"contracts.0.protocol": "grpc"},
@@ -64,7 +65,13 @@ def list_severities(needed: Requirement, criticality: str) -> str:
     return "".join(LETTERS[finding.severity] for finding in list_findings(needed.code, changes))
 
 
-@pytest.mark.parametrize("needed", REQUIREMENTS, ids=lambda needed: needed.code)
+# These depend on another field of their part, so each has a case of its own.
+WITH_OWN_CASE = {expected[0][0] for _, expected in CASES}
+
+
+@pytest.mark.parametrize(
+    "needed", [row for row in REQUIREMENTS if row.code not in WITH_OWN_CASE], ids=lambda needed: needed.code
+)
 def test_missing_field_has_the_severity_in_the_table(needed: Requirement) -> None:
     if needed.code == "criticality-missing":
         assert list_severities(needed, "low") == "E"
@@ -92,6 +99,16 @@ def test_the_finding_names_the_field_and_shows_an_example() -> None:
             "The topics and queues that carry events.",
         )
     ]
+
+
+def test_a_field_that_many_parts_have_is_named_with_its_part() -> None:
+    [finding] = list_findings("authentication-missing", {"contracts.0.authentication.type": None})
+    assert finding.message == "Authentication type is not stated."
+
+
+def test_one_of_something_is_singular() -> None:
+    changes = {"monitoring.metrics": SAMPLE["monitoring"]["metrics"][-1:], "monitoring.alert_routes": []}
+    assert list_findings("alert-without-route", changes)[0].message.startswith("1 metric has an alert,")
 
 
 def list_codes(document: dict[str, Any], severity: Severity) -> set[str]:
