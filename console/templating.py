@@ -17,6 +17,7 @@ _BUILTINS = [
     "console.templatetags.formatting",
     "console.templatetags.markup",
     "console.templatetags.refusals",
+    "console.templatetags.system_names",
 ]
 """The tags and filters that need no `{% load %}`."""
 

@@ -86,8 +86,9 @@ def set_mail(request: PageRequest) -> HttpResponse:
 
 
 def _count_unread(request: PageRequest) -> int:
+    """Count the pages with unread notices, because the inbox has one row for each."""
     unread = Notice.objects.filter(person=get_user(request), read_at__isnull=True)
-    return unread[: MAX_COUNT + 1].count()
+    return unread.order_by().values(page=notice_service.PAGE).distinct()[: MAX_COUNT + 1].count()
 
 
 def _is_key(text: str) -> bool:

@@ -51,7 +51,7 @@ FULL = [
     ("organisation", {}, "", 5),
     ("data-flows", {}, "?classification=unclassified", 8),
     ("confirm", {"slug": "orders-to-payments"}, "", 5),
-    ("system", {"slug": "order-service"}, "", 15),
+    ("system", {"slug": "order-service"}, "", 16),
     ("systems", {}, "?q=order&team=checkout&columns=tokens", 11),
     ("teams", {}, "", 9),
     ("team", {"slug": "checkout"}, "", 9),

@@ -38,7 +38,7 @@ def test_user_finds_the_dependents_of_a_system(
     expect(page.get_by_role("heading", name="Map")).to_be_visible()
     assert violations(page) == []
     picture(page, "landscape")
-    page.get_by_label("Blast radius of").fill("payment-service")
+    page.get_by_label("What depends on").fill("payment-service")
     page.get_by_role("button", name="Show", exact=True).click()
     expect(page.get_by_role("heading", name="What depends on Payment Service")).to_be_visible()
     expect(page.get_by_role("complementary")).to_contain_text("mail-service in 2 steps, through Order Service")

@@ -35,7 +35,7 @@ from registry.services import outbox
 from registry.services.signers import find_deputies, get_signed_ids, list_signers
 
 MAX_LISTED_CHANGES = 10
-_PAGE = Func("url", Value("#"), Value(1), function="split_part", output_field=CharField())
+PAGE = Func("url", Value("#"), Value(1), function="split_part", output_field=CharField())
 """The address of a notice without its fragment."""
 
 
@@ -337,8 +337,8 @@ def mark_read(person: Person, keys: Iterable[int] | None = None) -> int:
     """
     unread = Notice.objects.filter(person=person, read_at__isnull=True)
     if keys is not None:
-        pages = Notice.objects.filter(person=person, pk__in=list(keys)).values(page=_PAGE)
-        unread = unread.alias(page=_PAGE).filter(page__in=pages)
+        pages = Notice.objects.filter(person=person, pk__in=list(keys)).values(page=PAGE)
+        unread = unread.alias(page=PAGE).filter(page__in=pages)
     return unread.update(read_at=timezone.now())
 
 

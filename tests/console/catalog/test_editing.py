@@ -101,7 +101,7 @@ def test_system_page_lists_its_integrations(client: Client, ann: Person, approve
     page = client.get(reverse("system", args=["payment-service"])).content.decode()
     assert "Orders to payments" in page
     assert "payments-api" in page
-    assert "order-service → payment-service" in page
+    assert "Order Service → Payment Service" in page
 
 
 def test_uncataloged_system_page_shows_a_notice(client: Client, ann: Person, approved: Integration) -> None:
@@ -136,7 +136,7 @@ def test_system_page_shows_both_roles_topics_events_and_tokens(
     assert "1 valid service token" in page_text
     assert "as provider in 0 No design record names it as a provider." in page_text
     assert "as consumer in 2" in page_text
-    assert "Connected systems 1 payment-service provider in 2" in page_text
+    assert "Connected systems 1 Payment Service provider in 2" in page_text
     assert "orders.events Reads" in page_text
     assert "com.a.b Reads a.B Payments to orders" in page_text
     assert "checkout@example.com" in page_text
@@ -144,7 +144,7 @@ def test_system_page_shows_both_roles_topics_events_and_tokens(
     assert "as provider in 2" in other
     assert "orders.events Writes" in other
     assert "com.a.b Publishes" in other
-    assert "order-service consumer in 2" in other
+    assert "Order Service consumer in 2" in other
     tokens.revoke(token, by=ada)
     assert "0 valid service tokens" in text(by_ann.get(reverse("system", args=["order-service"])))
 
@@ -202,6 +202,6 @@ def test_catalog_page_query_counts_are_constant(
     for number in range(30):
         document = landscape.build_document() | {"topics": [{"name": f"t{number}", "producer": "order-service"}]}
         integrations.create(name=f"Number {number}", slug=f"n-{number}", document=document, by=ann)
-    for name, slug, queries in (("system", "order-service", 15), ("team", "checkout", 9)):
+    for name, slug, queries in (("system", "order-service", 16), ("team", "checkout", 9)):
         with django_assert_num_queries(queries):
             by_ann.get(reverse(name, args=[slug]))

@@ -123,12 +123,12 @@ def test_topic_list_is_paginated(by_ann: Client, ann: Person) -> None:
 def test_topic_page_shows_producers_consumers_and_differences(
     by_ann: Client, shared: list[Integration], django_assert_num_queries: Count
 ) -> None:
-    with django_assert_num_queries(8):
+    with django_assert_num_queries(9):
         page = by_ann.get(reverse("topic", args=["orders.events"]))
     page_text = text(page)
     assert "Design records disagree on its partitions." in page_text
-    assert "Written by 1 order-service" in page_text
-    assert "payment-service.orders payment-service Orders to payments" in page_text
+    assert "Written by 1 Order Service" in page_text
+    assert "payment-service.orders Payment Service Orders to payments" in page_text
     assert "loyalty.points loyalty Orders to points" in page_text
     assert "Orders to payments 0.1 Draft order-service 12 differs" in page_text
     assert "Orders to points 0.1 Draft order-service 6 differs" in page_text
@@ -175,7 +175,7 @@ def test_event_with_two_possible_topics_names_the_alternative(by_ann: Client, an
 
 
 def test_events_are_listed_by_type(by_ann: Client, shared: list[Integration], django_assert_num_queries: Count) -> None:
-    with django_assert_num_queries(9):
+    with django_assert_num_queries(10):
         page = by_ann.get("/events/")
     [row] = page.context["page"].rows
     assert (row.type, row.names, row.publishers) == (PLACED, ["order.PLACED"], ["order-service"])
@@ -187,11 +187,11 @@ def test_events_are_listed_by_type(by_ann: Client, shared: list[Integration], dj
 def test_an_events_page_shows_its_schemas(
     by_ann: Client, shared: list[Integration], django_assert_num_queries: Count
 ) -> None:
-    with django_assert_num_queries(5):
+    with django_assert_num_queries(6):
         page = by_ann.get(reverse("event", args=[PLACED]))
     page_text = text(page)
     assert "Design records define 2 different schemas" in page_text
-    assert "Orders to points 0.1 Draft order-service loyalty orders.events Schema 2" in page_text
+    assert "Orders to points 0.1 Draft Order Service loyalty orders.events Schema 2" in page_text
     assert "total integer In cents." in page_text
 
 

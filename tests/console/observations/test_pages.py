@@ -31,7 +31,7 @@ def test_without_telemetry_the_pages_say_not_observed(ann):
 @pytest.mark.parametrize(
     ("path", "query_count", "expected"),
     [
-        ("/problems/?source=undesigned", 11, "Is it payment-service?"),
+        ("/problems/?source=undesigned", 12, "Is it payment-service?"),
         ("/problems/?source=differences", 8, "attempt timeout 2,000 ms, read timeout 2,000 ms"),
         ("/problems/?source=differences&environment=staging", 8, "Nothing matches."),
         ("/observations/names/", 5, "No decisions yet"),
