@@ -90,7 +90,8 @@ def build_head_context(integration: Integration, *, by: Person, tab: str) -> dic
         "integration_status": status.decide(integration),
         "has_topics": bool(record.get("topics")),
         "may_edit": permissions.may_edit(by, integration),
-        "may_override": permissions.may_override(by) and integration.state != Integration.State.RETIRED,
+        # Costs a query, and most pages only need it in an outage.
+        "may_override": lambda: permissions.may_override(by) and integration.state != Integration.State.RETIRED,
         "links": [link for link in record.get("overview", {}).get("links", ()) if link.get("url")],
     }
 
