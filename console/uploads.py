@@ -65,6 +65,11 @@ class _Receiver(FileUploadHandler):
         raise StopUpload
 
 
+def has_upload(request: PageRequest) -> bool:
+    """Whether a file was sent, even one that was too large to be received."""
+    return bool(request.FILES) or _EXCEEDED in request.META
+
+
 def read_files(request: PageRequest) -> list[tuple[str, bytes]]:
     """Return the path and content of each uploaded file. Raises Invalid."""
     files = [(file.path, file.read()) for file in request.FILES.getlist("file") if isinstance(file, _File)]

@@ -1,22 +1,27 @@
 """Creating a new integration."""
 
-from typing import Any
+from http import HTTPStatus
+from typing import Any, get_args
 
+from django import forms
 from django.contrib import messages
 from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
 
-from console.authoring.importing import import_preview
-from console.authoring.importing import imports as bringing
+from console.authoring.importing import import_preview, imports
 from console.current_user import get_user
+from console.form_pages import FormData
+from console.forms import add_form_errors
 from console.requests import PageRequest
+from console.uploads import has_upload
 from registry.access import permissions
 from registry.design import skeletons
 from registry.design.record import documents
 from registry.design.record.findings import Problem
+from registry.design.record.overview import Criticality
 from registry.formats import importers
-from registry.models import Integration, Person, System, Team
+from registry.models import Integration, Organisation, Person, ReviewMode, System, Team
 from registry.services.authoring import integrations, starting
 from registry.support.errors import Invalid
 
@@ -24,75 +29,96 @@ MAX_TO_COPY = 200
 """The most integrations offered in a menu to copy from. If there are more, the name is typed."""
 MAX_SUGGESTIONS = 500
 """The most systems and teams that are suggested while typing. The others are found by their name too."""
-FIELDS = (
-    *("consumer", "consumer_team", "provider", "provider_team", "is_external"),
-    *("name", "slug", "project", "start", "copy"),
-)
+COMMON_KINDS = ("rest", "grpc", "events", "files")
+CRITICALITIES = [("", "Choose…"), *((name, name.capitalize()) for name in get_args(Criticality))]
+
+
+def _build_text_field(label: str, help_text: str = "", **attrs: str) -> forms.CharField:
+    return forms.CharField(label=label, help_text=help_text, required=False, widget=forms.TextInput(attrs))
+
+
+class NewIntegrationForm(forms.Form):
+    """Who calls whom, and how. The service decides what is required, because that depends on the kind."""
+
+    consumer = _build_text_field("Consumer", "Calls, or reads events.", list="systems", placeholder="e.g. Web shop")
+    provider = _build_text_field("Provider", "Answers, or publishes.", list="systems", placeholder="e.g. Payments")
+    consumer_team = _build_text_field("Consumer's team", list="teams", placeholder="If the system is new")
+    provider_team = _build_text_field("Provider's team", list="teams", placeholder="If the system is new")
+    is_external = forms.BooleanField(label="Another company runs the provider", required=False)
+    start = _build_text_field("Kind")
+    address = _build_text_field("Address in production", placeholder="e.g. https://payments.example.com/v1")
+    purpose = _build_text_field("Purpose", placeholder="e.g. Take the payment for an order.")
+    criticality = forms.ChoiceField(choices=CRITICALITIES, required=False)
+    name = _build_text_field("Name", placeholder="Made from the two systems")
+    slug = _build_text_field("Short name", "Part of links and of the settings URL. It can't be changed later.")
+    project = _build_text_field("Project")
+    copy = _build_text_field("Integration to copy", placeholder="Its short name", **{"data-ticks": "start-copy"})
+
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, auto_id="%s", **kwargs)
+        self.field_names = {f"overview.{name}": name for name in ("purpose", "project")}
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
 def new(request: PageRequest) -> HttpResponse:
     """Start from a file, a template, a copy, or an empty record."""
-    by = get_user(request)
-    permissions.require_creator(by)
+    permissions.require_creator(get_user(request))
     if request.method != "POST":
         copy = request.GET.get("copy", "")
-        return _render_page(request, {"copy": copy, "start": "copy" if copy else "rest"})
-    if "bring" in request.POST:
-        upload_result = bringing.receive_upload(request)
-        return (
-            redirect("import-new", upload_result.upload.pk)
-            if upload_result.upload
-            else _render_page(request, {}, upload_result=upload_result)
-        )
-    return _create(request)
-
-
-def _create(request: PageRequest) -> HttpResponse:
-    values = {name: request.POST.get(name, "").strip() for name in FIELDS}
-    create = _create_copy if values["start"] == "copy" or values["copy"] else _create_from_template
+        return _render_page(request, NewIntegrationForm(initial={"copy": copy, "start": "copy" if copy else "rest"}))
+    form = NewIntegrationForm(request.POST)
+    if "bring" in request.POST or request.POST.get("text", "").strip() or has_upload(request):
+        brought = imports.receive_upload(request)
+        return redirect("import-new", brought.upload.pk) if brought.upload else _render_page(request, form, brought)
     try:
-        integration, additions = create(values, get_user(request))
+        if form.is_valid():
+            return _create(request, form.cleaned_data)
     except Invalid as error:
-        return _render_page(
-            request, values, {problem.path.split(".")[0]: problem for problem in error.problems}, status=422
-        )
-    messages.success(request, f"Draft 0.1 of {integration.name} is open. Start with its purpose.")
+        # The address is all that was typed of a contract.
+        form.field_names |= {problem.path: "address" for problem in error.problems if "contracts" in problem.path}
+        add_form_errors(form, error)
+    return _render_page(request, form)
+
+
+def _create(request: PageRequest, answers: FormData) -> HttpResponse:
+    create = _create_copy if answers["start"] == "copy" or answers["copy"] else _create_from_template
+    overview = {name: answers[name] for name in ("purpose", "criticality", "project") if answers[name]}
+    integration, additions = create(answers, overview, get_user(request))
+    messages.success(request, f"The draft of {integration.name} is open.")
     if additions:
         messages.info(request, f"Added to the catalog: {', '.join(additions)}.")
+    if answers["address"] and answers["purpose"] and Organisation.load_review_mode() == ReviewMode.ALONE:
+        return redirect("submit", integration.slug)
     return redirect("edit", integration.slug, "overview")
 
 
-def _create_from_template(values: dict[str, str], by: Person) -> tuple[Integration, list[str]]:
+def _create_from_template(answers: FormData, overview: dict[str, str], by: Person) -> tuple[Integration, list[str]]:
     return starting.start(
-        name=values["name"],
-        slug=values["slug"],
-        project=values["project"],
-        template=skeletons.find_template(values["start"]),
-        consumer=starting.Side("consumer", values["consumer"], values["consumer_team"]),
-        provider=starting.Side("provider", values["provider"], values["provider_team"], bool(values["is_external"])),
+        name=answers["name"],
+        slug=answers["slug"],
+        overview=overview,
+        address=answers["address"],
+        template=skeletons.find_template(answers["start"]),
+        consumer=starting.Side("consumer", answers["consumer"], answers["consumer_team"]),
+        provider=starting.Side("provider", answers["provider"], answers["provider_team"], answers["is_external"]),
         by=by,
     )
 
 
-def _create_copy(values: dict[str, str], by: Person) -> tuple[Integration, list[str]]:
-    if values["start"] not in ("copy", "") or not values["copy"]:
-        fix = "Choose the one to copy." if values["start"] == "copy" else "Select “A copy”, or clear the menu."
+def _create_copy(answers: FormData, overview: dict[str, str], by: Person) -> tuple[Integration, list[str]]:
+    if answers["start"] not in ("copy", "") or not answers["copy"]:
+        fix = "Choose the one to copy." if answers["start"] == "copy" else "Select “A copy”, or clear the menu."
         raise Invalid([Problem("copy", "doesn't match the selected option", fix)])
-    if typed_sides := [name for name in ("consumer", "provider") if values[name]]:
-        raise Invalid(Problem(name, "comes from the copy", "Clear it, or choose a template.") for name in typed_sides)
-    integration = integrations.create(
-        name=values["name"],
-        slug=values["slug"] or import_preview.suggest_slug(values["name"]),
-        project=values["project"],
-        document=_copy_document(values["copy"]),
-        by=by,
-    )
-    return integration, []
+    if typed := [name for name in ("consumer", "provider", "address") if answers[name]]:
+        raise Invalid(Problem(name, "comes from the copy", "Clear it, or choose another kind.") for name in typed)
+    document = _copy_document(answers["copy"])
+    document["overview"] = document.get("overview", {}) | overview
+    slug = answers["slug"] or import_preview.suggest_slug(answers["name"])
+    return integrations.create(name=answers["name"], slug=slug, document=document, by=by), []
 
 
 def _copy_document(slug: str) -> dict[str, Any]:
-    source = Integration.objects.select_related("current").filter(slug=slug.replace("\x00", "")).first()
+    source = Integration.objects.select_related("current").filter(slug=slug).first()
     if source is None or source.current is None:
         raise Invalid([Problem("copy", "no longer exists", "Choose another one, or start from a template.")])
     document: dict[str, Any] = documents.dump(source.current.record)
@@ -100,23 +126,19 @@ def _copy_document(slug: str) -> dict[str, Any]:
 
 
 def _render_page(
-    request: PageRequest,
-    values: dict[str, str],
-    problems: dict[str, Problem] | None = None,
-    upload_result: bringing.UploadResult | None = None,
-    *,
-    status: int = 200,
+    request: PageRequest, form: NewIntegrationForm, brought: imports.UploadResult | None = None
 ) -> HttpResponse:
     others = list(Integration.objects.order_by("name").values_list("slug", "name")[: MAX_TO_COPY + 1])
+    if len(others) <= MAX_TO_COPY:
+        form.fields["copy"].widget = forms.Select({"data-ticks": "start-copy"}, [("", "Choose…"), *others])
     context = {
-        "typed": {"start": "rest", **values},
-        "problems": problems or {},
-        "others": others,
-        "is_copy_typed": len(others) > MAX_TO_COPY,
-        "systems": System.objects.values_list("slug", "name")[:MAX_SUGGESTIONS],
-        "teams": Team.objects.values_list("slug", "name")[:MAX_SUGGESTIONS],
+        "form": form,
+        "systems": System.objects.values_list("name", flat=True)[:MAX_SUGGESTIONS],
+        "teams": Team.objects.values_list("name", flat=True)[:MAX_SUGGESTIONS],
         "templates": skeletons.TEMPLATES,
+        "common_kinds": COMMON_KINDS,
         "formats": importers.IMPORTERS,
-        "brought": upload_result,
+        "brought": brought,
     }
-    return render(request, "console/authoring/edit_new.html", context, status=422 if upload_result else status)
+    status = HTTPStatus.UNPROCESSABLE_ENTITY if form.is_bound else HTTPStatus.OK
+    return render(request, "console/authoring/edit_new.html", context, status=status)

@@ -69,8 +69,5 @@ def apply_measurements(document: dict[str, Any], summary: Summary) -> None:
         timeouts["total_ms"] = round_up(longest_ms, DAY_MS)
     if latency_ms := propose_latency_ms(summary):
         sla["latency_p99_ms"] = latency_ms
-        for metric in document["monitoring"]["metrics"]:
-            if metric["name"].endswith("_latency_p99_ms"):
-                metric["threshold"] = str(latency_ms)
     if level := propose_level(summary):
         sla["availability_percent"], sla["error_rate_percent"] = level

@@ -12,6 +12,16 @@ for (const menu of document.querySelectorAll("select[data-ticks]")) {
   if (!menu.selectedOptions[0]?.defaultSelected) checkBoxOf(menu);
 }
 
+// The name that the server gives a new integration is shown until the user types another.
+const newForm = document.getElementById("begin");
+const namePlaceholder = newForm?.elements.name.placeholder;
+newForm?.addEventListener("input", () => {
+  const { consumer, provider, start, name } = newForm.elements;
+  const ends = [consumer.value.trim(), provider.value.trim()];
+  if (start.value === "events") ends.reverse();
+  name.placeholder = ends.every(Boolean) ? ends.join(" to ") : namePlaceholder;
+});
+
 // Open sections stay open when the preview is updated.
 const listFolds = () => [...document.querySelectorAll("#preview details")];
 const getFoldTitle = (fold) => fold.querySelector("summary .what, summary")?.textContent.replace(/\d+/g, "").trim();

@@ -14,7 +14,7 @@ def test_the_pages_of_a_folder_and_a_sheet_are_accessible(visit, list_page_probl
     page = visit("ann")
     page.goto("/integrations/new/")
     page.set_input_files("#folder", tmp_path / "api")
-    page.get_by_role("button", name="Preview import").click()
+    page.get_by_role("button", name="Continue").click()
     page.get_by_role("button", name="Create integration").click()
     page.wait_for_url("**/payments/**")
     page.goto("/integrations/payments/descriptions/payments/?q=reserve")

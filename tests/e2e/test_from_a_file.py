@@ -21,7 +21,7 @@ def upload_file(page: Page, path: Path, start: str = "/") -> None:
     page.goto(start)
     page.get_by_role("link", name="New integration" if start == "/" else "Import a file").click()
     page.get_by_label("File", exact=True).set_input_files(path)
-    page.get_by_role("button", name="Preview import").click()
+    page.get_by_role("button", name="Continue" if start == "/" else "Preview import").click()
     expect(page.get_by_role("heading", name=re.compile(path.name))).to_be_visible()
 
 
@@ -116,12 +116,12 @@ def test_pasted_text_is_imported_without_javascript(visit: Visit) -> None:
     page.goto("/integrations/new/")
     page.get_by_text("Or paste the text").click()
     page.get_by_label("Text of the file").fill("openapi: 3.1.0\npaths: *x")
-    page.get_by_role("button", name="Preview import").click()
+    page.get_by_role("button", name="Continue").click()
     expect(
         page.get_by_text("line 2, column 8: *x refers to an anchor (&) that is not defined before it")
     ).to_be_visible()
     page.get_by_label("Text of the file").fill((SAMPLES_DIR / "orders.openapi.yaml").read_text())
-    page.get_by_role("button", name="Preview import").click()
+    page.get_by_role("button", name="Continue").click()
     page.get_by_label("Consumer system").fill("customer-app")
     page.get_by_role("button", name="Update preview").click()
     expect(page.get_by_label("Consumer system")).to_have_value("customer-app")
@@ -157,5 +157,5 @@ def test_import_pages_fit_a_narrow_window(visit: Visit, picture: Picture, violat
         assert not page.evaluate("document.documentElement.scrollWidth > document.documentElement.clientWidth"), name
         if name == "new":
             page.get_by_label("File", exact=True).set_input_files(SAMPLES_DIR / "van-positions.asyncapi3.yaml")
-            page.get_by_role("button", name="Preview import").click()
+            page.get_by_role("button", name="Continue").click()
             page.get_by_role("heading", name="Questions").wait_for()

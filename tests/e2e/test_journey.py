@@ -55,10 +55,11 @@ def write(page: Page, picture: Callable[[Page, str], None]) -> None:
     """Ann copies an integration and changes the number of retries."""
     page.goto("/")
     page.get_by_role("link", name="New integration").click()
-    page.get_by_label("Name", exact=True).fill("Orders to gift cards")
+    page.get_by_role("textbox", name="Name", exact=True).fill("Orders to gift cards")
+    page.locator("summary", has_text="More").click()
     page.get_by_label("Integration to copy").select_option(label="Orders to payments")
     expect(page.get_by_label("A copy of another integration")).to_be_checked()
-    page.get_by_role("button", name="Create draft 0.1").click()
+    page.get_by_role("button", name="Continue").click()
     page.goto(f"{ADDRESS}/edit/contracts/")
     retries = page.locator("[name='contracts.0.policy.retry.max_retries']")
     for fold in ("payments-api", "Resilience policy"):

@@ -164,7 +164,9 @@ def _build_problem(details: ErrorDetails, document: Mapping[str, Any]) -> Proble
         return Problem(path, details["msg"], str(fix))
     if details["type"] == "extra_forbidden":
         return _build_unknown_field_problem(path, str(details["loc"][-1]), part)
-    message, fix = _ERROR_MESSAGES.get(details["type"], (details["msg"].replace("{", "(").replace("}", ")"), ""))
+    # Pydantic reports text that passed another validator first as it reports a list.
+    kind = "string_too_long" if details["type"] == "too_long" and context["field_type"] == "Value" else details["type"]
+    message, fix = _ERROR_MESSAGES.get(kind, (details["msg"].replace("{", "(").replace("}", ")"), ""))
     return Problem(path, message.format(**context), fix.format(**context))
 
 

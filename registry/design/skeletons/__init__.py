@@ -30,17 +30,32 @@ class Template:
     record: Mapping[str, Any]
 
     def build_document(
-        self, slug: str, *, parties: Sequence[Mapping[str, str]] = (), environments: Environments | None = None
+        self, slug: str, *, parties: Sequence[Mapping[str, str]] = (), environment: str = "", address: str = ""
     ) -> dict[str, Any]:
-        """Return the record for an integration with this slug, including the default settings."""
+        """Return the record for an integration with this slug, and the provider's address in one environment.
+
+        It has only the defaults that its notes name. Tests, alerts and the like are promises that people have to make.
+        """
         document = _insert_slug(self.record, slug)
+        defaults = _insert_slug(_load_defaults(), slug)
         if parties:
             _insert_parties(document, parties)
-        if environments is not None:
-            for contract in document.get("contracts", []):
-                if "base_urls" in contract:
-                    contract["base_urls"] = [{"environment": name} for name in environments if environments[name]]
-        return apply_defaults(document, slug, environments=environments)
+        for contract in document.get("contracts", []):
+            usual = defaults["contracts"][contract["protocol"]]
+            contract |= _fill_contract(contract, {name: usual[name] for name in ("errors", "policy") if name in usual})
+        if address:
+            _insert_address(document["contracts"][0], environment, address)
+        if "topics" in document:
+            document |= _fill_topics(document, defaults["topics"])
+        document["notes"] = [note for section, note in defaults["notes"].items() if section in document]
+        return document
+
+
+def _insert_address(contract: dict[str, Any], environment: str, address: str) -> None:
+    if contract["protocol"] == "file":
+        contract["definition"] = {"location": address}
+    else:
+        contract["base_urls"] = [{"environment": environment, "url": address}]
 
 
 def _insert_parties(document: dict[str, Any], parties: Sequence[Mapping[str, str]]) -> None:

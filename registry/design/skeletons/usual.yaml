@@ -1,5 +1,16 @@
 # Default settings for values that a record does not state. Authors can change them in the record.
+# A template gets only the errors and policies of contracts, and the topics. An import lists what it adds, and can add all.
 # {name} stands for the integration's name in metrics.
+
+notes:  # by section: how a template marks its defaults
+  contracts:
+    title: Defaults of the contract
+    section: contracts
+    text: Idempotency, error handling and the policy began as the template's defaults. Delete this note when you have checked them.
+  topics:
+    title: Defaults of the topics
+    section: events
+    text: Names, retention, dead letters and ordering began as the template's defaults. Delete this note when you have checked them.
 
 contracts:  # by protocol
   rest: &http

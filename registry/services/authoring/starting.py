@@ -1,6 +1,6 @@
 """Starts an integration between two systems from a template, and adds unknown systems and teams to the catalog."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
 
 from django.db import transaction
@@ -9,7 +9,7 @@ from registry.access import permissions
 from registry.design import skeletons
 from registry.design.record.base import is_slug
 from registry.design.record.findings import Problem
-from registry.models import Environment, Integration, Person, System, Team
+from registry.models import Environment, Integration, Organisation, Person, ReviewMode, System, Team
 from registry.services.authoring import integrations
 from registry.services.catalog import entries
 from registry.services.validation import MAX_LINE_LENGTH, Validator, is_storable
@@ -34,7 +34,8 @@ def start(
     *,
     name: str,
     slug: str,
-    project: str,
+    overview: dict[str, str],
+    address: str,
     template: skeletons.Template | None,
     consumer: Side,
     provider: Side,
@@ -44,18 +45,41 @@ def start(
     permissions.require_creator(by)
     resolver = _Resolver(by)
     # Both sides are looked up first, because after its first write a transaction sees what external users don't.
-    matches = [(side, _find(System, side.system), _find(Team, side.team)) for side in (consumer, provider)]
+    systems = {side: _find(System, side.system, side.role) for side in (consumer, provider)}
+    only_team = _find_only_team(systems)
+    matches = []
+    for side, system in systems.items():
+        is_new_and_own = side.system and system is None and not side.is_external
+        team_name = side.team or (only_team if is_new_and_own else "")
+        matches.append((replace(side, team=team_name), system, _find(Team, team_name, f"{side.role}_team")))
     parties = [resolver.resolve(side, system, team) for side, system, team in matches]
+    if address and not (template and "contracts" in template.record):
+        resolver.validator.add_error("address", "doesn't apply to this kind", "Clear it, or choose another kind.")
     resolver.validator.raise_if_invalid()
     if len(resolver.systems) == 2 and resolver.systems[0] == resolver.systems[1]:
         raise Invalid([Problem("provider", "is the same system as the consumer", "Name two systems.")])
-    if not name and len(resolver.systems) == 2:
-        name = " to ".join(system.name for system in resolver.systems)[:MAX_LINE_LENGTH]
-    slug = slug or _derive_slug(name) or _derive_slug(" to ".join(system.slug for system in resolver.systems))
-    document: dict[str, Any] = {"parties": parties} if resolver.systems else {}
+    # Calls go from the consumer to the provider. Events go the other way.
+    ends = resolver.systems[::-1] if template and template.name == "events" else resolver.systems
+    if not name and len(ends) == 2:
+        name = " to ".join(system.name for system in ends)[:MAX_LINE_LENGTH]
+    slug = slug or _derive_slug(name) or _derive_slug(" to ".join(system.slug for system in ends))
+    document: dict[str, Any] = {"parties": parties} if ends else {}
     if template:
-        document = template.build_document(slug or "integration", parties=parties, environments=load_environments())
-    return integrations.create(name=name, slug=slug, project=project, document=document, by=by), resolver.additions
+        environment = _choose_production() if address else ""
+        document = template.build_document(slug or "new", parties=parties, environment=environment, address=address)
+    document["overview"] = document.get("overview", {}) | overview
+    return integrations.create(name=name, slug=slug, document=document, by=by), resolver.additions
+
+
+def _find_only_team(systems: dict[Side, System | None]) -> str:
+    """Return the team that is enough for both sides if the user works alone, or else an empty string."""
+    teams = [side.team or (system.team.slug if system and system.team else "") for side, system in systems.items()]
+    return next(filter(None, teams), "") if Organisation.load_review_mode() == ReviewMode.ALONE else ""
+
+
+def _choose_production() -> str:
+    environments = load_environments()
+    return max(environments, key=environments.__getitem__, default="production")
 
 
 def load_environments() -> dict[str, bool]:
@@ -136,15 +160,15 @@ class _Resolver:
         return slug
 
 
-def _find(model: type[Entry], name: str) -> Entry | None:
+def _find(model: type[Entry], name: str, path: str) -> Entry | None:
     if not name or not is_storable(name):
         return None
     rows = model._default_manager
-    return (
-        rows.filter(slug=name).first()
-        or rows.filter(name__iexact=name).first()
-        or rows.filter(slug=_derive_slug(name)).first()
-    )
+    matches = list(rows.filter(slug=name) or rows.filter(name__iexact=name) or rows.filter(slug=_derive_slug(name)))
+    if len(matches) > 1:
+        fix = f"Type its short name: {' or '.join(match.slug for match in matches)}."
+        raise Invalid([Problem(path, "is in the catalog more than once", fix)])
+    return matches[0] if matches else None
 
 
 def _derive_slug(name: str) -> str:

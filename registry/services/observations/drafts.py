@@ -13,7 +13,7 @@ from registry.design import skeletons
 from registry.design.record import documents, pointers
 from registry.models import IndexedContract, Integration, Measurement, Observation, Person, Revision, System
 from registry.services import locks
-from registry.services.authoring import integrations, revisions, starting
+from registry.services.authoring import integrations, revisions
 from registry.services.catalog import entries
 from registry.services.observations.designs import OTHER_THAN_HTTP
 from registry.services.observations.traffic import Names
@@ -47,7 +47,7 @@ def start_design(observation: Observation, *, by: Person) -> Integration:
     template = skeletons.find_template("rest")
     assert template is not None
     parties = [_build_party("consumer", consumer), _build_party("provider", provider)]
-    document = template.build_document(slug, parties=parties, environments=starting.load_environments())
+    document = template.build_document(slug, parties=parties)
     proposals.apply_measurements(document, Summary.from_json(measurement.summary))
     name = f"{consumer.name} to {provider.name}"[:MAX_LINE_LENGTH]
     return integrations.create(name=name, slug=slug, document=document, by=by)

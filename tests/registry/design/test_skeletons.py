@@ -13,8 +13,6 @@ from registry.formats.importers import read
 from tests.registry.formats.importers.corpus import read_sample
 
 MISSING_FIELD_CODES = {needed.code for needed in REQUIREMENTS}
-FOLLOW_UP_CODES = {"alert-without-route"}
-"""Findings that are caused by fields that were left open."""
 NAMES = [entry.name for entry in TEMPLATES]
 COMMON = {
     "overview.criticality",
@@ -38,7 +36,7 @@ def test_templates_only_have_findings_for_open_fields(name: str, criticality: st
     document = get_template(name).build_document("orders-to-stock")
     document["overview"]["criticality"] = criticality
     findings = [finding for finding in check(documents.parse(document)) if finding.severity != Severity.HINT]
-    assert {finding.code for finding in findings} - FOLLOW_UP_CODES <= MISSING_FIELD_CODES
+    assert {finding.code for finding in findings} <= MISSING_FIELD_CODES
 
 
 @pytest.mark.parametrize("name", NAMES)
@@ -51,7 +49,7 @@ def test_templates_leave_the_expected_fields_open(name: str) -> None:
         for field in ("consumer", "provider")
     }
     topics = {f"topics[{topic['name']}].producer" for topic in document.get("topics", [])}
-    routes = document["monitoring"].get("alert_routes", [])
+    routes = document.get("monitoring", {}).get("alert_routes", [])
     rows = {f"monitoring.alert_routes[{route['condition']} by {route['channel']}].target" for route in routes}
     if name == "complete":
         rows |= {f"contracts[orders-to-stock-api].operations[#1].{field}" for field in ("name", "path")}
@@ -62,7 +60,16 @@ def test_names_in_a_template_follow_the_integration() -> None:
     document = get_template("bidirectional").build_document("orders.to-stock")
     assert document["contracts"][0]["name"] == "orders.to-stock-api"
     assert [topic["name"] for topic in document["topics"]] == ["orders.to-stock.events", "orders.to-stock.events.dlq"]
-    assert document["monitoring"]["metrics"][0]["name"] == "integration_orders_to_stock_requests_total"
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_a_template_promises_nothing_and_marks_its_defaults(name: str) -> None:
+    record = documents.parse(get_template(name).build_document("a"))
+    assert not {"testing", "deduplication", "consistency"} & documents.dump(record).keys()
+    assert (record.monitoring.metrics, record.monitoring.tracing.sampling) == ((), ())
+    assert not any(contract.authentication.rotation_period or contract.base_urls for contract in record.contracts)
+    chapters = ["contracts"] * bool(record.contracts) + ["events"] * bool(record.topics)
+    assert [note.section for note in record.notes if "template's defaults" in str(note.text)] == chapters
 
 
 def test_defaults_fill_open_fields_and_keep_set_values() -> None:

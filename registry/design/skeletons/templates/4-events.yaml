@@ -1,5 +1,5 @@
 name: events
-title: Events on a topic or queue
+title: Events
 summary: One system publishes what happened; others read it when they are ready.
 record:
   overview: {type: asynchronous}

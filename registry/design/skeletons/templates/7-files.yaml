@@ -1,5 +1,5 @@
 name: files
-title: Files on a schedule
+title: Files
 summary: One system puts files somewhere; the other fetches them.
 record:
   overview: {type: file_based}
@@ -8,6 +8,3 @@ record:
     - name: '{slug}-files'
       protocol: file
       idempotent: true
-  deduplication:
-    strategy: natural_key
-    notes: A file is known by its name and its SHA-256; one that came before is not read again.

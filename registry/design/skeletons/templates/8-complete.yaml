@@ -11,7 +11,6 @@ record:
       idempotent: true
       idempotency_header: Idempotency-Key
       authentication: {type: bearer_jwt, header: 'Authorization: Bearer <token>'}
-      base_urls: [{environment: production}]
       operations:
         - method: POST
           headers:

@@ -35,7 +35,7 @@ def upload_file(browser: Client, content: str | bytes, name: str = "file.yaml", 
     """Upload a file and return the resulting page."""
     data = content.encode() if isinstance(content, str) else content
     return browser.post(
-        url, {"bring": "1", "text": "", "format": "", "file": SimpleUploadedFile(name, data)}, follow=True
+        url, {"start": "rest", "text": "", "format": "", "file": SimpleUploadedFile(name, data)}, follow=True
     )
 
 
@@ -385,13 +385,13 @@ def test_a_template_begins_a_draft(browser: Client, name: str) -> None:
     response = browser.post(NEW, {"name": "Shop to stock", "start": name})
     assert response["Location"] == "/integrations/shop-to-stock/edit/overview/"
     document = get_current_draft("shop-to-stock").document
-    assert document["monitoring"]["metrics"][0]["name"].startswith("integration_shop_to_stock_")
+    assert (document.get("contracts") or document["topics"])[0]["name"].startswith("shop-to-stock")
 
 
 def test_copy_requires_a_source_integration(browser: Client, integration: Integration) -> None:
     response = browser.post(NEW, {"name": "Again", "start": "copy", "copy": ""})
     assert response.status_code == 422
-    assert "The integration to copy doesn't match the selected option. Choose the one to copy." in text(response)
+    assert "Integration to copy: Doesn't match the selected option. Choose the one to copy." in text(response)
     both = browser.post(NEW, {"name": "Again", "start": "events", "copy": "orders-to-payments"})
     assert "Select “A copy”, or clear the menu." in text(both)
     browser.post(NEW, {"name": "Again", "start": "copy", "copy": "orders-to-payments"})
