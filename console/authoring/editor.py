@@ -12,16 +12,17 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
 from console import fields, subject
-from console.authoring import choices, presence, progress, saving
+from console.authoring import choices, comments, presence, progress, saving
 from console.comparison import build_comparison
 from console.current_user import get_user
 from console.form_pages import Link
 from console.requests import PageRequest
+from console.review import discussion
 from registry.access import permissions
 from registry.design.merge import Side
 from registry.design.record import SECTIONS, DesignRecord, documents, renames
 from registry.design.record.findings import Finding
-from registry.models import CustomField, Integration, Revision
+from registry.models import CustomField, Integration, Review, Revision
 from registry.services.authoring import revisions
 from registry.services.observations.estimates import load_estimates
 from registry.support.errors import Conflict, DomainError
@@ -46,6 +47,8 @@ class ChapterState:
     focus: str = ""
     list_messages: Mapping[str, fields.ListMessage] = field(default_factory=dict)
     notice: str = ""
+    anchor: str = ""
+    """The element to show after saving."""
 
     @property
     def chapter(self) -> fields.Chapter:
@@ -204,6 +207,7 @@ def parse_posted_state(
     request: PageRequest, integration: Integration, draft: Revision, section: str
 ) -> ChapterState | None:
     """Return the chapter as typed, or None if the form arrived incomplete."""
+    comments.keep_replies(request)
     base = saving.Base.from_form_value(request.POST.get("base", ""))
     state = _load_state(request, integration, draft, section)
     # The form's last field names its sections. With "1", it has only that of its address, and the others stay as saved.
@@ -211,7 +215,8 @@ def parse_posted_state(
     sections = [section] if whole == "1" else whole.split()
     if base is None or not sections or not set(sections) <= set(state.texts):
         return None
-    texts = {name: fields.read_posted_text(name, request.POST) for name in dict.fromkeys(sections)}
+    form = choices.replace_system_names(request.POST)
+    texts = {name: fields.read_posted_text(name, form) for name in dict.fromkeys(sections)}
     if isinstance(overview := texts.get("overview"), dict) and overview["custom_fields"]:
         _normalize_custom_values(overview["custom_fields"])
     return state.with_texts(texts).with_base(base, sections)
@@ -233,6 +238,7 @@ def _handle_post(request: PageRequest, integration: Integration, draft: Revision
         return _render_page(replace(_load_state(request, integration, draft, section), notice=INCOMPLETE), status=400)
     if "act" in request.POST:
         return _handle_action(state, request.POST["act"])
+    state = replace(state, anchor=comments.answer(request, draft))
     # Without a script, nobody knows which fields were visited.
     return progress.reveal_findings(_render_page(state) if "check" in request.POST else _save(state), draft)
 
@@ -274,7 +280,7 @@ def _redirect_after_save(state: ChapterState, saved: saving.SaveResult) -> HttpR
         messages.info(state.request, "Saved and merged with changes by someone else.")
     if "next" in state.request.POST:
         return redirect(_get_next_url(state))
-    return redirect("edit", state.integration.slug, state.section)
+    return redirect(reverse("edit", args=[state.integration.slug, state.section], fragment=state.anchor or None))
 
 
 # --- both sides changed the same field ----------------------------------------------------------------------------
@@ -413,6 +419,8 @@ def _render_page(state: ChapterState, *, status: int = 200, part: str = "", only
     context = build_context(state)
     if not (part and state.request.htmx):
         context["others"] = presence.arrive(state.draft, state.chapter.name, get_user(state.request))
+        last_round = state.draft.reviews.select_related("ended_by").defer("document", "findings").order_by("pk").last()
+        context["returned"] = last_round if last_round and last_round.state == Review.State.CHANGES_REQUESTED else None
         kinds = [fields.list_suggestion_kinds(form.spec.inner) for form in context["forms"]]
         context["choices"] = choices.list_by_kind(frozenset().union(*kinds), state.record)
         return render(state.request, "console/authoring/edit.html", context, status=status)
@@ -427,6 +435,9 @@ def build_context(state: ChapterState) -> dict[str, Any]:
     shown_findings, withheld_names = _withhold_findings(state, findings)
     measured_contracts = load_estimates(record) if "contracts" in chapter.sections else []
     estimates = [estimate for measured in measured_contracts for estimate in measured.estimates]
+    open_threads = discussion.list_threads(state.draft, record, by=get_user(state.request), only_open=True)
+    own_threads = [display for display in open_threads if progress.find_chapter(display.thread.path) == chapter]
+    threads = comments.render_by_path(state.request, state.integration, own_threads)
     forms = [
         fields.build_form(
             section,
@@ -436,10 +447,13 @@ def build_context(state: ChapterState) -> dict[str, Any]:
             focus=state.focus,
             list_messages=state.list_messages,
             estimates=estimates,
+            threads=threads,
         )
         for section in chapter.sections
     ]
     nodes = [node for form in forms for node in fields.walk(form)]
+    placed_paths = {node.pointer for node in nodes if getattr(node, "threads", ())}
+    commented_paths = [display.thread.path for display in open_threads]
     remarks = progress.list_remarks(forms)
     noted = [node.name for node in nodes if node.problem or node.findings or getattr(node, "fits", False)]
     noted += [node.name for node in nodes if getattr(node, "estimate", None)]
@@ -452,10 +466,13 @@ def build_context(state: ChapterState) -> dict[str, Any]:
         "chapter": chapter,
         "forms": forms,
         "nodes": nodes,
-        "rail": progress.build_navigation(state.integration, record, findings, shown_findings, chapter),
+        "rail": progress.build_navigation(
+            state.integration, record, findings, shown_findings, commented_paths, chapter
+        ),
+        "threads_on_top": [threads[path] for path in threads if path not in placed_paths],
         "summary": remarks,
         "tally": progress.count_by_severity(remarks),
-        "renames": renames.suggest(record) if chapter.name in ("events", "topology") else (),
+        "renames": renames.suggest(record),
         "noted_names": " ".join(noted),
         "withheld_names": " ".join(withheld_names),
         "noted": [node for node in nodes if node.name in updated_names],

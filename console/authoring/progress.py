@@ -35,6 +35,7 @@ class NavEntry:
     missing: int
     errors: int
     warnings: int
+    comments: int
     is_sound: bool
 
     @property
@@ -54,7 +55,7 @@ class NavEntry:
             return "error"
         if self.warnings:
             return "warning"
-        return "complete" if self.filled and self.is_sound else "open"
+        return "complete" if self.filled and self.is_sound and not self.comments else "open"
 
 
 def build_navigation(
@@ -62,6 +63,7 @@ def build_navigation(
     record: DesignRecord,
     findings: Sequence[Finding],
     shown_findings: Sequence[Finding],
+    commented_paths: Sequence[str],
     current: fields.Chapter | None = None,
 ) -> list[NavEntry]:
     """Return the chapters, each with how complete it is."""
@@ -78,10 +80,16 @@ def build_navigation(
                 missing=sum(finding.code in COMPLETENESS for finding in faults),
                 errors=severities.count(Severity.ERROR),
                 warnings=severities.count(Severity.WARNING),
+                comments=sum(find_chapter(path) == chapter for path in commented_paths),
                 is_sound=not faults,
             )
         )
     return entries
+
+
+def find_chapter(path: str) -> fields.Chapter:
+    """Return the chapter of a field. What is about the whole record belongs to the first."""
+    return fields.CHAPTER_OF_SECTION.get(path.split(".")[0].split("[")[0], fields.CHAPTERS[0])
 
 
 def _filter_findings(chapter: fields.Chapter, findings: Sequence[Finding]) -> list[Finding]:

@@ -158,6 +158,7 @@ def _build_context(source: YamlState) -> dict[str, Any]:
     # While the text is invalid, the navigation shows the state of the saved record.
     record = source.draft.record if parsed.record is None else parsed.record
     findings = source.list_findings(record) if parsed.record is None else parsed.findings
+    commented_paths = list(source.draft.threads.filter(resolved_at=None).values_list("path", flat=True))
     count = min(source.text.count("\n") + 1, MAX_NUMBERED_LINES)
     return {
         "integration": source.integration,
@@ -165,7 +166,7 @@ def _build_context(source: YamlState) -> dict[str, Any]:
         "source": source,
         "read": parsed,
         "lines": [(line, parsed.lines.get(line, "")) for line in range(1, count + 1)],
-        "rail": progress.build_navigation(source.integration, record, findings, findings),
+        "rail": progress.build_navigation(source.integration, record, findings, findings, commented_paths),
         "is_unsaved": parsed.record is None or documents.dump(parsed.record) != source.base.document,
         "saved_seconds_ago": source.draft.seconds_since_save,
     }

@@ -3,6 +3,8 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
+from django.utils.safestring import SafeString
+
 from console.policy_picture import Picture
 from registry.design.record.contracts import Contract
 from registry.design.record.findings import Finding, Problem, Severity
@@ -30,6 +32,8 @@ class Control:
     """Whether the field is an example that was validated against its schema."""
     estimate: Estimate | None = None
     """What was measured, and what the value would have done."""
+    threads: tuple[SafeString, ...] = ()
+    """The open comments of reviewers, rendered."""
 
     @property
     def is_stated(self) -> bool:
@@ -52,7 +56,7 @@ class Control:
 
     @property
     def hiding_classes(self) -> str:
-        return "" if self.is_stated or self.problem or self.findings else self.spec.hiding_classes
+        return "" if self.is_stated or _count_own_notes(self) else self.spec.hiding_classes
 
     @property
     def range(self) -> str:
@@ -209,14 +213,14 @@ class Group:
         return _get_heading_tag(self.name)
 
     @property
-    def has_problem(self) -> bool:
-        """Whether the group contains an invalid value."""
-        return any(field.problem for field in walk(self))
+    def needs_attention(self) -> bool:
+        """Whether the group contains an invalid value or an open comment."""
+        return any(field.problem or getattr(field, "threads", ()) for field in walk(self))
 
     @property
     def opened(self) -> bool:
         """Whether the block is expanded: as the user left it, or else if it has values, problems or findings."""
-        if self.has_focus or self.has_problem:
+        if self.has_focus or self.needs_attention:
             return True
         if self.open_text:
             return self.open_text == "1"
@@ -341,7 +345,7 @@ def is_table(spec: Spec) -> bool:
 
 
 def _count_own_notes(field: Field) -> int:
-    return len(field.findings) + (field.problem is not None)
+    return len(field.findings) + (field.problem is not None) + len(getattr(field, "threads", ()))
 
 
 def _get_worst_severity(field: Field) -> str:

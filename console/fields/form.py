@@ -4,6 +4,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from django.utils.safestring import SafeString
+
 from console import policy_picture
 from registry.design.definitions import bodies, schemas
 from registry.design.record import pointers
@@ -26,7 +28,8 @@ class FieldState:
     focus: str = ""
     list_messages: Mapping[str, ListMessage] | None = None
     estimates: Mapping[str, Estimate] | None = None
-    """By pointer."""
+    threads: Mapping[str, Sequence[SafeString]] | None = None
+    """Like the estimates, by pointer."""
 
 
 def build_form(
@@ -38,6 +41,7 @@ def build_form(
     focus: str = "",
     list_messages: Mapping[str, ListMessage] | None = None,
     estimates: Sequence[Estimate] = (),
+    threads: Mapping[str, Sequence[SafeString]] | None = None,
 ) -> Group | Items:
     """Build the form of a section. `parsed` is the parsed `text`, which is needed to find the fields of findings."""
     findings_by_name = locate_findings(section, parsed.value, findings)
@@ -46,9 +50,8 @@ def build_form(
     findings_by_name = {
         name: field_findings for name, field_findings in findings_by_name.items() if name not in problems
     }
-    notes = FieldState(
-        problems, findings_by_name, focus, list_messages, {estimate.pointer: estimate for estimate in estimates}
-    )
+    estimates_by_pointer = {estimate.pointer: estimate for estimate in estimates}
+    notes = FieldState(problems, findings_by_name, focus, list_messages, estimates_by_pointer, threads)
     with schemas.limit_validation():
         root = _build_field(get_section_spec(section), text, parsed.value, section, section, notes)
     if isinstance(root, Control):
@@ -142,7 +145,12 @@ def _build_field(spec: Spec, text: Text, value: Any, name: str, pointer: str, no
         last_action = (notes.list_messages or {}).get(name)
         return Items(spec, name, pointer, items, findings, problem, last_action, notes.focus == f"{name}.add")
     estimate = (notes.estimates or {}).get(pointer)
-    return Control(spec, name, pointer, text, problem, findings, notes.focus == name, estimate=estimate)
+    # Custom fields and attachments have their own layouts, without a place for comments.
+    has_place = not name.startswith(("overview.custom_fields", "attachments"))
+    threads = tuple((notes.threads or {}).get(pointer, ())) if has_place else ()
+    return Control(
+        spec, name, pointer, text, problem, findings, notes.focus == name, estimate=estimate, threads=threads
+    )
 
 
 def _build_group(spec: Spec, text: Mapping[str, Text], value: Any, name: str, pointer: str, notes: FieldState) -> Group:

@@ -23,7 +23,7 @@ def render_control(control: Control) -> SafeString:
         label = format_html('<label for="{}">{}{}</label>', control.id, control.label, tag)
     bounds = format_html(' <span class="nowrap">{}.</span>', control.range) if control.range else _NOTHING
     return format_html(
-        '<div class="field is-{} {} {}">{}{}<p class="help" id="{}-help">{}{}{}</p>{}{}</div>',
+        '<div class="field is-{} {} {}">{}{}<p class="help" id="{}-help">{}{}{}</p>{}{}{}</div>',
         control.kind,
         spec.size,
         control.hiding_classes,
@@ -35,6 +35,7 @@ def render_control(control: Control) -> SafeString:
         describe_separators(control.kind),
         render_notes(control),
         _render_preview(control) if spec.language == "markdown" else _render_example_button(control),
+        format_html_join("", "{}", zip(control.threads)),
     )
 
 

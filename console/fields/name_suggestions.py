@@ -15,6 +15,8 @@ from registry.design.record.topics import Topic
 from registry.design.record.topology import Topology
 from registry.support import names
 
+from . import lists
+
 CHOICES: dict[tuple[type[Part], str], str] = {
     (Party, "system"): "systems",
     (Party, "team"): "teams",
@@ -62,6 +64,15 @@ def strip_base_urls(part: type[Part], data: dict[str, Any]) -> dict[str, Any]:
         for operation in data["operations"]
     ]
     return {**data, "operations": operations}
+
+
+def split_names(text: str) -> list[str]:
+    """Split a list of names. A space separates short names such as `web-shop ledger`, but not `Web shop`."""
+    typed_names = []
+    for entry in lists.split_values(text):
+        are_slugs = "-" in entry and all(is_slug(word) for word in entry.split())
+        typed_names += entry.split() if are_slugs else [entry]
+    return typed_names
 
 
 def to_slug(text: str) -> str:

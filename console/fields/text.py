@@ -105,6 +105,8 @@ def _to_data(spec: Spec, text: Text) -> Any:
     if spec.kind == "words":
         if spec.quantity:
             return quantity_fields.parse_values(spec.quantity, text)
+        if spec.is_slug:
+            return [name_suggestions.to_slug(name) for name in name_suggestions.split_names(text)]
         return [_parse_scalar(spec.items_kind, word) for word in re.split(r"[,;\s]+", text) if word]
     if spec.quantity:
         return quantity_fields.parse_value(spec.quantity, text)

@@ -13,6 +13,7 @@ from registry.design.diff import Change
 from registry.design.record import SECTIONS, DesignRecord, documents, labels, pointers
 from registry.models import Comment, PendingComment, Person, Revision, Thread, Visit
 from registry.services.review import threads as services
+from registry.support.errors import DomainError
 
 MAX_THREADS = 200
 MAX_SUBJECTS = 300
@@ -63,10 +64,14 @@ class ThreadSubject:
     label: str
 
 
-def list_threads(revision: Revision, record: DesignRecord, *, by: Person, since: Visit | None) -> list[ThreadDisplay]:
+def list_threads(
+    revision: Revision, record: DesignRecord, *, by: Person, since: Visit | None = None, only_open: bool = False
+) -> list[ThreadDisplay]:
     """Return the threads of a revision, open ones first, then by age with the oldest first."""
     comments = Prefetch("comments", Comment.objects.select_related("by", "decided_by"))
     queryset = Thread.objects.filter(revision=revision).select_related("opened_by", "resolved_by")
+    if only_open:
+        queryset = queryset.filter(resolved_at=None)
     threads = list(queryset.prefetch_related(comments).order_by("opened_at", "id")[:MAX_THREADS])
     may_resolve_all = bool(threads) and _may_resolve_all(revision, by)
     displays = [
@@ -126,6 +131,12 @@ def parse_proposal(record: DesignRecord, path: str, typed: str) -> Any:
         return services.MISSING
     control = fields.find_control(section, getattr(record, section), path)
     return services.MISSING if control is None else fields.parse_control(control[0], typed)
+
+
+def describe_error(error: DomainError) -> str:
+    problems = getattr(error, "problems", ())
+    sentences = [f"The {problem.path or 'comment'} {problem.message}. {problem.fix}" for problem in problems]
+    return " ".join(sentences) or f"{error.message} {error.fix}"
 
 
 def _get_value(record: DesignRecord, path: str) -> Any:

@@ -46,7 +46,7 @@ def begin(request: PageRequest, slug: str) -> HttpResponse:
             return redirect(f"{reverse('review', args=[slug])}#{path.partition('.')[0].partition('[')[0]}")
         thread = threads.open_thread(revision, path=path, text=text, proposal=value, by=by)
     except DomainError as error:
-        return render_with_error(request, slug, _describe_error(error))
+        return render_with_error(request, slug, discussion.describe_error(error))
     return redirect(f"{reverse('review', args=[slug])}#thread-{thread.pk}")
 
 
@@ -65,7 +65,7 @@ def comments(request: PageRequest, slug: str) -> HttpResponse:
     try:
         count = pending.send(revision, by=by)
     except DomainError as error:
-        return render_with_error(request, slug, _describe_error(error))
+        return render_with_error(request, slug, discussion.describe_error(error))
     if count:
         messages.success(request, f"{format_count(count, 'comment')} sent.")
     return redirect("review", slug)
@@ -97,7 +97,7 @@ def thread(request: PageRequest, slug: str, key: int) -> HttpResponse:
         else:
             threads.reply(target, text=request.POST.get("text", ""), by=by)
     except DomainError as error:
-        return render_with_error(request, slug, _describe_error(error), thread=target.pk)
+        return render_with_error(request, slug, discussion.describe_error(error), thread=target.pk)
     return redirect(f"{reverse('review', args=[slug])}#thread-{target.pk}")
 
 
@@ -110,7 +110,7 @@ def proposal(request: PageRequest, slug: str, key: int) -> HttpResponse:
     try:
         new_round = decide(comment, by=get_user(request))
     except DomainError as error:
-        return render_with_error(request, slug, _describe_error(error), thread=comment.thread_id)
+        return render_with_error(request, slug, discussion.describe_error(error), thread=comment.thread_id)
     if decide is proposals.decline:
         messages.info(request, f"Declined. {comment.by.name} is notified.")
     elif new_round is None:
@@ -121,9 +121,3 @@ def proposal(request: PageRequest, slug: str, key: int) -> HttpResponse:
             request, "Accepted. A new review round has started. Unaffected signatures can be carried over."
         )
     return redirect("review", slug)
-
-
-def _describe_error(error: DomainError) -> str:
-    problems = getattr(error, "problems", ())
-    sentences = [f"The {problem.path or 'comment'} {problem.message}. {problem.fix}" for problem in problems]
-    return " ".join(sentences) or f"{error.message} {error.fix}"

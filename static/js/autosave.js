@@ -258,6 +258,14 @@ function markVisited(element) {
   return noted.dataset.withheld.split(" ").some((name) => names.includes(name));
 }
 
+// Sends the whole form, as a click on this button does without a script.
+function sendReply({ name, value }) {
+  if (unsaved.isLeaving || ["offline", "failed", "expired"].includes(editorForm.dataset.state)) return;
+  editorForm.append(Object.assign(document.createElement("input"), { type: "hidden", name, value }));
+  unsaved.isLeaving = true;
+  editorForm.submit();
+}
+
 // Marks a field that another user changed, until it gets the focus.
 function markMergedField(control) {
   const field = control?.closest(".field");
@@ -294,7 +302,8 @@ if (editorForm) {
     event.preventDefault();
     const opensNext = event.submitter?.name === "next";
     const isSaved = await autosave.save();
-    if (isSaved && opensNext) location.assign(editorForm.dataset.next);
+    if (event.submitter?.closest(".reply")) sendReply(event.submitter);
+    else if (isSaved && opensNext) location.assign(editorForm.dataset.next);
     else if (editorForm.dataset.state === "clash") editorForm.requestSubmit();
     else if (editorForm.dataset.state === "problems") autosave.showProblem();
   });

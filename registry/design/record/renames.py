@@ -25,7 +25,10 @@ def suggest(record: DesignRecord) -> tuple[Rename, ...]:
     """Suggest the most similar unused topic for each unknown name."""
     topics = [topic.name for topic in record.topics if topic.name]
     used = list(_iter_topic_references(record))
-    unused = [name for name in topics if name not in {*used, *_iter_dead_letter_queues(record)}]
+    # An event may already name the new topic, while the rest of the record doesn't.
+    settled = {record.topology.queue, *(row.topic for row in record.ordering), *_iter_dead_letter_queues(record)}
+    unsettled = [name for name in topics if name not in settled]
+    unused = [name for name in unsettled if name not in used] or unsettled
     suggestions = []
     for old in dict.fromkeys(name for name in used if name not in topics):
         close_matches = difflib.get_close_matches(old, unused, n=1, cutoff=0) if len(unused) > 1 else unused[:]

@@ -14,7 +14,7 @@ from console import fields
 from console.authoring import saving
 from registry.design.record import SECTIONS
 from registry.design.record.notes import NoteSection
-from registry.models import Event, Integration, Person, Review, Revision
+from registry.models import Event, Integration, Person, Review, Revision, System
 from registry.services.authoring import revisions
 from registry.services.review import submitting
 from tests import landscape
@@ -62,7 +62,7 @@ def test_section_page_query_counts(
     browser: Client, section: str, django_assert_num_queries: DjangoAssertNumQueries
 ) -> None:
     chapter = fields.CHAPTER_OF_SECTION[section]
-    with django_assert_num_queries(8 + NAMES_OFFERED.get(chapter.name, 0) + (section == "contracts")):
+    with django_assert_num_queries(10 + NAMES_OFFERED.get(chapter.name, 0) + (section == "contracts")):
         page = browser.get(f"/integrations/orders-to-payments/edit/{section}/")
     assert page.status_code == 200
 
@@ -70,7 +70,7 @@ def test_section_page_query_counts(
 def test_yaml_and_new_integration_page_query_counts(
     browser: Client, django_assert_num_queries: DjangoAssertNumQueries
 ) -> None:
-    with django_assert_num_queries(8):
+    with django_assert_num_queries(9):
         assert browser.get(YAML).status_code == 200
     with django_assert_num_queries(6):
         assert browser.get("/integrations/new/").status_code == 200
@@ -472,6 +472,32 @@ def test_concurrent_yaml_saves_are_merged_by_field(
     assert load_document(integration)["overview"]["purpose"].startswith("Third")
 
 
+@pytest.mark.parametrize(
+    ("typed", "slugs"),
+    [
+        ("Loyalty", ["loyalty"]),
+        ("Web shop, TILL", ["web-shop", "payment-service"]),
+        ("web-shop ledger", ["web-shop", "ledger"]),
+    ],
+)
+def test_systems_of_an_event_are_typed_by_name(
+    browser: Client, integration: Integration, typed: str, slugs: list[str]
+) -> None:
+    System.objects.filter(slug="payment-service").update(name="Till")
+    url = "/integrations/orders-to-payments/edit/events/"
+    browser.post(url, read_form(browser.get(url)) | {"events.0.published_by": "Till", "events.0.consumed_by": typed})
+    event = load_document(integration)["events"][0]
+    assert (event["published_by"], event["consumed_by"]) == ("payment-service", slugs)
+
+
+def test_the_offer_to_rename_a_topic_stays_in_every_chapter(browser: Client) -> None:
+    browser.post("/integrations/new/", {"name": "News", "start": "events"})
+    url = "/integrations/news/edit/events/"
+    browser.post(url, read_form(browser.get(url)) | {"topics.0.name": "orders", "events.0.topic": "orders"})
+    for chapter in fields.CHAPTERS:
+        assert "Rename to orders…" in browsing.text(browser.get(f"/integrations/news/edit/{chapter.name}/"))
+
+
 # --- a new one --------------------------------------------------------------------------------------------------------
 
 
@@ -490,25 +516,25 @@ def test_copy_source_is_a_text_field_with_many_integrations(
     landscape.create_integrations(200, by=ann, slug=seq("number-"), criticality="low", state="proposed")
     page = markup(browser.get("/integrations/new/?copy=orders-to-payments"))
     assert '<option value="orders-to-payments"' not in page
-    assert '<input class="control mono" type="text" name="copy" value="orders-to-payments"' in page
+    assert '<input type="text" name="copy" value="orders-to-payments"' in page
 
 
 @pytest.mark.parametrize(
     ("typed", "problem"),
     [
-        ({"name": "", "slug": ""}, "Name is missing"),
-        ({"name": "X", "slug": "Not Plain"}, "The address is not a valid name"),
-        ({"name": "X", "slug": "new"}, "The address is reserved"),
+        ({"name": "", "slug": ""}, "Name: Is missing"),
+        ({"name": "X", "slug": "Not Plain"}, "Short name: Is not a valid name"),
+        ({"name": "X", "slug": "new"}, "Short name: Is reserved"),
         ({"name": "X", "slug": "orders-to-payments"}, "is taken"),
-        ({"name": "X", "slug": "x", "copy": "gone\x00"}, "no longer exists"),
-        ({"name": "X\x00", "slug": "x"}, "contains a character that cannot be displayed"),
-        ({}, "Name is missing"),
+        ({"name": "X", "slug": "x", "copy": "gone"}, "no longer exists"),
+        ({"name": "X\x07", "slug": "x"}, "Contains a character that cannot be displayed"),
+        ({}, "Name: Is missing"),
     ],
 )
 def test_new_integration_form_shows_field_errors(browser: Client, typed: dict[str, str], problem: str) -> None:
     page = browser.post("/integrations/new/", typed)
     assert page.status_code == 422
-    assert problem in page.content.decode()
+    assert problem in browsing.text(page).replace(" :", ":")
     assert browsing.form(page, "begin")["name"] == typed.get("name", "")
 
 
