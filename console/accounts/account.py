@@ -11,6 +11,7 @@ from django.utils import timezone
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST
 
+from console import resent_forms
 from console.accounts import security
 from console.accounts.forms import OVERLAPS, AwayForm, PersonalTokenForm, ServiceTokenForm
 from console.current_user import get_user
@@ -43,6 +44,9 @@ def issue(request: PageRequest) -> HttpResponse:
     if not form.is_valid():
         context = {"service_form" if is_service else "personal_form": form}
         return render_page(request, context, status=400)
+    if resent_forms.is_resent(request):
+        messages.info(request, resent_forms.NOTICE)
+        return redirect("account")
     cleaned = form.cleaned_data
     expires_at = timezone.now() + timedelta(days=cleaned["days"]) if cleaned["days"] else None
     if is_service:

@@ -134,6 +134,8 @@ def _sign(
         return redirect("home")
     if not signed_review.is_open:
         messages.success(request, f"Signed. Version {signed_review.revision.version} {_describe_approval(sign_off)}")
+        if signed_review.is_alone and signed_review.revision.based_on_id is None:
+            return redirect("connect", integration.slug)
     elif carried:
         messages.success(request, f"Your signature as {offer.label} also applies to this round.")
     else:

@@ -132,7 +132,7 @@ def _render_submit_page(
         "needs_justifications": requirements.needs_justifications(requirement),
         "justification": request.POST.get("justification", ""),
         "justification_problem": by_path.get("justification"),
-        "change_note": request.POST.get("change_note", draft.change_note),
+        "change_note": request.POST.get("change_note", draft.change_note or ("" if base else "The first version.")),
         "note_problem": by_path.get("change_note"),
         # The page scrolls to the first missing answer.
         "first_missing": next(

@@ -6,13 +6,14 @@ from datetime import timedelta
 
 from django import forms
 from django.conf import settings
+from django.contrib import messages
 from django.http import HttpResponse, QueryDict
-from django.shortcuts import render
+from django.shortcuts import redirect, render
 from django.utils import timezone
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
-from console import subject
+from console import resent_forms, subject
 from console.accounts.forms import DAYS
 from console.current_user import get_user
 from console.requests import PageRequest
@@ -42,7 +43,10 @@ class ConnectForm(forms.Form):
 
     def __init__(self, posted: QueryDict | None, *, integration: Integration, record: DesignRecord) -> None:
         consumers = [party.system for party in record.parties if party.role == "consumer"]
-        super().__init__(posted, initial={"system": consumers[0] if consumers else None})
+        addresses = [address for contract in record.contracts for address in contract.base_urls if address.url]
+        # A client can only call in an environment in which the provider has an address.
+        environment = addresses[0].environment if addresses else None
+        super().__init__(posted, initial={"system": consumers[0] if consumers else None, "environment": environment})
         systems = System.objects.filter(slug__in=[party.system for party in record.parties], is_external=False)
         served = Release.objects.filter(integration=integration).values("environment")
         for name, choices in (("system", systems), ("environment", Environment.objects.filter(pk__in=served))):
@@ -66,6 +70,9 @@ def connect(request: PageRequest, slug: str) -> HttpResponse:
     secret = ""
     form = ConnectForm(request.POST if request.method == "POST" else None, integration=integration, record=record)
     if form.is_valid():
+        if resent_forms.is_resent(request):
+            messages.info(request, resent_forms.NOTICE)
+            return redirect("connect", slug)
         days = form.cleaned_data["days"]
         context["issued"], secret = tokens.issue_service(
             name=integration.slug,
@@ -112,6 +119,9 @@ def _build_snippets(slug: str, record: DesignRecord, url: str, secret: str) -> l
         python.append(f'client = integration.http("{name}")  # an httpx.Client')
         java.append(f'var client = integration.http("{name}"); // a java.net.http.HttpClient')
         node.append(f'const client = integration.http("{name}"); // works like fetch')
+        python.append('print(client.get("/").status_code)')
+        node.append('console.log((await client("/")).status);')
+    node.append("await registry.close(); // at shutdown: lets the process exit")
     return [
         Snippet("curl", "curl", "\n".join(shell)),
         Snippet("python", "Python", "\n".join(python), "pip install ./sdk/python"),

@@ -16,7 +16,7 @@ from console.requests import PageRequest
 from console.set_up.forms import OrganisationForm, SetUpForm
 from console.uploads import read_upload
 from registry.access import permissions
-from registry.models import CustomField, Organisation, Page, Tag, Tagging, count_capped, paginate
+from registry.models import CustomField, Organisation, Page, ReviewMode, Tag, Tagging, count_capped, paginate
 from registry.services.set_up import organisation
 from registry.support.errors import Invalid
 
@@ -32,7 +32,7 @@ def set_up(request: PageRequest) -> HttpResponse:
     def submit(cleaned: FormData) -> HttpResponse:
         organisation.set_up(**cleaned, by=by)
         messages.success(request, "The registry is set up. You can write and approve design records.")
-        return redirect("home")
+        return redirect("integration-new" if cleaned["review_mode"] == ReviewMode.ALONE else "home")
 
     form = functools.partial(SetUpForm, initial={"own_name": by.get_full_name()})
     return form_pages.handle(request, "console/set_up/set_up.html", form, submit)

@@ -1,9 +1,11 @@
-"""From an empty registry to served settings in a real browser, counting the forms that it takes."""
+"""From an empty registry to a first call in a real browser, counting the screens and inputs that it takes."""
 
 import re
 import subprocess
 import sys
+import threading
 from contextlib import ExitStack
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import urlsplit
 
 import pytest
@@ -12,6 +14,7 @@ from playwright.sync_api import expect
 from registry.services.set_up import organisation
 from tests.console.accounts.steps import get_mailed_link
 from tests.e2e.conftest import PROJECT, WatchedContext
+from tests.programs import find_program
 from tests.server.test_supervise import Registry
 
 pytestmark = pytest.mark.browser
@@ -20,27 +23,48 @@ ADDRESS = "/integrations/web-shop-to-stripe"
 
 
 @pytest.fixture
-def forms():
-    """The addresses of the forms that were sent. The editor counts once."""
+def screens():
+    """The addresses of the pages that were shown, in order. A page that answers its own form counts once."""
     return []
 
 
 @pytest.fixture
-def join(browser, forms):
+def inputs():
+    """The page and name of each field in which something was typed or chosen."""
+    return set()
+
+
+@pytest.fixture
+def provider():
+    """A server that answers every call, and lists their paths."""
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self):
+            server.paths.append(self.path)
+            self.send_response(200)
+            self.end_headers()
+
+    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        server.paths = []
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield server
+        server.shutdown()
+
+
+@pytest.fixture
+def join(browser, screens, inputs):
     """`join(url, link)` opens an invitation in a new window, chooses a password, and returns the page."""
 
-    def count_form(request):
-        if request.method != "POST" or request.redirected_from:
-            return
-        path = urlsplit(request.url).path
-        if "/edit/" not in path:
-            forms.append(path)
-        elif "editor" not in forms:
-            forms.append("editor")
+    def count_screen(frame):
+        path = urlsplit(frame.url).path
+        if frame.parent_frame is None and screens[-1:] != [path]:
+            screens.append(path)
 
     def accept_invitation(url, link):
         page = windows.enter_context(WatchedContext(browser, base_url=url)).new_page()
-        page.on("request", count_form)
+        page.on("framenavigated", count_screen)
+        page.expose_binding("countInput", lambda source, name: inputs.add(name))
+        page.add_init_script("addEventListener('input', (event) => countInput(location.pathname + event.target.name))")
         page.goto(link[link.index("/sign-in/") :])
         page.get_by_label("New password", exact=True).fill(PASSWORD)
         page.get_by_label("Repeat the new password").fill(PASSWORD)
@@ -65,36 +89,28 @@ def set_up(page, mode):
     page.get_by_label("Your full name").fill("Ada Adams")
     page.get_by_label(mode).check()
     page.get_by_role("button", name="Set up").click()
-    expect(page.get_by_role("heading", name="Set up Acme")).to_be_visible()
 
 
-def write_record(page):
-    page.get_by_role("link", name="Create the first integration").click()
-    page.get_by_label("Consumer", exact=True).fill("Web shop")
+def create_integration(page, address, *, is_external=False):
+    page.get_by_role("combobox", name="Consumer", exact=True).fill("Web shop")
+    page.get_by_role("combobox", name="Provider", exact=True).fill("Stripe")
     page.get_by_label("Consumer's team").fill("Shop")
-    page.get_by_label("Provider", exact=True).fill("Stripe")
-    page.get_by_label("Another company runs the provider").check()
-    page.get_by_role("button", name="Create draft 0.1").click()
-    page.locator("[name='overview.purpose']").fill("Take payments for orders.")
-    page.locator("[name='overview.criticality']").select_option("low")
-    page.keyboard.press("Control+s")
-    expect(page.locator("#state .when-saved")).to_be_visible()
+    if is_external:
+        page.get_by_label("Another company runs the provider").check()
+    page.get_by_label("Address in production").fill(address)
+    page.get_by_label("Purpose").fill("Take payments for orders.")
+    page.get_by_label("Criticality").select_option("high")
+    expect(page.get_by_placeholder("Web shop to Stripe")).to_be_visible()
+    page.get_by_role("button", name="Continue").click()
 
 
-def submit_and_sign(page, button):
-    justifications = page.locator("textarea[name^='why:']").all()
-    assert len(justifications) <= 7, "with the eight other fields, a first record takes more than 15"
-    for justification in justifications:
-        justification.fill("Follows in the next version.")
-    page.get_by_label("What changed, and why").fill("The first version.")
+def sign(page, button):
     page.get_by_label("Confirm with your password").fill(PASSWORD)
     page.get_by_role("button", name=button).click()
-    expect(page).to_have_url(re.compile(r"/review/\?signed=author"))
 
 
 def connect(page):
     """Issue a token, and return the lines for the shell."""
-    page.get_by_role("link", name="Connect a service").click()
     page.get_by_role("button", name="Issue a token").click()
     expect(page.get_by_text("Copy it now")).to_be_visible()
     return page.locator("#curl").inner_text()
@@ -120,41 +136,51 @@ def invite(page, name, access):
 def sign_from_inbox(page, button):
     page.goto("/")
     page.get_by_role("link", name="Web shop to Stripe").click()
-    page.get_by_label("Confirm with your password").fill(PASSWORD)
-    page.get_by_role("button", name=button).click()
+    sign(page, button)
     expect(page).to_have_url(re.compile(r"\?signed="))
 
 
-def test_one_person_is_served_after_one_command_and_six_forms(
-    empty_registry, join, forms, list_layout_problems, picture
+def test_one_person_calls_a_provider_after_five_screens_and_twelve_inputs(
+    empty_registry, provider, join, screens, inputs, list_layout_problems, picture, tmp_path
 ):
     url = f"http://127.0.0.1:{empty_registry.port}"
     link = re.findall(rf"{url}/sign-in/invitation/\S+", empty_registry.start())[0]
     page = join(url, link)
-    assert list_layout_problems(page, "/set-up/", "first-set-up") == {}
+    page.set_viewport_size({"width": 1440, "height": 900})
     set_up(page, "Alone, for trying it out")
-    assert list_layout_problems(page, "/", "first-inbox") == {}
-    write_record(page)
-    page.goto(f"{ADDRESS}/submit/")
-    submit_and_sign(page, "Sign and approve alone")
-    expect(page.get_by_text("by its author alone")).to_be_visible()
+    expect(page.get_by_role("button", name="Continue")).to_be_in_viewport(ratio=1)
+    create_integration(page, f"http://127.0.0.1:{provider.server_port}/v1")
+    picture(page, "first-submit")
+    sign(page, "Sign and approve alone")
     shell = connect(page)
     picture(page, "first-token")
     assert run_in_shell(shell).startswith("HTTP/1.1 200")
-    assert len(forms) == 6, forms
+    python = page.locator("#python").inner_text()
+    assert run_in_shell(f'{shell}\nPYTHONPATH=sdk/python/src "$0" -c "$1"', sys.executable, python).endswith("200\n")
+    assert provider.paths == ["/v1/"]
+    assert (len(screens), len(inputs)) == (5, 12), (screens, inputs)
 
-    python = page.locator("#python").inner_text() + "\nprint(client.build_request('GET', 'https://example.com').method)"
-    assert run_in_shell(f'{shell}\nPYTHONPATH=sdk/python/src "$0" -c "$1"', sys.executable, python).endswith("GET\n")
+    (tmp_path / "node_modules").mkdir()
+    (tmp_path / "node_modules" / "integration-registry-sdk").symlink_to(PROJECT / "sdk" / "node")
+    script = tmp_path / "first.mjs"
+    script.write_text(page.locator("#node").inner_text())
+    assert run_in_shell(f'{shell}\n"$0" "$1"', find_program("node"), script).endswith("200\n")
+    page.reload()
+    expect(page.get_by_text("The token was already issued")).to_be_visible()
     assert list_layout_problems(page, f"{ADDRESS}/live/connect/", "first-connect") == {}
 
 
 def test_three_people_of_one_team_approve_an_outside_provider(
-    transactional_db, live_server, settings, join, forms, list_layout_problems, picture
+    transactional_db, live_server, settings, join, list_layout_problems, picture
 ):
     settings.PUBLIC_URL = live_server.url
     ada = join(live_server.url, organisation.invite_first_administrator())
+    assert list_layout_problems(ada, "/set-up/", "first-set-up") == {}
     set_up(ada, "The document's five roles")
-    write_record(ada)
+    expect(ada.get_by_role("heading", name="Set up Acme")).to_be_visible()
+    assert list_layout_problems(ada, "/", "first-inbox") == {}
+    ada.get_by_role("link", name="Create the first integration").click()
+    create_integration(ada, "https://api.example.com", is_external=True)
     bob = join(live_server.url, invite(ada, "Bob Brown", "[name=leads][value=shop]"))
     eve = join(live_server.url, invite(ada, "Eve Evans", "[name=roles][value=approvers]"))
 
@@ -164,13 +190,14 @@ def test_three_people_of_one_team_approve_an_outside_provider(
     ada.get_by_role("button", name="Save").click()
     expect(ada.get_by_text("rule “Integrations with stripe”")).to_be_visible()
     expect(ada.get_by_text("can't finish")).to_have_count(0)
-    submit_and_sign(ada, "Sign and submit for review")
+    sign(ada, "Sign and submit for review")
+    expect(ada).to_have_url(re.compile(r"/review/\?signed=author"))
 
     assert list_layout_problems(bob, f"{ADDRESS}/review/", "first-both-sides") == {}
     sign_from_inbox(bob, "Sign as consumer and provider team lead")
     sign_from_inbox(eve, "Sign and approve 1.0")
     ada.reload()
+    ada.get_by_role("link", name="Connect a service").click()
     assert run_in_shell(connect(ada)).startswith("HTTP/1.1 200")
-    assert len(forms) == 13, forms
     assert list_layout_problems(ada, "/organisation/", "first-organisation") == {}
     assert list_layout_problems(ada, "/integrations/new/", "first-new") == {}

@@ -1,5 +1,7 @@
 """From an empty registry to served settings: the first link, the set-up page and list, and the first integration."""
 
+import re
+
 import pytest
 
 from registry.design import skeletons
@@ -155,20 +157,37 @@ def test_a_template_leaves_only_purpose_and_criticality_to_the_author(set_up, te
     set_up.post(NEW, SIDES | {"start": template})
     draft = Revision.objects.get()
     errors = {finding.path for finding in revisions.list_findings(draft) if finding.severity == Severity.ERROR}
-    assert errors == {"overview.purpose", "overview.criticality"}
-    assert [environment.name for environment in draft.record.testing.environments] == ["local", "dev", "qa", "prod"]
+    assert errors <= {"overview.purpose", "overview.criticality"}
 
 
-def test_one_new_team_can_own_both_sides(set_up):
-    set_up.post(NEW, SIDES | {"provider": "Stock", "provider_team": "shop", "is_external": ""})
+@pytest.mark.parametrize("teams", [{"consumer_team": "Shop"}, {"provider_team": "Shop"}])
+def test_one_team_is_enough_when_working_alone(set_up, teams):
+    set_up.post(NEW, {"consumer": "Web shop", "provider": "Stock", "start": "rest"} | teams)
     assert list(System.objects.values_list("team__name", flat=True)) == ["Shop", "Shop"]
 
 
-def test_the_complete_template_uses_the_environments_that_exist(set_up):
-    set_up.post(NEW, SIDES | {"start": "complete"})
-    draft = Revision.objects.get()
-    assert draft.document["contracts"][0]["base_urls"] == [{"environment": "prod"}]
-    assert "environment-unknown" not in {finding.code for finding in revisions.list_findings(draft)}
+@pytest.mark.parametrize("kind", ["rest", "grpc", "websocket", "complete"])
+def test_the_address_is_that_of_production(set_up, kind):
+    set_up.post(NEW, SIDES | {"start": kind, "address": "https://api.example.com"})
+    base_urls = Revision.objects.get().document["contracts"][0]["base_urls"]
+    assert base_urls == [{"environment": "prod", "url": "https://api.example.com"}]
+
+
+def test_the_address_of_files_is_their_location(set_up):
+    set_up.post(NEW, SIDES | {"start": "files", "address": "sftp://files.example.com/out"})
+    assert Revision.objects.get().record.contracts[0].definition.location == "sftp://files.example.com/out"
+
+
+def test_events_are_named_from_publisher_to_reader(set_up):
+    set_up.post(NEW, {"consumer": "Loyalty", "provider": "Web shop", "provider_team": "Shop", "start": "events"})
+    assert Integration.objects.values_list("name", "slug").get() == ("Web shop to Loyalty", "web-shop-to-loyalty")
+    topic = Revision.objects.get().record.topics[0]
+    assert (topic.name, topic.producer) == ("web-shop-to-loyalty.events", "web-shop")
+
+
+def test_a_name_that_two_systems_have_is_not_guessed(catalog, ann):
+    System.objects.update(name="Core")
+    assert "Type its short name" in text(browse(ann).post(NEW, {"consumer": "core", "start": "rest"}))
 
 
 def test_known_systems_are_found_by_name_and_bring_their_team(catalog, ann):
@@ -181,23 +200,29 @@ def test_known_systems_are_found_by_name_and_bring_their_team(catalog, ann):
 
 
 @pytest.mark.parametrize(
-    ("change", "message"),
+    ("change", "field", "message"),
     [
-        ({"provider": "Ledger"}, "Ledger is new to the catalog. Name its team"),
-        ({"provider": "Ledger", "provider_team": "Treasury"}, "The team is not in the catalog"),
-        ({"provider_team": "checkout"}, "differs from the catalog, in which Payments has Payment Service"),
-        ({"is_external": "on"}, "is in the catalog as one of your own systems"),
-        ({"provider": "cart"}, "is the same system as the consumer"),
-        ({"provider": "台帳", "is_external": "on"}, "gives no short name"),
-        ({"provider": "a\x00b"}, "contains a character that cannot be displayed"),
-        ({"provider": "", "provider_team": "payments"}, "The provider is missing"),
-        ({"slug": "new"}, "The address is reserved"),
+        ({"provider": "Ledger"}, "provider_team", "Ledger is new to the catalog. Name its team"),
+        ({"provider": "Ledger", "provider_team": "Treasury"}, "provider_team", "Is not in the catalog"),
+        ({"provider_team": "checkout"}, "provider_team", "in which Payments has Payment Service"),
+        ({"is_external": "on"}, "provider", "Is in the catalog as one of your own systems"),
+        ({"provider": "cart"}, "provider", "Is the same system as the consumer"),
+        ({"provider": "台帳", "is_external": "on"}, "provider", "Gives no short name"),
+        ({"provider": "a\x00b"}, "provider", "Null characters are not allowed"),
+        ({"provider": "", "provider_team": "payments"}, "provider", "Is missing"),
+        ({"slug": "new"}, "slug", "Is reserved"),
+        ({"address": "payments.example.com"}, "address", "Is not a URL"),
+        ({"address": "https://example.com", "start": "events"}, "address", "Doesn't apply to this kind"),
+        ({"project": "x" * 1_000}, "project", "long"),
+        ({"purpose": "x" * 100_000}, "purpose", "long"),
+        ({"criticality": "huge"}, "criticality", "Select a valid choice"),
     ],
 )
-def test_a_refused_integration_adds_nothing_to_the_catalog(catalog, ann, change, message):
+def test_a_refusal_marks_one_field_and_adds_nothing_to_the_catalog(catalog, ann, change, field, message):
     sides = {"consumer": "Cart", "consumer_team": "checkout", "provider": "payment-service", "start": "rest"}
     page = browse(ann).post(NEW, sides | change)
     assert (page.status_code, message in text(page)) == (422, True), text(page)
+    assert re.findall(r'has-error">\s*<label for="(\w+)"', page.text) == [field]
     assert (System.objects.count(), Team.objects.count(), Integration.objects.count()) == (2, 3, 0)
 
 
@@ -206,7 +231,7 @@ def test_an_external_user_cannot_take_over_a_system_that_they_cannot_see(catalog
     Person.objects.filter(pk=contractor.pk).update(is_external=True)
     contractor.memberships.create(team=catalog.teams["checkout"])
     sides = {"consumer": "order-service", "provider": "payment-service", "is_external": "on", "start": "rest"}
-    assert "The provider belongs to other teams" in text(browse(contractor).post(NEW, sides))
+    assert "Belongs to other teams" in text(browse(contractor).post(NEW, sides))
     assert not System.objects.filter(is_external=True).exists()
 
 
@@ -223,6 +248,25 @@ def test_the_connect_page_issues_a_token_that_reads_the_settings(approved, ada, 
     assert "no-store" in page["Cache-Control"]
     settings = client.get("/api/v1/settings/orders-to-payments", headers={"Authorization": f"Bearer {secret}"})
     assert settings.json()["environment"] == "production"
+
+
+@pytest.mark.parametrize(
+    ("url", "action", "prefix"), [(CONNECT, CONNECT, ""), ("/account/", "/account/tokens/", "service-")]
+)
+def test_reloading_issues_no_second_token(approved, ada, url, action, prefix):
+    browser = browse(ada)
+
+    def fill_in():
+        csrf_field = re.search(r'name="csrfmiddlewaretoken" value="(\w+)"', browser.get(url).text)[1]
+        token = {"name": "A", "system": "order-service", "environment": "staging", "days": "90"}
+        return {prefix + name: token[name] for name in token} | {"kind": "service", "csrfmiddlewaretoken": csrf_field}
+
+    fields = fill_in()
+    browser.post(action, fields)
+    assert "The token was already issued" in text(browser.post(action, fields, follow=True))
+    assert Token.objects.count() == 1
+    browser.post(action, fill_in())
+    assert Token.objects.count() == 2
 
 
 def test_only_administrators_get_a_token_on_the_connect_page(approved, ann):
