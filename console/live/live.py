@@ -48,7 +48,8 @@ def live(request: PageRequest, slug: str) -> HttpResponse:
     may_release = _may_release(integration, by)
     context |= subject.build_head_context(integration, by=by, tab="live") | {
         "may_release": may_release,
-        "may_end_override": permissions.may_end_override(by),
+        "may_override": permissions.may_override(by) and integration.state != Integration.State.RETIRED,
+        "may_end_override": selected and selected.override and permissions.may_end_override(by),
         "earlier": _find_earlier_release(release) if release and may_release else None,
         "sections_to_restore": _list_sections_to_restore(integration, release) if release else [],
         **_build_alert_context(integration, selected),

@@ -7,7 +7,6 @@ from typing import Any
 from django.contrib import messages
 from django.http import Http404, HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
-from django.urls import reverse
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console import subject
@@ -129,7 +128,7 @@ def _submit_release(
             releases.publish(revision, environment, by=by, reason=reason, seen_release=seen)
         message = f"{revision.version} is live in {environment.name}."
     messages.success(request, message)
-    return redirect(_build_live_url(integration, environment))
+    return subject.redirect_to_live(integration, environment)
 
 
 @allow_get_and_post
@@ -153,7 +152,7 @@ def roll_back(request: PageRequest, slug: str) -> HttpResponse:
             problem, status = error, get_status(error)
         else:
             messages.success(request, f"{new_release.revision.version} is live again in {environment.name}.")
-            return redirect(_build_live_url(integration, environment))
+            return subject.redirect_to_live(integration, environment)
     planned_release = _plan_release(before, environment, target.revision)
     waiting = ScheduledRelease.objects.waiting().filter(integration=integration, environment=environment)
     context = subject.build_head_context(integration, by=by, tab="live") | {
@@ -179,7 +178,7 @@ def cancel(request: PageRequest, slug: str, key: int) -> HttpResponse:
     schedules.cancel(scheduled, by=get_user(request))
     message = f"{scheduled.revision.version} will not go live in {scheduled.environment.name} at that time."
     messages.success(request, message)
-    return redirect(_build_live_url(scheduled.integration, scheduled.environment))
+    return subject.redirect_to_live(scheduled.integration, scheduled.environment)
 
 
 def _plan_release(before: Release | None, environment: Environment, revision: Revision) -> Release:
@@ -189,10 +188,6 @@ def _plan_release(before: Release | None, environment: Environment, revision: Re
 
 def _build_diff_context(changes: Difference) -> dict[str, Any]:
     return {"difference": changes, "comparison": changes.comparison}
-
-
-def _build_live_url(integration: Integration, environment: Environment) -> str:
-    return f"{reverse('live', args=[integration.slug])}?environment={environment.slug}"
 
 
 def _get_environment(slug: str) -> Environment:

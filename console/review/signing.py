@@ -2,7 +2,6 @@
 
 from typing import Any
 
-from django.conf import settings
 from django.contrib import messages
 from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
@@ -59,7 +58,7 @@ def _handle(request: PageRequest, slug: str, role: str, *, carried: bool) -> Htt
         return _sign(
             request, integration, review, offer, seen, seen_forecast, carried=carried, identity=confirmation.identity
         )
-    if is_sent and (by.has_usable_password() or not settings.OIDC_ISSUER):
+    if is_sent and not single_sign_on.is_needed_to_sign(by):
         return _sign(request, integration, review, offer, seen, seen_forecast, carried=carried)
     if own_sign_off := _find_own_sign_off(review, role, by):
         return _render_not_signed(request, integration, review, seen, own_sign_off=own_sign_off, status=200)

@@ -6,7 +6,7 @@ people:
     name: Ann Vermeer
     groups: [lead-architects]
     who: Lead architect; writes the design records
-    try_this: Sign “Live payment status” as author; change a retry in “Delivery slots”
+    try_this: Sign “Live payment status” as author; change a retry of “Orders to payments”
   - username: cora
     name: Cora Lindqvist
     who: Leads Checkout; signs as consumer lead
@@ -30,7 +30,17 @@ people:
     name: Oskar Petrov
     groups: [on-call]
     who: On call for Platform
-    try_this: Redrive dead letters of “Orders to loyalty”; override a retry of “Orders to payments” for an hour
+    try_this: Redrive dead letters of “Orders to loyalty”; stop the retries of “Orders to payments” for an hour
+  - username: erik
+    name: Erik Sandberg
+    external: true
+    who: A contractor in Delivery; sees only its integrations
+    try_this: Search for “ledger” and find nothing
+  - username: audrey
+    name: Audrey Klein
+    groups: [auditors]
+    who: Auditor; reads everything, changes nothing
+    try_this: Verify the signatures of “Orders to payments”
   - username: ben
     name: Ben Osei
     groups: [architects]
@@ -60,13 +70,3 @@ people:
     name: Mallory Quinn
     who: An employee without team or rights
     try_this: Try to sign anything
-  - username: erik
-    name: Erik Sandberg
-    external: true
-    who: A contractor in Delivery; sees only its integrations
-    try_this: Search for “ledger” and find nothing
-  - username: audrey
-    name: Audrey Klein
-    groups: [auditors]
-    who: Auditor; reads everything, changes nothing
-    try_this: Verify the signatures of “Orders to payments”

@@ -1,4 +1,4 @@
-"""The demo's story, from the broken provider to the redrive, with only the processes of `make run`."""
+"""The demo's story, as the README tells it, with only the processes of `make run`. Step 5 needs a Prometheus."""
 
 import re
 from collections.abc import Callable
@@ -14,7 +14,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.faults]
 PATIENCE_MS = 90_000
 
 
-def test_newcomer_breaks_the_provider_overrides_a_setting_and_redrives(
+def test_newcomer_follows_the_steps_of_the_readme(
     browser: Browser, tmp_path: Path, list_layout_problems: Callable[..., dict[str, list[str]]]
 ) -> None:
     with run_demo(tmp_path, copy_tables=True) as url, WatchedContext(browser, base_url=url) as context:
@@ -26,25 +26,35 @@ def test_newcomer_breaks_the_provider_overrides_a_setting_and_redrives(
         assert list_layout_problems(page, "/demo/", "demo-panel") == {}
         page.set_viewport_size({"width": 1440, "height": 900})
         break_provider(page)
-        override_breaker(page)
+        stop_retries(page)
         redrive(page)
+        change_retries(page)
+        compare_lists(page)
 
 
 def break_provider(page: Page) -> None:
     page.get_by_role("button", name="Fails with 500").click()
     expect(page.locator("#demo-payments")).to_contain_text("Not sent: the breaker is open", timeout=PATIENCE_MS)
-    page.get_by_role("link", name="Override a setting").click()
-    expect(page.locator("#board")).to_contain_text("2 up to date", timeout=PATIENCE_MS)
-    expect(page.locator("#board")).to_contain_text("Breaker open")
+    page.get_by_role("link", name="Orders to payments").click()
+    # The instances report their breakers every few seconds.
+    for _ in range(PATIENCE_MS // 1_000):
+        if page.locator(".outage").is_visible():
+            break
+        page.wait_for_timeout(1_000)
+        page.reload()
 
 
-def override_breaker(page: Page) -> None:
-    page.get_by_role("link", name="Override…").click()
-    page.get_by_label("Force open").check()
+def stop_retries(page: Page) -> None:
+    page.locator(".outage").get_by_role("link", name="Stop retries").click()
     page.get_by_label("Reason").fill("The payment service is down")
-    page.get_by_role("button", name="Override Production now").click()
+    page.get_by_role("button", name="Stop retries").click()
+    expect(page.locator(".is-overridden").first).to_contain_text("overridden, was 2")
+    expect(page.locator("#board")).to_contain_text("2 up to date", timeout=PATIENCE_MS)
     page.get_by_role("link", name="Open the demo panel").click()
-    expect(page.locator("#demo-payments .badge")).to_have_text(["Forced open", "Forced open"])
+    page.get_by_role("form", name="Payment service").get_by_role("button", name="Works").click()
+    page.get_by_role("main").get_by_role("link", name="live settings").click()
+    page.get_by_role("button", name="End override").click()
+    page.get_by_role("link", name="Open the demo panel").click()
 
 
 def redrive(page: Page) -> None:
@@ -58,3 +68,39 @@ def redrive(page: Page) -> None:
     expect(page.get_by_role("heading", level=1)).to_contain_text("Finished", timeout=2 * PATIENCE_MS)
     expect(page.get_by_role("link", name="0 failed again", exact=True)).to_be_visible()
     expect(page.get_by_role("link", name=re.compile(r"^[45]\d processed$"))).to_be_visible(timeout=PATIENCE_MS)
+
+
+def switch_person(page: Page, name: str) -> None:
+    """Sign in as someone else, and open the list of integrations."""
+    page.context.clear_cookies()
+    page.goto("/sign-in/?next=/integrations/")
+    page.get_by_role("button", name=name).click()
+
+
+def change_retries(page: Page) -> None:
+    switch_person(page, "Ann Vermeer")
+    page.get_by_role("link", name="Orders to payments", exact=True).click()
+    page.get_by_role("link", name="Live settings").first.click()
+    page.get_by_role("link", name="Change", exact=True).click()
+    page.get_by_label("Max retries").fill("1")
+    page.get_by_label("Why").fill("One retry is enough")
+    sign(page)
+    for name in ("Cora Lindqvist", "Paul Okafor", "Ivy Brandt", "Zoe Castellan"):
+        switch_person(page, name)
+        page.get_by_role("link", name="Orders to payments", exact=True).click()
+        page.get_by_role("link", name="Review", exact=True).click()
+        sign(page)
+    expect(page.get_by_text("is approved and served from now on")).to_be_visible()
+
+
+def sign(page: Page) -> None:
+    page.get_by_label("Confirm with your password").fill("fresh-basil")
+    with page.expect_navigation():
+        page.keyboard.press("Enter")
+
+
+def compare_lists(page: Page) -> None:
+    for name, count in (("Erik Sandberg", 0), ("Audrey Klein", 1)):
+        switch_person(page, name)
+        expect(page.get_by_role("link", name="Vans to app", exact=True)).to_be_visible()
+        expect(page.get_by_role("link", name="Orders to payments", exact=True)).to_have_count(count)

@@ -33,7 +33,8 @@ PAGES = {
     "environments": "/environments/",
     "home": "/",
 }
-ON_CALL = {"override-new": f"{LIVE}override/?environment=production"}
+ON_CALL = {"override-new": f"{LIVE}override/?environment=production", "live-on-call": LIVE}
+ARCHITECT = {"live-change": f"{LIVE}change/?environment=production"}
 
 
 def test_every_page_is_accessible_and_fits(
@@ -43,10 +44,9 @@ def test_every_page_is_accessible_and_fits(
     report_instances(files.load_live_config())
     keys = {"running": Override.objects.running().get().pk, "over": Override.objects.to_review().get().pk}
     problems: dict[str, list[str]] = {}
-    for page, name, address in [(zoe, *entry) for entry in PAGES.items()] + [
-        (ops, *entry) for entry in ON_CALL.items()
-    ]:
-        problems |= list_layout_problems(page, address.format(**keys), name)
+    for page, addresses in ((zoe, PAGES), (ops, ON_CALL), (visit("ann"), ARCHITECT)):
+        for name, address in addresses.items():
+            problems |= list_layout_problems(page, address.format(**keys), name)
     assert problems == {}
 
 
@@ -77,12 +77,10 @@ def test_override_is_started_and_ended_from_the_board(
     page.get_by_label("Max retries").fill("40")
     page.get_by_label("Reason").fill("The bank answers slowly")
     page.get_by_role("button", name="Override Production now").click()
-    expect(page.get_by_text("Is more than 10. Write 10 or less.")).to_be_visible()
+    expect(page.get_by_text("Is more than 10. Write 10 or less.").first).to_be_visible()
     picture(page, "override-refused")
     page.get_by_label("Max retries").fill("0")
-    page.get_by_role("button", name="Override Production now").click()
-    expect(page.get_by_text("2 delays for 0 retries. List 0")).to_be_visible()
-    page.get_by_label("Delays").fill("none")
+    expect(page.get_by_text("With the override.")).to_be_visible()
     page.get_by_label("Force open").check()
     page.get_by_role("button", name="Override Production now").click()
     expect(page.get_by_text("Production is overridden until")).to_be_visible()

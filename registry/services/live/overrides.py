@@ -40,7 +40,7 @@ def begin(
     """Serve other values temporarily: creates a release now, and another one when the override ends.
 
     `seen` is the number of the release the user saw. With `adds`, a running override is replaced by one with the
-    values and reasons of both, which ends no earlier. If it has the values already, it stays.
+    values and reasons of both, which ends no earlier. A double click changes nothing.
     """
     permissions.require_overrider(by)
     validator = Validator()
@@ -66,7 +66,7 @@ def begin(
     expires_at = now + timedelta(minutes=minutes)
     if running and running.expires_at > now:
         patch = merge_patches(running.patch, patch)
-        if patch == running.patch:
+        if patch == running.patch and expires_at - running.expires_at < timedelta(minutes=1):
             return running
         reason = f"{reason} (before: {running.reason})"[:MAX_REMARK_LENGTH]
         expires_at = max(expires_at, running.expires_at)

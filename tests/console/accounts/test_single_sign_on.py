@@ -200,6 +200,16 @@ def test_an_author_submits_and_signs_with_one_visit_to_the_provider(provider, dr
     assert SignOff.objects.get().role == "author"
 
 
+def test_a_setting_is_changed_only_after_the_visit_to_the_provider(provider, approved):
+    client = sign_in_with_sso()
+    Person.objects.get(username="sam").groups.add(landscape.get_group("lead-architects"))
+    url = "/integrations/orders-to-payments/live/change/?environment=production"
+    leaving = client.post(url, form(client.get(url)) | {"change_note": "Faster", "timeouts.connect_ms": "321"})
+    assert approved.revisions.count() == 1
+    client.get(sign_in_at_provider(get_redirect_url(leaving)), follow=True)
+    assert SignOff.objects.get(person__username="sam").review.record.contracts[0].policy.timeouts.connect_ms == 321
+
+
 def test_an_old_session_at_the_provider_does_not_sign(provider, review):
     cookies = httpx.Cookies()
     client = sign_in_with_sso(cookies=cookies)
