@@ -5,7 +5,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from ..record import DesignRecord, labels, pointers
-from ..record.base import format_duration, to_seconds
+from ..record.base import Part, format_duration, to_seconds
 from ..record.contracts import HTTP, Authentication, Contract, ErrorRow, Operation
 from ..record.findings import Severity
 from ..record.testing import Pact
@@ -89,7 +89,7 @@ def check_contract_more_critical(place: Place[Contract]) -> RuleResults:
 
 
 @merged_rule("The same system on both sides", on=(Contract, Pact), errors="same-system-twice pact-one-side")
-def check_same_system_twice(place: Place[Contract | Pact]) -> MergedResults:
+def check_same_system_twice(place: Place[Part]) -> MergedResults:
     """A contract or a Pact is between two systems. If both are the same, no one signs or tests for the other side.
 
     Bad: consumer order-service, provider order-service. Good: consumer order-service, provider payment-service.
@@ -97,6 +97,7 @@ def check_same_system_twice(place: Place[Contract | Pact]) -> MergedResults:
     Correct one of them.
     """
     sides = place.part
+    assert isinstance(sides, Contract | Pact)
     if sides.consumer is not None and sides.consumer == sides.provider:
         code = "pact-one-side" if isinstance(sides, Pact) else "same-system-twice"
         yield code, "provider", f"{sides.consumer} is both consumer and provider.", "Name the other system."
