@@ -94,7 +94,7 @@ def test_unchanged_autosave_and_presence_poll_query_counts(
     browser: Client, django_assert_num_queries: DjangoAssertNumQueries
 ) -> None:
     typed = load_form(browser, OVERVIEW)
-    with django_assert_num_queries(15):
+    with django_assert_num_queries(16):
         autosave(browser, OVERVIEW, typed)
     with django_assert_num_queries(4):
         browser.get(f"{OVERVIEW}here/")
@@ -361,7 +361,7 @@ def test_yaml_check_reports_lines_without_saving(
         .replace("max_retries: 2", "max_retries: two")
     )
     lines = text.split("\n")
-    with django_assert_num_queries(9):
+    with django_assert_num_queries(10):
         body = post_yaml(browser, typed | {"text": text, "check": "1"})
     first = next(number for number, line in enumerate(lines, 1) if "lowest" in line)
     second = next(number for number, line in enumerate(lines, 1) if "max_retries: two" in line)

@@ -526,7 +526,7 @@ def test_copy_source_is_a_text_field_with_many_integrations(
         ({"name": "X", "slug": "Not Plain"}, "Short name: Is not a valid name"),
         ({"name": "X", "slug": "new"}, "Short name: Is reserved"),
         ({"name": "X", "slug": "orders-to-payments"}, "is taken"),
-        ({"name": "X", "slug": "x", "copy": "gone"}, "no longer exists"),
+        ({"name": "X", "slug": "x", "copy": "gone"}, "No longer exists"),
         ({"name": "X\x07", "slug": "x"}, "Contains a character that cannot be displayed"),
         ({}, "Name: Is missing"),
     ],

@@ -255,10 +255,11 @@ def test_the_connect_page_issues_a_token_that_reads_the_settings(approved, ada, 
 )
 def test_reloading_issues_no_second_token(approved, ada, url, action, prefix):
     browser = browse(ada)
+    environment = "staging" if url == CONNECT else Environment.objects.get(slug="staging").pk
 
     def fill_in():
         csrf_field = re.search(r'name="csrfmiddlewaretoken" value="(\w+)"', browser.get(url).text)[1]
-        token = {"name": "A", "system": "order-service", "environment": "staging", "days": "90"}
+        token = {"name": "A", "system": "order-service", "environment": environment, "days": "90"}
         return {prefix + name: token[name] for name in token} | {"kind": "service", "csrfmiddlewaretoken": csrf_field}
 
     fields = fill_in()

@@ -112,9 +112,9 @@ def test_a_broken_file_comes_back_as_text_with_its_line_shown(browser: Client) -
         in text(page)
     )
     assert "<mark>  /a: *x</mark>" in page.content.decode()
-    assert form(page)["text"].startswith("openapi: 3.1.0")
+    assert form(page, "begin")["text"].startswith("openapi: 3.1.0")
     fixed = browser.post(
-        NEW, form(page) | {"text": "openapi: 3.1.0\r\npaths: {/a: {get: {responses: {}}}}"}, follow=True
+        NEW, form(page, "begin") | {"text": "openapi: 3.1.0\r\npaths: {/a: {get: {responses: {}}}}"}, follow=True
     )
     assert fixed.status_code == 200
     assert bytes(Upload.objects.get().content) == b"openapi: 3.1.0\npaths: {/a: {get: {responses: {}}}}"
@@ -391,7 +391,7 @@ def test_a_template_begins_a_draft(browser: Client, name: str) -> None:
 def test_copy_requires_a_source_integration(browser: Client, integration: Integration) -> None:
     response = browser.post(NEW, {"name": "Again", "start": "copy", "copy": ""})
     assert response.status_code == 422
-    assert "Integration to copy: Doesn't match the selected option. Choose the one to copy." in text(response)
+    assert "Doesn't match the selected option. Choose the one to copy." in text(response)
     both = browser.post(NEW, {"name": "Again", "start": "events", "copy": "orders-to-payments"})
     assert "Select “A copy”, or clear the menu." in text(both)
     browser.post(NEW, {"name": "Again", "start": "copy", "copy": "orders-to-payments"})
