@@ -26,8 +26,9 @@ def edit_system(request: PageRequest, slug: str = "") -> HttpResponse:
 
 
 def delete_system(request: PageRequest, slug: str) -> HttpResponse:
-    by, system = get_user(request), get_object_or_404(System, slug=slug)
+    by = get_user(request)
     permissions.require_catalog_editor(by)
+    system = get_object_or_404(System, slug=slug)
 
     def submit(_: FormData) -> HttpResponse:
         removal.delete_system(system, by=by)
