@@ -118,7 +118,9 @@ def test_pasted_text_is_imported_without_javascript(visit: Visit) -> None:
     page.get_by_label("Text of the file").fill("openapi: 3.1.0\npaths: *x")
     page.get_by_role("button", name="Continue").click()
     expect(
-        page.get_by_text("line 2, column 8: *x refers to an anchor (&) that is not defined before it")
+        page.locator("#bring-problem").get_by_text(
+            "line 2, column 8: *x refers to an anchor (&) that is not defined before it"
+        )
     ).to_be_visible()
     page.get_by_label("Text of the file").fill((SAMPLES_DIR / "orders.openapi.yaml").read_text())
     page.get_by_role("button", name="Continue").click()
