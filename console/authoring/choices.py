@@ -41,5 +41,5 @@ def replace_system_names(post: Mapping[str, str]) -> dict[str, str]:
 
 
 def _find_slug(name: str) -> str:
-    systems = [] if is_slug(name) else System.objects.filter(name__iexact=name)[:2]
+    systems = [] if is_slug(name) else list(System.objects.filter(name__iexact=name)[:2])
     return systems[0].slug if len(systems) == 1 else name

@@ -55,7 +55,8 @@ class NewIntegrationForm(forms.Form):
     copy = _build_text_field("Integration to copy", placeholder="Its short name", **{"data-ticks": "start-copy"})
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
-        super().__init__(*args, auto_id="%s", **kwargs)
+        super().__init__(*args, **kwargs)
+        self.auto_id = "%s"
         self.field_names = {f"overview.{name}": name for name in ("purpose", "project")}
 
 

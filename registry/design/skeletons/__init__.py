@@ -36,7 +36,7 @@ class Template:
 
         It has only the defaults that its notes name. Tests, alerts and the like are promises that people have to make.
         """
-        document = _insert_slug(self.record, slug)
+        document: dict[str, Any] = _insert_slug(self.record, slug)
         defaults = _insert_slug(_load_defaults(), slug)
         if parties:
             _insert_parties(document, parties)
