@@ -15,7 +15,6 @@ from registry.design.record.base import (
     Line,
     Part,
     Percent,
-    Port,
     Prose,
     Slug,
     Status,
@@ -138,7 +137,7 @@ def _build_value_strategy(annotation: Any, metadata: Any) -> st.SearchStrategy[A
         return st.booleans()
     if annotation == Status:
         return st.sampled_from((200, 401, 404, 429, 500, 503))
-    if annotation in (Integer, Port):
+    if annotation == Integer:
         return _build_integer_strategy(metadata)
     raise TypeError(f"no strategy for {annotation!r}")
 

@@ -84,7 +84,7 @@ def test_cross_integration_finding_appears_in_document_editor_submission_and_rev
 ) -> None:
     link = 'href="/integrations/shop-to-orders/design/?revision=0.1#contracts">draft 0.1 of shop-to-orders</a>'
     base = "/integrations/orders-to-payments"
-    for path in (f"{base}/design/", f"{base}/edit/contracts/", f"{base}/submit/"):
+    for path in (f"{base}/design/", f"{base}/submit/", f"{base}/edit/contracts/"):
         page = by_ann.get(path)
         assert "= 15 calls reach payment-service" in text(page), path
         assert link in markup(page), path
