@@ -26,6 +26,7 @@ from registry.services.accounts import tokens
 from registry.services.authoring import integrations, labels, lifecycle, lists, revisions, starting, surveys
 from registry.services.catalog import entries
 from registry.services.review import reviews, submitting
+from registry.services.set_up import organisation
 
 CATALOG_AGE, WRITING_TIME, LIFECYCLE_AGE = timedelta(days=95), timedelta(hours=20), timedelta(days=17)
 SIGNING_TIME = timedelta(minutes=50)
@@ -76,6 +77,7 @@ class Command(BaseCommand):
             assert newest
             self.stdout.write(f"{integration.name}: {newest.version} {newest.get_state_display().lower()}")
         if not existing_slugs:
+            organisation.set_rules(**organisation.FIRST_RULES, by=people["ivy"])
             load_live_state(people)
             if with_traffic:
                 load_past_traffic(people["ivy"])
