@@ -134,7 +134,7 @@ def _merge_rows(tasks: list[ActionRow], unread: list[Notice]) -> list[ActionRow]
 
 def _join_tasks(first: ActionRow, other: ActionRow) -> ActionRow:
     """Add the other task's text. Its link is taken if only it leads to a place on the page."""
-    detail = "" if other.detail == first.detail else f"{other.detail} "
+    detail = f"{other.detail} " if "#thread" in other.url else ""
     url = other.url if first.url == _get_page(first.url) else first.url
     return replace(first, text=f"{first.text} · {detail}{other.text}", url=url)
 

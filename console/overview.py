@@ -16,6 +16,7 @@ from console.authoring.document import load_names
 from console.current_user import get_user
 from console.monitoring import monitoring
 from console.requests import PageRequest
+from registry.delivery.overrides import narrow_to_environment
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
 from registry.formats.exporters.topology import LiveState, render_topology_svg
@@ -61,6 +62,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         {source.place: count for source, count in letter_counts.items()},
     )
     concerns = [*_list_operating_concerns(integration, environment, breakers, letter_counts)] if environment else []
+    live_record = _get_live_record(integration, environment) or record
     observations = _describe_observations(integration, record)
     if count := len(observations["differences"]):
         concerns.append(Concern("warn", f"{format_count(count, 'difference')} from the design", "#observed"))
@@ -73,7 +75,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         "environment": environment,
         "environments": environments,
         # The exporter escapes its text.
-        "topology": mark_safe(render_topology_svg(record, live_state, system_names)),  # noqa: S308
+        "topology": mark_safe(render_topology_svg(live_record, live_state, system_names)),  # noqa: S308
         "concerns": [*concerns, *_list_design_concerns(integration)],
         "has_reports": bool(breakers or vars(integration)["reporting"]),
         **(history_charts.build_context(request, integration, environment, record) if environment else {}),
@@ -81,6 +83,14 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         **checks,
     }
     return render(request, "console/overview.html", context)
+
+
+def _get_live_record(integration: Integration, environment: Environment | None) -> DesignRecord | None:
+    """Return the record that the environment serves, with its own values."""
+    versions = {release["slug"]: release["version"] for release in integration.served}
+    if environment is None or environment.slug not in versions:
+        return None
+    return narrow_to_environment(subject.get_version(integration, versions[environment.slug]).record, environment.slug)
 
 
 def _describe_observations(integration: Integration, record: DesignRecord) -> dict[str, Any]:

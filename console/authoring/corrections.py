@@ -13,12 +13,13 @@ from console.current_user import get_user
 from console.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.models import Integration
 from registry.services.authoring import corrections
 from registry.support.errors import Conflict
 
 
 class NameForm(forms.Form):
-    name = forms.CharField(max_length=200, help_text="Its address, signatures and live settings stay.")
+    name = forms.CharField(max_length=200, help_text="Its short name, its links and its live settings stay.")
 
 
 class SeenForm(forms.Form):
@@ -31,6 +32,8 @@ def rename(request: PageRequest, slug: str) -> HttpResponse:
 
     def submit(cleaned: FormData) -> HttpResponse:
         corrections.rename(integration, cleaned["name"], by=by)
+        if Integration.objects.filter(name__iexact=cleaned["name"]).exclude(slug=slug).exists():
+            messages.warning(request, "Renamed. Another integration has this name too.")
         return redirect("integration", slug)
 
     form = partial(NameForm, initial={"name": integration.name})
@@ -55,10 +58,15 @@ def discard(request: PageRequest, slug: str) -> HttpResponse:
         return redirect("integration", slug) if in_force else redirect("integrations")
 
     editors = ", ".join(row.person.name for row in draft.contributions.select_related("person")) or "nobody"
-    loss = f"All changes since {in_force.version} are lost" if in_force else "Its draft, reviews and comments are lost"
+    loss = (
+        f"All changes since {in_force.version} are lost"
+        if in_force
+        else f"The draft, reviews and comments of {slug} are lost"
+    )
+    systems = "" if in_force else " Its systems stay in the catalog."
     context = {
         "title": "Discard the draft?" if in_force else f"Delete {integration.name}?",
-        "lead": f"{loss}, and that can't be undone. It was edited by {editors}.",
+        "lead": f"{loss}, and that can't be undone. It was edited by {editors}.{systems}",
         "button": "Discard draft" if in_force else "Delete",
         "is_danger": True,
         "crumb": Link(integration.name, reverse("integration", args=[slug])),

@@ -278,6 +278,8 @@ def _redirect_after_save(state: ChapterState, saved: saving.SaveResult) -> HttpR
         messages.info(state.request, "Saved.", extra_tags=SETTLED)
     elif saved.was_merged:
         messages.info(state.request, "Saved and merged with changes by someone else.")
+    if state.request.POST.get("next") == "submit":
+        return redirect("submit", state.integration.slug)
     if "next" in state.request.POST:
         return redirect(_get_next_url(state))
     return redirect(reverse("edit", args=[state.integration.slug, state.section], fragment=state.anchor or None))

@@ -91,7 +91,7 @@ def restore(request: PageRequest, slug: str) -> HttpResponse:
         status = 422 if isinstance(error, Invalid) else 409
         return _render_restore_page(request, subject.find(slug), version, notice, status=status)
     messages.success(request, f"Restored from {version}: {_format_sections(sections)}. This is draft {draft.version}.")
-    return redirect("edit", slug, sections[0])
+    return redirect("submit", slug) if "then_submit" in request.POST else redirect("edit", slug, sections[0])
 
 
 def _render_restore_page(

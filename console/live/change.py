@@ -23,7 +23,8 @@ from registry.models import Environment, Integration, Revision
 from registry.services.accounts.identities import Identity
 from registry.services.authoring import across, revisions
 from registry.services.live.forecasts import forecast_approval
-from registry.services.review import quick_changes
+from registry.services.review import coverage, quick_changes
+from registry.services.signers import list_signers
 from registry.support.errors import Conflict, DomainError, Invalid
 
 TARGET_PARAMS = ("environment", "contract", "operation")
@@ -115,7 +116,10 @@ def _render_page(
         "impact": across.compute_impact(current, current.record, record),
     }
     if current == integration.in_force:
-        context["preview"] = quick_changes.preview(current, record, by=by)
+        preview = quick_changes.preview(current, record, by=by)
+        signers = list_signers(preview.review, preview.review.minimums)
+        shortages = coverage.assess(preview.review, signers).shortages
+        context |= {"preview": preview, "signers": signers, "shortages": shortages}
         context["forecast"] = forecast_approval(integration, record)
     return render(request, TEMPLATE, context, status=get_status(refusal) if refusal else 200)
 

@@ -144,6 +144,8 @@ def override(request: PageRequest, slug: str, key: int) -> HttpResponse:
             refusal = error
         else:
             messages.success(request, message)
+            if "to_live" in request.POST:
+                return subject.redirect_to_live(integration, current_override.environment)
             return redirect("override", slug, key)
     first = (
         current_override.releases.select_related("revision", "override", "environment")

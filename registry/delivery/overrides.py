@@ -73,12 +73,20 @@ def patch_design(record: DesignRecord, environment: str, patch: Patch) -> dict[s
         own_policy: Patch = next(
             (own for own in policy.get("environments", ()) if own.get("environment") == environment), {}
         )
+        _follow_read_timeout(own_policy if "read_ms" in own_policy.get("timeouts", {}) else policy, parts)
         for part in parts.keys() & LIVE_PARTS:
             for name, value in parts[part].items():
                 values = own_policy[part] if name in own_policy.get(part, {}) else policy.setdefault(part, {})
                 values[name] = value
         _patch_policy(policy, {"operations": parts.get("operations", {})})
     return document
+
+
+def _follow_read_timeout(policy: Patch, parts: Patch) -> None:
+    """Keep the attempt timeout equal to the read timeout. It would cut off the calls that a longer one is meant for."""
+    new_ms, old_ms = parts.get("timeouts", {}).get("read_ms"), policy.get("timeouts", {}).get("read_ms")
+    if new_ms and old_ms and policy.get("retry", {}).get("attempt_timeout_ms") == old_ms:
+        policy["retry"]["attempt_timeout_ms"] = new_ms
 
 
 def merge_patches(earlier: Patch, later: Patch) -> dict[str, Any]:

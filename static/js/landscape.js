@@ -145,7 +145,7 @@ function setUpMap(frame) {
 
   // Below its natural size, the labels would be too small to read.
   if (computeFitScale() > 1) zoomTo(computeFitScale());
-  const middle = (map.querySelector(".is-focus") ?? map).getBoundingClientRect();
+  const middle = (map.querySelector(".is-focus") ?? map.querySelector(".map-line.is-bad") ?? map).getBoundingClientRect();
   const box = frame.getBoundingClientRect();
   frame.scrollLeft += middle.x + middle.width / 2 - box.x - box.width / 2;
   frame.scrollTop += middle.y + middle.height / 2 - box.y - box.height / 2;

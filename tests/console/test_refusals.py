@@ -17,7 +17,7 @@ SLUG = "/integrations/orders-to-payments"
         ("ada", "/webhooks/new/", {"name": ""}, "Name"),
         ("ann", f"{SLUG}/rename/", {"name": ""}, "Name"),
         ("ann", f"{SLUG}/deprecate/", {"reason": "Old", "ends_on": "soon"}, "Last day"),
-        ("ann", "/integrations/new/", {"name": ""}, ""),
+        ("ann", "/integrations/new/", {"start": "rest"}, "Consumer"),
     ],
 )
 def test_the_summary_comes_first_and_links_each_field(approved, ann, ada, username, url, fields, label):

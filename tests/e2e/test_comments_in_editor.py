@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from registry.models import Comment, Integration, Person
+from registry.models import Comment, Person, Revision
 from registry.services.review import threads
 
 pytestmark = pytest.mark.browser
@@ -12,7 +12,7 @@ EDITOR = "/integrations/delivery-slots/edit/overview/"
 
 @pytest.mark.parametrize("has_script", [True, False])
 def test_neither_an_edit_nor_a_reply_is_lost(visit, picture, list_page_problems, has_script):
-    draft = Integration.objects.get(slug="delivery-slots").current
+    draft = Revision.objects.get(integration__slug="delivery-slots")
     reviewer = Person.objects.get(username="ivy")
     purpose, whole = (
         threads.open_thread(draft, path=path, text="Too vague.", by=reviewer) for path in ("overview.purpose", "")

@@ -38,14 +38,16 @@ def inputs():
 def provider():
     """A server that answers every call, and lists their paths."""
 
+    paths = []
+
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self):
-            server.paths.append(self.path)
+            paths.append(self.path)
             self.send_response(200)
             self.end_headers()
 
     with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        server.paths = []
+        vars(server)["paths"] = paths
         threading.Thread(target=server.serve_forever, daemon=True).start()
         yield server
         server.shutdown()

@@ -191,7 +191,7 @@ Url = Annotated[
         "url",
         r"https?://[A-Za-z0-9._~\-\[\]:@]+(?:[/?#][^\s<>\"`\\^{}|]*)?",
         "is not a URL",
-        "Start with https://, such as https://payments.example.com/v1.",
+        "Start with https:// or http://, such as https://payments.example.com/v1.",
     ),
 ]
 Duration = Annotated[

@@ -50,6 +50,8 @@ class Health:
     """Whether calls are counted. That takes two samples."""
     calls_per_minute: float = 0
     failures_per_minute: float = 0
+    fails_now: bool = False
+    """Whether calls still failed in the newest minute, or nothing says that they work again."""
     open_breakers: int = 0
     dead_letters: int = 0
 
@@ -78,6 +80,9 @@ class Health:
         self.has_traffic = True
         self.calls_per_minute += max(newest.calls - (oldest.calls or 0), 0) / minutes
         self.failures_per_minute += max((newest.failed or 0) - (oldest.failed or 0), 0) / minutes
+        last_calls = newest.calls - (samples[-2].calls or 0)
+        last_failures = (newest.failed or 0) - (samples[-2].failed or 0)
+        self.fails_now |= 100 * last_failures >= FAILING_PERCENT * last_calls
 
     @property
     def error_percent(self) -> float:
@@ -85,7 +90,7 @@ class Health:
 
     @property
     def is_outage(self) -> bool:
-        return bool(self.open_breakers) or self.error_percent >= OUTAGE_PERCENT
+        return bool(self.open_breakers) or (self.fails_now and self.error_percent >= OUTAGE_PERCENT)
 
     @property
     def failure(self) -> str:

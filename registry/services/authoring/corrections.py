@@ -47,6 +47,10 @@ def discard_draft(draft: Revision, *, by: Person, if_match: str = "") -> None:
         Revision.objects.filter(pk=draft.pk).update(state=Revision.State.DISCARDED)
     else:
         Revision.objects.filter(pk=draft.pk).delete()
+    review_url = reverse("review", args=[integration.slug])
+    Notice.objects.filter(url__startswith=review_url, read_at=None, at__gte=draft.created_at).update(
+        read_at=timezone.now()
+    )
     details = {"version": draft.version, "content_hash": draft.content_hash}
     events.record(
         "revision.discarded", by=by, integration=integration, subject=revisions.format_subject(draft), data=details

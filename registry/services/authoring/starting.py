@@ -55,6 +55,9 @@ def start(
     parties = [resolver.resolve(side, system, team) for side, system, team in matches]
     if address and not (template and "contracts" in template.record):
         resolver.validator.add_error("address", "doesn't apply to this kind", "Clear it, or choose another kind.")
+    for side in () if name else (consumer, provider):
+        if not side.system:
+            resolver.validator.add_error(side.role, "is missing", "Name the system, or give the integration a name.")
     resolver.validator.raise_if_invalid()
     if len(resolver.systems) == 2 and resolver.systems[0] == resolver.systems[1]:
         raise Invalid([Problem("provider", "is the same system as the consumer", "Name two systems.")])

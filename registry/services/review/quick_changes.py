@@ -19,7 +19,8 @@ from registry.support.errors import Conflict
 class Preview:
     new_warnings: list[Finding]
     meaning: str
-    is_alone: bool
+    review: Review
+    """The unsaved review, which says who has to sign."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,9 +76,15 @@ def preview(base: Revision, record: DesignRecord, *, by: Person) -> Preview:
         accepted_keys |= {finding["key"] for finding in approval.findings}
     findings = revisions.check_record(base, record)
     warnings = [finding for finding in findings if finding.severity == Severity.WARNING]
-    review = Review(requirement=requirement, section_hashes=base.section_hashes)
+    review = Review(
+        integration=base.integration,
+        document=base.document,
+        section_hashes=base.section_hashes,
+        requirement=requirement,
+        submitted_by=by,
+    )
     new_warnings = [warning for warning in warnings if warning.key not in accepted_keys]
-    return Preview(new_warnings, review.get_meaning(Role.AUTHOR), review.is_alone)
+    return Preview(new_warnings, review.get_meaning(Role.AUTHOR), review)
 
 
 def _get_approval(base: Revision) -> Review:

@@ -183,7 +183,7 @@ def test_query_count_and_access(
     approved: Integration, ann: Person, oncall: Person, django_assert_num_queries: Any
 ) -> None:
     client = browse(ann)
-    with django_assert_num_queries(21):
+    with django_assert_num_queries(24):
         client.get(CHANGE)
     assert browse(oncall).get(CHANGE).status_code == 403
     assert client.post(f"{LIVE}stop-retries/", {"reason": "Down"}).status_code == 403
@@ -229,3 +229,28 @@ def test_one_click_drafts_the_version_that_keeps_a_roll_back(
     draft = Revision.objects.get(state="draft")
     assert draft.record.contracts == first.record.contracts
     assert "Make the roll-back permanent" not in text(client.get(LIVE))
+
+
+def test_an_attempt_timeout_that_equals_the_read_timeout_follows_it(approved, ann):
+    client = browse(ann)
+    assert "Signatures: Author, Consumer team lead" in text(client.get(CHANGE))
+    client.post(CHANGE, fill(client, {"timeouts.read_ms": "1900"}))
+    assert (load_newest_policy().timeouts.read_ms, load_newest_policy().retry.attempt_timeout_ms) == (1_900, 1_900)
+
+
+def test_the_diagram_shows_what_a_rolled_back_environment_serves(approved, ann, zoe, sign):
+    approve_next(approved, ann, sign, lambda policy: policy["retry"].update(max_retries=1))
+    browse(zoe).post(
+        f"{LIVE}roll-back/?environment=production&to=1",
+        form(browse(zoe).get(f"{LIVE}roll-back/?environment=production&to=1")) | {"reason": "Too few"},
+    )
+    overview = "/integrations/orders-to-payments/?environment="
+    assert ">2 retries<" in browse(ann).get(f"{overview}production").text
+    assert ">1 retry<" in browse(ann).get(f"{overview}staging").text
+
+
+def test_without_javascript_submit_saves_the_chapter_first(draft, ann):
+    client, url = browse(ann), "/integrations/orders-to-payments/edit/contracts/"
+    typed = form(client.get(url), "sheet") | {"contracts.0.policy.timeouts.connect_ms": "800", "next": "submit"}
+    assert client.post(url, typed)["Location"] == "/integrations/orders-to-payments/submit/"
+    assert load_newest_policy().timeouts.connect_ms == 800

@@ -79,6 +79,12 @@ def test_some_errors_are_a_problem_but_no_outage(approved, oncall):
     assert "errors" not in text(browse(oncall).get("/"))
 
 
+def test_an_outage_ends_when_calls_work_again(approved, oncall):
+    take_samples((0, 0, "closed"), (100, 0, "closed"), (200, 100, "open"), (300, 100, "closed"))
+    assert [(row.title, row.is_outage) for row in list_rows(oncall)] == [(f"50 % errors: {approved.name}", False)]
+    assert "errors in production" not in text(browse(oncall).get(f"/integrations/{SLUG}/"))
+
+
 def test_an_outage_of_staging_is_listed_but_is_not_the_status(approved, oncall):
     take_samples((100, 0, "open"), environment="staging")
     (row,) = list_rows(oncall)

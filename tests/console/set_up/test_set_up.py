@@ -258,7 +258,7 @@ def test_reloading_issues_no_second_token(approved, ada, url, action, prefix):
     environment = "staging" if url == CONNECT else Environment.objects.get(slug="staging").pk
 
     def fill_in():
-        csrf_field = re.search(r'name="csrfmiddlewaretoken" value="(\w+)"', browser.get(url).text)[1]
+        csrf_field = re.findall(r'name="csrfmiddlewaretoken" value="(\w+)"', browser.get(url).text)[0]
         token = {"name": "A", "system": "order-service", "environment": environment, "days": "90"}
         return {prefix + name: token[name] for name in token} | {"kind": "service", "csrfmiddlewaretoken": csrf_field}
 

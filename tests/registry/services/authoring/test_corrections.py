@@ -86,6 +86,7 @@ def test_what_was_signed_outlives_its_discarded_draft(approved, ann, sign):
         corrections.discard_draft(review.revision, by=ann)
     reviews.withdraw(review, by=ann, reason="Not needed")
     corrections.discard_draft(review.revision, by=ann)
+    assert not Notice.objects.filter(kind="review.withdrawn", read_at=None).exists()
     discarded = Revision.objects.get(pk=review.revision_id)
     assert (discarded.state, SignOff.objects.filter(review=review).count()) == ("discarded", 1)
     with pytest.raises(Conflict, match="is discarded"):
@@ -94,7 +95,7 @@ def test_what_was_signed_outlives_its_discarded_draft(approved, ann, sign):
         assert browse(ann).get(f"/integrations/{SLUG}/{page}", follow=True).status_code == 200, page
     assert [row["state"] for row in browse(ann).get(f"{API}/revisions").json()["items"]] == ["discarded", "approved"]
     sign(states.submit(start_edit(Integration.objects.get(), ann, "Better"), by=ann))
-    assert Integration.objects.get().in_force.version == "1.3"
+    assert Revision.objects.get(state="approved").version == "1.3"
     verify_everything()
 
 
@@ -122,7 +123,7 @@ def test_the_console_renames_and_deletes(draft, ann):
     browser = browse(ann)
     assert "Payments" in text(browser.post(f"/integrations/{SLUG}/rename/", {"name": "Payments"}, follow=True))
     page = browser.get(f"/integrations/{SLUG}/discard/")
-    assert "Delete Payments? Its draft, reviews and comments are lost" in text(page)
+    assert "Delete Payments? The draft, reviews and comments of orders-to-payments are lost" in text(page)
     assert "Payments is deleted." in text(browser.post(f"/integrations/{SLUG}/discard/", form(page), follow=True))
 
 

@@ -40,7 +40,9 @@ def save(draft, document, author):
 
 
 def build_rest_record(criticality):
-    document = find_template("rest").build_document("orders-to-payments", parties=[CONSUMER, PROVIDER])
+    template = find_template("rest")
+    assert template is not None
+    document = template.build_document("orders-to-payments", parties=[CONSUMER, PROVIDER])
     document["overview"] |= {"purpose": "Take the money.", "criticality": criticality}
     document["contracts"][0]["base_urls"] = [{"environment": "production", "url": "https://payments.example.com"}]
     return document
@@ -105,7 +107,9 @@ def test_a_new_api_description_is_no_wording(approved, new_rules, ann):
 def test_an_edit_during_the_review_loses_the_rule_for_wording(approved, new_rules, ann):
     review = submit(ann, **reword(approved))
     record = review.record.model_copy(update={"sla": review.record.sla.model_copy(update={"support_hours": "Never"})})
-    assert reviews.revise(review, record, by=ann, reason="Edited").requirement["minimums"] == ALL_FIVE
+    revised = reviews.revise(review, record, by=ann, reason="Edited")
+    assert revised is not None
+    assert revised.requirement["minimums"] == ALL_FIVE
 
 
 @pytest.mark.parametrize("criticality", ["low", "medium", "high", "critical"])
@@ -168,5 +172,7 @@ def test_a_new_installation_starts_with_the_new_rules(ada, way):
         organisation.set_up(name="Acme", own_name="Ada", environments=["Production"], review_mode="alone", by=ada)
     else:
         environments = RESOURCES["environments"]
-        environments.write(environments.entry(slug="production", name="Production").model_dump(), None, by=ada)
+        environments.write(
+            environments.entry.model_validate({"slug": "production", "name": "Production"}).model_dump(), None, by=ada
+        )
     assert Organisation.objects.values_list("has_wording_rule", "requires_completeness").get() == (True, False)

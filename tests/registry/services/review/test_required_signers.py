@@ -12,7 +12,7 @@ from registry.services.review import approvals, requirements, reviews, submittin
 from registry.support.errors import NotAllowed
 from tests import landscape, letters
 
-ALL_FIVE = dict.fromkeys(FIVE_ROLES, 1)
+ALL_FIVE: dict[str, int] = dict.fromkeys(FIVE_ROLES, 1)
 CONSUMER, PROVIDER = landscape.DOCUMENT["parties"]
 TREASURY = {"role": "provider", "system": "ledger", "team": "treasury", "contact": "treasury@example.com"}
 REVIEW_PAGE = "/integrations/orders-to-payments/review/"
