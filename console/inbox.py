@@ -12,13 +12,13 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.utils import timezone
 
+from console import discussion
 from console.action_rows import DISCUSSION, DUE, LATE, NEWS, ActionRow
 from console.current_user import get_user
 from console.listings import load_only
 from console.notifications import notices
 from console.problems import rows as problem_rows
 from console.requests import PageRequest
-from console.review import discussion
 from console.set_up import steps
 from console.templatetags.editing import as_text
 from registry.access import permissions

@@ -53,13 +53,13 @@ from console.dead_letters import (
     redrives,
     sources,
 )
-from console.live import change, dialects, live, overrides, releases, rollouts
+from console.live import dialects, live, overrides, releases, rollouts
 from console.monitoring import synthetic_checks
 from console.notifications import delegations, notices, webhooks
 from console.observations import actions as observation_actions
 from console.observations import telemetry
 from console.problems import page as problems
-from console.review import approval_rules, review, signing, submit, threads, verification
+from console.review import approval_rules, quick_change, review, signing, submit, threads, verification
 from console.set_up import connect, connections, organisation, reviews
 from registry.design.record.base import SLUG_PATTERN
 
@@ -223,7 +223,7 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/live/roll-back/", releases.roll_back, "roll-back"),
     protected_path("integrations/<plain:slug>/live/scheduled/<int:key>/cancel/", releases.cancel, "scheduled-cancel"),
     protected_path("integrations/<plain:slug>/live/rollouts/<int:key>/", rollouts.rollout, "rollout"),
-    protected_path("integrations/<plain:slug>/live/change/", change.change, "live-change"),
+    protected_path("integrations/<plain:slug>/live/change/", quick_change.change, "live-change"),
     protected_path("integrations/<plain:slug>/live/stop-retries/", overrides.stop_retries, "stop-retries"),
     protected_path("integrations/<plain:slug>/live/open-breaker/", overrides.open_breaker, "open-breaker"),
     protected_path("integrations/<plain:slug>/live/override/picture/", overrides.picture, "override-picture"),

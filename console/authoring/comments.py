@@ -7,10 +7,10 @@ from django.contrib import messages
 from django.template.loader import render_to_string
 from django.utils.safestring import SafeString
 
+from console import discussion
 from console.current_user import get_user
 from console.numbers import parse_number
 from console.requests import PageRequest
-from console.review import discussion
 from registry.models import Integration, Revision, Thread
 from registry.services.review import threads
 from registry.support.errors import DomainError

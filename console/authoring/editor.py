@@ -11,13 +11,12 @@ from django.urls import reverse
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
-from console import fields, subject
+from console import discussion, fields, subject
 from console.authoring import choices, comments, presence, progress, saving
 from console.comparison import build_comparison
 from console.current_user import get_user
 from console.form_pages import Link
 from console.requests import PageRequest
-from console.review import discussion
 from registry.access import permissions
 from registry.design.merge import Side
 from registry.design.record import SECTIONS, DesignRecord, documents, renames

@@ -8,11 +8,10 @@ from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
 
-from console import subject
+from console import discussion, subject
 from console.comparison import Comparison
 from console.current_user import get_user
 from console.requests import PageRequest
-from console.review import discussion
 from console.review.submit import build_diff_context
 from registry.access import permissions, scoping
 from registry.access.permissions import RoleOffer

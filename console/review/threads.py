@@ -10,11 +10,10 @@ from django.shortcuts import get_object_or_404, redirect
 from django.urls import reverse
 from django.views.decorators.http import require_POST
 
-from console import subject
+from console import discussion, subject
 from console.current_user import get_user
 from console.numbers import parse_number
 from console.requests import PageRequest
-from console.review import discussion
 from console.review.review import render_with_error
 from registry.design.quantities.plurals import format_count
 from registry.models import Comment, Thread

@@ -14,7 +14,7 @@ from console.requests import PageRequest
 from console.set_up.forms import OrganisationForm, ReviewPeriodsForm, RulesForm
 from registry.access import permissions
 from registry.models import ApprovalRule, HouseRule, Organisation, ReviewMode, Role
-from registry.services.review import requirements
+from registry.services import requirements
 from registry.services.set_up import organisation
 
 

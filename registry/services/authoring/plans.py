@@ -12,9 +12,9 @@ from registry.formats.importers.reading.folders import get_stem
 from registry.formats.importers.record_files import RecordFile, read_house_rules, read_record
 from registry.models import Event, Integration, Person, Revision
 from registry.models.audit import IMPORTED, SAVED
+from registry.services import requirements
 from registry.services.accounts import machines
 from registry.services.authoring import descriptions, integrations, readiness, revisions, uploads
-from registry.services.review import requirements
 from registry.services.validation import Validator
 from registry.support.errors import Invalid
 

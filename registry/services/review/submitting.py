@@ -16,13 +16,13 @@ from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding, Problem, Severity
 from registry.models import Environment, Integration, Person, Review, Revision
 from registry.models.live.releases import MAX_BODY_SIZE
-from registry.services import locks
+from registry.services import locks, requirements
 from registry.services.accounts import machines
 from registry.services.audit import events
 from registry.services.authoring import consumers, verdicts
 from registry.services.authoring.revisions import check_record_unredacted, format_subject, require_fresh, require_open
 from registry.services.notifications import notices
-from registry.services.review import pending, requirements
+from registry.services.review import pending
 from registry.services.validation import Validator
 from registry.support.errors import Invalid
 

@@ -6,9 +6,10 @@ from django.test import Client
 from registry.access import permissions
 from registry.dead_letters import actions
 from registry.models import FIVE_ROLES, Integration, Membership, Notice, Review, Role, System, Team
+from registry.services import requirements
 from registry.services.authoring import revisions
 from registry.services.catalog import entries
-from registry.services.review import approvals, requirements, reviews, submitting
+from registry.services.review import approvals, reviews, submitting
 from registry.support.errors import NotAllowed
 from tests import landscape, letters
 

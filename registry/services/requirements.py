@@ -26,8 +26,8 @@ from registry.models import (
     Tag,
 )
 from registry.models.review.reviews import build_default_requirement
+from registry.services import signing_teams
 from registry.services.live.forecasts import forecast_approval
-from registry.services.review import signing_teams
 
 TAG_EVENTS = ("integration.tagged", "integration.untagged")
 
