@@ -69,6 +69,7 @@ def write(page: Page, picture: Callable[[Page, str], None]) -> None:
     retries.blur()
     expect(page.get_by_text("Max retries is not a whole number. Write digits only")).to_be_visible()
     picture(page, "editor-with-a-problem")
+    page.locator("[name='contracts.0.policy.retry.delays_ms']").fill("0")
     retries.fill("1")
     retries.blur()
     expect(page.get_by_text("is not a whole number")).to_have_count(0)
@@ -78,7 +79,7 @@ def write(page: Page, picture: Callable[[Page, str], None]) -> None:
 
 
 def fix(page: Page, picture: Callable[[Page, str], None]) -> None:
-    """One retry with two delays is an error. It prevents submission, and links to the field."""
+    """A delay of 0 is an error. It prevents submission, and links to the field."""
     page.goto(f"{ADDRESS}/submit/")
     expect(page.get_by_role("button", name="Submit for review")).to_be_disabled()
     picture(page, "submit-blocked")

@@ -35,7 +35,7 @@ def test_user_finds_the_dependents_of_a_system(
     page.keyboard.press("g")
     page.keyboard.press("m")
     page.wait_for_url("**/landscape/")
-    expect(page.get_by_role("heading", name="Map")).to_be_visible()
+    expect(page.get_by_role("link", name="Map", exact=True)).to_have_attribute("aria-current", "page")
     assert violations(page) == []
     picture(page, "landscape")
     page.get_by_label("What depends on").fill("payment-service")
@@ -45,7 +45,7 @@ def test_user_finds_the_dependents_of_a_system(
     assert violations(page) == []
     picture(page, "landscape-blast-radius")
     page.locator(".map-place[data-place='order-service'] a").click()
-    expect(page.get_by_role("region", name="Selection")).to_contain_text("Orders to payments no reports")
+    expect(page.get_by_role("region", name="Selection")).to_contain_text("Orders to payments Live")
     assert violations(page) == []
     page.get_by_role("link", name="Open the system").click()
     page.wait_for_url("**/systems/order-service/")
