@@ -16,7 +16,7 @@ from tests.running_demo import run_demo
 from tests.support import command
 
 FOLDER = PROJECT / "docs" / "images"
-WIDTH, COLORS = 1_280, 256
+WIDTH, COLORS = 1_440, 256
 PAYMENTS = "/integrations/orders-to-payments"
 
 

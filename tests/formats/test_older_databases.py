@@ -40,7 +40,7 @@ print(f"{SignOff.objects.count()} signatures, {Release.objects.count()} releases
 integration = Integration.objects.get()
 client = Client()
 client.force_login(Person.objects.get(username="ann"))
-for page in ("", "review/", "history/", "live/", "dead-letters/", "edit/overview/", "evidence/"):
+for page in ("", "review/", "changes/", "live/", "dead-letters/", "edit/overview/", "evidence/"):
     answer = client.get(f"/integrations/{integration.slug}/{page}")
     assert answer.status_code == 200, (page, answer.status_code)
 print("all pages open")
@@ -64,7 +64,7 @@ JUDGE_CHANGES = """
 from registry.design.record.documents import replace_value
 from registry.models import Integration, Person
 from registry.services.authoring import revisions
-from registry.services.review import requirements
+from registry.services import requirements
 from registry.services.set_up import organisation
 base = Integration.objects.get().in_force
 reworded = replace_value(base.record, "overview.purpose", "Other words.")
