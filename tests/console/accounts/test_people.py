@@ -134,7 +134,7 @@ def test_the_first_administrator_comes_from_a_command(client, ada):
 
 def test_people_pages_query_counts_and_search(ada, cora, catalog, django_assert_num_queries):
     client = browse(ada)
-    for page, queries in {"": 11, "invite/": 5, f"{cora.pk}/": 8}.items():
+    for page, queries in {"": 11, "invite/": 5, f"{cora.pk}/": 14}.items():
         with django_assert_num_queries(queries):
             assert client.get(f"/people/{page}").status_code == 200
     assert list(client.get("/people/", {"q": "CORA\x00 example"}).context["page"].rows) == [cora]

@@ -522,13 +522,13 @@ def test_copy_source_is_a_text_field_with_many_integrations(
 @pytest.mark.parametrize(
     ("typed", "problem"),
     [
-        ({"name": "", "slug": ""}, "Name: Is missing"),
+        ({"name": "", "slug": ""}, "Consumer: Is missing"),
         ({"name": "X", "slug": "Not Plain"}, "Short name: Is not a valid name"),
         ({"name": "X", "slug": "new"}, "Short name: Is reserved"),
         ({"name": "X", "slug": "orders-to-payments"}, "is taken"),
         ({"name": "X", "slug": "x", "copy": "gone"}, "No longer exists"),
         ({"name": "X\x07", "slug": "x"}, "Contains a character that cannot be displayed"),
-        ({}, "Name: Is missing"),
+        ({}, "Provider: Is missing"),
     ],
 )
 def test_new_integration_form_shows_field_errors(browser: Client, typed: dict[str, str], problem: str) -> None:

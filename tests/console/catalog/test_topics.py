@@ -134,7 +134,7 @@ def test_topic_page_shows_producers_consumers_and_differences(
     assert "Orders to points 0.1 Draft order-service 6 differs" in page_text
     assert "Orders to sms 0.1 Retired order-service 1 Not stated" in page_text, "what is retired is not compared"
     assert "Strict orderId orders.events.dead Table of processed events for 14 days" in page_text
-    assert f"{PLACED} order.PLACED order-service payment-service, loyalty, sms" in page_text
+    assert f"{PLACED} order.PLACED Order Service Payment Service, loyalty, sms" in page_text
     assert "2 differ Orders to payments , Orders to points" in page_text
 
 

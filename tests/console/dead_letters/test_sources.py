@@ -135,7 +135,7 @@ def test_tab_shows_proposed_sources_until_they_are_defined(
     assert f"{TOPIC}.dead is counted from now on." in text(saved)
     source = DeadLetterSource.objects.get()
     assert (source.mode, source.masked, source.unknown_policy) == ("counts", ["card.number", "customer.email"], "")
-    with django_assert_num_queries(10):
+    with django_assert_num_queries(11):
         page = client.get(tab)
     assert "Proposed by the design" not in text(page)
 

@@ -96,11 +96,12 @@ def test_a_proposed_fix_has_its_measurements_in_the_editor_and_the_review(observ
     assert "Timeout below the measured p99 in Production." in review
 
 
-def test_monitoring_names_its_source(observed, ann):
+def test_monitoring_names_its_source(observed, ann, without_triggers):
     assert "Calls in the last hour" in text(browse(ann).get(f"{PAYMENTS}/?show=checks"))
     assert browse(ann).get(f"{PAYMENTS}/monitoring/charts/?format=json").json()["sources"] == [
         "OpenTelemetry HTTP client"
     ]
+    without_triggers("UPDATE registry_release SET released_at = now() - interval '20 days'")
     assert "No calls were measured before or after it." in text(
         browse(ann).get(f"{PAYMENTS}/live/diff/?environment=production&to=1")
     )
