@@ -242,4 +242,4 @@ def _require_reachable(email: str) -> None:
     if not settings.PUBLIC_URL:
         raise Conflict("Invitations need the address of the registry.", "Ask the operator to set PUBLIC_URL.")
     if not email:
-        raise Conflict("This account has no e-mail address.", "Add one under Administration.")
+        raise Conflict("This account has no e-mail address.", "A superuser can add one at /admin/.")
