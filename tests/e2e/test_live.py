@@ -87,6 +87,9 @@ def test_override_is_started_and_ended_from_the_board(
     expect(page.locator(".is-overridden").first).to_contain_text("overridden, was 2")
     page.get_by_role("button", name="End override").click()
     expect(page.get_by_text("1.1 is live again in Production")).to_be_visible()
+    expect(page.locator(".is-overridden")).to_have_count(0)
+    page.goto("/problems/?source=overrides")
+    page.get_by_role("link", name="Override of Orders to payments").first.click()
     expect(page.get_by_role("main")).to_contain_text("payments-api: is forced open")
     expect(page.get_by_text("has to review it")).to_be_visible()
 

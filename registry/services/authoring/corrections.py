@@ -7,7 +7,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.models import Integration, Notice, Person, Revision, sql
+from registry.models import Description, Integration, Notice, Person, Revision, sql
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import indexing, revisions
@@ -44,6 +44,8 @@ def discard_draft(draft: Revision, *, by: Person, if_match: str = "") -> None:
     integration.current = integration.in_force
     _index_newest_version(integration)
     if draft.reviews.exists() or draft.threads.exists():
+        # Later versions would inherit them.
+        Description.objects.filter(revision=draft).delete()
         Revision.objects.filter(pk=draft.pk).update(state=Revision.State.DISCARDED)
     else:
         Revision.objects.filter(pk=draft.pk).delete()

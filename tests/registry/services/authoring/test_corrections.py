@@ -6,7 +6,7 @@ import pytest
 from django.core.management import call_command
 
 from registry.models import AttachedFile, Comment, Event, Integration, Notice, Release, Review, Revision, SignOff
-from registry.services.authoring import attachments, corrections, integrations, revisions
+from registry.services.authoring import attachments, corrections, descriptions, integrations, revisions, uploads
 from registry.services.review import reviews, threads
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 from tests import states
@@ -97,6 +97,18 @@ def test_what_was_signed_outlives_its_discarded_draft(approved, ann, sign):
     sign(states.submit(start_edit(Integration.objects.get(), ann, "Better"), by=ann))
     assert Revision.objects.get(state="approved").version == "1.3"
     verify_everything()
+
+
+@pytest.mark.parametrize("has_comment", [False, True])
+def test_the_next_draft_inherits_no_description_from_a_discarded_one(approved, ann, cora, has_comment):
+    draft = revisions.start_draft(approved, by=ann)
+    [description] = uploads.read(b"openapi: 3.1.0\ninfo: {title: Wrong API}", "api.yaml").descriptions
+    descriptions.save(draft, description, by=ann)
+    if has_comment:
+        threads.open_thread(draft, path="sla", text="Why?", by=cora)
+    assert len(descriptions.load_hashes(draft)) == 1
+    corrections.discard_draft(draft, by=ann)
+    assert descriptions.load_hashes(revisions.start_draft(approved, by=ann)) == {}
 
 
 def test_a_proposal_is_deleted_with_its_reviews_and_its_slug_is_free_again(review, ann, cora, sign):
