@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Page, expect
 
+from registry.models import Organisation
 from tests.e2e.conftest import NARROW
 from tests.registry.formats.importers.corpus import PUBLIC, SAMPLES_DIR, if_public
 
@@ -65,6 +66,7 @@ def test_asyncapi_file_reaches_submission_in_three_forms(
 )
 def test_a_sparse_file_asks_only_for_what_it_does_not_say(visit: Visit, picture: Picture, path: Path) -> None:
     """The file contains no partitions. After four numbers are entered, it can be submitted."""
+    Organisation.objects.update(requires_completeness=True)
     page = visit("ann")
     upload_file(page, path)
     expect(page.locator("#own-note")).to_contain_text("is not in the catalog.")

@@ -104,8 +104,9 @@ def complete_and_approve(integration, ann, sign):
     document = documents.dump(integration.current.record)
     document["overview"] |= {"criticality": "low", "purpose": "Take payments."}
     document["contracts"][0] |= {"idempotent": True, "authentication": {"type": "mtls"}}
-    for metric in document["monitoring"]["metrics"]:
-        metric.pop("lasting", None)
+    name = f"integration_{integration.slug.replace('-', '_')}_error_rate"
+    metric = {"name": name, "type": "gauge", "condition": "above", "threshold": "5", "unit": "%", "severity": "high"}
+    document["monitoring"] = {"metrics": [metric]}
     draft = revisions.save(integration.current, document, by=ann, if_match=integration.current.etag)
     reasons = {
         finding.key: "As it runs today." for finding in revisions.list_findings(draft) if finding.severity == "warning"
