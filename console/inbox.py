@@ -224,19 +224,8 @@ def _build_redrive_tasks(jobs: Iterable[Any]) -> Iterator[ActionRow]:
 
 def _build_override_tasks(by: Person) -> Iterator[ActionRow]:
     ended = Override.objects.to_review().exclude(begun_by=by).order_by("ended_at")
-    for override in load_only(ended, "ended_at", "reason", *OVERRIDE_FIELDS, *_list_name_fields("begun_by"))[:MAX_ROWS]:
-        assert override.ended_at is not None
-        yield ActionRow(
-            DUE,
-            override.ended_at,
-            "ended",
-            "warning",
-            f"Override of {override.integration.name}",
-            override.environment.name,
-            f"{override.begun_by.name}: {override.reason}",
-            reverse("override", args=[override.integration.slug, override.pk]),
-            "Review",
-        )
+    overrides = load_only(ended, "ended_at", "reason", *OVERRIDE_FIELDS, *_list_name_fields("begun_by"))[:MAX_ROWS]
+    return (replace(row, urgency=DUE) for row in problem_rows.describe_overrides(overrides))
 
 
 def _build_retirement_tasks(integrations: Iterable[Integration]) -> Iterator[ActionRow]:

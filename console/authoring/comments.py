@@ -21,10 +21,10 @@ _MAX_KEPT_LENGTH = 20_000
 
 def keep_replies(request: PageRequest) -> None:
     """Keep typed replies in the session until they are sent, whichever page follows the form."""
-    kept = request.session.get(_UNSENT, {})
+    stored_replies = request.session.get(_UNSENT, {})
     typed = {name[:30]: request.POST[name][:_MAX_KEPT_LENGTH] for name in request.POST if name.startswith("reply.")}
-    unsent = [(name, text) for name, text in (kept | typed).items() if text]
-    if dict(unsent) != kept:
+    unsent = [(name, text) for name, text in (stored_replies | typed).items() if text]
+    if dict(unsent) != stored_replies:
         request.session[_UNSENT] = dict(unsent[-discussion.MAX_THREADS :])
 
 

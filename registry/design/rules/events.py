@@ -173,9 +173,9 @@ def check_event_example(place: Place[Event]) -> MergedResults:
     if not isinstance(example, dict):
         return
     for name, declared in (("type", place.part.type), ("source", place.part.source)):
-        shown = example.get(name)
-        if declared is not None and isinstance(shown, str) and shown and shown != declared:
-            message = f"Its {name} is {shown[:200]}, but the event's is {declared}."
+        example_text = example.get(name)
+        if declared is not None and isinstance(example_text, str) and example_text and example_text != declared:
+            message = f"Its {name} is {example_text[:200]}, but the event's is {declared}."
             yield "event-example-differs", "example", message, f"Make both {name}s the same."
     if place.part.data_schema is not None and not {"data", "data_base64"} & set(example):
         message = "Has no data, although the event has a schema."
