@@ -272,15 +272,15 @@ def test_each_permit_is_returned_exactly_once() -> None:
     permits: list[Permit] = []
 
     class Gate(Line):
-        def enter(self, contract: Contract, *, is_first: bool) -> Any:
-            entered = super().enter(contract, is_first=is_first)
+        def enter(self, contract: Contract, ticket: Any, *, is_first: bool) -> Any:
+            entered = super().enter(contract, ticket, is_first=is_first)
             assert isinstance(entered, Permit)
             permits.append(entered)
             return entered
 
-        def leave(self, permit: Permit, contract: Contract, result: Any) -> None:
+        def leave(self, permit: Permit, contract: Contract, result: Any, seconds: float) -> None:
             permits.remove(permit)
-            super().leave(permit, contract, result)
+            super().leave(permit, contract, result, seconds)
 
     simulation = SimulatedCall(build_contract(), POST, Answered(500), Failed("timeout"), Answered(200))
     simulation.line = Gate("payments-api", lambda: simulation.now)

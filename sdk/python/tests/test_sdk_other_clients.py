@@ -101,10 +101,16 @@ def test_requests_keeps_cookies_streams_and_sends_a_generator_again(make_integra
     ]
 
 
+def test_a_mounted_adapter_follows_the_settings_and_its_own_retries_cause_a_warning(make_integration, provider, caplog):
+    provider.will(500)
+    with LiveSession(make_integration(), "payments-api") as session:
+        session.mount("http://", requests.adapters.HTTPAdapter(max_retries=2))
+        assert [session.get("a").status_code for _ in range(2)] == [200, 200]
+    assert caplog.text.count("retries by itself (its adapter has max_retries)") == 1
+
+
 def test_a_way_around_the_settings_is_refused(make_integration, provider):
     integration = make_integration()
-    with pytest.raises(TypeError, match="bypass"):
-        LiveSession(integration, "payments-api").mount("http://", requests.adapters.HTTPAdapter())
     with pytest.raises(TypeError, match="bypass"):
         call_with_aiohttp(integration, "GET", "a", middlewares=())
     assert provider.seen == []
@@ -118,14 +124,14 @@ def test_an_open_aiohttp_session_follows_a_new_endpoint_and_sends_a_generator_ag
         async with for_aiohttp.open_session(integration, "payments-api") as session:
             registry.publish(2, endpoint=endpoint)
             wait_until(lambda: integration.settings.release == 2)
-            # The scripted provider can't read a chunked body.
-            (await session.put("a?b=c", data=generate_body(), headers={"Content-Length": "2"})).release()
+            for path in ("a?b=c", "/a?b=c", "/v2/a?b=c"):
+                (await session.put(path, data=generate_body())).release()
 
     integration = make_integration()
     with Provider() as other:
         other.will(500)
         asyncio.run(send_after_release(f"{other.url}/v2"))
-        assert [(request.path, request.body) for request in other.seen] == [("/v2/a?b=c", b"12")] * 2
+        assert [(request.path, request.body) for request in other.seen] == [("/v2/a?b=c", b"12")] * 4
 
 
 def test_the_example_for_aiohttp_runs(make_integration):

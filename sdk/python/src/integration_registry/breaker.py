@@ -16,7 +16,6 @@ class Permit:
 
     generation: int
     is_trial: bool
-    started_at: float
 
 
 class Breaker:
@@ -37,24 +36,27 @@ class Breaker:
         """Return a permit, or None if the call must fail immediately."""
         self._update(rules, now)
         if rules is None or rules.forced == "closed" or (self._state == "closed" and rules.forced is None):
-            return Permit(self._generation, is_trial=False, started_at=now)
+            return Permit(self._generation, is_trial=False)
         if rules.forced == "open" or self._state == "open" or self._trials >= rules.half_open_calls:
             return None
         self._trials += 1
         self._trial_at = now
-        return Permit(self._generation, is_trial=True, started_at=now)
+        return Permit(self._generation, is_trial=True)
 
-    def record(self, permit: Permit, failed: bool | None, rules: Rules | None, now: float) -> None:
-        """Return a permit with the result. `failed` is None if there is no result, for example because the caller
-        cancelled.
+    def record(
+        self, permit: Permit, failed: bool | None, rules: Rules | None, now: float, seconds: float = 0.0
+    ) -> None:
+        """Return a permit with the result, and the seconds that the provider took.
+
+        `failed` is None if the result says nothing about the provider, for example because the caller cancelled.
         """
         if rules is None:
             return
         self._update(rules, now)
         if permit.is_trial:
-            self._record_trial(permit, failed, rules, now)
+            self._record_trial(permit, failed, _is_slow(seconds, rules), rules, now)
         elif failed is not None and permit.generation == self._generation:
-            self._count(failed, _is_slow(permit, rules, now), rules, now)
+            self._count(failed, _is_slow(seconds, rules), rules, now)
             if self._state == "closed" and rules.forced is None and self._exceeds_threshold(rules, now):
                 self._move_to("open", now)
         self._update(rules, now)
@@ -88,12 +90,12 @@ class Breaker:
         if effective != self._effective_state:
             self._effective_state, self._effective_since = effective, now
 
-    def _record_trial(self, permit: Permit, failed: bool | None, rules: Rules, now: float) -> None:
+    def _record_trial(self, permit: Permit, failed: bool | None, is_slow: bool, rules: Rules, now: float) -> None:
         if self._state != "half_open" or permit.generation != self._generation:
             return
         if failed is None:
             self._trials -= 1
-        elif failed or _is_slow(permit, rules, now):
+        elif failed or is_slow:
             self._move_to("open", now)
         else:
             self._passed += 1
@@ -133,10 +135,10 @@ class Breaker:
         return any(percent and count * 100 >= percent * self._calls for count, percent in thresholds)
 
 
-def _is_slow(permit: Permit, rules: Rules, now: float) -> bool:
+def _is_slow(seconds: float, rules: Rules) -> bool:
     if rules.slow_calls_percent is None or rules.slow_call_threshold_ms is None:
         return False
-    return (now - permit.started_at) * 1_000 > rules.slow_call_threshold_ms
+    return seconds * 1_000 > rules.slow_call_threshold_ms
 
 
 _FORCED: dict[str, State] = {"open": "forced_open", "closed": "forced_closed"}

@@ -2,10 +2,11 @@
 
 import time
 from dataclasses import dataclass, field
+from functools import lru_cache
 
 import httpx
 
-from .calls import Answered, Failed, counts_as_failure
+from .calls import Answered, Failed, Verdict, counts_as_failure
 from .settings import Contract
 
 CALL = "integration_registry.call"
@@ -18,25 +19,36 @@ def get_origin(url: httpx.URL) -> Origin:
     return url.scheme, url.host, url.port or {"http": 80, "https": 443}.get(url.scheme)
 
 
+@lru_cache(maxsize=256)
+def _parse_origin(url: str) -> Origin:
+    return get_origin(httpx.URL(url))
+
+
 @dataclass(slots=True)
 class CallState:
     """One call, from the caller's request to the response or error that the caller gets."""
 
-    origin: Origin
-    """The only origin that receives the credentials."""
+    base_url: str
+    """The URL below which the paths of operations lie. Only its origin receives the credentials."""
     is_streamed: bool = False
     expects_redirects: bool = False
     """Whether the caller asked to receive redirects itself."""
     started_at: float = field(default_factory=time.monotonic)
     contract: Contract | None = None
     """The settings at the first request."""
-    base_url: httpx.URL | None = None
-    """The URL below which the paths of operations lie, if the client knows it."""
     last_result: Answered | Failed | None = None
     """None if the last request was rejected or cancelled, or if the program made an error."""
     is_rejected: bool = False
     is_redirected: bool = False
     """Whether the last response says that the request must go elsewhere. A 303 follows a request that was handled."""
+
+    def finish(self, verdict: Verdict) -> None:
+        self.is_rejected = isinstance(verdict.result, Failed) and verdict.result.problem == "not_sent"
+        self.last_result = None if self.is_rejected else verdict.result
+
+    @property
+    def origin(self) -> Origin:
+        return _parse_origin(self.base_url)
 
     @property
     def ends_at(self) -> float:

@@ -5,11 +5,13 @@ logic.
 """
 
 from collections.abc import Callable, Generator
-from dataclasses import dataclass
+from concurrent.futures import Future
+from dataclasses import dataclass, replace
 from random import Random
 from typing import Literal, Protocol
 
 from .breaker import Permit
+from .errors import CircuitOpen, WaitTooLong
 from .settings import Contract, ErrorRow
 
 SAFE = frozenset({"GET", "HEAD", "OPTIONS", "TRACE"})
@@ -21,9 +23,12 @@ LONGEST_RETRY_AFTER_S = 86_400.0
 # Adds up to this share to a Retry-After delay, so that clients with the same delay do not retry at the same time.
 SPREAD = 0.1
 
-Problem = Literal["unreachable", "timeout", "broken"]
-""""unreachable": no connection, so nothing was sent. "timeout": no response in time. "broken": the response was cut off
-or is not valid HTTP.
+# A call that has spent this part of its total time in the client's queues didn't leave the provider its time.
+QUEUED_PART = 0.1
+
+Problem = Literal["not_sent", "unreachable", "timeout", "broken"]
+""""not_sent": the client had no free connection. "unreachable": no connection could be made, so nothing was sent.
+"timeout": no response in time. "broken": the response was cut off or is not valid HTTP.
 """
 
 
@@ -34,16 +39,33 @@ class Send:
     attempt: int
     connect_s: float
     read_s: float
+    started_at: float
     ends_at: float
     total_ends_at: float
+    is_queued: bool = False
+    """Whether the attempt may still be waiting for one of the client's connections."""
+
+    def start(self, now: float) -> None:
+        """Begin the attempt anew, because the time until now was the client's own."""
+        self.ends_at = min(self.total_ends_at, self.ends_at + now - self.started_at)
+        self.started_at, self.is_queued = now, False
 
 
 @dataclass(frozen=True, slots=True)
 class Wait:
-    """Wait for this many seconds."""
+    """Wait for this many seconds, or until `turn` is done."""
 
     seconds: float
-    reason: str
+    turn: Future[None] | None = None
+
+
+@dataclass(slots=True, eq=False)
+class Ticket:
+    """The place of one attempt in the queue of a limit with the action `wait`."""
+
+    seconds_left: float
+    turn: Future[None] | None = None
+    """Done once the ticket is the first of the queue. None outside the queue."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,7 +86,11 @@ class Failed:
     """There was no valid response."""
 
     problem: Problem
+    is_excused: bool = False
+    """Whether the provider didn't get its time, because of the caller's shorter timeout or the client's queue."""
 
+
+_NOT_SENT = Failed("not_sent")
 
 Command = Send | Wait | Refresh
 Result = Answered | Failed | bool | None
@@ -94,8 +120,9 @@ class Verdict:
 class Gate(Protocol):
     """The check before each attempt: the circuit breaker and the rate limits of one contract."""
 
-    def enter(self, contract: Contract, *, is_first: bool) -> "Permit | Wait | Exception": ...
-    def leave(self, permit: Permit, contract: Contract, result: Answered | Failed | None) -> None: ...
+    def enter(self, contract: Contract, ticket: Ticket, *, is_first: bool) -> "Permit | Wait | Exception": ...
+    def give_up(self, ticket: Ticket) -> None: ...
+    def leave(self, permit: Permit, contract: Contract, result: Answered | Failed | None, seconds: float) -> None: ...
     def take_retry(self, contract: Contract) -> bool: ...
 
 
@@ -117,14 +144,26 @@ def converse(
     attempts = retries = 0
     was_refreshed = False
     last: Answered | Failed | None = None
+    queued_s = 0.0
     while True:
+        asked_at = clock()
         entered = yield from _enter(contract, gate, ends_at, clock, is_first=last is None)
         if not isinstance(entered, Permit):
             if last is None:
                 raise entered
-            return _build_verdict(contract, last, attempts, stopped_by=type(entered).__name__)
+            return _build_verdict(contract, last, attempts, stopped_by=_name_rejection(entered))
         attempts += 1
-        last = yield from _attempt(contract, gate, entered, attempts, ends_at, clock)
+        send = _plan_attempt(contract, attempts, clock(), ends_at)
+        result: Answered | Failed | None = None
+        try:
+            outcome = yield send
+            assert isinstance(outcome, (Answered, Failed))
+            queued_s += send.started_at - asked_at
+            result = _excuse_queue(contract, outcome, queued_s) if clock() >= ends_at - 0.005 else outcome
+        finally:
+            gate.leave(entered, contract, result, clock() - send.started_at)
+        # A retry that wasn't sent must not hide that an earlier attempt was.
+        last = Failed("timeout", is_excused=True) if last and result == _NOT_SENT else result
         if _wants_refresh(contract, traits, last) and not was_refreshed:
             was_refreshed = True
             if (yield Refresh()):
@@ -139,43 +178,43 @@ def converse(
             return _build_verdict(contract, last, attempts, stopped_by="time" if is_too_late else "budget")
         retries += 1
         if wait_s:
-            yield Wait(wait_s, "before a retry")
+            yield Wait(wait_s)
 
 
 def _enter(
     contract: Contract, gate: Gate, ends_at: float, clock: Callable[[], float], *, is_first: bool
 ) -> Generator[Command, Result, Permit | Exception]:
-    while True:
-        entered = gate.enter(contract, is_first=is_first)
-        if not isinstance(entered, Wait):
-            return entered
-        if clock() + entered.seconds >= ends_at:
-            return TimeoutError("the limit leaves no room within the total time")
-        yield entered
+    ticket = Ticket(ends_at - clock())
+    try:
+        while isinstance(entered := gate.enter(contract, ticket, is_first=is_first), Wait):
+            yield entered
+            ticket.seconds_left = ends_at - clock()
+        return entered
+    finally:
+        if ticket.turn is not None:
+            gate.give_up(ticket)
 
 
-def _attempt(
-    contract: Contract, gate: Gate, permit: Permit, attempt: int, total_ends_at: float, clock: Callable[[], float]
-) -> Generator[Command, Result, Answered | Failed]:
-    result: Answered | Failed | None = None
-    now = clock()
+def _plan_attempt(contract: Contract, attempt: int, now: float, total_ends_at: float) -> Send:
     attempt_timeout_ms = contract.retry.attempt_timeout_ms
     ends_at = total_ends_at if attempt_timeout_ms is None else min(total_ends_at, now + attempt_timeout_ms / 1_000)
     remaining_s = max(0.001, ends_at - now)
-    timeouts = contract.timeouts
-    try:
-        outcome = yield Send(
-            attempt,
-            min(timeouts.connect_ms / 1_000, remaining_s),
-            min(timeouts.read_ms / 1_000, remaining_s),
-            ends_at,
-            total_ends_at,
-        )
-        assert isinstance(outcome, Answered | Failed)
-        result = outcome
-    finally:
-        gate.leave(permit, contract, result)
+    connect_s = min(contract.timeouts.connect_ms / 1_000, remaining_s)
+    return Send(attempt, connect_s, min(contract.timeouts.read_ms / 1_000, remaining_s), now, ends_at, total_ends_at)
+
+
+def _excuse_queue(contract: Contract, result: Answered | Failed, queued_s: float) -> Answered | Failed:
+    """Return the result of an attempt that lasted until the end of the call's total time."""
+    has_queued = queued_s * 1_000 > contract.timeouts.total_ms * QUEUED_PART
+    if isinstance(result, Failed) and result != _NOT_SENT and has_queued:
+        return replace(result, is_excused=True)
     return result
+
+
+def _name_rejection(rejection: Exception) -> str:
+    if isinstance(rejection, CircuitOpen):
+        return "circuit"
+    return "time" if isinstance(rejection, WaitTooLong) else "limit"
 
 
 def row_for(contract: Contract, result: Answered | Failed) -> ErrorRow | None:
@@ -211,7 +250,7 @@ def _find_stop_reason(contract: Contract, traits: RequestTraits, result: Answere
 
 def _is_retryable(contract: Contract, result: Answered | Failed) -> bool:
     if isinstance(result, Failed):
-        return contract.retry.on_network_errors
+        return contract.retry.on_network_errors and result != _NOT_SENT
     row = row_for(contract, result)
     action = row.action if row else None
     if action in FINAL_ACTIONS or action == "refresh_credentials_and_retry_once":
@@ -249,5 +288,4 @@ def _compute_wait_s(contract: Contract, result: Answered | Failed, retries: int,
 
 def _build_verdict(contract: Contract, result: Answered | Failed, attempts: int, *, stopped_by: str) -> Verdict:
     row = row_for(contract, result)
-    stop = {"CircuitOpen": "circuit", "LimitReached": "limit", "TimeoutError": "time"}.get(stopped_by, stopped_by)
-    return Verdict(result, attempts, row.action if row else None, row.code if row else None, stop)
+    return Verdict(result, attempts, row.action if row else None, row.code if row else None, stopped_by)

@@ -2,18 +2,17 @@
 
 import re
 from collections.abc import Callable, Mapping
-from contextlib import suppress
 from functools import lru_cache
 from importlib.util import find_spec
 from typing import Any
 
 import httpx
 
-from .call_state import CALL, CallState, get_origin
+from .call_state import CALL, CallState
 from .certificates import context
 from .errors import NoSettings
-from .routes import AsyncRoutedTransport, RoutedTransport, Routes
-from .transport import Rules
+from .policy import Rules
+from .routes import Routes
 from .unusable_options import warn_of_option
 from .wire import DeadlineTransport
 
@@ -37,17 +36,19 @@ HTTPX = frozenset(
 _PLAIN_PATH = re.compile(r"/?[\w-][\w/-]*")
 
 
-def connections(options: dict[str, Any], transport: httpx.BaseTransport | None) -> httpx.BaseTransport:
-    """Remove the connection options from `options`, and create a transport with them."""
+def connections(options: dict[str, Any], transport: httpx.BaseTransport | None) -> Routes[httpx.BaseTransport]:
+    """Remove the connection options from `options`, and create the transports with them."""
     connection_options = _pop_connection_options(options, transport)
 
     def make(proxy: httpx.Proxy | None) -> httpx.BaseTransport:
         return DeadlineTransport(**_build_pool_options(connection_options), proxy=proxy)
 
-    return RoutedTransport(Routes(make, usual=transport, **_select_route_options(connection_options)))
+    return Routes(make, usual=transport, **_select_route_options(connection_options))
 
 
-def async_connections(options: dict[str, Any], transport: httpx.AsyncBaseTransport | None) -> httpx.AsyncBaseTransport:
+def async_connections(
+    options: dict[str, Any], transport: httpx.AsyncBaseTransport | None
+) -> Routes[httpx.AsyncBaseTransport]:
     """Do the same for an asynchronous client."""
     connection_options = _pop_connection_options(options, transport)
 
@@ -55,7 +56,7 @@ def async_connections(options: dict[str, Any], transport: httpx.AsyncBaseTranspo
         pool = _build_pool_options(connection_options)
         return httpx.AsyncHTTPTransport(verify=pool.pop("context"), **pool, proxy=proxy)
 
-    return AsyncRoutedTransport(Routes(make, usual=transport, **_select_route_options(connection_options)))
+    return Routes(make, usual=transport, **_select_route_options(connection_options))
 
 
 def _pop_connection_options(options: dict[str, Any], transport: object) -> dict[str, Any]:
@@ -108,13 +109,12 @@ def _join_path(endpoint: Callable[[], str], url: httpx.URL | str) -> httpx.URL |
 
 def _start_call(request: httpx.Request, endpoint: Callable[[], str], *, is_streamed: bool) -> CallState:
     """Attach a new call to the request. Without an endpoint, the caller's own URL may receive the credentials."""
-    previous_call: CallState | None = request.extensions.get(CALL)  # as in `response.next_request`
-    origin = previous_call.origin if previous_call else get_origin(request.url)
-    base_url = None
-    with suppress(NoSettings):
-        base_url = _parse_base_url(endpoint())
-        origin = get_origin(base_url)
-    call = CallState(origin, is_streamed=is_streamed, base_url=base_url)
+    try:
+        base_url = endpoint()
+    except NoSettings:
+        previous_call: CallState | None = request.extensions.get(CALL)  # as in `response.next_request`
+        base_url = previous_call.base_url if previous_call else str(request.url.join("/"))
+    call = CallState(base_url, is_streamed=is_streamed)
     request.extensions = {**request.extensions, CALL: call}
     return call
 

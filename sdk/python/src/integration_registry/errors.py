@@ -12,8 +12,11 @@ class CircuitOpen(PolicyError):
 
     def __init__(self, contract: str, retry_in_s: float | None) -> None:
         until = "it is held open by an override" if retry_in_s is None else f"a trial follows in {retry_in_s:.1f} s"
-        super().__init__(f"{contract}: the circuit breaker is open; {until}")
+        super().__init__(f"{contract}: the circuit breaker is open; {until}; the request was not sent")
         self.contract, self.retry_in_s = contract, retry_in_s
+
+    def __reduce__(self) -> tuple[type, tuple[object, ...]]:
+        return type(self), (self.contract, self.retry_in_s)
 
 
 class LimitReached(PolicyError):
@@ -23,10 +26,18 @@ class LimitReached(PolicyError):
         advice = {
             "reject_and_contact_support": "agree on more with the provider",
             "reject_with_retry_after": f"there is room in {retry_in_s:.1f} s",
+            "wait": "there is no room within the total time",
         }.get(action, "call more slowly")
-        super().__init__(f"{contract}: the limit {limit} is reached; {advice}")
+        super().__init__(f"{contract}: the limit {limit} is reached; {advice}; the request was not sent")
         self.contract, self.limit, self.action = contract, limit, action
         self.retry_in_s = None if action == "reject_immediately" else retry_in_s
+
+    def __reduce__(self) -> tuple[type, tuple[object, ...]]:
+        return type(self), (self.contract, self.limit, self.action, self.retry_in_s or 0.0)
+
+
+class WaitTooLong(LimitReached, httpx.PoolTimeout, TimeoutError):
+    """A limit with the action `wait` has no room within the total time of the call."""
 
 
 class OutOfTime(PolicyError, httpx.TimeoutException):

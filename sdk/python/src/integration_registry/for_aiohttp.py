@@ -1,7 +1,10 @@
-"""A session of aiohttp that follows the settings. aiohttp makes the connections."""
+"""A session of aiohttp that follows the settings. The session's own connector sends each attempt."""
 
 import asyncio
 import time
+from collections.abc import Callable
+from functools import lru_cache, partial
+from types import SimpleNamespace
 from typing import Any
 
 import aiohttp
@@ -9,13 +12,15 @@ import httpx
 from aiohttp import ClientHandlerType, ClientRequest, ClientResponse
 from aiohttp.connector import Connection
 from aiohttp.payload import AsyncIterablePayload
+from aiohttp.tracing import Trace
 from yarl import URL
 
 from . import errors
-from .call_state import CALL, CallState, get_origin
+from .call_state import CallState
+from .calls import Answered, Failed, Send
 from .credentials import Credentials
-from .integration import Integration, Outlet
-from .transport import AsyncPolicyTransport
+from .integration import Integration
+from .policy import Exchange, Policy, list_changed_headers, read_answer
 
 __all__ = ["CircuitOpen", "LimitReached", "open_session"]
 
@@ -28,6 +33,13 @@ class LimitReached(errors.LimitReached, aiohttp.ClientConnectionError):
     """The SDK's error, which handlers for aiohttp catch too."""
 
 
+class WaitTooLong(errors.WaitTooLong, LimitReached, aiohttp.ConnectionTimeoutError):
+    """The SDK's error, which handlers for aiohttp catch too."""
+
+
+_OWN_ERRORS = {errors.CircuitOpen: CircuitOpen, errors.LimitReached: LimitReached, errors.WaitTooLong: WaitTooLong}
+
+
 def open_session(
     integration: Integration,
     contract: str,
@@ -37,99 +49,160 @@ def open_session(
     **options: Any,
 ) -> aiohttp.ClientSession:
     """Return a session. `options` are those of aiohttp. Raises NoSettings if there is no endpoint and no `base_url`."""
-    middleware = _Middleware(integration.outlet(contract), base_url, credentials)
+    outlet = integration.outlet(contract)
+    get_base_url = (lambda: str(base_url)) if base_url else outlet.endpoint
+    middleware = partial(_apply_policy, Policy(outlet, credentials), get_base_url)
     middlewares = (*options.pop("middlewares", ()), middleware)
-    return aiohttp.ClientSession(middleware.first_url, middlewares=middlewares, request_class=_Request, **options)
+    request_class = _Request
+    if own_class := options.pop("request_class", None):
+        request_class = type(own_class.__name__, (_Request, own_class), {})
+    first_url = _parse_base_url(get_base_url())
+    session = aiohttp.ClientSession(first_url, middlewares=middlewares, request_class=request_class, **options)
+    # aiohttp has no options for these: its base URL is fixed, and it repeats a whole call whose connection broke.
+    vars(session).update(_build_url=partial(_build_url, get_base_url), _retry_connection=False)
+    assert session.connector is not None
+    if "connect" not in vars(session.connector):
+        vars(session.connector)["connect"] = partial(_connect, session.connector.connect)
+    return session
 
 
 class _Request(ClientRequest):
+    exchange: "_Exchange | None" = None
     follows_settings = False
 
-    async def send(self, conn: Connection) -> ClientResponse:
+    def send(self, conn: Connection) -> Any:
         if not self.follows_settings:
             raise TypeError("middlewares= of a request would bypass the live settings; pass them to open_session")
-        return await super().send(conn)
+        return super().send(conn)
 
 
-class _Middleware:
-    def __init__(self, outlet: Outlet, base_url: str | None, credentials: Credentials | None) -> None:
-        self._outlet, self._base_url, self._credentials = outlet, base_url, credentials
-        self.first_url = self._get_base_url()
-
-    async def __call__(self, request: ClientRequest, handler: ClientHandlerType) -> ClientResponse:
-        assert isinstance(request, _Request)
-        request.follows_settings, base_url = True, self._get_base_url()
-        if base_url != self.first_url and str(request.url).startswith(self.first_url):
-            request.update_host(url := URL(base_url + str(request.url).removeprefix(self.first_url), encoded=True))
-            request.url, request.headers["Host"] = url, url.host_port_subcomponent or ""
-        if isinstance(request.body, AsyncIterablePayload):
-            await request.body.as_bytes()  # keeps the body for further attempts
-        endpoint = httpx.URL(base_url)
-        call = CallState(get_origin(endpoint), is_streamed=True, expects_redirects=True, base_url=endpoint)
-        headers = [(name.encode(), value.encode()) for name, value in request.headers.items()]
-        outgoing = httpx.Request(request.method, str(request.url), extensions={CALL: call})
-        outgoing.headers = httpx.Headers(headers)
-        sender = _Sender(request, handler)
-        transport = AsyncPolicyTransport(self._outlet, credentials=self._credentials, inner=sender)
-        try:
-            await transport.handle_async_request(outgoing)
-        except BaseException as error:
-            sender.discard()
-            if isinstance(error, httpx.TransportError | TimeoutError):
-                raise _convert_error(error) from error
-            raise
-        finally:
-            self._outlet.observe(call)
-        assert sender.response is not None
-        _limit_body_time(sender.response, call)
-        return sender.response
-
-    def _get_base_url(self) -> str:
-        return str(URL((self._base_url or self._outlet.endpoint()).removesuffix("/") + "/"))
+async def _apply_policy(
+    policy: Policy, get_base_url: Callable[[], str], request: ClientRequest, handler: ClientHandlerType
+) -> ClientResponse:
+    assert isinstance(request, _Request)
+    if isinstance(request.body, AsyncIterablePayload):
+        await request.body.as_bytes()  # keeps the body for further attempts
+    call = CallState(get_base_url(), is_streamed=True, expects_redirects=True)
+    exchange = _Exchange(request, handler)
+    request.exchange, request.follows_settings = exchange, True
+    try:
+        await policy.run_async(call, exchange, exchange.attempt)
+    except BaseException as error:
+        exchange.discard()
+        if type(error) in _OWN_ERRORS:
+            raise _OWN_ERRORS[type(error)](*error.__reduce__()[1]) from None  # type: ignore[index]
+        if isinstance(error, errors.OutOfTime):
+            raise aiohttp.ServerTimeoutError(str(error)) from error
+        raise
+    finally:
+        request.exchange = None
+        policy.rules.observe(call)
+    if exchange.error is not None:
+        raise exchange.error
+    assert exchange.response is not None
+    _limit_body_time(exchange.response, call)
+    return exchange.response
 
 
-class _Sender(httpx.AsyncBaseTransport):
-    """Makes the attempts of one call with aiohttp, and keeps the last response."""
+class _Exchange(Exchange):
+    response: ClientResponse | None = None
 
     def __init__(self, request: ClientRequest, handler: ClientHandlerType) -> None:
+        self.method, self.url, self.headers = request.method, request.url, request.headers
         self._request, self._handler = request, handler
-        self.response: ClientResponse | None = None
 
-    async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
+    async def attempt(self, command: Send, signed: httpx.Request | None) -> Answered | Failed:
         self.discard()
-        if getattr(self._request.body, "consumed", False):
+        if command.attempt > 1 and getattr(self._request.body, "consumed", False):
             raise aiohttp.ClientPayloadError("the body can't be sent again; pass bytes, or a file that can seek")
-        self._request.headers.clear()
-        self._request.headers.extend((name.decode(), value.decode()) for name, value in request.headers.raw)
+        if signed:
+            self._request.headers.update(list_changed_headers(self, signed))
+        self._command = command
         try:
-            async with asyncio.timeout(request.extensions["timeout"]["read"]):
+            async with asyncio.timeout(command.read_s) as self._timeout:
                 self.response = await self._handler(self._request)
-        except (aiohttp.ClientConnectorError, aiohttp.ConnectionTimeoutError) as error:
-            raise httpx.ConnectError(str(error)) from error
-        except (aiohttp.ClientConnectionError, aiohttp.ClientResponseError) as error:
-            raise httpx.ReadError(str(error)) from error
-        return httpx.Response(self.response.status, headers=self.response.raw_headers)
+        except (aiohttp.ClientConnectionError, aiohttp.ClientResponseError, TimeoutError) as error:
+            return self._fail(error)
+        return read_answer(self.response.status, self.response.headers)
 
     def discard(self) -> None:
         if self.response is not None:
             self.response.close()
-        self.response = None
+        self.response = self.error = None
+
+    def enter_queue(self) -> None:
+        self._command.is_queued = True
+        self._reschedule(self._command.total_ends_at - time.monotonic())
+
+    def leave_queue(self) -> None:
+        self._command.start(now := time.monotonic())
+        self._reschedule(min(self._command.read_s, self._command.ends_at - now))
+
+    def _reschedule(self, seconds: float) -> None:
+        if not self._timeout.expired():
+            self._timeout.reschedule(asyncio.get_running_loop().time() + seconds)
+
+    def _fail(self, error: Exception) -> Failed:
+        self.error = error
+        is_ours = self._timeout.expired()
+        if not is_ours and not isinstance(error, aiohttp.ClientError):
+            raise error  # the caller's total time is over, which ends the call like a cancellation
+        if self._command.is_queued:
+            self.error = aiohttp.ConnectionTimeoutError("no connection became free in time; the request was not sent")
+            return Failed("not_sent")
+        if is_ours:
+            self.error = aiohttp.SocketTimeoutError("the time of this attempt is over")
+            return Failed("timeout")
+        if isinstance(error, aiohttp.ConnectionTimeoutError):
+            return Failed("unreachable", time.monotonic() - self._command.started_at < self._command.connect_s)
+        if isinstance(error, aiohttp.ClientConnectorError | aiohttp.ClientHttpProxyError):
+            return Failed("unreachable")
+        return Failed("timeout", is_excused=True) if isinstance(error, TimeoutError) else Failed("broken")
 
 
-def _convert_error(error: Exception) -> Exception:
-    if isinstance(error, errors.CircuitOpen):
-        return CircuitOpen(error.contract, error.retry_in_s)
-    if isinstance(error, errors.LimitReached):
-        return LimitReached(error.contract, error.limit, error.action, error.retry_in_s or 0)
-    if isinstance(error.__cause__, aiohttp.ClientConnectorError):
-        return error.__cause__
-    if isinstance(error, httpx.TimeoutException | TimeoutError) or isinstance(error.__cause__, TimeoutError):
-        return aiohttp.ServerTimeoutError(str(error))
-    # After its own errors for a broken connection, aiohttp would repeat the whole call.
-    return aiohttp.ClientConnectionError(str(error))
+class _QueueTrace(Trace):
+    """Hears from the connector when a request waits for a connection. A trace of the whole session costs more."""
+
+    async def send_connection_queued_start(self) -> None:
+        self._trace_config_ctx.exchange.enter_queue()
+
+    async def send_connection_queued_end(self) -> None:
+        self._trace_config_ctx.exchange.leave_queue()
+
+    async def send_connection_reuseconn(self) -> None:
+        """Skip the signal, which has no receivers."""
+
+
+_NO_RECEIVERS = aiohttp.TraceConfig()
+_NO_RECEIVERS.freeze()
+
+
+def _connect(connect: Any, req: Any, traces: list[Trace], timeout: aiohttp.ClientTimeout) -> Any:
+    """The names are aiohttp's. Other sessions may use the same connector."""
+    if exchange := getattr(req, "exchange", None):
+        traces = [*traces, _QueueTrace(req.session, _NO_RECEIVERS, SimpleNamespace(exchange=exchange))]
+    return connect(req, traces=traces, timeout=timeout)
+
+
+@lru_cache(maxsize=256)
+def _parse_base_url(text: str) -> URL:
+    return URL(text.removesuffix("/") + "/")
+
+
+def _build_url(get_base_url: Callable[[], str], target: str | URL) -> URL:
+    """Keep the endpoint's path before `/payments`, as the other clients do. `/v1/payments` already has it."""
+    url = URL(target)
+    if url.absolute:
+        return url
+    base_url = _parse_base_url(get_base_url())
+    if url.raw_path.startswith("/") and not f"{url.raw_path}/".startswith(base_url.raw_path):
+        url = url.with_path(base_url.raw_path + url.raw_path[1:], encoded=True, keep_query=True, keep_fragment=True)
+    return base_url.join(url)
 
 
 def _limit_body_time(response: ClientResponse, call: CallState) -> None:
+    if response.content.is_eof():
+        return
     error = aiohttp.ServerTimeoutError("the total time of the call is over")
     timer = asyncio.get_running_loop().call_later(
         call.ends_at - time.monotonic(), response.content.set_exception, error

@@ -1,25 +1,32 @@
-"""A session of `requests` that follows the settings. Its requests are sent by the SDK's own client."""
+"""A session of `requests` that follows the settings. The session's own adapters send each attempt."""
 
-import io
-import threading
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
-from http.client import HTTPMessage
-from types import SimpleNamespace
+import copy
+import re
+import time
+from collections.abc import Iterator
+from functools import partial
 from typing import Any
 
 import httpx
 import requests
-from requests.adapters import BaseAdapter
-from requests.cookies import extract_cookies_to_jar
-from requests.structures import CaseInsensitiveDict
-from requests.utils import get_encoding_from_headers, select_proxy
+import urllib3
+from requests.adapters import BaseAdapter, HTTPAdapter
+from requests.exceptions import ChunkedEncodingError, ContentDecodingError, ProxyError, RetryError
 
-from . import errors
+from . import errors, forks
+from .call_state import CallState
+from .calls import Answered, Failed, Send
 from .credentials import Credentials
 from .integration import Integration
+from .policy import Exchange, Policy, list_changed_headers, read_answer
+from .stacked_retries import warn_of_retries
+from .urllib3_deadline import TIMER, Timer, add_deadlines
 
 __all__ = ["CircuitOpen", "LimitReached", "LiveSession"]
+
+BLOCK_BYTES = 16_384
+_ABSOLUTE_URL = re.compile(r"\s*[a-z][a-z0-9+.-]*://", re.IGNORECASE)
+_NETWORK_ERRORS = (requests.ConnectionError, requests.Timeout, ChunkedEncodingError, RetryError)
 
 
 class CircuitOpen(errors.CircuitOpen, requests.ConnectionError):  # type: ignore[misc]
@@ -30,8 +37,21 @@ class LimitReached(errors.LimitReached, requests.ConnectionError):  # type: igno
     """The SDK's error, which handlers for `requests` catch too."""
 
 
-class LiveSession(requests.Session):
+class WaitTooLong(errors.WaitTooLong, LimitReached, requests.ConnectTimeout):  # type: ignore[misc]
+    """The SDK's error, which handlers for `requests` catch too."""
+
+
+class AttemptTimeout(requests.ReadTimeout, requests.ConnectionError):
+    """The settings ended an attempt while a body was on its way. `requests` calls that a ConnectionError."""
+
+
+_OWN_ERRORS = {errors.CircuitOpen: CircuitOpen, errors.LimitReached: LimitReached, errors.WaitTooLong: WaitTooLong}
+
+
+class LiveSession(requests.Session, forks.ForkAware):
     """Relative URLs are resolved against the endpoint in the current settings, or `base_url`."""
+
+    __attrs__ = [*requests.Session.__attrs__, "_policy", "_get_base_url"]
 
     def __init__(
         self,
@@ -41,132 +61,231 @@ class LiveSession(requests.Session):
         base_url: str | None = None,
         credentials: Credentials | None = None,
     ) -> None:
-        self._adapter: _Adapter | None = None
         super().__init__()
-        self._outlet, self._base_url = integration.outlet(contract), base_url
-        self._adapter = _Adapter(integration, contract, base_url, credentials)
-        self.adapters = dict.fromkeys(self.adapters, self._adapter)
-        self.headers["Accept-Encoding"] = "gzip, deflate"
+        outlet = integration.outlet(contract)
+        self._policy = Policy(outlet, credentials)
+        self._get_base_url = lambda: base_url or outlet.endpoint()
+        forks.watch(self)
 
-    def mount(self, prefix: str | bytes, adapter: BaseAdapter) -> None:
-        if self._adapter is not None:
-            raise TypeError("another adapter would bypass the live settings; use verify=, cert= and proxies= instead")
-        super().mount(prefix, adapter)  # type: ignore[arg-type]
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        vars(self).update(state)
+        forks.watch(self)
+
+    def begin_anew(self) -> None:
+        """Open new connections in a forked process, because two processes on one would read each other's responses."""
+        for adapter in self.adapters.values():
+            if isinstance(adapter, HTTPAdapter):
+                adapter.__setstate__(adapter.__getstate__())
 
     def prepare_request(self, request: requests.Request) -> requests.PreparedRequest:
-        url = str(request.url)
-        if not url.lower().startswith(("http://", "https://")):
-            request.url = f"{(self._base_url or self._outlet.endpoint()).removesuffix('/')}/{url.removeprefix('/')}"
+        url = request.url.decode() if isinstance(request.url, bytes) else str(request.url)
+        if not _ABSOLUTE_URL.match(url):
+            request = copy.copy(request)
+            request.url = f"{self._get_base_url().removesuffix('/')}/{url.removeprefix('/')}"
         return super().prepare_request(request)
 
+    def get_adapter(self, url: str) -> BaseAdapter:
+        """Return the mounted adapter with the policy around it."""
+        return _PolicyAdapter(super().get_adapter(url), self)
 
-class _Adapter(BaseAdapter):
-    """Keeps a client for each combination of connection options, which `requests` states per request."""
 
-    def __init__(
-        self, integration: Integration, contract: str, base_url: str | None, credentials: Credentials | None
-    ) -> None:
-        self._integration, self._contract = integration, contract
-        # The session follows redirects itself.
-        self._options: dict[str, Any] = {"base_url": base_url, "credentials": credentials, "follow_redirects": False}
-        self._clients: dict[object, httpx.Client] = {}
-        self._lock = threading.Lock()
+class _PolicyAdapter(BaseAdapter):
+    """Stands for another adapter, whose attributes it reads and writes."""
+
+    _adapter: BaseAdapter
+    _session: LiveSession
+
+    def __init__(self, adapter: BaseAdapter, session: LiveSession) -> None:
+        vars(self).update(_adapter=adapter, _session=session)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(object.__getattribute__(self, "_adapter"), name)
+
+    def __setattr__(self, name: str, value: object) -> None:
+        setattr(self._adapter, name, value)
 
     def send(
         self,
         request: requests.PreparedRequest,
         stream: bool = False,
         timeout: Any = None,
-        verify: bool | str = True,
+        verify: Any = True,
         cert: Any = None,
-        proxies: Mapping[str, str] | None = None,
+        proxies: Any = None,
     ) -> requests.Response:
-        url = str(request.url)
-        client = self._get_client(verify=verify, cert=cert, proxy=select_proxy(url, proxies))  # type: ignore[arg-type]
-        connect_s, read_s = timeout if isinstance(timeout, tuple) else (timeout, timeout)
-        headers = httpx.Headers(dict(request.headers), encoding="latin-1")  # type: ignore[arg-type]
-        for name in ("Content-Length", "Transfer-Encoding"):
-            headers.pop(name, None)
-        outgoing = httpx.Request(
-            str(request.method),
-            url,
-            headers=headers,
-            content=_read_body(request.body),
-            extensions={"timeout": {"connect": connect_s, "read": read_s}},
-        )
-        with _convert_errors(request):
-            return self._build_response(request, client.send(outgoing, stream=stream))
+        policy = self._session._policy
+        if isinstance(self._adapter, HTTPAdapter):
+            add_deadlines(self._adapter)
+            if getattr(self._adapter.max_retries, "total", self._adapter.max_retries) not in (0, False):
+                warn_of_retries(policy.rules.line, "its adapter has max_retries")
+        call = CallState(self._find_base_url(request), is_streamed=stream, expects_redirects=True)
+        send = partial(self._adapter.send, stream=stream, verify=verify, cert=cert, proxies=proxies)
+        exchange = _Exchange(request, send, _parse_timeout(timeout), is_streamed=stream)
+        try:
+            policy.run(call, exchange, exchange.attempt)
+        except BaseException as error:
+            exchange.discard()
+            if type(error) not in _OWN_ERRORS:
+                raise
+            rejection = _OWN_ERRORS[type(error)](*error.__reduce__()[1])  # type: ignore[index]
+            rejection.request = request
+            raise rejection from None
+        finally:
+            policy.rules.observe(call)
+        if exchange.error is not None:
+            raise exchange.error
+        assert exchange.response is not None
+        # Authentication hooks send further requests through the connection.
+        exchange.response.connection = self  # type: ignore[assignment]
+        return exchange.response
 
     def close(self) -> None:
-        with self._lock:
-            while self._clients:
-                self._clients.popitem()[1].close()
+        self._adapter.close()
 
-    def _get_client(self, **connection_options: Any) -> httpx.Client:
-        key = repr(connection_options)
-        with self._lock:
-            if key not in self._clients:
-                self._clients[key] = self._integration.http(self._contract, **self._options, **connection_options)
-            return self._clients[key]
-
-    def _build_response(self, request: requests.PreparedRequest, received: httpx.Response) -> requests.Response:
-        response = requests.Response()
-        response.status_code, response.reason = received.status_code, received.reason_phrase
-        response.headers = CaseInsensitiveDict(received.headers.items())
-        response.encoding = get_encoding_from_headers(response.headers)
-        response.raw, response.url, response.request = _Body(request, received), str(request.url), request
-        response.connection = self  # type: ignore[assignment]
-        extract_cookies_to_jar(response.cookies, request, response.raw)
-        return response
+    def _find_base_url(self, request: requests.PreparedRequest) -> str:
+        """Without an endpoint, the caller's own URL may receive the credentials."""
+        try:
+            return self._session._get_base_url()
+        except errors.NoSettings:
+            return str(httpx.URL(str(request.url)).join("/"))
 
 
-class _Body(io.RawIOBase):
-    """The decoded body of a response, as `requests` reads it."""
+class _Exchange(Exchange):
+    response: requests.Response | None = None
 
-    def __init__(self, request: requests.PreparedRequest, response: httpx.Response) -> None:
-        self._request, self._response = request, response
-        self._parts, self._rest = filter(None, response.iter_bytes()), memoryview(b"")
-        message = HTTPMessage()
-        for name, value in response.headers.multi_items():
-            message[name] = value
-        self._original_response = SimpleNamespace(msg=message)  # where requests looks for cookies
+    def __init__(
+        self, request: requests.PreparedRequest, send: Any, caller_timeout: urllib3.Timeout, *, is_streamed: bool
+    ) -> None:
+        # The caller may send its request again as another call, which needs another idempotency key.
+        self._request = copy.copy(request)
+        self._request.headers = request.headers.copy()
+        self.method, self.url = str(request.method), request.url
+        self.headers = self._request.headers  # type: ignore[assignment]
+        self._send, self._caller_timeout, self._is_streamed = send, caller_timeout, is_streamed
+        self._body_position = _find_position(request.body)
+        if self._body_position is None and not _is_in_memory(request.body):
+            self._request.body = list(_iter_parts(request.body))  # type: ignore[assignment]
 
-    def readable(self) -> bool:
-        return True
+    def copy_for_credentials(self) -> httpx.Request:
+        request = super().copy_for_credentials()
+        self._rewind()
+        parts = _iter_parts(self._request.body)
+        request.stream = httpx.ByteStream(b"".join(part.encode() if isinstance(part, str) else part for part in parts))
+        request.read()
+        return request
 
-    def readinto(self, buffer: Any) -> int:
-        with _convert_errors(self._request):
-            self._rest = self._rest or memoryview(next(self._parts, b""))
-        count = min(len(buffer), len(self._rest))
-        buffer[:count], self._rest = self._rest[:count], self._rest[count:]
-        return count
+    def attempt(self, command: Send, signed: httpx.Request | None) -> Answered | Failed:
+        self.discard()
+        self._rewind()
+        timer = Timer(command, self._caller_timeout)
+        token = TIMER.set(timer)
+        try:
+            response = self._send(self._sign(signed) if signed else self._request, timeout=timer.build_timeout())
+            self.response, response.request = response, self._request
+            timer.is_streamed = self._is_streamed
+            # requests follows a redirect even if its body is broken.
+            if not self._is_streamed and not response.is_redirect:
+                response.content  # noqa: B018 - a body that breaks off fails the attempt
+        except ContentDecodingError as error:
+            self.error = error
+            if self.response is None:
+                raise
+            self.response.close()
+        except _NETWORK_ERRORS as error:
+            self.discard()
+            return self._fail(error, timer)
+        finally:
+            TIMER.reset(token)
+        assert self.response is not None
+        return read_answer(self.response.status_code, self.response.headers)
 
-    def close(self) -> None:
-        self._response.close()
-        super().close()
+    def discard(self) -> None:
+        if self.response is not None and self.response.raw is not None:
+            self.response.close()
+        self.response = self.error = None
+
+    def _rewind(self) -> None:
+        if self._body_position is not None:
+            self._request.body.seek(self._body_position)  # type: ignore[union-attr]
+
+    def _sign(self, signed: httpx.Request) -> requests.PreparedRequest:
+        request = self._request.copy()
+        request.headers.update(list_changed_headers(self, signed))
+        if signed.url != httpx.URL(str(request.url)):
+            request.url = str(signed.url)
+        return request
+
+    def _fail(self, error: requests.RequestException, timer: Timer) -> Failed:
+        self.error = error
+        if error.request is not None:
+            error.request = self._request  # that of the attempt has the credentials
+        if timer.was_too_late:
+            message = "no connection became free in time; the request was not sent"
+            self.error = requests.ConnectTimeout(message, request=self._request)
+            return Failed("not_sent")
+        causes = list(_iter_causes(error))
+        if isinstance(error, requests.ConnectTimeout):
+            return Failed("unreachable", timer.is_connect_timeout_callers)
+        if isinstance(error, ProxyError) and not timer.has_sent:
+            return Failed("unreachable")
+        if any(isinstance(cause, urllib3.exceptions.NewConnectionError) for cause in causes):
+            return Failed("unreachable")
+        if isinstance(error, requests.exceptions.SSLError) and not timer.has_sent:
+            return Failed("unreachable")
+        if not any(isinstance(cause, requests.Timeout | TimeoutError) for cause in causes):
+            return Failed("broken")
+        is_callers = timer.is_last_timeout_callers and time.monotonic() < timer.command.ends_at
+        if not is_callers and not isinstance(error, requests.Timeout):
+            self.error = AttemptTimeout(*error.args, request=self._request)
+        return Failed("timeout", is_callers)
 
 
-def _read_body(body: Any) -> bytes:
-    """Return the whole body, so that each attempt can send it."""
-    if hasattr(body, "read"):
-        body = body.read()
-    parts = [body] if isinstance(body, str | bytes | bytearray) else body or ()
-    return b"".join(part.encode() if isinstance(part, str) else part for part in parts)
+def _parse_timeout(timeout: Any) -> urllib3.Timeout:
+    """Raises ValueError for what requests refuses."""
+    if isinstance(timeout, urllib3.Timeout):
+        return timeout
+    if not isinstance(timeout, tuple):
+        return urllib3.Timeout(connect=timeout, read=timeout)
+    if len(timeout) != 2:
+        raise ValueError(f"Invalid timeout {timeout}. Pass a (connect, read) timeout tuple, or a single float.")
+    return urllib3.Timeout(connect=timeout[0], read=timeout[1])
 
 
-@contextmanager
-def _convert_errors(request: requests.PreparedRequest) -> Iterator[None]:
+def _find_position(body: Any) -> int | None:
+    """Return where a file begins that can be read again from there."""
     try:
-        yield
-    except errors.CircuitOpen as error:
-        raise CircuitOpen(error.contract, error.retry_in_s) from None
-    except errors.LimitReached as error:
-        raise LimitReached(error.contract, error.limit, error.action, error.retry_in_s or 0) from None
-    except httpx.ConnectTimeout as error:
-        raise requests.ConnectTimeout(error, request=request) from error
-    except (httpx.TimeoutException, TimeoutError) as error:
-        raise requests.ReadTimeout(error, request=request) from error
-    except httpx.DecodingError as error:
-        raise requests.exceptions.ContentDecodingError(error, request=request) from error
-    except httpx.TransportError as error:
-        raise requests.ConnectionError(error, request=request) from error
+        position: int = body.tell()
+        body.seek(position)
+    except (AttributeError, OSError):
+        return None
+    return position
+
+
+def _is_in_memory(body: Any) -> bool:
+    if body is None or isinstance(body, str | bytes):
+        return True
+    try:
+        memoryview(body).release()
+    except TypeError:
+        return False
+    return True
+
+
+def _iter_parts(body: Any) -> Iterator[Any]:
+    """Yield a body in the chunks that urllib3 sends."""
+    if hasattr(body, "read"):
+        while part := body.read(BLOCK_BYTES):
+            yield part
+    elif _is_in_memory(body):
+        yield body or b""
+    else:
+        # A generator may fill the same buffer again.
+        yield from (part if isinstance(part, str) else bytes(part) for part in body)
+
+
+def _iter_causes(error: BaseException | None) -> Iterator[BaseException]:
+    """Yield the errors that requests and urllib3 have wrapped, but not one that the caller was handling."""
+    while error is not None:
+        yield error
+        wrapped = [getattr(error, "reason", None), *error.args, error.__cause__]
+        error = next((cause for cause in wrapped if isinstance(cause, BaseException)), None)

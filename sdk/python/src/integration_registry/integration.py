@@ -20,6 +20,7 @@ from .errors import NoSettings
 from .follower import Follower
 from .line import Line
 from .listeners import Listener, Listeners
+from .policy import Policy
 from .remote import Remote
 from .settings import Contract, Settings, Topic, Tracing
 from .stats import Stats
@@ -149,8 +150,8 @@ class Integration:
         With `quoted_keys`, generated idempotency keys are sent as quoted strings, as in the IETF draft.
         """
         outlet = self.outlet(contract)
-        inner = connections(options, transport)
-        policy_transport = PolicyTransport(outlet, credentials=credentials, inner=inner, quoted_keys=quoted_keys)
+        policy = Policy(outlet, credentials, quoted_keys=quoted_keys)
+        policy_transport = PolicyTransport(policy, connections(options, transport))
         return Client(_build_endpoint_getter(outlet, base_url), outlet, policy_transport, **options)
 
     def async_http(
@@ -165,8 +166,8 @@ class Integration:
     ) -> AsyncClient:
         """Return an httpx.AsyncClient for this contract. It shares its circuit breaker and rate limits with `http`."""
         outlet = self.outlet(contract)
-        inner = async_connections(options, transport)
-        policy_transport = AsyncPolicyTransport(outlet, credentials=credentials, inner=inner, quoted_keys=quoted_keys)
+        policy = Policy(outlet, credentials, quoted_keys=quoted_keys)
+        policy_transport = AsyncPolicyTransport(policy, async_connections(options, transport))
         return AsyncClient(_build_endpoint_getter(outlet, base_url), outlet, policy_transport, **options)
 
     def topic(self, name: str) -> Topic:

@@ -3,13 +3,15 @@ loops.
 """
 
 import threading
+from collections import deque
 from collections.abc import Callable, Mapping
+from concurrent.futures import Future
 from dataclasses import asdict, dataclass
 from typing import Any
 
 from .breaker import Breaker, Permit, State
-from .calls import Answered, Failed, Wait, counts_as_failure
-from .errors import CircuitOpen, LimitReached
+from .calls import Answered, Failed, Ticket, Wait, counts_as_failure
+from .errors import CircuitOpen, LimitReached, WaitTooLong
 from .limits import Limiter, RetryAccount
 from .settings import Contract
 
@@ -39,23 +41,30 @@ class Line:
         self._retry_account = RetryAccount()
         self._open_attempts = 0
         self._counters = Counters()
+        self._queue: deque[Ticket] = deque()
+        self._awaited_limit, self._room_at = "", 0.0
+        """What the first ticket of the queue waits for."""
+        self.has_warned_of_retries = False
 
-    def enter(self, contract: Contract, *, is_first: bool) -> Permit | Wait | Exception:
-        """Return a permit for one attempt, a wait, or the exception that rejects the attempt."""
+    def enter(self, contract: Contract, ticket: Ticket, *, is_first: bool) -> Permit | Wait | Exception:
+        """Return a permit for one attempt, a wait, or the exception that rejects it. `give_up` ends a wait."""
         now = self._clock()
         with self._lock:
             before = self._breaker.last_state
-            admission = self._admit(contract, now, is_first=is_first)
+            admission = self._admit(contract, ticket, now, is_first=is_first)
             after = self._breaker.last_state
             needs_share = contract.has_shared_limits and self._limiter.share.should_ask(now)
         if before != after or needs_share:
             self._changed()
         return admission
 
-    def _admit(self, contract: Contract, now: float, *, is_first: bool) -> Permit | Wait | Exception:
+    def _admit(self, contract: Contract, ticket: Ticket, now: float, *, is_first: bool) -> Permit | Wait | Exception:
         permit = self._breaker.admit(contract.breaker, now)
         if permit is None:
             return CircuitOpen(self.name, self._breaker.opens_again_in(contract.breaker, now))
+        if self._queue and self._must_wait(contract, ticket):
+            self._breaker.record(permit, None, contract.breaker, now)
+            return self._queue_up(ticket, now)
         if contract.max_concurrent_calls and self._open_attempts >= contract.max_concurrent_calls:
             self._breaker.record(permit, None, contract.breaker, now)
             return LimitReached(self.name, "max_concurrent_calls", "reject_immediately", 0.0)
@@ -69,17 +78,43 @@ class Line:
             return permit
         self._breaker.record(permit, None, contract.breaker, now)
         if full.limit.action == "wait":
-            return Wait(full.room_in_s, full.limit.name)
+            self._awaited_limit, self._room_at = full.limit.name, now + full.room_in_s
+            return self._queue_up(ticket, now)
         return LimitReached(self.name, full.limit.name, full.limit.action, full.room_in_s)
 
-    def leave(self, permit: Permit, contract: Contract, result: Answered | Failed | None) -> None:
+    def _must_wait(self, contract: Contract, ticket: Ticket) -> bool:
+        if self._queue[0] is ticket:
+            return ticket.seconds_left <= 0
+        return any(limit.action == "wait" for limit in contract.limits)
+
+    def _queue_up(self, ticket: Ticket, now: float) -> Wait | Exception:
+        """Only the first ticket asks the limits, so that no later call takes its room."""
+        room_in_s = max(0.0, self._room_at - now)
+        if room_in_s >= ticket.seconds_left:
+            return WaitTooLong(self.name, self._awaited_limit, "wait", room_in_s)
+        if ticket.turn is None:
+            ticket.turn = Future()
+            self._queue.append(ticket)
+        return Wait(room_in_s) if self._queue[0] is ticket else Wait(ticket.seconds_left, ticket.turn)
+
+    def give_up(self, ticket: Ticket) -> None:
+        """Take a ticket out of the queue, and wake the next one."""
+        with self._lock:
+            was_first = self._queue[0] is ticket
+            self._queue.remove(ticket)
+            next_turn = self._queue[0].turn if was_first and self._queue else None
+        if next_turn is not None:
+            next_turn.set_result(None)
+
+    def leave(self, permit: Permit, contract: Contract, result: Answered | Failed | None, seconds: float) -> None:
         """Return the permit with the result of the attempt, or None if the caller cancelled."""
         now = self._clock()
-        failed = None if result is None else counts_as_failure(contract, result)
+        is_excused = isinstance(result, Failed) and (result.is_excused or result.problem == "not_sent")
+        failed = None if result is None or is_excused else counts_as_failure(contract, result)
         with self._lock:
             before = self._breaker.last_state
-            self._breaker.record(permit, failed, contract.breaker, now)
-            after, _ = self._breaker.state(contract.breaker, now)
+            self._breaker.record(permit, failed, contract.breaker, now, seconds)
+            after = self._breaker.last_state
             self._open_attempts -= 1
             self._counters.failed_attempts += bool(failed)
             self._counters.timeouts += isinstance(result, Failed) and result.problem == "timeout"

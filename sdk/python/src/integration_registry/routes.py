@@ -73,34 +73,6 @@ class Routes(Generic[T]):
         return [self._default, *mounted, *self._proxies.values()]
 
 
-class RoutedTransport(httpx.BaseTransport):
-    """Passes each request to one of several transports."""
-
-    def __init__(self, routes: Routes[httpx.BaseTransport]) -> None:
-        self._routes = routes
-
-    def handle_request(self, request: httpx.Request) -> httpx.Response:
-        return self._routes.to(request.url).handle_request(request)
-
-    def close(self) -> None:
-        for transport in self._routes.all():
-            transport.close()
-
-
-class AsyncRoutedTransport(httpx.AsyncBaseTransport):
-    """The same for asynchronous clients."""
-
-    def __init__(self, routes: Routes[httpx.AsyncBaseTransport]) -> None:
-        self._routes = routes
-
-    async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
-        return await self._routes.to(request.url).handle_async_request(request)
-
-    async def aclose(self) -> None:
-        for transport in self._routes.all():
-            await transport.aclose()
-
-
 def environment_proxy(url: httpx.URL) -> str | None:
     """Return the proxy for this URL from HTTP_PROXY, HTTPS_PROXY or ALL_PROXY, unless NO_PROXY excludes it."""
     proxies = getproxies()

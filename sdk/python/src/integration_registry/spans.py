@@ -1,7 +1,7 @@
 """Creates an OpenTelemetry span for each call, if the program has `opentelemetry-api` installed."""
 
 import secrets
-from collections.abc import Iterator
+from collections.abc import Iterator, MutableMapping
 from contextlib import contextmanager
 from random import Random
 from typing import TYPE_CHECKING
@@ -25,44 +25,45 @@ else:
     IS_INSTALLED = True
 
 
+def is_recording() -> bool:
+    """Whether the program has set up tracing. Until then, a span would only cost time."""
+    return IS_INSTALLED and not isinstance(telemetry.get_tracer_provider(), telemetry.ProxyTracerProvider)
+
+
 @contextmanager
-def calling(contract: str, request: httpx.Request, settings: Tracing, random: Random) -> "Iterator[Span | None]":
-    """Add the tracing headers to a call. If possible, run it in a span, whose IDs they then contain."""
-    if not IS_INSTALLED:
-        trace.add_headers(request.headers, settings, random)
-        yield None
-        return
-    url = request.url
+def calling(
+    contract: str, method: str, url: httpx.URL, headers: MutableMapping[str, str], settings: Tracing, random: Random
+) -> "Iterator[Span]":
+    """Run a call in a span, and add the tracing headers with its IDs."""
     attributes: dict[str, str | int] = {
-        "http.request.method": request.method,
+        "http.request.method": method,
         "server.address": url.host,
         "server.port": url.port or {"http": 80}.get(url.scheme, 443),
         "url.full": f"{url.scheme}://{url.netloc.decode()}{url.raw_path.decode().partition('?')[0]}",
         "registry.contract": contract,
     }
-    parent = _build_parent_context(request.headers.get("traceparent"), settings, random)
+    parent = _build_parent_context(headers.get("traceparent"), settings, random)
     before = telemetry.get_current_span(parent).get_span_context()
     with telemetry.get_tracer("integration_registry", VERSION).start_as_current_span(
-        f"{request.method} {contract}",
+        f"{method} {contract}",
         context=parent,
         kind=telemetry.SpanKind.CLIENT,
         attributes=attributes,
     ) as span:
-        trace.add_headers(request.headers, settings, random)
+        trace.add_headers(headers, settings, random)
         span_context = span.get_span_context()
-        # Without OpenTelemetry's SDK, there is no new span, only its parent.
-        if span_context.is_valid and span_context != before and "traceparent" in request.headers:
+        # With a tracer that does nothing, there is no new span, only its parent.
+        if span_context.is_valid and span_context != before and "traceparent" in headers:
             sampled = span_context.trace_flags & telemetry.TraceFlags.SAMPLED
-            request.headers["traceparent"] = (
-                f"00-{span_context.trace_id:032x}-{span_context.span_id:016x}-{sampled:02x}"
-            )
+            headers["traceparent"] = f"00-{span_context.trace_id:032x}-{span_context.span_id:016x}-{sampled:02x}"
         yield span
 
 
-def tell(span: "Span | None", verdict: Verdict) -> None:
+def tell(span: "Span", verdict: Verdict, error: Exception | None) -> None:
     """Add the result of the call to its span."""
-    if span is None:
-        return
+    if error is not None:
+        span.record_exception(error)
+        span.set_status(telemetry.StatusCode.ERROR, f"{type(error).__name__}: {error}")
     if verdict.attempts > 1:
         span.set_attribute("http.request.resend_count", verdict.attempts - 1)
     if isinstance(verdict.result, Answered):

@@ -3,13 +3,11 @@
 import os
 import re
 import secrets
-from collections.abc import Iterator
+from collections.abc import Iterator, MutableMapping
 from contextlib import contextmanager
 from contextvars import ContextVar
 from random import Random
 from typing import NamedTuple
-
-import httpx
 
 from .settings import Tracing
 
@@ -43,7 +41,7 @@ def tracing(
         _TRACESTATE.reset(tokens[2])
 
 
-def add_headers(request: httpx.Headers, settings: Tracing, random: Random) -> None:
+def add_headers(request: MutableMapping[str, str], settings: Tracing, random: Random) -> None:
     """Add the request ID and the trace to a call, the same for all its attempts. Existing headers are kept."""
     header_names = {name.lower(): name for name in settings.headers}
     if "x-request-id" in header_names and "x-request-id" not in request:

@@ -1,281 +1,244 @@
-"""The synchronous and asynchronous httpx transports that execute the commands of `converse`."""
+"""The policy around the synchronous and asynchronous transports of httpx."""
 
-import logging
+import copy
 import time
-from collections.abc import AsyncIterator, Callable, Generator, Iterator
-from contextlib import closing, contextmanager
-from dataclasses import dataclass
-from datetime import UTC, datetime
-from random import SystemRandom
-from typing import Any, Protocol
+from collections.abc import AsyncIterator, Iterator
+from typing import Any
 
 import anyio
 import httpx
 
-from . import retry_after, spans
-from .call_state import CALL, CallState, get_origin
-from .calls import (
-    SAFE,
-    Answered,
-    Command,
-    Failed,
-    Problem,
-    Refresh,
-    RequestTraits,
-    Result,
-    Send,
-    Verdict,
-    Wait,
-    converse,
-)
-from .certificates import get_default_context
-from .credentials import Credentials
-from .errors import CircuitOpen, LimitReached, OutOfTime
-from .line import Line
-from .settings import Contract, Tracing
-from .trace import new_uuid
-from .wire import DeadlineTransport, ending_at
+from .call_state import CALL, CallState
+from .calls import Answered, Failed, Send, Verdict
+from .errors import OutOfTime
+from .policy import Exchange, Policy, read_answer
+from .routes import Routes
+from .wire import ENDS_AT, ending_at
 
 VERDICT = "integration_registry"
 """The key of the verdict in a response's `extensions`."""
 
-log = logging.getLogger("integration_registry")
+_TIMEOUT_NAMES = {
+    httpx.ConnectTimeout: "connect",
+    httpx.ReadTimeout: "read",
+    httpx.WriteTimeout: "write",
+    httpx.PoolTimeout: "pool",
+}
+_PROGRAM_ERRORS = (httpx.UnsupportedProtocol, httpx.LocalProtocolError)
 
 
-class Rules(Protocol):
-    """Provides the current settings at the time of a call."""
+class PolicyTransport(httpx.BaseTransport):
+    """Applies a contract's settings to the requests of other transports."""
 
-    @property
-    def line(self) -> Line: ...
-    def contract(self) -> Contract: ...
-    def tracing(self) -> Tracing: ...
-    def observe(self, call: CallState) -> None: ...
-
-
-@dataclass(slots=True)
-class Attempt:
-    """The result of the last attempt: a response or an error."""
-
-    request: httpx.Request | None = None
-    """What was sent: a copy of the caller's request, with credentials and time limits."""
-    response: httpx.Response | None = None
-    problem: httpx.TransportError | None = None
-
-    def result(self) -> Answered | Failed:
-        if self.response is None:
-            assert self.problem
-            return Failed(_classify(self.problem))
-        headers = self.response.headers
-        retry_after_s = (
-            retry_after.seconds(headers["Retry-After"], datetime.now(UTC)) if "Retry-After" in headers else None
-        )
-        return Answered(self.response.status_code, retry_after_s)
-
-
-class _Common:
-    def __init__(self, rules: Rules, credentials: Credentials | None, quoted_keys: bool) -> None:
-        self._rules, self._credentials = rules, credentials
-        self._has_warned_of_origin = False
-        self._key = '"{}"' if quoted_keys else "{}"
-        self._random = SystemRandom()  # random also in forked processes, so that they do not wait for the same times
-
-    @contextmanager
-    def _join_call(self, request: httpx.Request) -> Iterator[tuple[CallState, Contract]]:
-        """Yield the call that a request belongs to. One that an httpx.Auth has built is a call of its own."""
-        client_call: CallState | None = request.extensions.get(CALL)
-        call = client_call or CallState(get_origin(httpx.URL(self._rules.contract().endpoint or request.url)))
-        call.contract = call.contract or _select_operation(self._rules.contract(), request, call)
-        call.last_result, call.is_redirected = None, False
-        try:
-            yield call, call.contract
-        finally:
-            if client_call is None:
-                self._rules.observe(call)
-
-    def _select_credentials(self, request: httpx.Request, call: CallState) -> Credentials | None:
-        if self._credentials is None or get_origin(request.url) == call.origin:
-            return self._credentials
-        if not self._has_warned_of_origin:
-            self._has_warned_of_origin = True
-            host = request.url.netloc.decode("ascii")
-            log.warning("%s: %s is not the endpoint's origin and gets no credentials", self._rules.line.name, host)
-        return None
-
-    def _converse(
-        self, request: httpx.Request, call: CallState, contract: Contract
-    ) -> Generator[Command, Result, Verdict]:
-        can_refresh = self._select_credentials(request, call) is not None
-        properties = self._prepare(request, contract, can_refresh=can_refresh)
-        try:
-            return (
-                yield from converse(
-                    contract,
-                    properties,
-                    self._rules.line,
-                    clock=time.monotonic,
-                    random=self._random,
-                    ends_at=call.ends_at,
-                )
-            )
-        except (CircuitOpen, LimitReached, TimeoutError):
-            call.is_rejected = True
-            raise
-
-    def _prepare(self, request: httpx.Request, contract: Contract, *, can_refresh: bool) -> RequestTraits:
-        header = contract.idempotency_header
-        has_key = False
-        if header and contract.idempotent is not False and request.method not in SAFE:
-            if header not in request.headers:
-                request.headers[header] = self._key.format(new_uuid())
-            has_key = bool(request.headers[header])
-        return RequestTraits(request.method, has_key, can_refresh=can_refresh)
-
-    def _finish(self, verdict: Verdict, attempt: Attempt, call: CallState, contract: Contract) -> httpx.Response:
-        call.last_result = verdict.result
-        _log_verdict(verdict, contract)
-        if attempt.response is None:
-            assert attempt.problem
-            attempt.problem.add_note(f"{contract.name}: {verdict.attempts} attempts; stopped by: {verdict.stopped_by}")
-            raise attempt.problem
-        call.is_redirected = attempt.response.has_redirect_location and attempt.response.status_code != 303
-        attempt.response.extensions[VERDICT] = verdict
-        return attempt.response
-
-
-class PolicyTransport(_Common, httpx.BaseTransport):
-    """Applies a contract's settings to the requests of another transport."""
-
-    def __init__(
-        self,
-        rules: Rules,
-        *,
-        credentials: Credentials | None = None,
-        inner: httpx.BaseTransport | None = None,
-        sleep: Callable[[float], None] = time.sleep,
-        quoted_keys: bool = False,
-    ) -> None:
-        super().__init__(rules, credentials, quoted_keys)
-        self._inner = inner or DeadlineTransport()
-        self._sleep = sleep
+    def __init__(self, policy: Policy, routes: Routes[httpx.BaseTransport]) -> None:
+        self._policy, self._routes = policy, routes
 
     def handle_request(self, request: httpx.Request) -> httpx.Response:
-        with (
-            self._join_call(request) as (call, contract),
-            spans.calling(contract.name, request, self._rules.tracing(), self._random) as span,
-            closing(self._converse(request, call, contract)) as commands,
-        ):
-            request.read()
-            attempt = Attempt()
-            try:
-                command = next(commands)
-                while True:
-                    command = commands.send(self._execute(command, request, attempt, call))
-            except StopIteration as end:
-                verdict: Verdict = end.value
-            spans.tell(span, verdict)
-            return self._finish(verdict, attempt, call, contract)
-
-    def _execute(self, command: Command, request: httpx.Request, attempt: Attempt, call: CallState) -> Result:
-        if isinstance(command, Send):
-            _drop(attempt)
-            attempt.request = _copy_request(request, command)
-            if credentials := self._select_credentials(request, call):
-                credentials.apply(attempt.request)
-            self._send(command, attempt.request, attempt, streamed=call.is_streamed)
-            return attempt.result()
-        if isinstance(command, Wait):
-            self._sleep(command.seconds)
-            return None
-        assert isinstance(command, Refresh) and self._credentials and attempt.request
-        return self._credentials.refresh(attempt.request)
-
-    def _send(self, command: Send, request: httpx.Request, attempt: Attempt, *, streamed: bool) -> None:
+        exchange = _SyncExchange(request, self._policy, self._routes.to(request.url))
         try:
-            with ending_at(command.ends_at):
-                response = self._inner.handle_request(request)
-                _extend_read_timeout(request, command, streamed)
-                if not streamed:
-                    response = _attach_body(response, b"".join(_iter_body(response, command.ends_at)))
-        except (httpx.UnsupportedProtocol, httpx.LocalProtocolError):
-            raise  # an error in the program, not of the provider
-        except httpx.TransportError as error:
-            attempt.problem = error
-        else:
-            if streamed:
-                response.stream = _Deadline(response.stream, command.total_ends_at)
-            attempt.response = response
+            if not isinstance(request.stream, httpx.ByteStream):
+                assert isinstance(request.stream, httpx.SyncByteStream)
+                request.stream = exchange.body = _Parts(list(request.stream))
+            request.read()
+            return exchange.finish(self._policy.run(exchange.call, exchange, exchange.attempt))
+        except BaseException:
+            exchange.discard()
+            raise
+        finally:
+            if CALL not in request.extensions:
+                self._policy.rules.observe(exchange.call)
 
     def close(self) -> None:
-        self._inner.close()
+        for transport in self._routes.all():
+            transport.close()
 
 
-class AsyncPolicyTransport(_Common, httpx.AsyncBaseTransport):
+class AsyncPolicyTransport(httpx.AsyncBaseTransport):
     """The same for asynchronous programs, with asyncio or trio."""
 
-    def __init__(
-        self,
-        rules: Rules,
-        *,
-        credentials: Credentials | None = None,
-        inner: httpx.AsyncBaseTransport | None = None,
-        quoted_keys: bool = False,
-    ) -> None:
-        super().__init__(rules, credentials, quoted_keys)
-        self._inner = inner or httpx.AsyncHTTPTransport(verify=get_default_context())
+    def __init__(self, policy: Policy, routes: Routes[httpx.AsyncBaseTransport]) -> None:
+        self._policy, self._routes = policy, routes
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
-        with (
-            self._join_call(request) as (call, contract),
-            spans.calling(contract.name, request, self._rules.tracing(), self._random) as span,
-            closing(self._converse(request, call, contract)) as commands,
-        ):
-            await request.aread()
-            attempt = Attempt()
-            try:
-                command = next(commands)
-                while True:
-                    command = commands.send(await self._execute(command, request, attempt, call))
-            except StopIteration as end:
-                verdict: Verdict = end.value
-            spans.tell(span, verdict)
-            return self._finish(verdict, attempt, call, contract)
-
-    async def _execute(self, command: Command, request: httpx.Request, attempt: Attempt, call: CallState) -> Result:
-        if isinstance(command, Send):
-            await _drop_async(attempt)
-            attempt.request = _copy_request(request, command)
-            if credentials := self._select_credentials(request, call):
-                with _limit_credentials_time(call):
-                    await credentials.apply_async(attempt.request)
-            await self._send(command, attempt.request, attempt, streamed=call.is_streamed)
-            return attempt.result()
-        if isinstance(command, Wait):
-            await anyio.sleep(command.seconds)
-            return None
-        assert isinstance(command, Refresh) and self._credentials and attempt.request
-        with _limit_credentials_time(call):
-            return await self._credentials.refresh_async(attempt.request)
-
-    async def _send(self, command: Send, request: httpx.Request, attempt: Attempt, *, streamed: bool) -> None:
+        exchange = _AsyncExchange(request, self._policy, self._routes.to(request.url))
         try:
-            with anyio.fail_after(max(0.0, command.ends_at - time.monotonic())):
-                response = await self._inner.handle_async_request(request)
-                _extend_read_timeout(request, command, streamed)
-                if not streamed:
-                    response = _attach_body(response, await _read_body(response))
-        except TimeoutError:
-            attempt.problem = httpx.ReadTimeout("the time of this attempt is over", request=request)
-        except (httpx.UnsupportedProtocol, httpx.LocalProtocolError):
-            raise  # an error in the program, not of the provider
-        except httpx.TransportError as error:
-            attempt.problem = error
-        else:
-            if streamed:
-                response.stream = _AsyncDeadline(response.stream, command.total_ends_at)
-            attempt.response = response
+            if not isinstance(request.stream, httpx.ByteStream):
+                assert isinstance(request.stream, httpx.AsyncByteStream)
+                request.stream = exchange.body = _Parts([part async for part in request.stream])
+            await request.aread()
+            return exchange.finish(await self._policy.run_async(exchange.call, exchange, exchange.attempt))
+        except BaseException:
+            with anyio.CancelScope(shield=True):
+                await exchange.discard()
+            raise
+        finally:
+            if CALL not in request.extensions:
+                self._policy.rules.observe(exchange.call)
 
     async def aclose(self) -> None:
-        await self._inner.aclose()
+        for transport in self._routes.all():
+            await transport.aclose()
+
+
+class _Exchange(Exchange):
+    response: httpx.Response | None = None
+
+    def __init__(self, request: httpx.Request, policy: Policy, transport: Any) -> None:
+        self.method, self.url, self.headers, self.body = request.method, request.url, request.headers, request.stream
+        self._request, self._transport = request, transport
+        self._name = policy.rules.line.name
+        self._caller_timeouts: dict[str, float | None] = request.extensions.get("timeout", {})
+        # A request that an httpx.Auth has built is a call of its own.
+        self.call: CallState = request.extensions.get(CALL) or CallState(
+            policy.rules.contract().endpoint or str(request.url.join("/"))
+        )
+
+    def copy_for_credentials(self) -> httpx.Request:
+        request = copy.copy(self._request)
+        request.headers, request.stream = self._request.headers.copy(), httpx.ByteStream(self._request.content)
+        request.extensions = dict(self._request.extensions)
+        return request
+
+    def finish(self, verdict: Verdict) -> httpx.Response:
+        if self.error is not None:
+            raise self.error
+        assert self.response is not None
+        self.call.is_redirected = self.response.has_redirect_location and self.response.status_code != 303
+        self.response.extensions[VERDICT] = verdict
+        return self.response
+
+    def _build_attempt(self, command: Send, signed: httpx.Request | None, trace: object) -> httpx.Request:
+        """httpx builds redirects from the caller's request, which must hold neither credentials nor time limits."""
+        original = signed or self._request
+        request = object.__new__(type(original))
+        vars(request).update(vars(original))
+        if original.content is self._request.content:
+            request.stream = self.body
+        self._command = command
+        self._timeouts = {
+            "connect": self._shorten("connect", command.connect_s),
+            "read": self._shorten("read", command.read_s),
+            "write": self._shorten("write", command.read_s),
+            "pool": self._shorten("pool", command.total_ends_at - time.monotonic()),
+        }
+        self._extensions = request.extensions = {**original.extensions, "timeout": self._timeouts, "trace": trace}
+        return request
+
+    def _shorten(self, name: str, seconds: float) -> float:
+        caller_s = self._caller_timeouts.get(name)
+        return max(0.001, seconds) if caller_s is None else min(max(0.001, seconds), caller_s)
+
+    def _restore_trace(self) -> Any:
+        """Give httpcore's further events to the caller's receiver. The first shows that a connection is free."""
+        caller_trace = self._extensions["trace"] = self._request.extensions.get("trace")
+        return caller_trace
+
+    def _limit_body(self) -> None:
+        """After the first byte, only the caller's timeout applies to single reads."""
+        ends_at = self._command.total_ends_at if self.call.is_streamed else self._command.ends_at
+        self._timeouts["read"] = self._shorten("read", ends_at - time.monotonic())
+
+    def _fail(self, error: httpx.TransportError) -> Failed:
+        self.error = error
+        if isinstance(error, httpx.PoolTimeout) or self._command.started_at >= self._command.total_ends_at:
+            self.error = httpx.PoolTimeout(f"{self._name}: no connection became free; the request was not sent")
+            return Failed("not_sent")
+        name = _TIMEOUT_NAMES.get(type(error))
+        is_callers = name is not None and self._timeouts[name] == self._caller_timeouts.get(name)
+        is_excused = is_callers and time.monotonic() < self._command.ends_at
+        if isinstance(error, httpx.ConnectError | httpx.ConnectTimeout):
+            return Failed("unreachable", is_excused)
+        return Failed("timeout" if isinstance(error, httpx.TimeoutException) else "broken", is_excused)
+
+
+class _SyncExchange(_Exchange):
+    def attempt(self, command: Send, signed: httpx.Request | None) -> Answered | Failed:
+        self.discard()
+        request = self._build_attempt(command, signed, self._trace)
+        command.is_queued = True
+        token = ENDS_AT.set(command.ends_at)
+        try:
+            response: httpx.Response = self._transport.handle_request(request)
+            self._limit_body()
+            if self.call.is_streamed:
+                response.stream = _Deadline(response.stream, command.total_ends_at)
+            else:
+                response = _attach_body(response, b"".join(_iter_body(response, command.ends_at)))
+        except _PROGRAM_ERRORS:
+            raise
+        except httpx.TransportError as error:
+            return self._fail(error)
+        finally:
+            ENDS_AT.reset(token)
+            self._restore_trace()
+        self.response = response
+        return read_answer(response.status_code, response.headers)
+
+    def discard(self) -> None:
+        if self.response is not None:
+            self.response.close()
+        self.response = self.error = None
+
+    def _trace(self, event: str, details: object) -> None:
+        if self._command.is_queued:
+            self._command.start(time.monotonic())
+            ENDS_AT.set(self._command.ends_at)
+        if caller_trace := self._restore_trace():
+            caller_trace(event, details)
+
+
+class _AsyncExchange(_Exchange):
+    async def attempt(self, command: Send, signed: httpx.Request | None) -> Answered | Failed:
+        await self.discard()
+        request = self._build_attempt(command, signed, self._trace)
+        command.is_queued = True
+        # Another transport may never say that the wait is over.
+        has_pool = isinstance(self._transport, httpx.AsyncHTTPTransport)
+        ends_at = command.total_ends_at if has_pool else command.ends_at
+        try:
+            with anyio.move_on_after(ends_at - time.monotonic()) as self._scope:
+                response: httpx.Response = await self._transport.handle_async_request(request)
+                self._limit_body()
+                if self.call.is_streamed:
+                    response.stream = _AsyncDeadline(response.stream, command.total_ends_at)
+                else:
+                    response = _attach_body(response, await _read_body(response))
+                self.response = response
+                return read_answer(response.status_code, response.headers)
+        except _PROGRAM_ERRORS:
+            raise
+        except httpx.TransportError as error:
+            return self._fail(error)
+        finally:
+            self._restore_trace()
+        error_class = httpx.PoolTimeout if has_pool and command.is_queued else httpx.ReadTimeout
+        return self._fail(error_class("the time of this attempt is over"))
+
+    async def discard(self) -> None:
+        if self.response is not None:
+            await self.response.aclose()
+        self.response = self.error = None
+
+    async def _trace(self, event: str, details: object) -> None:
+        if self._command.is_queued:
+            self._command.start(now := time.monotonic())
+            self._scope.deadline = anyio.current_time() + self._command.ends_at - now
+        if caller_trace := self._restore_trace():
+            await caller_trace(event, details)
+
+
+class _Parts(httpx.SyncByteStream, httpx.AsyncByteStream):
+    """A request's body that each attempt sends in the caller's own chunks."""
+
+    def __init__(self, parts: list[bytes]) -> None:
+        self._parts = parts
+
+    def __iter__(self) -> Iterator[bytes]:
+        return iter(self._parts)
+
+    async def __aiter__(self) -> AsyncIterator[bytes]:
+        for part in self._parts:
+            yield part
 
 
 class _Deadline(httpx.SyncByteStream):
@@ -292,12 +255,12 @@ class _Deadline(httpx.SyncByteStream):
             with ending_at(self._ends_at):
                 try:
                     part = next(parts, None)
-                except httpx.TimeoutException as error:
-                    raise OutOfTime("the total time of the call is over") from error
+                except httpx.TimeoutException:
+                    _check_total_time(self._ends_at)
+                    raise
             if part is None:
                 return
-            if time.monotonic() >= self._ends_at:
-                raise OutOfTime("the total time of the call is over")
+            _check_total_time(self._ends_at)
             yield part
 
     def close(self) -> None:
@@ -314,8 +277,11 @@ class _AsyncDeadline(httpx.AsyncByteStream):
             try:
                 with anyio.fail_after(max(0.0, self._ends_at - time.monotonic())):
                     part = await anext(parts, None)
-            except (TimeoutError, httpx.TimeoutException) as error:
+            except TimeoutError as error:
                 raise OutOfTime("the total time of the call is over") from error
+            except httpx.TimeoutException:
+                _check_total_time(self._ends_at)
+                raise
             if part is None:
                 return
             yield part
@@ -324,41 +290,9 @@ class _AsyncDeadline(httpx.AsyncByteStream):
         await self._stream.aclose()
 
 
-@contextmanager
-def _limit_credentials_time(call: CallState) -> Iterator[None]:
-    with anyio.move_on_after(call.ends_at - time.monotonic()):
-        yield
-        return
-    call.last_result = Failed("timeout")
-    raise OutOfTime("the credentials didn't arrive within the total time of the call")
-
-
-def _select_operation(contract: Contract, request: httpx.Request, call: CallState) -> Contract:
-    if not contract.operations:
-        return contract
-    base_url = call.base_url or httpx.URL(contract.endpoint or "/")
-    return contract.for_call(request.method, _get_encoded_path(request.url), _get_encoded_path(base_url))
-
-
-def _get_encoded_path(url: httpx.URL) -> str:
-    return url.raw_path.decode("ascii").partition("?")[0]
-
-
-def _copy_request(request: httpx.Request, command: Send) -> httpx.Request:
-    """Return the request for one attempt.
-
-    httpx builds redirects from the caller's request, so that one must hold neither credentials nor an attempt's limits.
-    """
-    extensions = {**request.extensions, "timeout": _merge_timeouts(command, request)}
-    copy = httpx.Request(
-        request.method,
-        request.url,
-        headers=request.headers,
-        stream=httpx.ByteStream(request.content),
-        extensions=extensions,
-    )
-    copy.read()
-    return copy
+def _check_total_time(ends_at: float) -> None:
+    if time.monotonic() >= ends_at:
+        raise OutOfTime("the total time of the call is over")
 
 
 def _iter_body(response: httpx.Response, ends_at: float) -> Iterator[bytes]:
@@ -383,7 +317,6 @@ async def _read_body(response: httpx.Response) -> bytes:
 
 def _attach_body(response: httpx.Response, body: bytes) -> httpx.Response:
     """Return the same response with its body loaded, still in its original encoding."""
-    response.extensions.pop("network_stream", None)
     response.stream = httpx.ByteStream(body)
     if not response.is_closed:
         return response
@@ -391,59 +324,3 @@ def _attach_body(response: httpx.Response, body: bytes) -> httpx.Response:
     return httpx.Response(
         response.status_code, headers=response.headers, stream=response.stream, extensions=response.extensions
     )
-
-
-def _merge_timeouts(command: Send, request: httpx.Request) -> dict[str, float]:
-    """Return the time limits of the settings, or the caller's own where they are shorter."""
-    caller_timeouts: dict[str, float | None] = request.extensions.get("timeout", {})
-    policy_timeouts = {
-        "connect": command.connect_s,
-        "read": command.read_s,
-        "write": command.read_s,
-        "pool": max(0.001, command.ends_at - time.monotonic()),
-    }
-    return {
-        name: value if (caller_value := caller_timeouts.get(name)) is None else min(value, caller_value)
-        for name, value in policy_timeouts.items()
-    }
-
-
-def _extend_read_timeout(request: httpx.Request, command: Send, streamed: bool) -> None:
-    """After the first byte, limit reads only by the end of the attempt, or of the whole call for a streamed body."""
-    ends_at = command.total_ends_at if streamed else command.ends_at
-    request.extensions["timeout"]["read"] = max(0.001, ends_at - time.monotonic())
-
-
-def _classify(error: httpx.TransportError) -> Problem:
-    if isinstance(error, httpx.ConnectError | httpx.ConnectTimeout | httpx.PoolTimeout):
-        return "unreachable"
-    return "timeout" if isinstance(error, httpx.TimeoutException) else "broken"
-
-
-def _drop(attempt: Attempt) -> None:
-    if attempt.response is not None:
-        attempt.response.close()
-    attempt.response = attempt.problem = None
-
-
-async def _drop_async(attempt: Attempt) -> None:
-    if attempt.response is not None:
-        await attempt.response.aclose()
-    attempt.response = attempt.problem = None
-
-
-_LEVELS = {
-    "fix_request": (logging.ERROR, "the request is wrong; it is not repeated"),
-    "check_resource": (logging.WARNING, "there is no such resource; it is not repeated"),
-    "escalate": (logging.ERROR, "a business rule refused it; a person must look at it"),
-    "alert_and_stop": (logging.CRITICAL, "we are not allowed to; engineering must look at it"),
-    "skip_as_duplicate": (logging.INFO, "it was done before; skipped"),
-}
-
-
-def _log_verdict(verdict: Verdict, contract: Contract) -> None:
-    """Log errors for which the error table requires it."""
-    if verdict.action not in _LEVELS or not isinstance(verdict.result, Answered):
-        return
-    level, advice = _LEVELS[verdict.action]
-    log.log(level, "%s answered %d %s: %s", contract.name, verdict.result.status, verdict.code or "", advice)

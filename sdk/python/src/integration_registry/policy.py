@@ -1,0 +1,248 @@
+"""Makes a call by the commands of `converse`, with any HTTP library. The library's own transport sends each attempt."""
+
+import asyncio
+import logging
+import time
+from collections.abc import Callable, Coroutine, Generator, Iterator, MutableMapping
+from concurrent import futures
+from contextlib import contextmanager
+from datetime import UTC, datetime
+from random import SystemRandom
+from typing import Any, Protocol
+from urllib.parse import urlsplit
+
+import anyio
+import httpx
+
+from . import retry_after, spans, trace
+from .call_state import CallState, get_origin
+from .calls import SAFE, Answered, Command, Failed, RequestTraits, Result, Send, Verdict, Wait, converse
+from .credentials import Credentials
+from .errors import CircuitOpen, LimitReached, OutOfTime
+from .line import Line
+from .settings import Contract, Tracing
+from .stacked_retries import RetryDetector
+
+TRIO_POLL_S = 0.005
+
+log = logging.getLogger("integration_registry")
+_RANDOM = SystemRandom()  # random also in forked processes, so that they do not wait for the same times
+
+
+class Rules(Protocol):
+    """Provides the current settings at the time of a call."""
+
+    @property
+    def line(self) -> Line: ...
+    def contract(self) -> Contract: ...
+    def tracing(self) -> Tracing: ...
+    def observe(self, call: CallState) -> None: ...
+
+
+class Exchange:
+    """One request of a library, and the result of its last attempt."""
+
+    method: str
+    url: object
+    headers: MutableMapping[str, str]
+    """The headers of all attempts. The idempotency key and the trace are added to them."""
+    error: Exception | None = None
+    """The library's own error, if the last attempt had one."""
+
+    def copy_for_credentials(self) -> httpx.Request:
+        """Return the request of one attempt in the form that `Credentials` work on."""
+        headers = [(_encode(name), _encode(value)) for name, value in self.headers.items()]
+        return httpx.Request(self.method, str(self.url), headers=headers, stream=httpx.ByteStream(b""))
+
+
+Attempt = Callable[[Send, httpx.Request | None], Answered | Failed]
+"""Sends one attempt. The request is the copy with the credentials, if there are any."""
+AsyncAttempt = Callable[[Send, httpx.Request | None], Coroutine[Any, Any, Answered | Failed]]
+
+
+class Policy:
+    """Applies a contract's settings to the requests of one client."""
+
+    def __init__(self, rules: Rules, credentials: Credentials | None, *, quoted_keys: bool = False) -> None:
+        self.rules, self._credentials = rules, credentials
+        self._key = '"{}"' if quoted_keys else "{}"
+        self._has_warned_of_origin = False
+        self._detector = RetryDetector()
+
+    def __deepcopy__(self, memo: object) -> "Policy":
+        """A copy of a client shares the circuit breaker and the limits."""
+        return self
+
+    def run(self, call: CallState, exchange: Exchange, attempt: Attempt) -> Verdict:
+        """Make all attempts. Raises if none may be made."""
+        credentials = self._select_credentials(call, exchange)
+        commands = self._converse(call, exchange, can_refresh=credentials is not None)
+        signed = None
+        try:
+            command = next(commands)
+            while True:
+                result: Result = None
+                if isinstance(command, Send):
+                    if credentials:
+                        signed = exchange.copy_for_credentials()
+                        credentials.apply(signed)
+                        command.start(time.monotonic())
+                    result = attempt(command, signed)
+                elif isinstance(command, Wait):
+                    sleep(command)
+                elif credentials and signed:
+                    result = credentials.refresh(signed)
+                command = commands.send(result)
+        except StopIteration as end:
+            verdict: Verdict = end.value
+            return verdict
+        finally:
+            commands.close()
+
+    async def run_async(self, call: CallState, exchange: Exchange, attempt: AsyncAttempt) -> Verdict:
+        credentials = self._select_credentials(call, exchange)
+        commands = self._converse(call, exchange, can_refresh=credentials is not None)
+        signed = None
+        try:
+            command = next(commands)
+            while True:
+                result: Result = None
+                if isinstance(command, Send):
+                    if credentials:
+                        signed = exchange.copy_for_credentials()
+                        with _limit_credentials_time(call):
+                            await credentials.apply_async(signed)
+                        command.start(time.monotonic())
+                    result = await attempt(command, signed)
+                elif isinstance(command, Wait):
+                    await sleep_async(command)
+                elif credentials and signed:
+                    with _limit_credentials_time(call):
+                        result = await credentials.refresh_async(signed)
+                command = commands.send(result)
+        except StopIteration as end:
+            verdict: Verdict = end.value
+            return verdict
+        finally:
+            commands.close()
+
+    def _converse(
+        self, call: CallState, exchange: Exchange, *, can_refresh: bool
+    ) -> Generator[Command, Result, Verdict]:
+        contract = call.contract = call.contract or _select_operation(self.rules.contract(), call, exchange)
+        call.last_result, call.is_redirected = None, False
+        line = self.rules.line
+        fingerprint = self._detector.inspect(exchange.method, exchange.url, exchange.headers, contract, line)
+        traits = RequestTraits(exchange.method, self._add_key(exchange, contract), can_refresh)
+        commands = converse(contract, traits, line, clock=time.monotonic, random=_RANDOM, ends_at=call.ends_at)
+        tracing = self.rules.tracing()
+        try:
+            if spans.is_recording():
+                url = httpx.URL(str(exchange.url))
+                with spans.calling(contract.name, exchange.method, url, exchange.headers, tracing, _RANDOM) as span:
+                    verdict = yield from commands
+                    spans.tell(span, verdict, exchange.error)
+            else:
+                trace.add_headers(exchange.headers, tracing, _RANDOM)
+                verdict = yield from commands
+        except (CircuitOpen, LimitReached):
+            call.is_rejected = True
+            raise
+        call.finish(verdict)
+        self._detector.remember(fingerprint, verdict.result)
+        _log_verdict(verdict, contract)
+        if exchange.error is not None:
+            exchange.error.add_note(f"{contract.name}: {verdict.attempts} attempts; stopped by: {verdict.stopped_by}")
+        return verdict
+
+    def _select_credentials(self, call: CallState, exchange: Exchange) -> Credentials | None:
+        if self._credentials is None:
+            return None
+        url = exchange.url if isinstance(exchange.url, httpx.URL) else httpx.URL(str(exchange.url))
+        if get_origin(url) == call.origin:
+            return self._credentials
+        if not self._has_warned_of_origin:
+            self._has_warned_of_origin = True
+            host = url.netloc.decode("ascii")
+            log.warning("%s: %s is not the endpoint's origin and gets no credentials", self.rules.line.name, host)
+        return None
+
+    def _add_key(self, exchange: Exchange, contract: Contract) -> bool:
+        """Return whether the request has an idempotency key."""
+        header = contract.idempotency_header
+        if not header or contract.idempotent is False or exchange.method in SAFE:
+            return False
+        if header in exchange.headers:
+            return bool(exchange.headers[header])
+        exchange.headers[header] = self._key.format(trace.new_uuid())
+        return True
+
+
+def sleep(wait: Wait) -> None:
+    if wait.turn is None:
+        time.sleep(wait.seconds)
+    else:
+        futures.wait([wait.turn], wait.seconds)
+
+
+async def sleep_async(wait: Wait) -> None:
+    if wait.turn is None:
+        await anyio.sleep(wait.seconds)
+        return
+    try:
+        loop = asyncio.get_running_loop()
+    except RuntimeError:
+        with anyio.move_on_after(wait.seconds):
+            while not wait.turn.done():
+                await anyio.sleep(TRIO_POLL_S)
+    else:
+        await asyncio.wait([asyncio.wrap_future(wait.turn, loop=loop)], timeout=wait.seconds)
+
+
+def read_answer(status: int, headers: Any) -> Answered:
+    if status < 300 or "Retry-After" not in headers:
+        return Answered(status)
+    return Answered(status, retry_after.seconds(headers["Retry-After"], datetime.now(UTC)))
+
+
+def list_changed_headers(exchange: Exchange, signed: httpx.Request) -> list[tuple[str, str]]:
+    """Return the headers that the credentials have set. The others keep the form that the caller gave them."""
+    unchanged = {(_encode(name), _encode(value)) for name, value in exchange.headers.items()}
+    return [(name.decode(), value.decode()) for name, value in signed.headers.raw if (name, value) not in unchanged]
+
+
+def _encode(text: str | bytes) -> bytes:
+    return text if isinstance(text, bytes) else text.encode(errors="surrogateescape")
+
+
+@contextmanager
+def _limit_credentials_time(call: CallState) -> Iterator[None]:
+    with anyio.move_on_after(call.ends_at - time.monotonic()):
+        yield
+        return
+    call.last_result = Failed("timeout")
+    raise OutOfTime("the credentials didn't arrive within the total time of the call")
+
+
+def _select_operation(contract: Contract, call: CallState, exchange: Exchange) -> Contract:
+    if not contract.operations:
+        return contract
+    base_path = urlsplit(call.base_url).path
+    return contract.for_call(exchange.method, urlsplit(str(exchange.url)).path or "/", base_path)
+
+
+_LEVELS = {
+    "fix_request": (logging.ERROR, "the request is wrong; it is not repeated"),
+    "check_resource": (logging.WARNING, "there is no such resource; it is not repeated"),
+    "escalate": (logging.ERROR, "a business rule refused it; a person must look at it"),
+    "alert_and_stop": (logging.CRITICAL, "we are not allowed to; engineering must look at it"),
+    "skip_as_duplicate": (logging.INFO, "it was done before; skipped"),
+}
+
+
+def _log_verdict(verdict: Verdict, contract: Contract) -> None:
+    """Log errors for which the error table requires it."""
+    if verdict.action not in _LEVELS or not isinstance(verdict.result, Answered):
+        return
+    level, advice = _LEVELS[verdict.action]
+    log.log(level, "%s answered %d %s: %s", contract.name, verdict.result.status, verdict.code or "", advice)

@@ -1,0 +1,141 @@
+"""A deadline for all reads and writes of an attempt that `requests` sends.
+
+urllib3's timeouts apply to each read separately, so a provider that sends a byte from time to time could block a caller
+forever. Outside an attempt, these connections behave like any other.
+"""
+
+import http.client
+import io
+import socket
+import time
+from contextvars import ContextVar
+from functools import cache
+from typing import Any
+
+import urllib3
+from requests.adapters import HTTPAdapter
+
+from .calls import Send
+
+
+class Timer:
+    """The time limits of one attempt: those of the settings, or the caller's where they are shorter."""
+
+    def __init__(self, command: Send, caller_timeout: urllib3.Timeout) -> None:
+        self.command = command
+        self._caller_connect_s = _read_seconds(caller_timeout.connect_timeout)
+        # urllib3 only tells the read timeout of a total time after the connection has been made.
+        started_timeout = caller_timeout.clone()
+        started_timeout.start_connect()
+        self._caller_read_s = _read_seconds(started_timeout.read_timeout)
+        self.is_connect_timeout_callers = self._caller_connect_s < command.connect_s
+        self.is_last_timeout_callers = self._caller_read_s < command.read_s
+        self.is_streamed = self.has_sent = self.has_received = self.was_too_late = False
+        command.is_queued = True
+
+    def build_timeout(self) -> tuple[float, float]:
+        return min(self._caller_connect_s, self.command.connect_s), min(self._caller_read_s, self.command.read_s)
+
+    def leave_queue(self) -> None:
+        """Start the attempt's time. A pool with `pool_block` may have kept it waiting."""
+        if self.command.is_queued:
+            self.command.start(now := time.monotonic())
+            self.was_too_late = now >= self.command.total_ends_at
+            if self.was_too_late:
+                raise TimeoutError("timed out")
+
+    def limit_write(self, sock: socket.socket) -> None:
+        """urllib3 applies the connect timeout to writes, and that of the settings is too short for an upload."""
+        self.has_sent = True
+        self._limit(sock, self._caller_connect_s, self.command.ends_at)
+
+    def limit_read(self, sock: socket.socket) -> None:
+        ends_at = self.command.total_ends_at if self.is_streamed else self.command.ends_at
+        if not self.has_received:
+            ends_at = min(ends_at, time.monotonic() + self.command.read_s)
+        self._limit(sock, self._caller_read_s, ends_at)
+        self.has_received = True
+
+    def _limit(self, sock: socket.socket, caller_s: float, ends_at: float) -> None:
+        remaining_s = ends_at - time.monotonic()
+        self.is_last_timeout_callers = caller_s < remaining_s
+        if remaining_s <= 0:
+            raise TimeoutError("timed out")
+        sock.settimeout(min(caller_s, remaining_s))
+
+
+TIMER: ContextVar[Timer | None] = ContextVar("timer", default=None)
+
+
+def add_deadlines(adapter: HTTPAdapter) -> None:
+    """Make the adapter's connections obey `TIMER`, whichever class they have: plain, TLS, SOCKS or the program's."""
+    if "get_connection_with_tls_context" in vars(adapter):
+        return
+    get_pool = adapter.get_connection_with_tls_context
+
+    def get_timed_pool(*arguments: Any, **options: Any) -> Any:
+        pool: Any = get_pool(*arguments, **options)
+        if isinstance(pool, urllib3.HTTPConnectionPool):
+            pool.ConnectionCls = _add_timing(pool.ConnectionCls)
+        return pool
+
+    adapter.get_connection_with_tls_context = get_timed_pool  # type: ignore[method-assign]
+
+
+@cache
+def _add_timing(base: Any) -> Any:
+    if issubclass(base, _Connection) or not issubclass(base, http.client.HTTPConnection):
+        return base
+    return type(base.__name__, (_Connection, base), {})
+
+
+class _Response(http.client.HTTPResponse):
+    def __init__(self, sock: socket.socket, *arguments: Any, **options: Any) -> None:
+        super().__init__(sock, *arguments, **options)
+        if timer := TIMER.get():
+            timer.has_received = False  # the answer of a proxy may have come first
+            self.fp = io.BufferedReader(_Reader(self.fp.detach(), sock, timer))
+
+
+class _Connection(http.client.HTTPConnection):
+    response_class = _Response
+
+    def connect(self) -> None:
+        timer = TIMER.get()
+        if timer:
+            timer.leave_queue()
+        super().connect()
+        if timer:
+            timer.has_sent = False  # what was written to a proxy is not the request
+
+    def send(self, data: Any) -> None:
+        if timer := TIMER.get():
+            timer.leave_queue()
+            if self.sock is None:
+                self.connect()
+            timer.limit_write(self.sock)
+        super().send(data)
+
+
+class _Reader(io.RawIOBase):
+    def __init__(self, raw: Any, sock: socket.socket, timer: Timer) -> None:
+        self._raw, self._sock, self._timer = raw, sock, timer
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int:
+        self._timer.limit_read(self._sock)
+        count: int = self._raw.readinto(buffer)
+        return count
+
+    def fileno(self) -> int:
+        return self._sock.fileno()
+
+    def close(self) -> None:
+        self._raw.close()
+        super().close()
+
+
+def _read_seconds(timeout: object) -> float:
+    return timeout if isinstance(timeout, int | float) else float("inf")
