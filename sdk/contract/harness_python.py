@@ -48,6 +48,8 @@ CAN = [
     "slow-calls",
     "concurrent-calls",
     "shared-limits",
+    "grants",
+    "calendar-day",
 ]
 
 

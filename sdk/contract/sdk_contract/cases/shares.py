@@ -7,11 +7,20 @@ from ..bench import LATE_S, PATIENCE_S, Bench, case
 from ..registry import INTEGRATION
 
 
-def _start(bench: Bench, share: dict[str, int], **limits: Any) -> None:
+def _start(bench: Bench, share: dict[str, Any], **limits: Any) -> None:
     """Start an SDK, and wait until it has got this share."""
     bench.registry.report_answer |= {"report_every_seconds": 1, "shares": {INTEGRATION: {"payments-api": share}}}
     bench.obey(rate_limit={"shared_by_instances": True, **limits})
     bench.wait_until(PATIENCE_S, lambda: _get_reported(bench).get("share_ppm") == share["share_ppm"], "the share")
+
+
+def _grant(calls: int, **changes: Any) -> dict[str, Any]:
+    return {"share_ppm": 1_000, "calls": calls, "report_within_s": 30, "calls_per_second": 15} | changes
+
+
+def _answer_with(bench: Bench, share: dict[str, Any]) -> None:
+    """Let the SDK report only when it wants to."""
+    bench.registry.report_answer |= {"report_every_seconds": 30, "shares": {INTEGRATION: {"payments-api": share}}}
 
 
 def _get_reported(bench: Bench) -> dict[str, Any]:
@@ -38,10 +47,58 @@ def a_share_of_the_burst_limit_holds_in_every_second(bench: Bench) -> None:
 
 
 @case("shares", "shared-limits")
-def before_its_first_share_it_sends_little_and_does_not_wait(bench: Bench) -> None:
-    bench.registry.report_after_s = 1.5
+def without_an_answer_it_waits_once_and_then_sends_little(bench: Bench) -> None:
+    bench.registry.report_after_s = PATIENCE_S
     bench.obey(rate_limit={"shared_by_instances": True, "requests_per_minute": 60})
-    assert [bench.call().get("error") for _ in range(3)] == [None, None, "limit_reached"]
+    assert bench.call().get("status") == 200
+    started_at = time.monotonic()
+    assert [bench.call().get("error") for _ in range(3)] == [None, "limit_reached", "limit_reached"]
+    assert time.monotonic() - started_at < 2 * LATE_S
+
+
+@case("shares", "grants")
+def a_grant_may_be_used_at_once_and_no_more(bench: Bench) -> None:
+    _start(bench, _grant(8), requests_per_minute=600, burst_per_second=20)
+    bench.registry.report_after_s = PATIENCE_S
+    bench.registry.report_answer["shares"] = {}
+    time.sleep(0.2)
+    assert [bench.call().get("error") for _ in range(10)] == [None] * 8 + ["limit_reached"] * 2
+    assert {"grants", "calendar-day"} <= set(bench.registry.features.split(", "))
+
+
+@case("shares", "grants")
+def it_asks_for_more_instead_of_rejecting(bench: Bench) -> None:
+    _answer_with(bench, _grant(3, has_more=True))
+    bench.obey(rate_limit={"shared_by_instances": True, "requests_per_minute": 600})
+    assert [bench.call().get("status") for _ in range(12)] == [200] * 12
+    bench.harness.query("stop")
+    assert (_get_reported(bench)["demand"], _get_reported(bench)["sent"]) == (12, 12)
+
+
+@case("shares", "grants")
+def a_spent_quota_gives_a_new_process_nothing(bench: Bench) -> None:
+    _answer_with(bench, _grant(0, daily_calls=0, quota_returns_in_s=3_600))
+    limits = {"requests_per_minute": 600, "daily_quota": 100, "daily_action": "wait"}
+    bench.obey(rate_limit={"shared_by_instances": True, **limits}, timeouts={"total_ms": 20_000})
+    bench.wait_until(PATIENCE_S, bench.get_last_report, "the first report")
+    started_at = time.monotonic()
+    assert "error" in bench.call() and not bench.provider.seen
+    assert time.monotonic() - started_at < 5 * LATE_S, "it knows that waiting is of no use"
+
+
+@case("shares", "grants")
+def when_a_grant_is_not_renewed_it_goes_on_at_the_pace_of_its_share(bench: Bench) -> None:
+    _start(bench, _grant(0, share_ppm=500_000, report_within_s=1), requests_per_minute=600)
+    assert bench.call().get("error") == "limit_reached"
+    bench.registry.stop()
+    bench.wait_until(3 + 2 * LATE_S, lambda: bench.call().get("status") == 200, "a call")
+
+
+@case("shares", "grants", "calendar-day")
+def the_registry_decides_when_a_calendar_day_ends(bench: Bench) -> None:
+    _start(bench, _grant(10, daily_calls=10), daily_quota=2, quota_time_zone="Asia/Kolkata")
+    assert [bench.call().get("status") for _ in range(4)] == [200] * 4
+    assert _get_reported(bench)["quota_time_zone"] == "Asia/Kolkata"
 
 
 @case("shares", "shared-limits")

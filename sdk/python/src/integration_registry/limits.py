@@ -3,10 +3,11 @@
 import math
 from collections import deque
 from collections.abc import Iterable
-from dataclasses import dataclass
 
 from .settings import Limit, RetryBudget
-from .share import Share
+from .share import Full, Share
+
+__all__ = ["Full", "Limiter", "RetryAccount"]
 
 STEPS = 100
 BUDGET_WINDOW_S = 10
@@ -48,14 +49,6 @@ class Window:
         return 0.0
 
 
-@dataclass(frozen=True, slots=True)
-class Full:
-    """A limit that is reached, and the seconds until it allows another call."""
-
-    limit: Limit
-    room_in_s: float
-
-
 class Limiter:
     """All rate limits of one contract. The counts are kept when the limits change."""
 
@@ -66,20 +59,19 @@ class Limiter:
     def count_calls(self, name: str, now: float) -> int:
         return self._windows[name].count_calls(now) if name in self._windows else 0
 
-    def take(self, limits: Iterable[Limit], now: float) -> Full | None:
+    def take(self, limits: Iterable[Limit], now: float, total_s: float = math.inf) -> Full | None:
         """Count a call under every limit. If a limit is reached, return that limit and count nothing."""
         limits = tuple(limits)
         is_shared = bool(limits) and limits[0].is_shared
-        if is_shared:
-            self.share.count_demand()
+        if is_shared and (full := self.share.check(limits, self.count_calls("burst_per_second", now), now, total_s)):
+            return full
         for limit in limits:
             if limit.name not in self._windows:
                 self._windows[limit.name] = Window(limit.seconds)
             window = self._windows[limit.name]
-            if window.count_calls(now) >= limit.calls:
+            # Only the registry knows when a calendar day ends.
+            if window.count_calls(now) >= limit.calls and not limit.time_zone:
                 return Full(limit, window.room_in(limit.calls, now))
-            if is_shared and (wait_s := self.share.compute_wait_s(limit, window.count_calls(now), now)):
-                return Full(limit, wait_s)
         if is_shared:
             self.share.take()
         for limit in limits:

@@ -68,7 +68,7 @@ class Line:
         if contract.max_concurrent_calls and self._open_attempts >= contract.max_concurrent_calls:
             self._breaker.record(permit, None, contract.breaker, now)
             return LimitReached(self.name, "max_concurrent_calls", "reject_immediately", 0.0)
-        full = self._limiter.take(contract.limits, now)
+        full = self._limiter.take(contract.limits, now, contract.timeouts.total_ms / 1_000)
         if full is None:
             if is_first and contract.retry_budget:
                 self._retry_account.count_call(now)
@@ -128,12 +128,11 @@ class Line:
 
     def report_share(self, contract: Contract) -> dict[str, Any]:
         with self._lock:
-            daily_calls = self._limiter.count_calls("daily_quota", self._clock())
-            return self._limiter.share.report(contract.limits, daily_calls)
+            return self._limiter.share.report(contract.limits)
 
     def accept_share(self, answer: Mapping[str, Any]) -> None:
         with self._lock:
-            self._limiter.share.accept(answer)
+            self._limiter.share.accept(answer, self._clock())
 
     def count_call(self, *, failed: bool) -> None:
         with self._lock:

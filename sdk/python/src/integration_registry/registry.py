@@ -14,13 +14,13 @@ from typing import Any, Self
 
 import httpx
 
-from . import forks
+from . import exits, forks
 from .acceptance import Held
 from .cadence import Backoff, Reconnection
 from .certificates import Cert, Verify
 from .errors import NoSettings
 from .follower import Follower, Keys, Replaced
-from .integration import Integration, Outlet, iso
+from .integration import Integration, Outlet
 from .listeners import Listeners
 from .remote import Away, CaughtUp, Remote, Unauthorized, connecting
 from .routes import Proxied
@@ -35,9 +35,9 @@ __all__ = ["Integration", "NoSettings", "Outlet", "Registry"]
 log = logging.getLogger("integration_registry")
 REPORT_S = 30.0
 # The seconds to wait before a report, so that several changes are reported together.
-GATHER_S = 0.2
-LAST_REPORT_S = 2.0
-"""How long `close` waits for the registry to take the last report."""
+GATHER_S = 0.05
+AWAY_S = 0.25
+"""How often, in seconds, a due report checks whether the registry has answered again."""
 MAX_NAME_LENGTH = 200
 STREAM_WELL_S = 20.0
 TOKEN_LOOK_S = 10.0
@@ -48,7 +48,7 @@ class Registry(forks.ForkAware):
     """A connection to a registry, with the token of one system in one environment.
 
     Three daemon threads request settings, receive hints about changes, and send reports. They start with the first
-    integration, stop with `close`, and restart in a forked process.
+    integration, stop with `close` or at exit, and restart in a forked process.
     """
 
     def __init__(
@@ -120,24 +120,32 @@ class Registry(forks.ForkAware):
             return
         with self._lock:
             if not self._threads and self._integrations:
+                # A forked worker may have been idle for days, and the registry only trusts the totals of recent starts.
+                self.started_at = datetime.now(UTC)
                 work = [self._follow, self._listen, *([self._report] if self._reports else [])]
                 self._threads = [
                     threading.Thread(target=target, name=f"registry{target.__name__}", daemon=True) for target in work
                 ]
                 for thread in self._threads:
                     thread.start()
+                if self._reports:
+                    exits.watch(self._threads[-1], self._stop_threads)
 
     def close(self) -> None:
         """Send a last report within two seconds, and stop updating the settings. Clients keep the current ones."""
-        self._stop.set()
-        for event in (self._wake, self._report_due, self._stream_wake):
-            event.set()
+        self._stop_threads()
         if self._reports and self._threads:
-            self._threads[-1].join(timeout=LAST_REPORT_S)
+            self._threads[-1].join(timeout=exits.LAST_REPORT_S)
+            exits.forget(self._threads[-1])
         self._remote.close()
         ends_at = time.monotonic() + 1
         for thread in self._threads:
             thread.join(timeout=max(0.0, ends_at - time.monotonic()))
+
+    def _stop_threads(self) -> None:
+        self._stop.set()
+        for event in (self._wake, self._report_due, self._stream_wake):
+            event.set()
 
     def __enter__(self) -> Self:
         return self
@@ -156,7 +164,7 @@ class Registry(forks.ForkAware):
         return {
             "instance": self.instance,
             "sdk": SDK,
-            "started_at": iso(self.started_at),
+            "started_at": self.started_at.isoformat(),
             "integrations": {
                 integration.name: integration.report(latency=latency, attempts=attempts, is_last=self._stop.is_set())
                 for integration in integrations
@@ -187,7 +195,6 @@ class Registry(forks.ForkAware):
             self._stop.set()
         self._reset_threads()
         self.instance = _name_process(self._instance_option or socket.gethostname())
-        self.started_at = datetime.now(UTC)
         for follower in self._followers.values():
             follower.begin_anew(self.instance)
         for integration in self._integrations.values():
@@ -318,14 +325,12 @@ class Registry(forks.ForkAware):
         every_s, backoff = REPORT_S, Backoff(self._random)
         while not self._stop.is_set():
             self._report_due.wait(every_s * self._random.uniform(0.8, 1))
-            self._stop.wait(GATHER_S)
-            self._report_due.clear()
-            if (
-                self._stop.is_set()
-                or self._is_away()
-                or not any(integration.is_served for integration in self.integrations())
-            ):
+            if self._stop.wait(GATHER_S):
+                break
+            if self._is_away() or not any(integration.is_served for integration in self.integrations()):
+                self._stop.wait(AWAY_S)
                 continue
+            self._report_due.clear()
             retry_after_s = None
             try:
                 every_s = self._send_report()
@@ -365,6 +370,6 @@ class Registry(forks.ForkAware):
 
 
 def _name_process(prefix: str) -> str:
-    """Return a name that no other process has. The registry keeps one set of counters for each name."""
+    """Return a name that no other process has. Rollouts choose instances by name."""
     suffix = f"-{os.getpid()}-{secrets.token_hex(3)}"
     return prefix[: MAX_NAME_LENGTH - len(suffix)] + suffix

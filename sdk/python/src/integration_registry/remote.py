@@ -21,7 +21,10 @@ from .tokens import NoToken, Token
 from .wire import DeadlineTransport, ending_at
 
 TIMEOUT = httpx.Timeout(5.0, connect=3.0)
-FEATURES = "rollouts, operations, retry-budget, consecutive-failures, slow-calls, concurrent-calls, shared-limits"
+FEATURES = (
+    "rollouts, operations, retry-budget, consecutive-failures, slow-calls, concurrent-calls, shared-limits, "
+    "grants, calendar-day"
+)
 LONGEST_S = 10.0
 # The maximum silence of the stream, in seconds. The registry sends at least a comment every 15 seconds.
 SILENT_S = 40.0
@@ -82,9 +85,9 @@ class Remote(forks.ForkAware):
         self.takes_latency = False
         """Whether the registry accepts the duration of calls in reports. Older ones refuse the whole report."""
         self.takes_attempts = False
+        """The same for the number of attempts."""
         self.shares: dict[str, Any] = {}
         """The shares of limits in the answer to the last report, by integration and contract."""
-        """The same for the number of attempts."""
         # No compression, because proxies that compress responses remove or change the ETag.
         self._headers = {"User-Agent": user_agent, "Accept": "application/json", "Accept-Encoding": "identity"}
         self.begin_anew()

@@ -79,6 +79,8 @@ class Limit:
     action: str
     is_shared: bool = False
     """Whether this process may only use its share of the limit."""
+    time_zone: str | None = None
+    """Where a shared daily quota starts again at midnight."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -511,8 +513,11 @@ def _parse_limits(part: _Part, *, can_share: bool) -> tuple[Limit, ...]:
     calls = part.read_integers("rate_limit", tuple(name for name, *_ in _LIMITS))
     actions = {name: part.one_of(action, bounds.LIMIT_ACTIONS) or default for name, _, action, default in _LIMITS}
     is_shared = bool(part.boolean("shared_by_instances")) and can_share
+    time_zones = {"daily_quota": part.text("quota_time_zone")} if is_shared else {}
     return tuple(
-        Limit(name, calls[name], seconds, actions[name], is_shared) for name, seconds, *_ in _LIMITS if name in calls
+        Limit(name, calls[name], seconds, actions[name], is_shared, time_zones.get(name))
+        for name, seconds, *_ in _LIMITS
+        if name in calls
     )
 
 

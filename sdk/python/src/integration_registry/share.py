@@ -1,92 +1,128 @@
-"""This process's share of the limits that all instances of a system have together. No I/O and no clock.
+"""This process's part of the limits that all instances of a system have together. No I/O and no clock.
 
-Calls are paced, so that a share that moves to another instance can't be used twice in one minute.
+The registry grants calls that may be sent at once. Without a grant, calls are paced by the last share.
 """
 
 import math
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from .settings import Limit
 
 MILLION = 1_000_000
 STARTING_SHARE = 0.05
-"""Applies until the registry has answered a report."""
-STARTING_CREDIT = 0.0025
-"""The part of a limit that a new process may use at once."""
-SAVED_PART = 0.1
-"""The part of its share per minute that a process can save up."""
+"""Applies if the registry doesn't answer the first report."""
+SAVED_S = 6
+"""A paced process can save up the calls of this time."""
 MIN_CREDIT = 2
+PATIENCE_S = 1.0
+"""How long calls wait for the registry to grant more."""
+POLL_S = 0.01
 RECHECK_S = 1.0
 """A waiting call asks again after this time, because the share may have grown."""
 
 
-@dataclass(slots=True)
-class Credit:
-    """The calls that may be sent now."""
+@dataclass(frozen=True, slots=True)
+class Full:
+    """A limit that is reached, and the seconds until it allows another call."""
 
-    calls: float
-    updated_at: float
+    limit: Limit
+    room_in_s: float
 
 
 class Share:
-    """The share of one contract's limits, and the totals from which the registry calculates the next one."""
+    """What the registry last allowed for one contract, and the totals from which it decides again."""
 
     def __init__(self) -> None:
         self._share_ppm: int | None = None
-        self._credits: dict[str, Credit] = {}
-        self._demand = self._sent = 0
-        self._reported_daily_calls = 0
-        self._max_daily_calls: int | None = None
-        self._asked_at = -math.inf
+        self._calls_per_second = self._demand = self._sent = self._reported_sent = 0
+        # The values of `_sent` at which the grant ends, more is asked for, and the part of the quota ends.
+        self._grant_end, self._ask_from, self._quota_end = 0.0, 0.0, math.inf
+        self._valid_until = self._quota_returns_at = -math.inf
+        self._asked_at, self._is_asking = math.inf, False
+        self._credit, self._credit_at = float(MIN_CREDIT), math.inf
 
     def should_ask(self, now: float) -> bool:
-        """Whether to send a report now, because there is no share yet. True at most once a second."""
-        if self._share_ppm is not None or now - self._asked_at < RECHECK_S:
+        """Whether to send a report now, to get another grant. True once for each answer."""
+        if self._sent < self._ask_from or self._asked_at != math.inf:
             return False
         self._asked_at = now
         return True
 
-    def count_demand(self) -> None:
-        self._demand += 1
-
-    def compute_wait_s(self, limit: Limit, calls_in_window: int, now: float) -> float:
-        """Return 0 if the share allows a call now, or else the seconds after which to ask again."""
-        if limit.name == "daily_quota" and self._max_daily_calls is not None:
-            return 0.0 if calls_in_window < self._max_daily_calls else RECHECK_S
-        calls = limit.calls * (STARTING_SHARE if self._share_ppm is None else self._share_ppm / MILLION)
-        is_burst = limit.name == "burst_per_second"
-        credit = self._credits.setdefault(limit.name, Credit(max(MIN_CREDIT, limit.calls * STARTING_CREDIT), now))
-        capacity = max(MIN_CREDIT, calls if is_burst else calls * SAVED_PART)
-        credit.calls = min(capacity, credit.calls + max(0.0, now - credit.updated_at) * calls / limit.seconds)
-        credit.updated_at = now
-        missing_calls = 1 if is_burst and calls_in_window >= max(1, calls) else 1 - credit.calls
-        if missing_calls <= 0:
-            return 0.0
-        return min(RECHECK_S, missing_calls * limit.seconds / calls) if calls else RECHECK_S
+    def check(self, limits: Sequence[Limit], calls_in_second: int, now: float, total_s: float) -> Full | None:
+        """Return what prevents a call now, if anything. `total_s` is the time limit of calls."""
+        self._demand += not self._is_asking
+        quota = _find(limits, "daily_quota")
+        rates = [limit for limit in limits if limit is not quota or self._share_ppm is None]
+        limit = min(rates or limits, key=lambda rate: rate.calls / rate.seconds)
+        is_granted = self._sent < self._grant_end
+        is_unanswered = now >= self._asked_at + min(PATIENCE_S, total_s / 2)
+        self._is_asking = not is_granted and self._ask_from != math.inf and not is_unanswered
+        if self._is_asking:
+            return Full(replace(limit, action="wait"), POLL_S)
+        is_refused = not is_granted and now < self._valid_until and not is_unanswered
+        is_spent = now < self._quota_returns_at if is_refused else not is_granted and self._sent >= self._quota_end
+        if quota and is_spent:
+            return Full(quota, max(RECHECK_S, self._quota_returns_at - now))
+        if is_refused:
+            return Full(limit, RECHECK_S)
+        if not rates:
+            return None
+        # Calls that can wait keep the pace, or they would use up the minute at once and then wait too long.
+        wait_s = self._compute_pace_s(limit, now)
+        if wait_s and (not is_granted or limit.action == "wait"):
+            return Full(limit, wait_s)
+        if burst := _find(limits, "burst_per_second"):
+            allowed_calls = max(1, self._calls_per_second, burst.calls * self._get_part())
+            return Full(burst, 1 / allowed_calls) if calls_in_second >= allowed_calls else None
+        return None
 
     def take(self) -> None:
         self._sent += 1
-        for credit in self._credits.values():
-            credit.calls = max(0.0, credit.calls - 1)
+        self._credit = max(0.0, self._credit - 1)
 
-    def report(self, limits: Sequence[Limit], daily_calls: int) -> dict[str, Any]:
-        """Return the contract's entry in `shares`. `daily_calls` are those sent in the last 24 hours."""
-        self._reported_daily_calls = daily_calls
-        rates = [limit.calls * 60 // limit.seconds for limit in limits if limit.name != "daily_quota"]
+    def report(self, limits: Sequence[Limit]) -> dict[str, Any]:
+        """Return the contract's entry in `shares`."""
+        self._reported_sent = self._sent
+        quota = _find(limits, "daily_quota")
+        rates = [limit.calls * 60 // limit.seconds for limit in limits if limit is not quota]
         return {
             "calls_per_minute": min(rates, default=None),
-            "daily_quota": next((limit.calls for limit in limits if limit.name == "daily_quota"), None),
+            "daily_quota": quota and quota.calls,
+            **({"quota_time_zone": quota.time_zone} if quota and quota.time_zone else {}),
             "demand": self._demand,
             "sent": self._sent,
             "share_ppm": self._share_ppm,
         }
 
-    def accept(self, answer: Mapping[str, Any]) -> None:
-        """Use the share in the answer to the last report. An invalid one is ignored."""
-        share_ppm, daily_calls = answer.get("share_ppm"), answer.get("daily_calls")
-        if type(share_ppm) is not int or not 0 <= share_ppm <= MILLION:
+    def accept(self, answer: Mapping[str, Any], now: float) -> None:
+        """Use the answer to the last report. An invalid one is ignored."""
+        numbers = {name: number for name, number in answer.items() if type(number) is int and number >= 0}
+        if numbers.get("share_ppm", math.inf) > MILLION:
             return
-        self._share_ppm = share_ppm
-        self._max_daily_calls = self._reported_daily_calls + daily_calls if type(daily_calls) is int else None
+        calls = numbers.get("calls", 0)
+        self._share_ppm, self._calls_per_second = numbers["share_ppm"], numbers.get("calls_per_second", 0)
+        self._grant_end = self._reported_sent + calls
+        self._ask_from = self._reported_sent + calls / 2 if answer.get("has_more") is True else math.inf
+        self._quota_end = self._reported_sent + numbers.get("daily_calls", math.inf)
+        self._valid_until = now + 3 * numbers.get("report_within_s", 0) if "calls" in numbers else now
+        self._quota_returns_at = now + numbers.get("quota_returns_in_s", 0)
+        self._asked_at = math.inf
+
+    def _get_part(self) -> float:
+        return STARTING_SHARE if self._share_ppm is None else self._share_ppm / MILLION
+
+    def _compute_pace_s(self, limit: Limit, now: float) -> float:
+        """Return 0 if the pace allows a call now, or else the seconds after which to ask again."""
+        pace = limit.calls * self._get_part() / limit.seconds
+        capacity = max(MIN_CREDIT, self._calls_per_second, pace * SAVED_S)
+        self._credit = min(capacity, self._credit + max(0.0, now - self._credit_at) * pace)
+        self._credit_at = now
+        if self._credit >= 1:
+            return 0.0
+        return min(RECHECK_S, (1 - self._credit) / pace) if pace else RECHECK_S
+
+
+def _find(limits: Sequence[Limit], name: str) -> Limit | None:
+    return next((limit for limit in limits if limit.name == name), None)

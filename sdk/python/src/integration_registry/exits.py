@@ -1,0 +1,52 @@
+"""Lets the last reports be sent when the process ends by itself. Signal handlers are left alone."""
+
+import atexit
+import os
+import threading
+import time
+from collections.abc import Callable
+from typing import NoReturn
+
+LAST_REPORT_S = 2.0
+"""How long an exit, or `close`, waits for the registry to take the last report."""
+
+_reporters: dict[threading.Thread, Callable[[], None]] = {}
+_exit_at_once: Callable[[int], NoReturn] | None = None
+
+
+def watch(reporter: threading.Thread, stop: Callable[[], None]) -> None:
+    """At exit, call `stop` and wait for the thread."""
+    global _exit_at_once
+    _reporters[reporter] = stop
+    # The children of Celery, RQ and multiprocessing end with os._exit, which runs no handlers and has no hook.
+    if _exit_at_once is None:
+        _exit_at_once, os._exit = os._exit, _exit_after_reports
+
+
+def forget(reporter: threading.Thread) -> None:
+    _reporters.pop(reporter, None)
+
+
+def _exit_after_reports(status: int) -> NoReturn:
+    assert _exit_at_once
+    try:
+        if _reporters:
+            # In a signal handler, this thread may hold a lock that stopping needs.
+            finisher = threading.Thread(target=_finish_reports, daemon=True)
+            finisher.start()
+            finisher.join(LAST_REPORT_S)
+    finally:
+        _exit_at_once(status)
+
+
+@atexit.register
+def _finish_reports() -> None:
+    reporters, ends_at = dict(_reporters), time.monotonic() + LAST_REPORT_S
+    for stop in reporters.values():
+        stop()
+    for reporter in reporters:
+        reporter.join(max(0.0, ends_at - time.monotonic()))
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_reporters.clear)
