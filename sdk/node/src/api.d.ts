@@ -172,7 +172,15 @@ export type Breaker = Readonly<{
   slowCallsPercent?: number;
 }>;
 
-export type Limit = Readonly<{ name: string; calls: number; seconds: number; action: string; isShared?: boolean }>;
+export type Limit = Readonly<{
+  name: string;
+  calls: number;
+  seconds: number;
+  action: string;
+  isShared?: boolean;
+  /** Where a shared daily quota starts again at midnight. */
+  timeZone?: string;
+}>;
 export type ErrorRow = Readonly<{ status: string; code?: string; action?: string }>;
 
 export type Topic = Readonly<{

@@ -2,6 +2,7 @@
 
 /** @import { Contract, Limit } from "./api.js" */
 /** @import { Period } from "./breaker.js" */
+/** @import { Shortage } from "./share.js" */
 const { CircuitBreaker } = require("./breaker.js");
 const { CircuitOpenError, LimitReachedError } = require("./errors.js");
 const { Share } = require("./share.js");
@@ -62,7 +63,10 @@ class Gate {
       return obstacle;
     }
     for (const { window, seconds } of this.#limits) window.add(now, seconds);
-    if (this.hasSharedLimits) this.share.take();
+    if (this.hasSharedLimits) {
+      this.share.take();
+      if (this.share.shouldAsk(now)) this.#onChange();
+    }
     if (!isRetry && this.#contract?.retryBudget) {
       this.#budgetCalls.total(now, BUDGET_WINDOW_SECONDS); // drops expired steps, even if nothing is ever retried
       this.#budgetCalls.add(now, BUDGET_WINDOW_SECONDS);
@@ -77,16 +81,28 @@ class Gate {
     if (this.#openAttempts >= (this.#contract?.maxConcurrentCalls ?? Infinity)) {
       return new LimitReachedError(this.name, "max_concurrent_calls", 0);
     }
-    if (this.hasSharedLimits) {
-      this.share.demand++;
-      if (this.share.shouldAsk(now)) this.#onChange();
-    }
+    const shortage = this.#checkShare(now) ?? this.#checkWindows(now);
+    if (!shortage) return undefined;
+    const { limit, waitMs, isAsking } = shortage;
+    const canWait = (isAsking || limit.action === "wait") && now + waitMs < deadline;
+    return canWait ? waitMs : new LimitReachedError(this.name, limit.name, waitMs);
+  }
+
+  /** @param {number} now */
+  #checkShare(now) {
+    if (!this.#contract || !this.hasSharedLimits) return undefined;
+    const callsInSecond = this.#limits.find(({ seconds }) => seconds === 1)?.window.total(now, 1) ?? 0;
+    const shortage = this.share.check(this.#limits, callsInSecond, now, this.#contract.timeouts.totalMs);
+    if (this.share.shouldAsk(now)) this.#onChange();
+    return shortage;
+  }
+
+  /** @param {number} now @returns {Shortage | undefined} */
+  #checkWindows(now) {
     for (const limit of this.#limits) {
-      const { name, calls, seconds, action, window } = limit;
-      let waitMs = window.msUntilBelow(calls, now, seconds);
-      if (!waitMs && limit.isShared) waitMs = this.share.computeWaitMs(limit, window.total(now, seconds), now);
-      if (!waitMs) continue;
-      return action === "wait" && now + waitMs < deadline ? waitMs : new LimitReachedError(this.name, name, waitMs);
+      const waitMs = limit.window.msUntilBelow(limit.calls, now, limit.seconds);
+      // Only the registry knows when a calendar day ends.
+      if (waitMs && !limit.timeZone) return { limit, waitMs };
     }
     return undefined;
   }
@@ -111,8 +127,7 @@ class Gate {
   }
 
   reportShare() {
-    const quota = this.#limits.find(({ name }) => name === "daily_quota");
-    return this.share.report(this.#limits, quota?.window.total(performance.now(), quota.seconds) ?? 0);
+    return this.share.report(this.#limits);
   }
 
   /** Counts a call with the outcome that its caller got. @param {boolean} failed @param {number} ms */

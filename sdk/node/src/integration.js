@@ -140,7 +140,7 @@ class Integration {
 
   /** Uses the shares that the registry returned for this integration's contracts. @param {any} answers */
   acceptShares(answers) {
-    for (const [name, gate] of this.#gates) gate.share.accept(answers?.[name]);
+    for (const [name, gate] of this.#gates) gate.share.accept(answers?.[name], performance.now());
   }
 
   /** @param {string} contract */

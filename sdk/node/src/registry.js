@@ -3,6 +3,7 @@
 /** @import { RegistryOptions } from "./api.js" */
 const { randomBytes } = require("node:crypto");
 const { hostname } = require("node:os");
+const { sendAtExit } = require("./exit.js");
 const { Follower } = require("./follower.js");
 const { Integration } = require("./integration.js");
 const { publishMetrics } = require("./metrics.js");
@@ -29,6 +30,7 @@ class Registry {
   #closing;
   /** @type {(() => void)[]} */
   #metricEnders = [];
+  #cancelExitReport = () => {};
 
   /** @param {RegistryOptions} options @param {() => number} clock replaced by the contract suite */
   constructor(options, clock = () => performance.now()) {
@@ -41,6 +43,7 @@ class Registry {
     this.#reporter = new Reporter(this.#remote, this.#followers, this.instance);
     this.#tokenCheck = new Schedule(() => this.#checkToken(), clock);
     if (options.report === false) this.#reporter.schedule.stop();
+    else this.#cancelExitReport = sendAtExit(() => this.#reporter.buildLastRequest());
   }
 
   /** @param {string} name */
@@ -83,6 +86,7 @@ class Registry {
     for (const endMetrics of this.#metricEnders) endMetrics();
     const running = Promise.all(this.#listSchedules().map((schedule) => schedule.stop()));
     if (this.#options.report !== false) await this.#reporter.close();
+    this.#cancelExitReport();
     this.#remote.close();
     // Requests end at once now, but a token function may not.
     await waitAtMost(running, 1_000);

@@ -2,17 +2,20 @@
 
 /** HTTP requests to the registry. */
 /** @import { RegistryOptions } from "./api.js" */
+/** @import { LastRequest } from "./exit.js" */
 /** @import { SignedRelease } from "./verification.js" */
 const { parseRetryAfterMs } = require("./timing.js");
 const { Token } = require("./token.js");
 const { SDK } = require("./version.js");
 
 const FEATURES =
-  "rollouts, operations, retry-budget, consecutive-failures, slow-calls, concurrent-calls, shared-limits";
+  "rollouts, operations, retry-budget, consecutive-failures, slow-calls, concurrent-calls, shared-limits, " +
+  "grants, calendar-day";
 const MAX_BODY_BYTES = 2_000_000;
 const TIMEOUT_MS = 10_000;
 // Proxies that compress a response change its ETag.
 const HEADERS = { "user-agent": SDK, accept: "application/json", "accept-encoding": "identity" };
+const POST_HEADERS = { "content-type": "application/json", "x-settings-features": FEATURES };
 /** @type {Record<number, string>} */
 const REASONS = {
   401: "the registry refuses the token",
@@ -84,9 +87,19 @@ class Remote {
 
   /** @param {string} path @param {object} document */
   async post(path, document) {
-    const headers = { "content-type": "application/json", "x-settings-features": FEATURES };
-    const init = { method: "POST", headers, body: JSON.stringify(document) };
+    const init = { method: "POST", headers: POST_HEADERS, body: JSON.stringify(document) };
     return JSON.parse(`${await this.request(path, init, readJsonBytes)}`);
+  }
+
+  /**
+   * Returns the request of `post` for another thread, or nothing if it needs a dispatcher, which can't be copied.
+   * @param {string} path @param {object} document @returns {LastRequest | undefined}
+   */
+  describePost(path, document) {
+    if (this.#dispatcher) return undefined;
+    const headers = { ...HEADERS, ...POST_HEADERS, authorization: `Bearer ${this.#token.current}` };
+    const body = JSON.stringify(document);
+    return { url: `${this.origin}/api/v1/${path}`, init: { method: "POST", headers, body, redirect: "manual" } };
   }
 
   /**

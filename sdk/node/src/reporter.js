@@ -4,14 +4,14 @@
 /** @import { Integration } from "./integration.js" */
 /** @import { Remote } from "./remote.js" */
 const { describe } = require("./errors.js");
+const { LAST_REPORT_MS } = require("./exit.js");
 const { LATENCY_BUCKETS_MS } = require("./gate.js");
 const { StatusError, getRequestedWaitMs } = require("./remote.js");
 const { Schedule } = require("./schedule.js");
 const { Backoff, pickBetween, waitAtMost } = require("./timing.js");
 const { SDK } = require("./version.js");
 
-const GATHER_MS = 200;
-const LAST_REPORT_MS = 2_000;
+const GATHER_MS = 50;
 const NO_OPTIONAL_FIELDS = { latency: false, attempts: false };
 const MAX_ATTEMPTS_PER_REQUEST = 1_000;
 
@@ -32,7 +32,9 @@ class Reporter {
   constructor(remote, followers, instance) {
     this.#remote = remote;
     this.#followers = followers;
-    this.#identity = { instance, sdk: SDK, started_at: new Date() };
+    // The microseconds tell apart the workers of a cluster that have one name and start together.
+    const microseconds = String((process.hrtime.bigint() / 1_000n) % 1_000n).padStart(3, "0");
+    this.#identity = { instance, sdk: SDK, started_at: new Date().toISOString().replace("Z", `${microseconds}Z`) };
   }
 
   reportSoon() {
@@ -50,6 +52,24 @@ class Reporter {
     } catch (error) {
       this.#listServed()[0]?.warn(`the last report failed, so the latest calls are not counted: ${describe(error)}`);
     }
+  }
+
+  /** Returns the last report of a process that is exiting, and can't wait for promises. */
+  buildLastRequest() {
+    const [integration] = this.#listServed();
+    if (!integration) return undefined;
+    const request = this.#remote.describePost("instances", this.#buildReport(true));
+    if (!request) integration.warn("the latest calls are not counted: with a dispatcher, await close() before exiting");
+    return request;
+  }
+
+  /** @param {boolean} isLast */
+  #buildReport(isLast) {
+    const reports = this.#listServed().map((integration) => [
+      integration.name,
+      integration.report(this.#fields, isLast),
+    ]);
+    return { ...this.#identity, integrations: Object.fromEntries(reports) };
   }
 
   async #sendLastReport() {
@@ -82,12 +102,7 @@ class Reporter {
   /** Returns the seconds until the next report. */
   async #send(isLast = false) {
     const servedIntegrations = this.#listServed();
-    const reports = servedIntegrations.map((integration) => [
-      integration.name,
-      integration.report(this.#fields, isLast),
-    ]);
-    const integrations = Object.fromEntries(reports);
-    const reply = await this.#remote.post("instances", { ...this.#identity, integrations });
+    const reply = await this.#remote.post("instances", this.#buildReport(isLast));
     for (const integration of servedIntegrations) integration.acceptShares(reply.shares?.[integration.name]);
     for (const integration of servedIntegrations) await this.#reportResolved(integration);
     this.#fields = {

@@ -147,7 +147,8 @@ function parseLimits(fields, canShare) {
   return LIMITS.flatMap(([name, seconds, max, actionField, defaultAction]) => {
     const calls = fields.integer(name, 1, max);
     const action = fields.choice(actionField, LIMIT_ACTIONS) ?? defaultAction;
-    return calls ? [{ name, calls, seconds, action, ...sharing }] : [];
+    const timeZone = sharing && name === "daily_quota" && fields.text("quota_time_zone");
+    return calls ? [{ name, calls, seconds, action, ...sharing, ...(timeZone && { timeZone }) }] : [];
   });
 }
 

@@ -28,6 +28,8 @@ const CAN = [
   "slow-calls",
   "concurrent-calls",
   "shared-limits",
+  "grants",
+  "calendar-day",
 ];
 const ERRORS = {
   CircuitOpenError: "circuit_open",
