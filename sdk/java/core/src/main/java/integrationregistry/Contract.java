@@ -71,8 +71,15 @@ public record Contract(
     }
   }
 
-  /** A limit. If it is shared, this process may only use its share of it. */
-  public record Limit(String name, long calls, Duration window, LimitAction action, boolean isShared) {
+  /**
+   * A limit. If it is shared, this process may only use its share of it. A shared daily quota starts again at midnight
+   * in {@code timeZone}, unless that is null.
+   */
+  public record Limit(String name, long calls, Duration window, LimitAction action, boolean isShared, String timeZone) {
+    public Limit(String name, long calls, Duration window, LimitAction action, boolean isShared) {
+      this(name, calls, window, action, isShared, null);
+    }
+
     public Limit(String name, long calls, Duration window, LimitAction action) {
       this(name, calls, window, action, false);
     }

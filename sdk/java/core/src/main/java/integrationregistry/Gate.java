@@ -24,6 +24,7 @@ final class Gate {
   private final Runnable reportSoon;
   private List<Contract.Limit> limits = List.of();
   private Contract.RetryBudget retryBudget;
+  private Duration totalTimeout;
   private int maxConcurrentCalls;
   private int openAttempts;
   private double sumMs;
@@ -46,6 +47,7 @@ final class Gate {
     breaker.configure(settings == null ? null : settings.breaker());
     limits = settings == null ? List.of() : settings.limits();
     retryBudget = settings == null ? null : settings.retryBudget();
+    totalTimeout = settings == null ? null : settings.timeouts().total();
     maxConcurrentCalls = settings == null ? 0 : settings.maxConcurrentCalls();
     limits.forEach(limit -> windows.computeIfAbsent(limit.window(), SlidingWindow::new));
   }
@@ -60,31 +62,41 @@ final class Gate {
       throw new LimitReachedException(contract, "max_concurrent_calls", Duration.ZERO);
     }
     long now = System.nanoTime();
-    if (hasSharedLimits()) {
-      share.countDemand();
-      if (share.shouldAsk(now)) {
-        reportSoon.run();
-      }
+    Share.Shortage shortage = findShortage(now);
+    if (shortage == null) {
+      countAttempt(isRetry, now);
     }
-    for (Contract.Limit limit : limits) {
-      long wait = computeWaitNanos(limit, now);
-      if (wait == 0) {
-        continue;
-      }
-      breaker.cancel(permit);
-      if (limit.action() == Contract.LimitAction.WAIT && wait < deadline - now) {
-        return new Admission(null, wait);
-      }
-      throw new LimitReachedException(contract, limit.name(), Duration.ofNanos(wait));
+    if (hasSharedLimits() && share.shouldAsk()) {
+      reportSoon.run();
     }
-    countAttempt(isRetry, now);
-    return new Admission(permit, 0);
+    if (shortage == null) {
+      return new Admission(permit, 0);
+    }
+    breaker.cancel(permit);
+    long wait = shortage.waitNanos();
+    boolean mayWait = shortage.isAsking() || shortage.limit().action() == Contract.LimitAction.WAIT;
+    if (mayWait && wait < deadline - now) {
+      return new Admission(null, wait);
+    }
+    throw new LimitReachedException(contract, shortage.limit().name(), Duration.ofNanos(wait));
   }
 
-  private long computeWaitNanos(Contract.Limit limit, long now) {
-    SlidingWindow window = windows.get(limit.window());
-    long wait = window.nanosUntilBelow(limit.calls(), now);
-    return wait == 0 && limit.isShared() ? share.computeWaitNanos(limit, window.count(now), now) : wait;
+  /** Returns what prevents an attempt now, or null. */
+  private Share.Shortage findShortage(long now) {
+    SlidingWindow second = windows.get(Duration.ofSeconds(1));
+    long callsInSecond = second == null ? 0 : second.count(now);
+    Share.Shortage shortage = hasSharedLimits() ? share.check(limits, callsInSecond, totalTimeout) : null;
+    if (shortage != null) {
+      return shortage;
+    }
+    for (Contract.Limit limit : limits) {
+      long wait = windows.get(limit.window()).nanosUntilBelow(limit.calls(), now);
+      // Only the registry knows when a calendar day ends.
+      if (wait > 0 && limit.timeZone() == null) {
+        return new Share.Shortage(limit, wait / 1e9, false);
+      }
+    }
+    return null;
   }
 
   private void countAttempt(boolean isRetry, long now) {
@@ -120,8 +132,7 @@ final class Gate {
   }
 
   synchronized Map<String, Object> reportShare(boolean isLast) {
-    SlidingWindow day = windows.get(Duration.ofDays(1));
-    Map<String, Object> report = share.report(limits, day == null ? 0 : day.count(System.nanoTime()));
+    Map<String, Object> report = share.report(limits);
     report.put("is_last", isLast);
     return report;
   }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /** A connection to a registry, with the token of one system in one environment. */
 final class LiveRegistry implements Registry {
@@ -23,6 +24,7 @@ final class LiveRegistry implements Registry {
   private final Reporter reporter;
   private final Schedule tokenCheck;
   private final boolean sendsReports;
+  private final Thread exitHook;
   private boolean isClosed;
 
   LiveRegistry(RegistryBuilder builder) {
@@ -36,7 +38,11 @@ final class LiveRegistry implements Registry {
     reporter = new Reporter(remote, followers.values(), builder.instance);
     tokenCheck = new Schedule(this::checkToken, builder.clockMs);
     sendsReports = builder.report;
-    if (!sendsReports) {
+    // The hook doesn't close the registry, because other hooks may still be finishing requests.
+    exitHook = new Thread(reporter::sendLastReport, "integration-registry-exit");
+    if (sendsReports) {
+      changeHooks(Runtime.getRuntime()::addShutdownHook);
+    } else {
       reporter.schedule.stop();
     }
   }
@@ -64,6 +70,15 @@ final class LiveRegistry implements Registry {
     listSchedules().forEach(Schedule::stop);
     if (sendsReports) {
       reporter.sendLastReport();
+      changeHooks(Runtime.getRuntime()::removeShutdownHook);
+    }
+  }
+
+  private void changeHooks(Consumer<Thread> change) {
+    try {
+      change.accept(exitHook);
+    } catch (IllegalStateException e) {
+      // The JVM is already shutting down.
     }
   }
 

@@ -24,7 +24,8 @@ import java.util.zip.GZIPInputStream;
 /** HTTP requests to the registry. */
 final class Remote {
   private static final String FEATURES =
-      "rollouts, operations, retry-budget, consecutive-failures, slow-calls, concurrent-calls, shared-limits";
+      "rollouts, operations, retry-budget, consecutive-failures, slow-calls, concurrent-calls, shared-limits, "
+          + "grants, calendar-day";
   static final String SDK = "integration-registry-sdk-java/"
       + Objects.requireNonNullElse(Remote.class.getPackage().getImplementationVersion(), "unknown");
   private static final int MAX_BODY_BYTES = 2_000_000;

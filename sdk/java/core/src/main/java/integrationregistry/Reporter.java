@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /** Tells the registry which releases this process uses, its circuit breakers and its counters. */
 final class Reporter {
   private static final Logger LOG = LoggerFactory.getLogger(Reporter.class);
-  private static final int GATHER_MS = 200;
+  private static final int GATHER_MS = 50;
   private static final int MAX_ATTEMPTS_PER_REQUEST = 1_000;
   private static final int LAST_REPORT_MS = 2_000;
 
@@ -44,7 +44,7 @@ final class Reporter {
     schedule.runWithin(GATHER_MS);
   }
 
-  /** Sends a last report, after the schedule was stopped. It gives up after two seconds. */
+  /** Sends a last report. It gives up after two seconds. */
   void sendLastReport() {
     if (listServed().isEmpty()) {
       return;

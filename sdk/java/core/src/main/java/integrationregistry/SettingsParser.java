@@ -123,7 +123,10 @@ final class SettingsParser {
       String name = kind.name().toLowerCase(Locale.ROOT);
       LimitAction action = limits.get(kind.actionField).choice(LimitAction.class, kind.defaultAction);
       if (!limits.get(name).isAbsent()) {
-        parsedLimits.add(new Limit(name, limits.get(name).number(1, kind.max), kind.window, action, isShared));
+        Field zone = limits.get("quota_time_zone");
+        String timeZone = isShared && kind == LimitKind.DAILY_QUOTA && !zone.isAbsent() ? zone.text() : null;
+        long calls = limits.get(name).number(1, kind.max);
+        parsedLimits.add(new Limit(name, calls, kind.window, action, isShared, timeZone));
       }
     }
     return List.copyOf(parsedLimits);

@@ -1,105 +1,167 @@
 package integrationregistry;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import integrationregistry.Contract.Limit;
+import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
- * This process's share of the limits that all instances of a system have together. Calls are paced, so that a share
- * that moves to another instance can't be used twice in one minute. The gate's lock guards it.
+ * This process's part of the limits that all instances of a system have together. The registry grants calls that may
+ * be sent at once. Without a grant, calls are paced by the last share. The gate's lock guards it.
  */
 final class Share {
   private static final int MILLION = 1_000_000;
-  /** Applies until the registry has answered a report. */
+  private static final double NEVER = Double.POSITIVE_INFINITY;
+  /** Applies if the registry doesn't answer the first report. */
   private static final double STARTING_SHARE = 0.05;
-  /** The part of a limit that a new process may use at once. */
-  private static final double STARTING_CREDIT = 0.0025;
-  /** The part of its share per minute that a process can save up. */
-  private static final double SAVED_PART = 0.1;
+  /** A paced process can save up the calls of this time. */
+  private static final double SAVED_S = 6;
   private static final int MIN_CREDIT = 2;
+  /** How long calls wait for the registry to grant more. */
+  private static final double PATIENCE_S = 1;
+  private static final double POLL_S = 0.01;
   /** A waiting call asks again after this time, because the share may have grown. */
-  private static final long RECHECK_NANOS = 1_000_000_000;
+  private static final double RECHECK_S = 1;
 
-  private static final class Credit {
-    double calls;
-    long updatedAt;
-
-    Credit(double calls, long updatedAt) {
-      this.calls = calls;
-      this.updatedAt = updatedAt;
+  /** What prevents a call. While {@code isAsking}, the call waits whatever the limit's action is. */
+  record Shortage(Limit limit, double waitS, boolean isAsking) {
+    long waitNanos() {
+      return (long) Math.ceil(waitS * 1e9);
     }
   }
 
-  private final Map<String, Credit> credits = new HashMap<>();
   private Integer sharePpm;
-  private Long maxDailyCalls;
-  private long reportedDailyCalls;
+  private double callsPerSecond;
   private long demand;
   private long sent;
-  private long askedAt = System.nanoTime() - RECHECK_NANOS;
+  private long reportedSent;
+  // The values of `sent` at which the grant ends, more is asked for, and the part of the quota ends.
+  private double grantEnd;
+  private double askFrom;
+  private double quotaEnd = NEVER;
+  private double validUntil = -NEVER;
+  private double quotaReturnsAt = -NEVER;
+  private double askedAt = NEVER;
+  private boolean isAsking;
+  private double credit = MIN_CREDIT;
+  private double creditAt = NEVER;
 
-  /** Returns whether to send a report now, because there is no share yet. True at most once a second. */
-  boolean shouldAsk(long now) {
-    if (sharePpm != null || now - askedAt < RECHECK_NANOS) {
+  /** Returns whether to send a report now, to get another grant. True once for each answer. */
+  boolean shouldAsk() {
+    if (sent < askFrom || askedAt != NEVER) {
       return false;
     }
-    askedAt = now;
+    askedAt = nowS();
     return true;
   }
 
-  void countDemand() {
-    demand++;
-  }
-
-  /** Returns 0 if the share allows a call now, or else the time after which to ask again. */
-  long computeWaitNanos(Contract.Limit limit, long callsInWindow, long now) {
-    if (isDaily(limit) && maxDailyCalls != null) {
-      return callsInWindow < maxDailyCalls ? 0 : RECHECK_NANOS;
+  /** Returns what prevents a call now, or null. */
+  Shortage check(List<Limit> limits, long callsInSecond, Duration total) {
+    double now = nowS();
+    demand += isAsking ? 0 : 1;
+    Limit quota = find(limits, "daily_quota");
+    Limit limit = limits.stream()
+        .filter(candidate -> candidate != quota || sharePpm == null)
+        .min(Comparator.comparingDouble(Share::computeCallsPerSecond))
+        .orElse(quota);
+    boolean isGranted = sent < grantEnd;
+    boolean isUnanswered = now >= askedAt + Math.min(PATIENCE_S, total.toMillis() / 2e3);
+    isAsking = !isGranted && askFrom != NEVER && !isUnanswered;
+    if (isAsking) {
+      return new Shortage(limit, POLL_S, true);
     }
-    double calls = limit.calls() * (sharePpm == null ? STARTING_SHARE : (double) sharePpm / MILLION);
-    double callsPerNano = calls / limit.window().toNanos();
-    boolean isBurst = limit.name().equals("burst_per_second");
-    Credit credit = credits.computeIfAbsent(
-        limit.name(), name -> new Credit(Math.max(MIN_CREDIT, limit.calls() * STARTING_CREDIT), now));
-    double capacity = Math.max(MIN_CREDIT, isBurst ? calls : calls * SAVED_PART);
-    credit.calls = Math.min(capacity, credit.calls + (now - credit.updatedAt) * callsPerNano);
-    credit.updatedAt = now;
-    double missingCalls = isBurst && callsInWindow >= Math.max(1, calls) ? 1 : 1 - credit.calls;
-    return missingCalls <= 0 ? 0 : (long) Math.ceil(Math.min(RECHECK_NANOS, missingCalls / callsPerNano));
+    boolean isRefused = !isGranted && now < validUntil && !isUnanswered;
+    boolean isSpent = isRefused ? now < quotaReturnsAt : !isGranted && sent >= quotaEnd;
+    if (quota != null && isSpent) {
+      return new Shortage(quota, Math.max(RECHECK_S, quotaReturnsAt - now), false);
+    }
+    if (isRefused) {
+      return new Shortage(limit, RECHECK_S, false);
+    }
+    if (limit == quota && sharePpm != null) {
+      return null;
+    }
+    // Calls that can wait keep the pace, or they would use up the minute at once and then wait too long.
+    double waitS = computePaceS(limit, now);
+    if (waitS > 0 && (!isGranted || limit.action() == Contract.LimitAction.WAIT)) {
+      return new Shortage(limit, waitS, false);
+    }
+    Limit burst = find(limits, "burst_per_second");
+    double allowedCalls = burst == null ? NEVER : Math.max(Math.max(1, callsPerSecond), burst.calls() * getPart());
+    return callsInSecond < allowedCalls ? null : new Shortage(burst, 1 / allowedCalls, false);
   }
 
   void take() {
     sent++;
-    credits.values().forEach(credit -> credit.calls = Math.max(0, credit.calls - 1));
+    credit = Math.max(0, credit - 1);
   }
 
-  /** Returns the contract's entry in {@code shares}. {@code dailyCalls} are those sent in the last 24 hours. */
-  Map<String, Object> report(List<Contract.Limit> limits, long dailyCalls) {
-    reportedDailyCalls = dailyCalls;
+  /** Returns the contract's entry in {@code shares}. */
+  Map<String, Object> report(List<Limit> limits) {
+    reportedSent = sent;
+    Limit quota = find(limits, "daily_quota");
     var report = new HashMap<String, Object>(Map.of("demand", demand, "sent", sent));
     report.put("share_ppm", sharePpm);
-    report.put("daily_quota", limits.stream().filter(Share::isDaily).map(Contract.Limit::calls).findAny().orElse(null));
+    report.put("daily_quota", quota == null ? null : quota.calls());
+    if (quota != null && quota.timeZone() != null) {
+      report.put("quota_time_zone", quota.timeZone());
+    }
     report.put("calls_per_minute", limits.stream()
-        .filter(limit -> !isDaily(limit))
+        .filter(limit -> limit != quota)
         .map(limit -> limit.calls() * 60 / limit.window().toSeconds())
         .min(Long::compare)
         .orElse(null));
     return report;
   }
 
-  /** Uses the share in the answer to the last report. An invalid one is ignored. */
+  /** Uses the answer to the last report. An invalid one is ignored. */
   void accept(JsonNode answer) {
-    JsonNode share = answer.path("share_ppm");
-    if (!share.isInt() || share.intValue() < 0 || share.intValue() > MILLION) {
+    double share = read(answer, "share_ppm", NEVER);
+    if (share > MILLION) {
       return;
     }
-    sharePpm = share.intValue();
-    JsonNode dailyCalls = answer.path("daily_calls");
-    maxDailyCalls = dailyCalls.isIntegralNumber() ? Long.valueOf(reportedDailyCalls + dailyCalls.longValue()) : null;
+    double now = nowS();
+    double calls = read(answer, "calls", 0);
+    sharePpm = (int) share;
+    callsPerSecond = read(answer, "calls_per_second", 0);
+    grantEnd = reportedSent + calls;
+    askFrom = answer.path("has_more").booleanValue() ? reportedSent + calls / 2 : NEVER;
+    quotaEnd = reportedSent + read(answer, "daily_calls", NEVER);
+    validUntil = answer.hasNonNull("calls") ? now + 3 * read(answer, "report_within_s", 0) : now;
+    quotaReturnsAt = now + read(answer, "quota_returns_in_s", 0);
+    askedAt = NEVER;
   }
 
-  private static boolean isDaily(Contract.Limit limit) {
-    return limit.name().equals("daily_quota");
+  private double getPart() {
+    return sharePpm == null ? STARTING_SHARE : (double) sharePpm / MILLION;
+  }
+
+  /** Returns 0 if the pace allows a call now, or else the seconds after which to ask again. */
+  private double computePaceS(Limit limit, double now) {
+    double pace = computeCallsPerSecond(limit) * getPart();
+    double capacity = Math.max(Math.max(MIN_CREDIT, callsPerSecond), pace * SAVED_S);
+    credit = Math.min(capacity, credit + Math.max(0, now - creditAt) * pace);
+    creditAt = now;
+    return credit >= 1 ? 0 : Math.min(RECHECK_S, (1 - credit) / pace);
+  }
+
+  private static double computeCallsPerSecond(Limit limit) {
+    return (double) limit.calls() / limit.window().toSeconds();
+  }
+
+  private static Limit find(List<Limit> limits, String name) {
+    return limits.stream().filter(limit -> limit.name().equals(name)).findAny().orElse(null);
+  }
+
+  private static double read(JsonNode answer, String name, double fallback) {
+    JsonNode number = answer.path(name);
+    return number.isIntegralNumber() && number.doubleValue() >= 0 ? number.doubleValue() : fallback;
+  }
+
+  private static double nowS() {
+    return System.nanoTime() / 1e9;
   }
 }

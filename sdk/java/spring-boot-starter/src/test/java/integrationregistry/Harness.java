@@ -49,7 +49,7 @@ public final class Harness {
   private static final String JDBC_URL = System.getenv("CONTRACT_JDBC_URL");
   private static final String CAN =
       "public_keys credentials context clock parallel proxy tls files listeners problems resolved rollouts redirects "
-          + "operations retry-budget consecutive-failures slow-calls concurrent-calls shared-limits";
+          + "operations retry-budget consecutive-failures slow-calls concurrent-calls shared-limits grants calendar-day";
 
   private final AtomicLong skippedMs = new AtomicLong();
   private final List<List<Long>> changes = new CopyOnWriteArrayList<>();
