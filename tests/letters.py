@@ -165,3 +165,8 @@ def collect(source: DeadLetterSource, *messages: BrokerMessage) -> list[DeadLett
 def count_imbalance() -> int:
     """Return the number of inconsistencies in all sources; 0 means that nothing was lost or duplicated."""
     return sum(balance.imbalance for balance in ledger.list_balances())
+
+
+def set_second_person_limit(source: DeadLetterSource, count: int) -> None:
+    Environment.objects.update(second_person_above=count)
+    source.broker.environment.refresh_from_db()

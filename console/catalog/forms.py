@@ -153,8 +153,17 @@ class EnvironmentForm(forms.Form):
         empty_label="None: approved versions are released here immediately",
         help_text="If set, versions are not released here on approval. An approver promotes them.",
     )
+    second_person = forms.ChoiceField(
+        choices=[("", "As usual here"), *Environment.SecondPerson.choices],
+        required=False,
+        label="A second person for dead letters",
+        help_text="For retrying and discarding them. The number doesn't apply while you work alone.",
+    )
+    second_person_above = forms.IntegerField(
+        required=False, initial=100, label="Number of messages", help_text="What one person may send in 24 hours."
+    )
 
     @staticmethod
     def build_initial(environment: Environment) -> dict[str, Any]:
         names = ("name", "slug", "purpose", "position", "is_production", "promoted_from")
-        return {name: getattr(environment, name) for name in names}
+        return {name: getattr(environment, name) for name in (*names, "second_person", "second_person_above")}

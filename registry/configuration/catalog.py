@@ -7,7 +7,7 @@ from django.db.models import OuterRef, QuerySet
 from pydantic import BeforeValidator, model_validator
 
 from registry.access import permissions
-from registry.configuration.base import Entry, Fields, Names, Reference, Resource, Saved
+from registry.configuration.base import Entry, Fields, Names, Reference, Resource, Saved, one_of
 from registry.models import Environment, Membership, Person, System, Team
 from registry.services.catalog import entries, removal
 from registry.services.set_up import organisation
@@ -37,12 +37,17 @@ class EnvironmentEntry(Entry):
     """What the environment is for."""
     promoted_from: Annotated[str | None, Reference(Environment, "environment")] = None
     """The environment that must serve a version first. Without one, versions are released on approval."""
+    second_person: Annotated[str, one_of(("", *Environment.SecondPerson.values))] = ""
+    """When retrying or discarding dead letters takes a second person. Empty to keep the rule, or for the usual one."""
+    second_person_above: int | None = None
+    """The number of messages above which `many` and `by_design` ask. At first it is 100."""
 
 
 class Environments(Resource[Environment]):
     name = "environments"
     noun = "environment"
     entry = EnvironmentEntry
+    kept_if_absent = ("second_person", "second_person_above")
     require_writer = staticmethod(permissions.require_catalog_editor)
     delete = staticmethod(removal.delete_environment)
 

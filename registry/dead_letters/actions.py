@@ -1,20 +1,17 @@
 """Actions on individual dead letters: park, reopen, archive, discard, assign, and resolve an uncertain delivery."""
 
 from collections.abc import Iterable
-from datetime import timedelta
 from typing import Any
 
 from django.db import transaction
-from django.db.models import Exists, OuterRef
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.dead_letters import ledger
+from registry.dead_letters import ledger, second_person
 from registry.dead_letters.content import payloads
 from registry.models import (
     DeadLetter,
     DeadLetterSource,
-    LetterMove,
     LetterNote,
     Payload,
     Person,
@@ -26,9 +23,6 @@ from registry.services.audit import events
 from registry.services.validation import MAX_REMARK_LENGTH, Validator
 from registry.support.errors import Conflict
 
-SECOND_PERSON_THRESHOLD = 100
-"""The number of messages above which a redrive, or the discards of one day, need a second user."""
-A_DAY = timedelta(days=1)
 MAX_NOTE_LENGTH = 5_000
 MAX_LOGGED_LETTERS = 100
 """The maximum number of messages an audit event lists. The event always states the total."""
@@ -90,44 +84,18 @@ def discard(source: DeadLetterSource, keys: Iterable[int], *, reason: str, by: P
     permissions.require_letter_editor(by)
     # Hold the lock until the end, so that no message is reopened between the check and the discard.
     locks.lock_owner(source)
-    if second_reason := explain_second_person(source, max(batch_total, len(keys)), by=by):
+    if second_reason := second_person.explain_for_discard(source, max(batch_total, len(keys)), by=by):
         not_archived = DeadLetter.objects.filter(source=source, pk__in=keys).exclude(state=State.ARCHIVED)
         archived_by_user = DeadLetter.objects.filter(source=source, pk__in=keys, state=State.ARCHIVED, moved_by=by)
         if not_archived.exists() or archived_by_user.exists():
             raise Conflict(
                 f"Discarding these messages requires two people: {second_reason}.",
-                "Archive them first. Then someone else can discard them.",
+                "Set them aside first. Then someone else can discard them.",
             )
     count = _move_letters(source, keys, DISCARDABLE, State.DISCARDED, "letter.discarded", reason=reason, by=by)
     discarded_letters = DeadLetter.objects.filter(source=source, pk__in=keys, state=State.DISCARDED)
     payloads.delete(discarded_letters.values_list("pk", flat=True))
     return count
-
-
-def explain_second_person(source: DeadLetterSource, count: int, *, by: Person) -> str:
-    """Return why this user may not discard so many messages of the source alone, or "" if they may."""
-    if source.integration and source.integration.is_critical:
-        return f"{source.integration.name} is critical"
-    if count > SECOND_PERSON_THRESHOLD:
-        return f"there are more than {SECOND_PERSON_THRESHOLD}"
-    if count + _count_discarded_alone(source, by) > SECOND_PERSON_THRESHOLD:
-        return (
-            f"with those that {by.name} discarded alone in the last 24 hours, there are more than "
-            f"{SECOND_PERSON_THRESHOLD}"
-        )
-    return ""
-
-
-def _count_discarded_alone(source: DeadLetterSource, by: Person) -> int:
-    """Count the messages of this source the user discarded in the last day and no other user had archived before."""
-    since = timezone.now() - A_DAY
-    discarded_letters = DeadLetter.objects.filter(source=source, state=State.DISCARDED, moved_by=by, moved_at__gt=since)
-    before = LetterMove.objects.filter(letter=OuterRef("pk"), version=OuterRef("version") - 1)
-    return (
-        discarded_letters.exclude(Exists(before.filter(became=State.ARCHIVED).exclude(by=by)))
-        .order_by()[: SECOND_PERSON_THRESHOLD + 1]
-        .count()
-    )
 
 
 @transaction.atomic
@@ -234,9 +202,7 @@ def _move_letters(
     letters = DeadLetter.objects.filter(source=source, pk__in=set(keys)).order_by("pk")
     states_by_id = dict(letters.filter(state__in=from_states).select_for_update().values_list("pk", "state"))
     if not states_by_id:
-        raise Conflict(
-            f"None of them is {' or '.join(State(state).label.lower() for state in from_states)}.", "Reload the page."
-        )
+        raise Conflict("None of them is in a state that allows this.", "Reload the page.")
     now = timezone.now()
     for state in from_states:
         ledger.move_all(

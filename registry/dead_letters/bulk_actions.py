@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from django.db.models import Max, Q, QuerySet
 
 from registry.access import permissions
-from registry.dead_letters import actions
+from registry.dead_letters import actions, second_person
 from registry.models import DeadLetter, DeadLetterSource, Person
 from registry.models.dead_letters.letters import DeadLetterQuerySet
 from registry.support.errors import Conflict
@@ -81,9 +81,6 @@ BULK_ACTIONS: Mapping[str, BulkAction] = {
         actions.ARCHIVABLE,
         lambda preview, keys, reason, by: actions.archive(preview.source, keys, reason=reason, by=by),
     ),
-    "park": BulkAction(
-        actions.PARKABLE, lambda preview, keys, reason, by: actions.park(preview.source, keys, reason=reason, by=by)
-    ),
     "reopen": BulkAction(
         actions.REOPENABLE, lambda preview, keys, reason, by: actions.reopen(preview.source, keys, reason=reason, by=by)
     ),
@@ -109,7 +106,9 @@ def build_preview(source: DeadLetterSource, rows: DeadLetterQuerySet, action: st
     eligible = rows.of_state(*from_states)
     eligible_count = _count_capped(eligible)
     second_because = (
-        actions.explain_second_person(source, eligible_count, by=by) if action == "discard" and eligible_count else ""
+        second_person.explain_for_discard(source, eligible_count, by=by)
+        if action == "discard" and eligible_count
+        else ""
     )
     if second_because:
         letters = eligible.of_state(State.ARCHIVED).exclude(moved_by=by)

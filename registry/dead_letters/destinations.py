@@ -1,35 +1,20 @@
-"""The destinations that a source allows. The approved design names one, or a lead sets it and a second person confirms
-it.
-"""
+"""The destinations that a source allows: the topic of its design, and those that a lead sets."""
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
 
 from django.db import transaction
-from django.db.models import Count
 from django.utils import timezone
 
 from registry.access import permissions
 from registry.dead_letters import sources
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.designs import find_designed_topic, to_broker_slug
-from registry.models import DeadLetter, DeadLetterSource, Person, SourceDestination
+from registry.models import DeadLetterSource, Person, RedriveJob, SourceDestination
 from registry.services.validation import Validator
 from registry.support.errors import Conflict
 
 FIELDS = ("origin", "consumer", "topic", "topic_kind")
 MAX_DESTINATIONS = 100
-MAX_EXAMINED = 10_000
-MAX_ORIGINS = 20
-
-
-@dataclass(frozen=True, slots=True)
-class UnroutedOrigin:
-    """Open messages for which no destination is allowed."""
-
-    origin: str
-    consumer: str
-    letters: int
 
 
 @transaction.atomic
@@ -44,28 +29,45 @@ def add(
     destination = source.destinations.create(
         **fields, is_designed=is_designed, proposed_by=by, proposed_at=timezone.now()
     )
-    _finish("source.destination_added", source, destination, by=by)
+    refreshing.compare_origins_again(source)
+    _record_event("source.destination_added", source, destination, by=by)
     return destination
 
 
-@transaction.atomic
-def confirm(destination: SourceDestination, *, by: Person) -> None:
-    source, destination = _lock(destination)
-    permissions.require_destination_confirmer(by, destination)
-    if destination.is_allowed:
-        return
-    destination.confirmed_by, destination.confirmed_at = by, timezone.now()
-    destination.save(update_fields=("confirmed_by", "confirmed_at"))
-    _finish("source.destination_confirmed", source, destination, by=by)
+def confirm_used(job: RedriveJob, *, approver: Person) -> None:
+    """Record that two people have seen the destinations of a redrive. Call it in the transaction that approves it."""
+    for destination in job.source.destinations.filter(topic__in=job.topics):
+        if not destination.is_unconfirmed:
+            continue
+        by = job.requested_by if approver.pk == destination.proposed_by_id else approver
+        permissions.require_destination_confirmer(by, destination)
+        job.source.destinations.filter(pk=destination.pk).update(confirmed_by=by, confirmed_at=timezone.now())
+        _record_event("source.destination_confirmed", job.source, destination, by=by)
 
 
 @transaction.atomic
 def remove(destination: SourceDestination, *, by: Person) -> None:
     """A redrive to a topic that is no longer allowed pauses within seconds."""
-    source, destination = _lock(destination)
+    source = sources.lock_source(destination.source)
     permissions.require_source_keeper(by, source.owner)
-    destination.delete()
-    _finish("source.destination_removed", source, destination, by=by)
+    deleted_count, _ = source.destinations.filter(pk=destination.pk).delete()
+    if not deleted_count:
+        raise Conflict("This destination was removed.", "Reload the page.")
+    refreshing.compare_origins_again(source)
+    _record_event("source.destination_removed", source, destination, by=by)
+
+
+@transaction.atomic
+def remove_alias(source: DeadLetterSource, origin: str, *, by: Person) -> None:
+    """Stop sending the failures of this origin to the design's topic."""
+    source = sources.lock_source(source)
+    permissions.require_source_keeper(by, source.owner)
+    before = source.origin_aliases
+    source.origin_aliases = [alias for alias in before if alias != origin]
+    source.save(update_fields=("origin_aliases",))
+    refreshing.compare_origins_again(source)
+    event_data = {"before": {"origin_aliases": before}, "after": {"origin_aliases": source.origin_aliases}}
+    sources.record_event("source.changed", source, event_data, by=by)
 
 
 @transaction.atomic
@@ -83,14 +85,6 @@ def replace_all(source: DeadLetterSource, entries: Iterable[Mapping[str, str]], 
 
 def to_entry(destination: SourceDestination) -> dict[str, str]:
     return {name: getattr(destination, name) for name in FIELDS}
-
-
-def list_unrouted(source: DeadLetterSource) -> list[UnroutedOrigin]:
-    """Return the most frequent origins without a destination, among the latest MAX_EXAMINED open messages."""
-    latest = source.letters.of_state(DeadLetter.State.OPEN).order_by("-died_at", "-pk").values("pk")[:MAX_EXAMINED]
-    letters = DeadLetter.objects.filter(pk__in=latest, origin_conflict__gt="")
-    rows = letters.values_list("origin", "consumer").annotate(count=Count("pk"))
-    return [UnroutedOrigin(*row) for row in rows.order_by("-count", "origin", "consumer")[:MAX_ORIGINS]]
 
 
 def _validate(source: DeadLetterSource, topic: str, topic_kind: str, origin: str, consumer: str) -> dict[str, str]:
@@ -120,16 +114,5 @@ def _is_designed(source: DeadLetterSource, name: str) -> bool:
     return topic is not None and to_broker_slug(topic.broker) in ("", source.broker.slug)
 
 
-def _lock(destination: SourceDestination) -> tuple[DeadLetterSource, SourceDestination]:
-    source = sources.lock_source(destination.source)
-    current = source.destinations.filter(pk=destination.pk).first()
-    if current is None:
-        raise Conflict("This destination was removed.", "Reload the page.")
-    return source, current
-
-
-def _finish(kind: str, source: DeadLetterSource, destination: SourceDestination, *, by: Person) -> None:
-    DeadLetterSource.objects.filter(pk=source.pk).update(readers_at=None)
-    if destination.is_allowed:
-        refreshing.compare_origins_again(source)
+def _record_event(kind: str, source: DeadLetterSource, destination: SourceDestination, *, by: Person) -> None:
     sources.record_event(kind, source, to_entry(destination) | {"is_designed": destination.is_designed}, by=by)

@@ -44,6 +44,14 @@ class Environment(models.Model):
         AT_ONCE = "at_once", "On approval"
         PROMOTE = "promote", "By promotion from another environment"
 
+    class SecondPerson(models.TextChoices):
+        """When retrying or discarding dead letters takes a second person."""
+
+        NEVER = "never", "Never"
+        MANY = "many", "Above a number of messages, or with edits"
+        ALWAYS = "always", "Always"
+        BY_DESIGN = "by_design", "Also for critical integrations, and where the design doesn't allow duplicates"
+
     slug = models.CharField(max_length=100, unique=True)
     name = models.CharField(max_length=200)
     position = models.PositiveSmallIntegerField(default=0)
@@ -52,6 +60,11 @@ class Environment(models.Model):
     release_policy = models.CharField(max_length=10, choices=ReleasePolicy, default=ReleasePolicy.AT_ONCE)
     promoted_from = models.ForeignKey("self", on_delete=models.PROTECT, null=True, related_name="promotes_to")
     """The environment that must serve a version before it can be served here."""
+    second_person = models.CharField(
+        max_length=10, choices=SecondPerson, default=SecondPerson.BY_DESIGN, db_default=SecondPerson.BY_DESIGN
+    )
+    """The default is the rule of upgraded installations."""
+    second_person_above = models.PositiveIntegerField(default=100, db_default=100)
 
     class Meta:
         ordering = ("position", "slug")
@@ -62,6 +75,10 @@ class Environment(models.Model):
                 name="environment_promotes_from_one",
             ),
             models.CheckConstraint(condition=~Q(promoted_from=F("id")), name="environment_promotes_from_another"),
+            models.CheckConstraint(
+                condition=Q(second_person__in=["never", "many", "always", "by_design"]),
+                name="environment_second_person_known",
+            ),
         )
 
     def __str__(self) -> str:

@@ -34,6 +34,7 @@ class Broker(models.Model):
     token_url = models.CharField(max_length=500, blank=True, db_default="")
     """The OAuth endpoint that exchanges the credentials for a token."""
     token_scope = models.CharField(max_length=300, blank=True, db_default="")
+    management_url = models.CharField(max_length=500, blank=True, db_default="")
     schema_registry_url = models.CharField(max_length=500, blank=True, db_default="")
     """Where the schemas of Avro and Protobuf messages are."""
     schema_registry_credentials = models.CharField(max_length=300, blank=True, db_default="")
@@ -84,6 +85,3 @@ class MessageSchema(models.Model):
             ),
         )
         indexes = (models.Index(fields=("due_at",), condition=Q(due_at__isnull=False), name="schema_due"),)
-
-    def __str__(self) -> str:
-        return self.schema_id

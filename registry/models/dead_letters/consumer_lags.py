@@ -17,6 +17,3 @@ class ConsumerLag(models.Model):
 
     class Meta:
         constraints = (models.UniqueConstraint(fields=("broker", "topic", "consumer_group"), name="consumer_lag_once"),)
-
-    def __str__(self) -> str:
-        return f"{self.consumer_group} on {self.topic}"

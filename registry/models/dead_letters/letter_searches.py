@@ -39,9 +39,6 @@ class LetterSearch(models.Model):
         constraints = (models.UniqueConstraint(fields=("source", "digest"), name="search_once_per_text"),)
         indexes = (models.Index(fields=("advanced_at",), condition=Q(state="running"), name="search_running"),)
 
-    def __str__(self) -> str:
-        return f"search {self.pk}"
-
     @property
     def total(self) -> int:
         return self.finished_count + self.remaining

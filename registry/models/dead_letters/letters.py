@@ -29,6 +29,8 @@ class DeadLetterGroup(models.Model):
     """The root exception's message in one of the failures, without masked values."""
     location = models.CharField(max_length=300, blank=True, db_default="")
     """The application's innermost frame, or the task."""
+    consumer = models.CharField(max_length=300, blank=True, db_default="")
+    """The consumer that failed, or else the place in which it did."""
     merged_into = models.ForeignKey("self", on_delete=models.PROTECT, null=True, related_name="merged_groups")
     open_letters = models.PositiveBigIntegerField(default=0, db_default=0)
     """The number of undecided messages, for sorting. It may be a minute old."""
@@ -50,12 +52,12 @@ class DeadLetterGroup(models.Model):
 
     @property
     def title(self) -> str:
-        """The class of the root exception without its package, or else the broker's reason."""
+        """The class of the root exception without its package, or else the error, or the broker's reason."""
         error_class = self.root_class or self.error_class
         qualified_name = re.fullmatch(r"(?:\w+\.)+([\w$+]+)", error_class)
         if qualified_name:
             return qualified_name[1]
-        return error_class or self.reason or "Unknown cause"
+        return error_class or self.message or self.reason or "Unknown cause"
 
 
 class GroupHour(models.Model):
@@ -71,9 +73,6 @@ class GroupHour(models.Model):
     class Meta:
         constraints = (models.UniqueConstraint(fields=("group", "hour"), name="group_hour_once"),)
         indexes = (models.Index(fields=("hour",), name="group_hour_by_hour"),)
-
-    def __str__(self) -> str:
-        return f"{self.letters} at {self.hour:%H}"
 
 
 _LINE = Value("\n")
@@ -190,12 +189,16 @@ class DeadLetter(models.Model):
     schema_problem = models.CharField(max_length=500, blank=True, null=True)
     """What the design's schema rejects in the body; "" if it is valid, null if it wasn't validated."""
     position = models.CharField(max_length=200, blank=True)
+    stream_position = models.CharField(max_length=300, blank=True, db_default="")
+    """The NATS stream and sequence number of the message. Each consumer that gives up on it makes a dead letter."""
     partition = models.CharField(max_length=100, blank=True)
     size = models.PositiveIntegerField()
     facts = models.JSONField(default=dict)
     """The values of the source's searchable fields and headers, by name."""
     died_at = models.DateTimeField()
     """When the message failed, according to its headers, or else the broker, or else the time of collection."""
+    placed_at = models.DateTimeField(null=True)
+    """The message's timestamp at the broker, by which it is recognized in a log that was restored."""
     harvested_at = models.DateTimeField()
 
     unsettled_count = models.PositiveIntegerField(null=True)
@@ -245,6 +248,9 @@ class DeadLetter(models.Model):
             models.Index(fields=("source",), condition=Q(unsettled_count__isnull=False), name="letter_unsettled"),
             models.Index(fields=("source", "id"), condition=Q(is_stale=True), name="letter_stale"),
             models.Index(fields=("source",), condition=Q(has_unread_fields=True), name="letter_unread"),
+            models.Index(
+                fields=("source", "stream_position"), condition=~Q(stream_position=""), name="letter_by_stream_position"
+            ),
             models.Index(fields=("wire_id",), name="letter_by_wire_id"),
             models.Index(fields=("root",), condition=Q(root__isnull=False), name="letter_by_root"),
             models.Index(fields=("parent",), condition=Q(parent__isnull=False), name="letter_by_parent"),
@@ -263,9 +269,6 @@ class DeadLetter(models.Model):
                 "source", "error_class", "event_type", OpClass("facts", name="jsonb_path_ops"), name="letter_found_by"
             ),
         )
-
-    def __str__(self) -> str:
-        return f"dead letter {self.pk}"
 
     @property
     def is_undecided(self) -> bool:
@@ -305,9 +308,6 @@ class LetterWords(models.Model):
     class Meta:
         indexes = (GinIndex("source", OpClass(Upper("words"), name="gin_trgm_ops"), name="letter_by_words"),)
 
-    def __str__(self) -> str:
-        return f"words of {self.letter_id}"
-
 
 class LetterMove(models.Model):
     """A change of a message's state. Written by the database in the same statement, and never changed."""
@@ -325,9 +325,6 @@ class LetterMove(models.Model):
         ordering = ("letter", "version")
         constraints = (models.UniqueConstraint(fields=("letter", "version"), name="move_once_per_version"),)
 
-    def __str__(self) -> str:
-        return f"{self.was} → {self.became}"
-
 
 class LedgerReading(models.Model):
     """The result of a source's consistency check, run every minute, so that the messages needn't be counted again."""
@@ -337,9 +334,6 @@ class LedgerReading(models.Model):
     imbalance = models.PositiveBigIntegerField()
     states = models.JSONField(default=dict)
     """The number of messages in each state. `parked_by_registry` is a part of `parked`."""
-
-    def __str__(self) -> str:
-        return f"consistency check of {self.source_id} at {self.at:%H:%M}"
 
 
 class Payload(models.Model):
@@ -360,9 +354,6 @@ class Payload(models.Model):
 
     class Meta:
         indexes = (models.Index(fields=("source", "kept_since"), name="payload_by_age"),)
-
-    def __str__(self) -> str:
-        return f"payload of {self.letter_id}"
 
 
 class PayloadEdit(models.Model):
@@ -385,9 +376,6 @@ class PayloadEdit(models.Model):
         ordering = ("letter", "id")
         constraints = (models.CheckConstraint(condition=~Q(reason=""), name="edit_has_reason"),)
 
-    def __str__(self) -> str:
-        return f"edit {self.pk} of {self.letter_id}"
-
 
 class LetterNote(models.Model):
     """A user's note on a message."""
@@ -400,6 +388,3 @@ class LetterNote(models.Model):
     class Meta:
         ordering = ("letter", "id")
         constraints = (models.CheckConstraint(condition=~Q(text=""), name="letter_note_has_text"),)
-
-    def __str__(self) -> str:
-        return self.text

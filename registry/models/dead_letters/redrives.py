@@ -46,7 +46,7 @@ class RedriveJobQuerySet(models.QuerySet["RedriveJob"]):
 
 
 class RedriveJob(models.Model):
-    """A redrive of messages of one source to one destination."""
+    """A redrive of messages of one source."""
 
     class State(models.TextChoices):
         DRAFT = "draft", "Draft"
@@ -62,6 +62,10 @@ class RedriveJob(models.Model):
     destination = models.CharField(max_length=300, blank=True, db_default="")
     """"" for the source's topic. Read `topic` instead."""
     destination_kind = models.CharField(max_length=20, blank=True, db_default="")
+    further_destinations = models.JSONField(default=dict, db_default={})
+    """The kind of each other topic to which it sends."""
+    choices = models.JSONField(default=dict, db_default={})
+    """Where its requester sends messages of unknown origin: see `targets`."""
     idempotency_key = models.CharField(max_length=100, unique=True)
     selector = models.JSONField()
     """The selected messages: {"letters": [ids]}, or filters such as {"group": id, "since": …}. See `selector.Selector`.
@@ -133,9 +137,6 @@ class RedriveJob(models.Model):
             ),
         )
 
-    def __str__(self) -> str:
-        return f"redrive {self.pk}"
-
     @property
     def topic(self) -> str:
         """The topic, queue or exchange to which the messages are sent."""
@@ -144,6 +145,11 @@ class RedriveJob(models.Model):
     @property
     def topic_kind(self) -> str:
         return self.destination_kind if self.destination else self.source.topic_kind
+
+    @property
+    def topics(self) -> dict[str, str]:
+        """The kind of each of its destinations."""
+        return {self.topic: self.topic_kind, **self.further_destinations}
 
 
 class RedriveItem(models.Model):
@@ -205,9 +211,6 @@ class RedriveItem(models.Model):
             models.Index(fields=("job", "position"), condition=Q(edit__isnull=False), name="item_edited"),
         )
 
-    def __str__(self) -> str:
-        return f"message {self.letter_id} in redrive {self.job_id}"
-
 
 class RedriveAttempt(models.Model):
     """One attempt to send a message, committed before it is sent."""
@@ -251,6 +254,3 @@ class RedriveAttempt(models.Model):
             ),
         )
         indexes = (models.Index(fields=("lease_until",), condition=Q(state="claimed"), name="attempt_outstanding"),)
-
-    def __str__(self) -> str:
-        return f"attempt {self.number} at {self.letter_id}"

@@ -10,10 +10,12 @@ from django.db.models import F, Q
 
 from ..accounts.people import Person, Team
 from ..authoring.integrations import Integration
+from ..catalog import Environment
 from ..checks import both_or_neither
 from .brokers import Broker
 
 READINGS_KEPT_DAYS = 14
+CONVENTIONS = ("error_class_header", "error_message_header", "stack_header", "origin_header", "id_header")
 
 
 class DeadLetterSourceQuerySet(models.QuerySet["DeadLetterSource"]):
@@ -83,7 +85,10 @@ class DeadLetterSource(models.Model):
     error_class_header = models.CharField(max_length=200, blank=True, db_default="")
     error_message_header = models.CharField(max_length=200, blank=True, db_default="")
     stack_header = models.CharField(max_length=200, blank=True, db_default="")
-    """The headers in which a team's own code describes a failure."""
+    origin_header = models.CharField(max_length=200, blank=True, db_default="")
+    id_header = models.CharField(max_length=200, blank=True, db_default="")
+    """The headers, or fields of the body, in which a team's own code describes a failure."""
+    removed_headers = ArrayField(models.CharField(max_length=200), default=list, db_default=[])
     is_regrouping = models.BooleanField(default=False, db_default=False)
     """Whether stale messages also get their cause anew."""
     schemas_hash = models.CharField(max_length=64, blank=True, db_default="")
@@ -122,7 +127,7 @@ class DeadLetterSource(models.Model):
     skipped_at = models.DateTimeField(null=True)
     """When the broker last dropped messages, or may have, before they were collected."""
     readers = models.JSONField(default=dict, db_default={})
-    """The consumer groups or bound queues of each destination, if the broker named them."""
+    """Only release 0.3.0 uses this and `readers_at`, and it may run during an upgrade."""
     readers_at = models.DateTimeField(null=True)
 
     objects = DeadLetterSourceQuerySet.as_manager()
@@ -175,11 +180,15 @@ class DeadLetterSource(models.Model):
     @cached_property
     def allowed_destinations(self) -> list["SourceDestination"]:
         """Loaded once, because each message of a batch is compared with them."""
-        return list(self.destinations.filter(Q(is_designed=True) | Q(confirmed_at__isnull=False)))
+        return list(self.destinations.all())
 
     @property
     def error_headers(self) -> tuple[str, str, str]:
         return self.error_class_header, self.error_message_header, self.stack_header
+
+    @property
+    def unsent_headers(self) -> tuple[str, ...]:
+        return *self.error_headers, *self.removed_headers
 
     @property
     def reads(self) -> bool:
@@ -218,12 +227,11 @@ class SourceDestination(models.Model):
             ),
         )
 
-    def __str__(self) -> str:
-        return self.topic
-
     @property
-    def is_allowed(self) -> bool:
-        return self.is_designed or self.confirmed_at is not None
+    def is_unconfirmed(self) -> bool:
+        """Whether the environment's rule still wants a second person to see it, in the first redrive that uses it."""
+        is_seen = self.is_designed or self.confirmed_at is not None
+        return not is_seen and self.source.broker.environment.second_person == Environment.SecondPerson.BY_DESIGN
 
 
 class DepthReading(models.Model):
@@ -239,6 +247,3 @@ class DepthReading(models.Model):
     class Meta:
         constraints = (models.UniqueConstraint(fields=("source", "minute"), name="depth_once_per_minute"),)
         indexes = (models.Index(fields=("minute",), name="depth_by_minute"),)
-
-    def __str__(self) -> str:
-        return f"{self.messages} at {self.minute:%H:%M}"

@@ -37,6 +37,8 @@ from registry.support.errors import NotAllowed
 
 Row = TypeVar("Row", Team, System, Environment)
 
+SecondPerson = Environment.SecondPerson
+
 
 @transaction.atomic
 def save_team(
@@ -122,12 +124,14 @@ def save_environment(
     is_production: bool = False,
     purpose: str = "",
     promoted_from: Environment | None = None,
+    second_person: str = "",
+    second_person_above: int | None = None,
     by: Person,
 ) -> Environment:
     """Create or update an environment. The release numbers of a new one start at 1.
 
     With `promoted_from`, settings are promoted from that environment. Without it, each approved version is released
-    here at once.
+    here at once. Without `second_person`, the environment keeps its rule, or gets the usual one.
     """
     permissions.require_catalog_editor(by)
     validator = Validator()
@@ -146,12 +150,29 @@ def save_environment(
         validator.add_error("promoted_from", "is promoted from this one", "Choose an earlier environment.")
     if not 0 <= position <= 1_000:
         validator.add_error("position", "is not a valid position", "Write a number from 0 to 1,000.")
+    if second_person not in ("", *SecondPerson.values):
+        validator.add_error("second_person", "is not a rule", f"Choose from {', '.join(SecondPerson.values)}.")
+    if not 0 <= (second_person_above or 0) <= 100_000:
+        validator.add_error("second_person_above", "is out of range", "Write a number from 0 to 100,000.")
     validator.raise_if_invalid()
+    fields["second_person"] = second_person or _choose_second_person(slug, is_production=is_production)
+    if second_person_above is not None:
+        fields["second_person_above"] = second_person_above
     environment, before, after = _save(Environment, slug, fields)
     ReleaseCounter.objects.get_or_create(environment=environment)
     search_entries.save_catalog_row(search_entries.build_environment_row(environment))
     _record_change("environment", slug, before, after, by=by)
     return environment
+
+
+def _choose_second_person(slug: str, *, is_production: bool) -> str:
+    """An installation that has the rule of earlier releases also gives it to new environments."""
+    rules = dict(Environment.objects.values_list("slug", "second_person"))
+    if slug in rules:
+        return rules[slug]
+    if SecondPerson.BY_DESIGN in rules.values() or not Organisation.objects.exists():
+        return SecondPerson.BY_DESIGN.value
+    return SecondPerson.MANY.value if is_production else SecondPerson.NEVER.value
 
 
 @contextmanager

@@ -20,7 +20,7 @@ from registry.support import names
 from registry.support.errors import Conflict, Invalid
 
 FIRST_USERNAME = "admin"
-FIRST_ROLES = frozenset({"lead-architects", "approvers"})
+FIRST_ROLES = frozenset({"lead-architects", "approvers", "on-call"})
 """The roles that the user who sets the registry up gets."""
 MAX_REVIEW_MONTHS = 120
 MAX_ENVIRONMENTS = 10
@@ -44,7 +44,7 @@ def needs_set_up() -> bool:
 
 @transaction.atomic
 def set_up(*, name: str, own_name: str, environments: Sequence[str], review_mode: str, by: Person) -> Organisation:
-    """Name the organisation, create its environments, and let the user write and approve records.
+    """Name the organisation, create its environments, and let the user write and approve records and be on call.
 
     The last environment is production, unless the name of another says so. `own_name` is the user's full name.
     """

@@ -8,12 +8,12 @@ from importlib import import_module
 import pytest
 from django.db import connection
 
-from registry.dead_letters import actions, ledger
+from registry.dead_letters import actions, ledger, second_person
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, Payload, Person
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
 from tests import letters as factories
-from tests.letters import count_imbalance
+from tests.letters import count_imbalance, set_second_person_limit
 from tests.on_call import ops_on_call as ops_on_call
 from tests.states import shared_fixture
 
@@ -59,7 +59,7 @@ def test_action_requires_reason_permission_and_a_matching_letter(
         actions.park(source, [letter.pk], reason="Because", by=mallory)
     with pytest.raises(Invalid, match="why: is missing"):
         actions.park(source, [letter.pk], reason=" ", by=ops_on_call)
-    with pytest.raises(Conflict, match="None of them is parked or archived"):
+    with pytest.raises(Conflict, match="None of them is in a state"):
         actions.reopen(source, [letter.pk], reason="Because", by=ops_on_call)
     other = factories.create_source(factories.get_integration(source), source.broker)
     with pytest.raises(Conflict):
@@ -102,7 +102,7 @@ def test_discarding_critical_letters_requires_two_people(
 def test_two_person_discard_threshold_counts_across_batches(
     source: DeadLetterSource, ops_on_call: Person, cora: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(actions, "SECOND_PERSON_THRESHOLD", 3)
+    set_second_person_limit(source, 3)
     cora.groups.add(landscape.get_group("on-call"))
     keys = [factories.create_letter(source).pk for _ in range(8)]
     assert actions.discard(source, keys[:2], reason="Test orders", by=ops_on_call) == 2
@@ -123,7 +123,7 @@ def test_two_person_discard_threshold_counts_across_batches(
     other = factories.create_source(factories.get_integration(source), source.broker, by=ops_on_call)
     assert actions.discard(other, [factories.create_letter(other).pk], reason="Elsewhere", by=ops_on_call) == 1
     assert actions.discard(source, keys[7:], reason="By another", by=cora) == 1
-    monkeypatch.setattr(actions, "A_DAY", timedelta())
+    monkeypatch.setattr(second_person, "COUNTED_TIME", timedelta())
     assert actions.discard(source, keys[3:4], reason="The next day", by=ops_on_call) == 1
 
 

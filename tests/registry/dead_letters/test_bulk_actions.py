@@ -11,7 +11,7 @@ from registry.models import DeadLetter, DeadLetterSource, Environment, Event, In
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
 from tests import letters as letters
-from tests.letters import count_imbalance
+from tests.letters import count_imbalance, set_second_person_limit
 from tests.on_call import ops_on_call as ops_on_call
 from tests.states import shared_fixture
 
@@ -70,9 +70,9 @@ def test_bulk_action_runs_in_batches_with_an_event_per_batch(
     monkeypatch.setattr(bulk_actions, "BATCH", 2)
     for error in ("TimeoutError", "ValueError", "TimeoutError", "TimeoutError"):
         letters.create_letter(source, error_class=error)
-    assert run_action(source, "park", ops_on_call, error_class="TimeoutError") == bulk_actions.BulkOutcome(3)
-    assert list_states(source) == ["parked", "open", "parked", "parked"]
-    counts = [event.details["count"] for event in Event.objects.filter(kind="letter.parked").order_by("id")]
+    assert run_action(source, "archive", ops_on_call, error_class="TimeoutError") == bulk_actions.BulkOutcome(3)
+    assert list_states(source) == ["archived", "open", "archived", "archived"]
+    counts = [event.details["count"] for event in Event.objects.filter(kind="letter.archived").order_by("id")]
     assert counts == [2, 1]
     assert run_action(source, "reopen", ops_on_call).done == 3
     assert run_action(source, "take", ops_on_call).done == 4
@@ -86,10 +86,10 @@ def test_bulk_action_skips_letters_that_arrived_after_the_preview(
         letters.create_letter(source)
     planned = preview(source, "archive", ops_on_call)
     letters.create_letter(source)
-    actions.park(source, [filter_letters(source).earliest("pk").pk], reason="Mine", by=ops_on_call)
-    fresh = preview(source, "park", ops_on_call)
+    actions.archive(source, [filter_letters(source).earliest("pk").pk], reason="Mine", by=ops_on_call)
+    fresh = preview(source, "archive", ops_on_call)
     assert bulk_actions.apply(fresh, planned.seen, reason="Because", by=ops_on_call).done == 1
-    assert list_states(source) == ["parked", "parked", "open"]
+    assert list_states(source) == ["archived", "archived", "open"]
     with pytest.raises(Conflict, match="None of the selected messages"):
         bulk_actions.apply(fresh, planned.seen, reason="Because", by=ops_on_call)
     with pytest.raises(Conflict):
@@ -115,7 +115,7 @@ def test_bulk_action_is_limited_in_size(
 def test_discarding_many_needs_two_people_whatever_the_batch_size(
     source: DeadLetterSource, ops_on_call: Person, second: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(actions, "SECOND_PERSON_THRESHOLD", 3)
+    set_second_person_limit(source, 3)
     monkeypatch.setattr(bulk_actions, "BATCH", 1)
     for _ in range(5):
         letters.create_letter(source)
@@ -145,7 +145,7 @@ def test_discarding_many_needs_two_people_whatever_the_batch_size(
 def test_earlier_discards_count_toward_the_two_person_limit(
     source: DeadLetterSource, ops_on_call: Person, second: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(actions, "SECOND_PERSON_THRESHOLD", 3)
+    set_second_person_limit(source, 3)
     for _ in range(4):
         letters.create_letter(source)
     assert run_action(source, "discard", ops_on_call, pk__lte=filter_letters(source).order_by("pk")[1].pk).done == 2
@@ -188,7 +188,7 @@ def test_bulk_action_stops_at_a_refused_batch_and_reports_progress(
 
     monkeypatch.setattr(actions, "archive", archive_and_interfere)
     swept = bulk_actions.apply(planned, planned.seen, reason="Because", by=ops_on_call)
-    assert (swept.done, str(swept.error)) == (1, "None of them is open or parked.")
+    assert (swept.done, str(swept.error)) == (1, "None of them is in a state that allows this.")
 
 
 def test_bulk_action_needs_permission_and_a_reason(

@@ -4,7 +4,7 @@ import pytest
 from django.test import Client
 
 from registry.access import permissions
-from registry.dead_letters import actions
+from registry.dead_letters import second_person
 from registry.models import FIVE_ROLES, Integration, Membership, Notice, Review, Role, System, Team
 from registry.services import requirements
 from registry.services.authoring import revisions
@@ -167,4 +167,4 @@ def test_draft_that_lowers_the_criticality_does_not_remove_the_second_person(dra
     revisions.save(lowered, landscape.build_document(), by=ann, if_match=lowered.etag)
     source = letters.create_source(Integration.objects.get(), letters.create_broker(catalog.environments["production"]))
     assert letters.get_integration(source).criticality == "low"
-    assert actions.explain_second_person(source, 1, by=ann) == "Orders to payments is critical"
+    assert second_person.explain_for_discard(source, 1, by=ann) == "Orders to payments is critical"
