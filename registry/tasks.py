@@ -4,7 +4,7 @@ from celery import shared_task
 
 from registry.dead_letters import causes, ledger
 from registry.dead_letters.collection import collecting
-from registry.dead_letters.connecting import consumer_lag, depths, readers, topic_settings
+from registry.dead_letters.connecting import consumer_lag, depths, topic_settings
 from registry.dead_letters.content import content_search
 from registry.dead_letters.redrives import jobs, sending
 from registry.services import outbox
@@ -161,7 +161,6 @@ def continue_searches() -> None:
 @shared_task(name="registry.tasks.count_depths")  # type: ignore[untyped-decorator]
 def count_depths() -> None:
     depths.count_depths()
-    readers.refresh_due()
 
 
 @shared_task(name="registry.tasks.count_consumer_lags")  # type: ignore[untyped-decorator]

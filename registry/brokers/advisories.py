@@ -6,7 +6,7 @@ import json
 import re
 from dataclasses import dataclass
 
-from .base import Headers
+from .base import Headers, get_header
 
 SUBJECT = re.compile(r"\$JS\.EVENT\.ADVISORY\.CONSUMER\.(MAX_DELIVERIES|MSG_TERMINATED)\.([^.]+)\.([^.]+)")
 REASONS = {"MAX_DELIVERIES": "max_deliver", "MSG_TERMINATED": "terminated"}
@@ -46,3 +46,9 @@ def parse(body: bytes, subject: str) -> Advisory | None:
         ("nats:died-at", str(content.get("timestamp", ""))),
     )
     return Advisory(stream, sequence, headers)
+
+
+def get_position(headers: Headers) -> str:
+    """Return the stream and sequence number of a message that an advisory led to, or ""."""
+    stream = get_header(headers, "nats:stream")
+    return f"{stream}/{get_header(headers, 'nats:sequence')}" if stream else ""

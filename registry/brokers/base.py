@@ -271,6 +271,14 @@ class Broker(Protocol):
         """List the consumer groups that each get all messages of the place. A queue has none."""
         return []
 
+    def filter_active(self, groups: Sequence[str]) -> Sequence[str]:
+        """Return the groups that have members, or all if the broker doesn't say."""
+        return groups
+
+    def check_destination(self) -> None:
+        """Raise NoSuchPlace if the place to which messages would be sent doesn't exist."""
+        self.measure_depth()
+
     def count_partitions(self) -> int | None:
         """Return None if the broker has no partitions."""
         return None

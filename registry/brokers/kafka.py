@@ -3,7 +3,7 @@
 import json
 import time
 from collections import deque
-from collections.abc import Generator, Set
+from collections.abc import Generator, Sequence, Set
 from dataclasses import replace
 from datetime import UTC, datetime
 from operator import methodcaller
@@ -13,6 +13,7 @@ from confluent_kafka import (
     OFFSET_BEGINNING,
     TIMESTAMP_NOT_AVAILABLE,
     Consumer,
+    ConsumerGroupState,
     ConsumerGroupTopicPartitions,
     KafkaError,
     KafkaException,
@@ -233,6 +234,15 @@ class Kafka(LogBroker, Broker):
         except KafkaException as error:
             raise BrokerError(f"Kafka does not list its consumer groups: {error.args[0].str()}") from None
         return [group for group, positions in offsets.items() if any(position.offset >= 0 for position in positions)]
+
+    def filter_active(self, groups: Sequence[str]) -> Sequence[str]:
+        admin = self._open_admin()
+        try:
+            listing = admin.list_consumer_groups(request_timeout=TIMEOUT_S).result()
+        except KafkaException as error:
+            raise BrokerError(f"Kafka does not list its consumer groups: {error.args[0].str()}") from None
+        empty_groups = {group.group_id for group in listing.valid if group.state == ConsumerGroupState.EMPTY}
+        return [group for group in groups if group not in empty_groups]
 
     def peek(self, cursor: str, limit: int) -> PeekResult:
         old_cursors = _parse_cursor(cursor)

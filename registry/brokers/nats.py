@@ -54,6 +54,7 @@ DUPLICATE_REASON = (
     "NATS discarded it as a duplicate of another message with the same ID."
     " Send it again after the stream's duplicate window."
 )
+NEW_ID_NOTE = "Sent with a new Nats-Msg-Id, because the stream still remembers the original one."
 NEWLINES = frozenset("\r\n")
 FRAME = len("NATS/1.0\r\n\r\n")
 TIMEOUT_S = 10
@@ -144,6 +145,9 @@ class JetStream(LogBroker, Broker):
             names += page
         return [ListedPlace(name) for name in names if not name.startswith(("KV_", "OBJ_"))]
 
+    def check_destination(self) -> None:
+        self._wait(self._call_api("INFO", self._find_stream_name()))
+
     def list_readers(self) -> list[str]:
         return [consumer.name for consumer in self._wait(self.stream.consumers_info(self._find_stream_name()))]
 
@@ -202,16 +206,23 @@ class JetStream(LogBroker, Broker):
         if {"*", ">"} & set(subject.split(".")):
             return SendOutcome(SendStatus.UNFIT, f"Its subject is unknown, and {subject} has wildcards.")
         try:
-            ack = self._wait(self.stream.publish(subject, message.body, headers=_MultiHeaders(headers) or None))
-            if ack.duplicate and not self._is_already_stored(ack, headers, message.body):
-                return SendOutcome(SendStatus.REFUSED, DUPLICATE_REASON)
+            position, note = self._publish(subject, headers, message.body), ""
+            if not position:
+                position, note = self._publish(subject, _replace_id(headers, message), message.body), NEW_ID_NOTE
         except Unreachable as connection_error:
             return SendOutcome(SendStatus.UNKNOWN, str(connection_error))
         except UnsendableError as error:
             return SendOutcome(SendStatus.UNFIT, str(error))
         except BrokerError as error:
             return SendOutcome(SendStatus.REFUSED, str(error))
-        return SendOutcome(SendStatus.CONFIRMED, position=str(ack.seq))
+        if not position:
+            return SendOutcome(SendStatus.REFUSED, DUPLICATE_REASON)
+        return SendOutcome(SendStatus.CONFIRMED, note, position)
+
+    def _publish(self, subject: str, headers: Headers, body: bytes) -> str:
+        """Return the sequence number, or "" if the stream took the message for a duplicate of another one."""
+        ack = self._wait(self.stream.publish(subject, body, headers=_MultiHeaders(headers) or None))
+        return "" if ack.duplicate and not self._is_already_stored(ack, headers, body) else str(ack.seq)
 
     def _check_size(self, headers: Headers, body: bytes) -> str:
         """Explain why the message is too large, or return "". NATS closes the connection on larger messages, and the
@@ -342,6 +353,12 @@ def _build_headers(message: OutgoingMessage) -> Headers:
     if not message.message_id:
         return headers
     return (*(header for header in headers if header[0] != MESSAGE_ID), (MESSAGE_ID, message.message_id))
+
+
+def _replace_id(headers: Headers, message: OutgoingMessage) -> Headers:
+    """Each attempt at a dead letter gets the same new ID, so that the stream still stores it once."""
+    new_id = f"{message.message_id}.retry-{message.deduplication_id}"
+    return tuple((name, new_id if name == MESSAGE_ID else value) for name, value in headers)
 
 
 def _build_options(place: Place) -> Any:

@@ -115,6 +115,18 @@ class RabbitMQ(Broker):
         # Streams are only counted every few seconds, and report 0 before the first count.
         return self._measure_stream() if reads else Depth(message_count or None)
 
+    def check_destination(self) -> None:
+        with self._open_channel() as channel:
+            if self.place.kind == EXCHANGE:
+                channel.exchange_declare(self.place.name.partition(":")[0], "direct", passive=True)
+            else:
+                channel.queue_declare(self.place.name, passive=True)
+
+    def list_readers(self) -> list[str]:
+        if self.is_stream:
+            raise UnsupportedOperation("RabbitMQ doesn't know who reads a stream.")
+        return []
+
     def measure_lag(self, group: str) -> int | None:
         # Consumers of a stream store their positions themselves.
         return None if self.is_stream else self.measure_depth().messages

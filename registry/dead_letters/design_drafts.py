@@ -47,7 +47,7 @@ def _build_document(source: DeadLetterSource, origins: Iterable[str]) -> dict[st
         {
             "name": topic,
             **common,
-            "consumer_groups": _list_names([*groups_by_topic[topic], *(source.readers.get(topic) or ())]),
+            "consumer_groups": _list_names(groups_by_topic[topic]),
             "dead_letter": source.place,
         }
         for topic in _list_names(groups_by_topic)

@@ -15,7 +15,6 @@ _RETRY_PART = re.compile(
     r"(?:^|[._-])(?:retry|retries|wait|delay|backoff|dlt|dlq)(?:[._-]?\d{1,12}(?:ms|sec|min|s|m|h)?){0,3}(?=$|[._-])",
     re.IGNORECASE,
 )
-UNKNOWN_PLACE = "an unknown place"
 _LITERAL_SUBJECT = re.compile(r"[^\s*>$][^\s*>]*")
 
 
@@ -66,18 +65,21 @@ def choose_destination(
     if default_origin and default_origin.conflict == "" and not any(best_rank or ()):
         return default_origin
     if len(best) == 1:
-        return _send_to(hops, *best.values(), conflict="")
+        return send_to(hops, *best.values(), conflict="")
     if default_origin and not best:
         return default_origin
     place = next((hop.name for hop in hops if hop.name and hop.name != default.place), "")
-    if not place and len(others) == 1 and not others[0].consumer and not any(hop.exchange for hop in hops):
-        return _send_to(hops, others[0], conflict=None)
-    place = place or UNKNOWN_PLACE
+    if not place:
+        return Origin()
     return Origin(f"{place} (consumer {consumer})" if consumer else place)
 
 
 def is_same_consumer(group: str, consumer: str, topic: str) -> bool:
-    """Whether a group that reads `topic` is this consumer. Spring adds a retry topic's suffix to the group's name."""
+    """Whether a group that reads `topic` is this consumer. Kafka Connect puts a prefix before a connector's name, and
+    Spring adds a retry topic's suffix.
+    """
+    if consumer and group == f"connect-{consumer}":
+        return True
     if not consumer or not group.startswith(consumer):
         return False
     suffix = group.removeprefix(consumer)
@@ -94,12 +96,21 @@ def _rank(hops: Sequence[Hop], consumer: str, destination: Destination) -> tuple
     failed_in = destination if is_own_topic else replace(destination, topic=destination.origin, topic_kind="")
     # Only a destination for one consumer knows that the failures in its topic are that consumer's.
     has_failed_again = bool(destination.consumer) and places[:1] == [destination.topic]
-    if compare_origin(hops, failed_in).conflict != "" and not has_failed_again:
+    has_route = any(destination.origin in _list_route_names(hop) for hop in hops)
+    if compare_origin(hops, failed_in).conflict != "" and not has_failed_again and not has_route:
         return None
-    return bool(destination.consumer), places[:1] == [destination.origin]
+    is_exact = places[:1] == [destination.origin] or (has_route and ":" in destination.origin)
+    return bool(destination.consumer), is_exact
 
 
-def _send_to(hops: Sequence[Hop], destination: Destination, *, conflict: str | None) -> Origin:
+def _list_route_names(hop: Hop) -> list[str]:
+    """Return the names of an origin of which only the exchange is known."""
+    if hop.name or not hop.exchange:
+        return []
+    return [hop.exchange, *(f"{hop.exchange}:{key}" for key in hop.routing_keys[:1])]
+
+
+def send_to(hops: Sequence[Hop], destination: Destination, *, conflict: str | None) -> Origin:
     origin = compare_origin(hops, destination)
     if origin.partition is None:
         # Retry topics keep the partition of the topic that they serve.

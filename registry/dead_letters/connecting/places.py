@@ -1,4 +1,4 @@
-"""Asks a broker which queues, streams and topics it has, and who reads them. Nothing is changed there."""
+"""Asks a broker which queues, streams and topics it has. Nothing is changed there."""
 
 import json
 import re
@@ -10,14 +10,13 @@ from urllib.parse import quote
 from registry.brokers import BROKERS, BrokerError, ListedPlace, UnsupportedOperation
 from registry.dead_letters.connecting import connections
 from registry.models import Broker
-from registry.services.validation import truncate
 
 EXCHANGE = "exchange"
 MAX_ANSWER_SIZE = 20_000_000
 TIMEOUT_S = 10
-WRONG_ANSWER = "The answer is not from RabbitMQ's management API. Check the port in the broker's address."
+WRONG_ANSWER = "The answer is not from RabbitMQ's management API. Check its address in the broker's settings."
 _DEAD_WORD = re.compile(
-    r"(?:^|[^a-z])(?:dlq|dlt|dlx|dead|deadletters?|errors?|failed|failures?|poison(?:ed)?|parking(?:lot)?|skipped)(?![a-z])"
+    r"(?:^|[^a-z])(?:dlq|dlt|dlx|xq|dead|deadletters?|errors?|failed|failures?|poison(?:ed)?|parking(?:lot)?|skipped)(?![a-z])"
 )
 
 
@@ -34,7 +33,7 @@ def is_queue(broker: Broker, kind: str) -> bool:
 def list_places(broker: Broker) -> list[ListedPlace]:
     """Return the broker's places, likely dead-letter queues first. Raises BrokerError."""
     if BROKERS[broker.kind].has_management_api:
-        queues = _ask_management(broker, "/api/queues/{vhost}?columns=name,type,messages")
+        queues = ask_management(broker, "/api/queues/{vhost}?columns=name,type,messages")
         places = [
             ListedPlace(str(queue.get("name")), str(queue.get("type", "")), queue.get("messages")) for queue in queues
         ]
@@ -42,22 +41,6 @@ def list_places(broker: Broker) -> list[ListedPlace]:
         with connections.open(broker, "") as client:
             places = client.list_places()
     return sorted(places, key=lambda place: (not looks_dead(place.name), place.name))
-
-
-def list_readers(broker: Broker, topic: str, kind: str) -> list[str]:
-    """Return the consumer groups of a topic, or what is bound to an exchange. Raises BrokerError."""
-    if is_queue(broker, kind):
-        return []
-    if not BROKERS[broker.kind].has_management_api:
-        with connections.open(broker, topic, kind) as client:
-            names = client.list_readers()
-    elif kind == EXCHANGE:
-        exchange = quote(topic.partition(":")[0], safe="")
-        bindings = _ask_management(broker, f"/api/exchanges/{{vhost}}/{exchange}/bindings/source")
-        names = [str(binding.get("destination")) for binding in bindings]
-    else:
-        raise UnsupportedOperation("RabbitMQ doesn't know who reads a stream.")
-    return sorted({truncate(name, 300) for name in names})
 
 
 def fetch_queue_settings(broker: Broker, name: str) -> dict[str, Any]:
@@ -68,7 +51,7 @@ def fetch_queue_settings(broker: Broker, name: str) -> dict[str, Any]:
     return queue
 
 
-def _ask_management(broker: Broker, path: str) -> list[dict[str, Any]]:
+def ask_management(broker: Broker, path: str) -> list[dict[str, Any]]:
     entries = _fetch_json(broker, path)
     if not isinstance(entries, list) or not all(isinstance(entry, dict) for entry in entries):
         raise BrokerError(WRONG_ANSWER)
@@ -79,11 +62,12 @@ def _fetch_json(broker: Broker, path: str) -> Any:
     response = connections.get_from_management(broker, path, MAX_ANSWER_SIZE, time.monotonic() + TIMEOUT_S)
     if response is None:
         raise UnsupportedOperation(
-            "RabbitMQ only lists queues through its management API. An administrator can add that port to the broker's"
-            " address, as in ?management=15672."
+            "RabbitMQ only lists queues through its management API. An administrator can add its address to the broker."
         )
     if response.status in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
-        raise BrokerError("RabbitMQ's management API refuses the broker's user, which needs the tag management.")
+        lacks_tag = b"Not management user" in response.body
+        fix = "It needs the tag management." if lacks_tag else "Check its name, password and virtual hosts."
+        raise BrokerError(f"RabbitMQ's management API refuses the broker's user. {fix}")
     if response.status != HTTPStatus.OK:
         raise BrokerError(f"RabbitMQ's management API answers with status {response.status}.")
     try:

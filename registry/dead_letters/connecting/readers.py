@@ -1,21 +1,25 @@
-"""Finds out who reads a destination, so that a redrive's plan can name everyone else who gets its messages again."""
+"""Asks the broker who reads a destination, so that a redrive's plan names everyone else who gets its messages again."""
 
-import time
+from collections.abc import Iterable
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import datetime
 
-from django.db.models import Count, F, Q, QuerySet
+from django.db.models import Count, QuerySet
 from django.utils import timezone
 
-from registry.brokers import BrokerError
+from registry.brokers import BrokerError, NoSuchPlace, Unreachable
 from registry.dead_letters.collection.leases import report_unexpected
-from registry.dead_letters.connecting import places
-from registry.dead_letters.origins import is_same_consumer
+from registry.dead_letters.connecting import bindings, connections, places
+from registry.dead_letters.content import payloads
+from registry.dead_letters.failure_headers.hops import Hop, read_hops
+from registry.dead_letters.origins import Destination, compare_origin, is_same_consumer
 from registry.dead_letters.redrives.route import Route
-from registry.models import DeadLetter, DeadLetterSource
+from registry.models import DeadLetter, DeadLetterSource, Payload
+from registry.services.validation import truncate
+from registry.support.sealing import SourceCipher
 
-MAX_AGE = timedelta(minutes=5)
-MAX_RUN_S = 20
+MAX_EXAMINED = 200
+"""Of more messages than these, the routing keys aren't read."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,30 +38,67 @@ class Audience:
     is_queue: bool = False
     """Whether the destination delivers each message to one consumer."""
     asked_at: datetime | None = None
-    """When the broker named the readers. None if it didn't lately, so that there may be more."""
+    """When the broker named the readers. None if it didn't, so that there may be more."""
     unknown_consumer: int = 0
     """The number of messages that don't say in which consumer they failed."""
+    note: str = ""
+    """Why the broker didn't name the readers."""
+    problem: str = ""
+    """Why nothing can be sent now: the broker doesn't answer, or doesn't have the destination."""
 
 
-def find_audience(route: Route, letters: QuerySet[DeadLetter]) -> Audience:
-    """Combine the readers that the broker last named with the consumer groups of the design."""
-    source = route.source
-    if places.is_queue(source.broker, route.kind):
+def find_audience(route: Route, letters: QuerySet[DeadLetter], *, asks_broker: bool) -> Audience:
+    """Combine the readers that the broker names with the consumer groups of the design."""
+    listed_names, note = None, ""
+    try:
+        listed_names = _fetch_readers(route, letters) if asks_broker else None
+    except (Unreachable, NoSuchPlace) as error:
+        return Audience(problem=truncate(str(error), 500))
+    except BrokerError as error:
+        note = truncate(str(error), 500)
+    except Exception as error:
+        note = report_unexpected(error, route.source)
+    if places.is_queue(route.source.broker, route.kind):
         return Audience(is_queue=True)
     is_exchange = route.kind == places.EXCHANGE
-    listed_names = source.readers.get(route.name)
-    names = set(listed_names or ())
     # The queues of an exchange have other names than the design's groups.
-    if not (is_exchange and listed_names):
-        names.update(route.consumer_groups)
+    names = {*(listed_names or ()), *(() if is_exchange and listed_names is not None else route.consumer_groups)}
     counts = list(letters.values_list("origin" if is_exchange else "consumer").annotate(Count("pk")))
     others = [OtherReader(name, _count_foreign(name, counts, route.name)) for name in sorted(names)]
-    is_recent = source.readers_at is not None and source.readers_at > timezone.now() - 2 * MAX_AGE
     return Audience(
         tuple(reader for reader in others if reader.letters),
-        asked_at=source.readers_at if listed_names is not None and is_recent else None,
+        asked_at=None if listed_names is None else timezone.now(),
         unknown_consumer=dict(counts).get("", 0),
+        note=note,
     )
+
+
+def load_hops(source: DeadLetterSource, keys: Iterable[int]) -> list[list[Hop]]:
+    """Return where each of these messages failed, if its content is stored."""
+    cipher = SourceCipher(source.sealed_key)
+    originals = (payloads.try_decrypt(payload, cipher) for payload in Payload.objects.filter(pk__in=keys).iterator(10))
+    return [read_hops(original.headers, source.broker.kind) for original in originals if original]
+
+
+def _fetch_readers(route: Route, letters: QuerySet[DeadLetter]) -> list[str]:
+    broker = route.source.broker
+    with connections.open(broker, route.name, route.kind) as client:
+        client.check_destination()
+        if places.is_queue(broker, route.kind):
+            return []
+        if route.kind != places.EXCHANGE:
+            return [truncate(name, 300) for name in client.list_readers()]
+    return bindings.list_receivers(broker, route.name.partition(":")[0], _load_routing_keys(route, letters))
+
+
+def _load_routing_keys(route: Route, letters: QuerySet[DeadLetter]) -> set[str] | None:
+    """Return the keys with which the messages may be sent, or None if there are too many messages."""
+    keys = list(letters.values_list("pk", flat=True)[: MAX_EXAMINED + 1])
+    if len(keys) > MAX_EXAMINED:
+        return None
+    destination = Destination(route.source.broker.kind, route.name, route.kind, aliases=route.source.origin_aliases)
+    routing_keys = {compare_origin(hops, destination).routing_key for hops in load_hops(route.source, keys)}
+    return {route.name.partition(":")[2] if key is None else key for key in routing_keys}
 
 
 def _count_foreign(reader: str, counts: list[tuple[str, int]], topic: str) -> int:
@@ -66,31 +107,3 @@ def _count_foreign(reader: str, counts: list[tuple[str, int]], topic: str) -> in
         for consumer, count in counts
         if not (is_same_consumer(reader, consumer, topic) or is_same_consumer(consumer, reader, topic))
     )
-
-
-def refresh_due() -> None:
-    """Ask the brokers about the destinations of the sources that have open messages."""
-    deadline = time.monotonic() + MAX_RUN_S
-    is_due = Q(readers_at__isnull=True) | Q(readers_at__lt=timezone.now() - MAX_AGE)
-    sources = DeadLetterSource.objects.active().filter(is_due, open_since__isnull=False).select_related("broker")
-    for source in sources.order_by(F("readers_at").asc(nulls_first=True), "pk"):
-        if time.monotonic() > deadline:
-            break
-        refresh(source)
-
-
-def refresh(source: DeadLetterSource) -> None:
-    kinds = {source.topic: source.topic_kind} if source.topic else {}
-    kinds |= dict(source.destinations.values_list("topic", "topic_kind"))
-    readers = {topic: _fetch_readers(source, topic, kind) for topic, kind in kinds.items()}
-    DeadLetterSource.objects.filter(pk=source.pk).update(readers=readers, readers_at=timezone.now())
-
-
-def _fetch_readers(source: DeadLetterSource, topic: str, kind: str) -> list[str] | None:
-    try:
-        return places.list_readers(source.broker, topic, kind)
-    except BrokerError:
-        return None
-    except Exception as error:
-        report_unexpected(error, source)
-        return None

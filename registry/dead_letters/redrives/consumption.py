@@ -1,6 +1,6 @@
 """Finds out whether the consumers have read the messages that a redrive sent."""
 
-from collections.abc import Sequence, Set
+from collections.abc import Mapping, Sequence, Set
 from datetime import datetime
 
 from django.db.models import F, OuterRef, QuerySet, Subquery, Value
@@ -8,14 +8,17 @@ from django.db.models.functions import Coalesce
 from django.utils import timezone
 
 from registry.brokers import Broker, BrokerError, Mode, UnsupportedOperation
-from registry.dead_letters.connecting import connections
-from registry.dead_letters.redrives.route import load_route
+from registry.dead_letters.connecting import connections, places
+from registry.dead_letters.origins import is_same_consumer
+from registry.dead_letters.redrives.route import Route, load_route
 from registry.models import DeadLetter, RedriveAttempt, RedriveItem, RedriveJob
 from registry.services.validation import truncate
 
 UNKNOWN_NOTE = "It is unknown whether a consumer reads the messages."
 MAX_CHECKED = 20_000
 """The number of messages per check, the oldest first."""
+Positions = dict[int, str]
+"""Where the broker stored the message of each item."""
 
 
 def select_awaited() -> QuerySet[RedriveItem]:
@@ -32,35 +35,57 @@ def record_reading(job: RedriveJob) -> datetime | None:
     unread_items = select_unread().filter(job=job)
     attempts = RedriveAttempt.objects.filter(item=OuterRef("pk"), state=RedriveAttempt.State.CONFIRMED)
     stored_at = Coalesce(Subquery(attempts.order_by("number").values("position")[:1]), Value(""))
-    positions = dict(unread_items.order_by("position").values_list("pk", stored_at)[:MAX_CHECKED])
-    if not positions:
+    sent_to = Coalesce(Subquery(attempts.order_by("number").values("destination")[:1]), Value(job.topic))
+    columns = ("pk", stored_at, sent_to, "letter__consumer", "letter__origin")
+    positions_by_topic: dict[str, dict[str, Positions]] = {}
+    for key, position, topic, consumer, origin in unread_items.order_by("position").values_list(*columns)[:MAX_CHECKED]:
+        failed_in = origin if job.topics[topic] == places.EXCHANGE else consumer
+        positions_by_topic.setdefault(topic, {}).setdefault(failed_in, {})[key] = position
+    if not positions_by_topic:
         return None
-    source = job.source
-    designed_groups = load_route(job.source, job.destination).consumer_groups
-    try:
-        with connections.open(source.broker, job.topic, job.topic_kind) as client:
-            groups = _list_groups(client, designed_groups)
-            unread_positions, note = _ask_groups(client, groups, set(positions.values()), job.topic)
-    except UnsupportedOperation as error:
-        note = f"{UNKNOWN_NOTE} {error}"
-        assumed_at = Coalesce(F("settled_at"), Value(timezone.now()))
-        RedriveItem.objects.filter(pk__in=positions).update(read_at=assumed_at, is_read_assumed=True)
-    except BrokerError as error:
-        note = f"The broker doesn't say whether the messages were read. {error}"
-    else:
-        read_ids = [key for key, position in positions.items() if position not in unread_positions]
-        RedriveItem.objects.filter(pk__in=read_ids).update(read_at=timezone.now())
-    RedriveJob.objects.filter(pk=job.pk).update(consumer_note=truncate(note, 400))
+    notes = [_ask_destination(job, topic, by_consumer) for topic, by_consumer in positions_by_topic.items()]
+    RedriveJob.objects.filter(pk=job.pk).update(consumer_note=truncate(" ".join(filter(None, notes)), 400))
     return unread_items.order_by("settled_at").values_list("settled_at", flat=True).first()
 
 
-def _list_groups(client: Broker, designed_groups: Sequence[str]) -> Sequence[str]:
-    """Return the design's consumer groups, or else those that the broker knows."""
-    if designed_groups:
-        return designed_groups
+def _ask_destination(job: RedriveJob, topic: str, positions_by_consumer: Mapping[str, Positions]) -> str:
+    """Record which messages were read, and return a note about the others."""
+    route = load_route(job.source, topic)
+    notes = []
+    try:
+        with connections.open(job.source.broker, topic, job.topics[topic]) as client:
+            for consumer, positions in positions_by_consumer.items():
+                notes.append(_ask_consumer(client, route, consumer, positions))
+    except BrokerError as error:
+        notes.append(f"The broker doesn't say whether the messages were read. {error}")
+    return " ".join(dict.fromkeys(filter(None, notes)))
+
+
+def _ask_consumer(client: Broker, route: Route, consumer: str, positions: Positions) -> str:
+    try:
+        groups = _list_groups(client, route, consumer)
+        unread_positions, note = _ask_groups(client, groups, set(positions.values()), route.name)
+    except UnsupportedOperation as error:
+        assumed_at = Coalesce(F("settled_at"), Value(timezone.now()))
+        RedriveItem.objects.filter(pk__in=positions).update(read_at=assumed_at, is_read_assumed=True)
+        return f"{UNKNOWN_NOTE} {error}"
+    read_ids = [key for key, position in positions.items() if position not in unread_positions]
+    RedriveItem.objects.filter(pk__in=read_ids).update(read_at=timezone.now())
+    return note
+
+
+def _list_groups(client: Broker, route: Route, consumer: str) -> Sequence[str]:
+    """Return the group that failed. If that is unknown, the design's groups, or else those that the broker knows."""
+    if route.kind == places.EXCHANGE:
+        return [consumer] if consumer and ":" not in consumer else route.consumer_groups or [""]
     if Mode.CONSUME in client.modes:
         return [""]
-    if groups := client.list_readers():
+    if own_groups := [group for group in route.consumer_groups if is_same_consumer(group, consumer, route.name)]:
+        return own_groups
+    listed_groups = client.list_readers() if consumer or not route.consumer_groups else []
+    own_groups = [group for group in listed_groups if is_same_consumer(group, consumer, route.name)]
+    # A group without members may be abandoned, and would stop every redrive.
+    if groups := own_groups or route.consumer_groups or client.filter_active(listed_groups) or listed_groups:
         return groups
     raise UnsupportedOperation("Neither the design nor the broker names a consumer group.")
 

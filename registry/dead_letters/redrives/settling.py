@@ -1,6 +1,6 @@
 """Records the results of attempts, including those that were marked as unknown before."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
@@ -10,7 +10,7 @@ from django.db.models import Case, QuerySet, Value, When
 from django.utils import timezone
 
 from registry.dead_letters import ledger, write_retries
-from registry.dead_letters.redrives import returns
+from registry.dead_letters.redrives import returns, twins
 from registry.dead_letters.redrives.claiming import Claim
 from registry.models import DeadLetter, RedriveAttempt, RedriveItem, RedriveJob
 
@@ -165,8 +165,9 @@ def _update_letters(
         _select_unsettled_items(job, keys).update(state=ItemState.WAITING, note=reason)
 
 
-def _mark_sent(job: RedriveJob, keys: Iterable[int], from_state: str, reason: str, now: datetime) -> None:
+def _mark_sent(job: RedriveJob, keys: Collection[int], from_state: str, reason: str, now: datetime) -> None:
     ledger.move_all(keys, from_state, LetterState.PUBLISHED, reason=reason, at=now)
+    twins.set_twins_aside(job.source_id, keys, now)
     _select_unsettled_items(job, keys).update(state=ItemState.SENT, note=reason, settled_at=now)
 
 

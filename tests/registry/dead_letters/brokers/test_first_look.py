@@ -8,9 +8,9 @@ import pytest
 
 from registry.brokers import BrokerError, ListedPlace, Place, delivery_limits
 from registry.dead_letters.collection import first_look
-from registry.dead_letters.connecting import connections, places
+from registry.dead_letters.connecting import bindings, connections, places
 from registry.models import Event, Team
-from registry.support.errors import Conflict, NotAllowed
+from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import letters
 from tests.file_host import file_host as file_host
 from tests.registry.dead_letters.brokers.test_contract import QUEUES, WORLDS
@@ -57,7 +57,6 @@ def add_source(broker, place, by, kind=None):
 def test_a_broker_lists_its_places(world, broker):
     place = world.place()
     assert place.name in [listed.name for listed in places.list_places(broker)]
-    assert places.list_readers(broker, place.name, "") == []
 
 
 @pytest.mark.parametrize("world", QUEUES, indirect=True)
@@ -145,15 +144,27 @@ def test_rabbitmq_lists_queues_and_bindings_through_its_management_api(catalog, 
     path = "/api/queues/%2F?columns=name,type,messages"
     queues = [{"name": "billing", "type": "classic"}, {"name": "orders_error", "type": "quorum", "messages": 3}]
     file_host.files[path] = json.dumps(queues)
+    file_host.files["/api/exchanges/%2F?columns=name,type"] = json.dumps([{"name": "orders", "type": "fanout"}])
     file_host.files["/api/exchanges/%2F/orders/bindings/source"] = json.dumps([{"destination": "billing"}])
     assert places.list_places(broker) == [ListedPlace("orders_error", "quorum", 3), ListedPlace("billing", "classic")]
-    assert places.list_readers(broker, "orders:placed", "exchange") == ["billing"]
-    for answer, problem in ((401, "needs the tag management"), ("<html>", "not from RabbitMQ")):
+    assert bindings.list_receivers(broker, "orders", ["placed"]) == ["billing"]
+    for answer, problem in ((401, "Check its name, password"), ("<html>", "not from RabbitMQ")):
         file_host.files[path] = answer
         with pytest.raises(BrokerError, match=problem):
             places.list_places(broker)
 
 
+def test_the_management_api_may_have_its_own_address_and_a_prefix(catalog, file_host, ada):
+    settings = {"slug": "main", "environment": catalog.environments["production"], "by": ada}
+    settings["management_url"] = f"{file_host.url}/rabbit/"
+    broker = connections.save(kind="rabbitmq", url="amqp://rabbit.example.test/eu%2Fprod", **settings)
+    file_host.files["/rabbit/api/queues/eu%2Fprod?columns=name,type,messages"] = '[{"name": "a", "type": "quorum"}]'
+    assert places.list_places(broker) == [ListedPlace("a", "quorum")]
+    with pytest.raises(Invalid) as refusal:
+        connections.save(kind="kafka", url="kafka://kafka.example.test:9092", **settings | {"slug": "other"})
+    assert [problem.message for problem in refusal.value.problems] == ["is only for RabbitMQ"]
+
+
 def test_likely_dead_letter_queues_are_recognized_by_whole_words():
-    names = ["orders.DLT", "orders-dlq.fifo", "error", "OrdersDeadLetter", "deadlines", "terror", "orders-retry"]
-    assert [name for name in names if places.looks_dead(name)] == names[:4]
+    names = ["default.XQ", "orders.DLT", "orders-dlq.fifo", "error", "OrdersDeadLetter", "deadlines", "terror", "orders-retry"]
+    assert [name for name in names if places.looks_dead(name)] == names[:5]
