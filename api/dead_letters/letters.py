@@ -21,7 +21,7 @@ from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
 from api.permissions import IsService
 from registry.access import permissions
 from registry.dead_letters.content import content_search, contents
-from registry.dead_letters.redrives import jobs, returns
+from registry.dead_letters.redrives import jobs, returns, targets
 from registry.dead_letters.redrives.jobs import Progress
 from registry.dead_letters.redrives.selector import AGES, Selector, parse_facts
 from registry.models import (
@@ -35,7 +35,7 @@ from registry.models import (
 )
 
 SELECTOR_FIELDS = (
-    *("error_class", "event_type", "origin", "ordering_key", "wire_id", "assignee"),
+    *("error_class", "event_type", "origin", "consumer", "ordering_key", "wire_id", "assignee"),
     *("q", "body", "age", "since", "until"),
 )
 FILTERS: dict[str, tuple[str, ...]] = {
@@ -54,6 +54,7 @@ FILTER_PARAMETERS = (
     query_parameter("error_class", "Messages with exactly this error."),
     query_parameter("event_type", "Messages with this event type."),
     query_parameter("origin", "Messages that failed in this topic or queue, according to their headers."),
+    query_parameter("consumer", "Messages on which this consumer group, endpoint or handler failed."),
     query_parameter("ordering_key", "Messages with this ordering key."),
     query_parameter("group", "Messages of this group of causes, by its number."),
     OpenApiParameter(
@@ -237,6 +238,9 @@ class RedriveList(Endpoint):
             rate_per_minute=body.rate_per_minute,
             override_reason=body.override_reason,
             destination=body.destination,
+            further_destinations=body.further_destinations,
+            choices=None if body.unknown_origin_to is None else {targets.ANY: body.unknown_origin_to},
+            asks_broker=True,
             by=by,
         )
         return build_json_response(serialize_redrive(job), status=201)

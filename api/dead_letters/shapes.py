@@ -181,6 +181,12 @@ class NewRedrive(Shape):
 
     destination: FilterText = ""
     """One of the source's destinations. Default: that of most of the messages. The others are skipped."""
+    further_destinations: list[FilterText] = Field(default=[], max_length=20)
+    """Further destinations of the source whose messages are sent too."""
+    unknown_origin_to: FilterText | None = None
+    """Where messages of unknown origin go; empty to skip them. Default: the topic of the source's design, or
+    `destination` if the source has no other.
+    """
     letters: list[Key] = Field(default=[], max_length=1_000)
     """The IDs of the messages. Default: all that match the other fields."""
     group: Key | None = None
@@ -190,6 +196,7 @@ class NewRedrive(Shape):
     event_type: FilterText = ""
     """Messages with this event type."""
     origin: FilterText = ""
+    consumer: FilterText = ""
     """Messages that failed in this topic or queue."""
     ordering_key: FilterText = ""
     """Messages with this ordering key."""
@@ -265,7 +272,7 @@ class Redrive(Shape):
     state: RedriveState
     """The state of the redrive."""
     wave: int
-    """0 while one message is tried, 1 for the next ten, 2 for the rest."""
+    """0 while one message is tried, 1 for the next ten, 2 for the rest. Up to 50 messages start at 2."""
     reason: str
     """Why the messages are redriven."""
     rate_per_minute: int

@@ -14,8 +14,9 @@ from registry.dead_letters import ledger
 from registry.dead_letters.content import payloads
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import bind_mask
-from registry.dead_letters.origins import Origin
-from registry.dead_letters.redrives import messages
+from registry.dead_letters.failure_headers.hops import read_hops
+from registry.dead_letters.origins import Destination, Origin, send_to
+from registry.dead_letters.redrives import messages, targets
 from registry.dead_letters.redrives.leases import Lease, renew
 from registry.dead_letters.redrives.waves import BATCH, count_left_in_wave, select_uncertain_items, select_waiting_items
 from registry.models import DeadLetter, RedriveAttempt, RedriveItem, RedriveJob
@@ -67,6 +68,7 @@ class Content:
     payload: PlainPayload
     wire_id: str
     origin: Origin
+    topic: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,7 +108,7 @@ def _claim_batch(lease: Lease, resends: bool) -> list[Claim]:
             number=histories[item.letter_id].last_number + 1,
             fence=lease.fence,
             wire_id=content.wire_id,
-            destination=job.topic,
+            destination=content.topic,
             claimed_at=now,
             lease_until=job.lease_until or now,
         )
@@ -269,28 +271,32 @@ def _decrypt_items(job: RedriveJob, items: Iterable[RedriveItem]) -> list[tuple[
     for item in items:
         item.letter.source = job.source
         try:
-            contents.append((item, _decrypt_content(item, cipher, job.destination)))
+            contents.append((item, _decrypt_content(item, cipher, job)))
         except Conflict as error:
             _skip_item(item, f"{error.message} {error.fix}".strip())
     return contents
 
 
-def _decrypt_content(item: RedriveItem, cipher: SourceCipher, destination: str) -> Content:
+def _decrypt_content(item: RedriveItem, cipher: SourceCipher, job: RedriveJob) -> Content:
     """Raises Conflict if the message must not be sent."""
     source = item.letter.source
     original = payloads.decrypt(item.letter, cipher=cipher)
     origin = messages.find_origin(source, original)
-    if origin.conflict:
-        conflict = bind_mask(source, original).redact(origin.conflict)
-        raise Conflict(messages.describe_conflict(source, conflict), "")
-    if (own_destination := messages.get_destination_name(source, origin)) != destination:
-        raise Conflict(messages.describe_other_destination(source, own_destination), "")
+    if origin.conflict is None and (choice := targets.get_choice(item.letter, job.choices)):
+        destination = Destination(source.broker.kind, choice, job.topics.get(choice, ""), source.place)
+        origin = send_to(read_hops(original.headers, source.broker.kind), destination, conflict="")
+    topic = origin.destination.topic if origin.destination else source.topic
+    if origin.conflict != "":
+        conflict = origin.conflict and bind_mask(source, original).redact(origin.conflict)
+        raise Conflict(targets.explain_skipped(source, conflict, ""), "")
+    if topic not in job.topics:
+        raise Conflict(targets.explain_skipped(source, "", topic), "")
     if item.edit is not None:
         item.edit.letter = item.letter
-        return Content(payloads.decrypt_edit(item.edit, original=original), item.edit.wire_id, origin)
+        return Content(payloads.decrypt_edit(item.edit, original=original), item.edit.wire_id, origin, topic)
     if reason := get_header(original.headers, ELSEWHERE):
         raise Conflict("The message itself was not collected.", reason)
-    return Content(original, payloads.decrypt_wire_id(item.letter, cipher=cipher), origin)
+    return Content(original, payloads.decrypt_wire_id(item.letter, cipher=cipher), origin, topic)
 
 
 def _skip_item(item: RedriveItem, reason: str) -> None:

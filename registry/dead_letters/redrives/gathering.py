@@ -2,18 +2,17 @@
 
 import time
 from collections.abc import Iterable
-from datetime import datetime
+from typing import Any
 
 from django.db import transaction
 from django.db.models import Exists, OuterRef
 from django.utils import timezone
 
-from registry.dead_letters import edits, ledger
+from registry.dead_letters import edits, ledger, second_person
 from registry.dead_letters.collection import refreshing
-from registry.dead_letters.redrives import jobs, messages
+from registry.dead_letters.redrives import jobs, targets, twins
 from registry.dead_letters.redrives.leases import Lease, LostLease, renew
-from registry.dead_letters.redrives.plan import explain_second_person
-from registry.dead_letters.redrives.route import Route, load_route
+from registry.dead_letters.redrives.route import Route, is_few, load_routes
 from registry.dead_letters.redrives.selector import Selector
 from registry.dead_letters.redrives.waves import stop
 from registry.models import DeadLetter, RedriveItem, RedriveJob
@@ -27,9 +26,9 @@ JobState = RedriveJob.State
 
 def gather(lease: Lease, until: float) -> None:
     """Add the selected messages in chunks. If the worker dies, the next one continues."""
-    route = load_route(lease.job.source, lease.job.destination)
+    routes = load_routes(lease.job)
     try:
-        while _refresh_chunk(lease.job) or _gather_chunk(lease, route):
+        while _refresh_chunk(lease.job) or _gather_chunk(lease, routes):
             if time.monotonic() >= until:
                 raise LostLease
     except Invalid as error:
@@ -43,7 +42,7 @@ def _refresh_chunk(job: RedriveJob) -> bool:
 
 
 @transaction.atomic
-def _gather_chunk(lease: Lease, route: Route) -> bool:
+def _gather_chunk(lease: Lease, routes: list[Route]) -> bool:
     """Add one chunk. Return whether there may be more."""
     job = renew(lease, JobState.SELECTING)
     candidates = (
@@ -52,19 +51,24 @@ def _gather_chunk(lease: Lease, route: Route) -> bool:
         .of_state(LetterState.OPEN)
         .filter(harvested_at__lte=job.requested_at)
         .exclude(Exists(RedriveItem.objects.filter(job=job, letter=OuterRef("pk"))))
-        .annotate(**route.build_failure_annotations())
+        .annotate(target=targets.build_expression(job.source, job.choices))
     )
     letters = list(candidates.select_for_update(of=("self",)).order_by("died_at", "pk")[:CHUNK])
     if not letters:
-        _finish_gathering(job, route)
+        _finish_gathering(job, routes)
         return False
     now = timezone.now()
     position = RedriveItem.objects.filter(job=job).count()
     newest_edits = _load_newest_edits(letters)
+    notes = _explain_skipped(job, routes, letters)
+    notes |= twins.explain_repeated([letter for letter in letters if letter.pk not in notes], edited=newest_edits)
     items = [
-        _build_item(job, letter, position + step, newest_edits.get(letter.pk), route, now)
+        RedriveItem(job=job, letter=letter, position=position + step, edit_id=newest_edits.get(letter.pk))
         for step, letter in enumerate(letters)
     ]
+    for item in items:
+        if item.letter_id in notes:
+            item.state, item.note, item.settled_at = ItemState.SKIPPED, notes[item.letter_id][:500], now
     RedriveItem.objects.bulk_create(items)
     queued_ids = [redrive_item.letter_id for redrive_item in items if redrive_item.state == ItemState.WAITING]
     ledger.move_all(
@@ -80,41 +84,41 @@ def _load_newest_edits(letters: Iterable[DeadLetter]) -> dict[int, int]:
     return dict(edits.select_newest(letters).values_list("letter_id", "pk"))
 
 
-def _build_item(
-    job: RedriveJob, letter: DeadLetter, position: int, edit: int | None, route: Route, now: datetime
-) -> RedriveItem:
-    clause = None if job.override_reason else route.find_forbidding_clause(letter.failed_status, letter.failed_code)  # type: ignore[attr-defined]
-    item = RedriveItem(job=job, letter=letter, position=position, edit_id=edit)
-    if letter.origin_conflict:
-        note = messages.describe_conflict(job.source, letter.origin_conflict)
-        item.state = ItemState.SKIPPED
-        item.note = note
-        item.settled_at = now
-    elif letter.destination != job.destination:
-        note = messages.describe_other_destination(job.source, letter.destination)
-        item.state = ItemState.SKIPPED
-        item.note = note
-        item.settled_at = now
-    elif clause:
-        item.state = ItemState.SKIPPED
-        item.note = str(clause)[:500]
-        item.settled_at = now
-    return item
+def _explain_skipped(job: RedriveJob, routes: list[Route], letters: list[Any]) -> dict[int, str]:
+    """Return why messages aren't sent, by their keys."""
+    notes = {
+        letter.pk: targets.explain_skipped(job.source, letter.origin_conflict, letter.target)
+        for letter in letters
+        if letter.target not in job.topics
+    }
+    for route in routes:
+        if route.forbids and not job.override_reason:
+            rows: Any = DeadLetter.objects.filter(
+                pk__in=[letter.pk for letter in letters if letter.target == route.name]
+            )
+            failures = rows.annotate(**route.build_failure_annotations()).values_list(
+                "pk", "failed_status", "failed_code"
+            )
+            notes |= {key: str(clause) for key, *error in failures if (clause := route.find_forbidding_clause(*error))}
+    return notes
 
 
-def _finish_gathering(job: RedriveJob, route: Route) -> None:
+def _finish_gathering(job: RedriveJob, routes: list[Route]) -> None:
     """Finish adding messages, and decide from the actual content whether a second user must approve."""
     items = RedriveItem.objects.filter(job=job, state=ItemState.WAITING)
     job.total = items.count()
     edited_count = items.filter(edit__isnull=False).count()
-    reason = explain_second_person(route, job.total, edited_count, by=job.requested_by, exclude_job=job)
+    reason = second_person.explain_for_redrive(routes, job.total, edited_count, by=job.requested_by, exclude_job=job)
     job.second_because = reason[:500]
     job.needs_second = bool(job.second_because)
     job.version += 1
+    job.wave = len(jobs.WAVES) if is_few(job.total) else job.wave
     if not job.total:
         job.state, job.ended_at = JobState.FINISHED, timezone.now()
+    elif job.needs_second and job.approved_by_id is None:
+        job.state = JobState.AWAITING_APPROVAL
     else:
-        job.state = JobState.AWAITING_APPROVAL if job.needs_second and job.approved_by_id is None else JobState.CANARY
-    job.save(update_fields=("total", "second_because", "needs_second", "version", "state", "ended_at"))
+        job.state = jobs.get_sending_state(job)
+    job.save(update_fields=("total", "wave", "second_because", "needs_second", "version", "state", "ended_at"))
     if job.state == JobState.FINISHED:
         jobs.record_event("redrive.finished", job, by=None, sent=0)

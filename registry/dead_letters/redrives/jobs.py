@@ -1,6 +1,6 @@
 """Redrive jobs: created from a plan, started, approved by a second user, paused, resumed and cancelled."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Any
@@ -10,9 +10,10 @@ from django.db.models import Count, F, Max, Q, QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.dead_letters import actions, ledger
-from registry.dead_letters.redrives.plan import make_plan
-from registry.dead_letters.redrives.route import Route, load_route
+from registry.dead_letters import actions, destinations, ledger
+from registry.dead_letters.redrives import targets
+from registry.dead_letters.redrives.plan import Plan, make_plans
+from registry.dead_letters.redrives.route import find_refusal, load_routes
 from registry.dead_letters.redrives.selector import Selector
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob, filter_by_permission
 from registry.services import locks, outbox
@@ -24,6 +25,8 @@ TASK = "registry.tasks.drive_redrives"
 MAX_RATE = 60_000
 """The maximum rate per minute if the design states no limit."""
 MAX_KEY_LENGTH = 100
+WAVES = (1, 11)
+"""After how many messages the first waves end."""
 State = RedriveJob.State
 ItemState = RedriveItem.State
 ENDED = (State.FINISHED, State.CANCELLED)
@@ -67,7 +70,6 @@ class Outlook:
     """When the last message that was read will be presumed resolved."""
 
 
-@transaction.atomic
 def create_draft(
     source: DeadLetterSource,
     selector: Selector | Mapping[str, Any],
@@ -78,9 +80,13 @@ def create_draft(
     override_reason: str = "",
     stop_percent: int = 10,
     destination: str = "",
+    further_destinations: Sequence[str] = (),
+    choices: targets.Choices | None = None,
+    asks_broker: bool = False,
+    starts: bool = False,
     by: Person,
 ) -> RedriveJob:
-    """Create a redrive with its current plan, but don't start it. The same idempotency key returns the same redrive.
+    """Create a redrive with its current plan. The same idempotency key returns the same redrive, and starts it once.
 
     Without `destination`, it sends to the one that most of the messages have.
     """
@@ -94,50 +100,46 @@ def create_draft(
     )
     if isinstance(stop_percent, bool) or not 1 <= stop_percent <= 100:
         validator.add_error("stop_percent", "is not a percentage", "Write 1 to 100 per cent.")
-    if not source.allowed_destinations:
-        _check_rate(validator, load_route(source), rate_per_minute)
-    validator.raise_if_invalid()
-    locks.lock_owner(source)
-    if existing_job := RedriveJob.objects.filter(idempotency_key=key).first():
-        return _require_same_request(existing_job, source, selector, destination)
-    plan = make_plan(
+    choices = targets.choose_defaults(source, destination) if choices is None else choices
+    plans = make_plans(
         source,
         selector,
+        list(dict.fromkeys([destination, *further_destinations])),
         by=by,
         rate_per_minute=rate_per_minute,
         sends_forbidden=bool(override_reason),
-        destination=destination,
+        choices=choices,
+        asks_broker=asks_broker,
     )
+    _check_rate(validator, plans, rate_per_minute)
+    validator.raise_if_invalid()
+    plan = plans[0]
     other_topic = "" if plan.topic == source.topic else plan.topic
-    if source.allowed_destinations:
-        # Only the plan says which destination's limit applies.
-        _check_rate(validator, load_route(source, other_topic), rate_per_minute)
-        validator.raise_if_invalid()
-    if plan.refusals:
-        raise Conflict(plan.refusals[0], "Choose other messages, or check the design.")
-    return RedriveJob.objects.create(
-        source=source,
-        destination=other_topic,
-        destination_kind=plan.topic_kind if other_topic else "",
-        idempotency_key=key,
-        selector=selector.to_json(),
-        plan=plan.to_json(),
-        reason=reason,
-        override_reason=override_reason,
-        rate_per_minute=plan.rate_per_minute,
-        stop_percent=stop_percent,
-        needs_second=plan.needs_second,
-        second_because=plan.second_because[:500],
-        requested_by=by,
-        requested_at=timezone.now(),
-    )
-
-
-@transaction.atomic
-def create_and_start(source: DeadLetterSource, selector: Selector, *, by: Person, **options: Any) -> RedriveJob:
-    """Create a redrive and start it. The same idempotency key starts it only once."""
-    job = create_draft(source, selector, by=by, **options)
-    return start(job, by=by) if job.state == State.DRAFT else job
+    with transaction.atomic():
+        locks.lock_owner(source)
+        if existing_job := RedriveJob.objects.filter(idempotency_key=key).first():
+            return _require_same_request(existing_job, source, selector, destination)
+        if refusals := [refusal for part in plans for refusal in part.refusals]:
+            raise Conflict(refusals[0], "Choose other messages, or check the design.")
+        job = RedriveJob.objects.create(
+            source=source,
+            destination=other_topic,
+            destination_kind=plan.topic_kind if other_topic else "",
+            further_destinations={part.topic: part.topic_kind for part in plans if part.topic != plan.topic},
+            choices=choices,
+            idempotency_key=key,
+            selector=selector.to_json(),
+            plan=plan.to_json() | {"further_plans": [part.to_json() for part in plans[1:]]},
+            reason=reason,
+            override_reason=override_reason,
+            rate_per_minute=plan.rate_per_minute,
+            stop_percent=stop_percent,
+            needs_second=plan.needs_second,
+            second_because=plan.second_because[:500],
+            requested_by=by,
+            requested_at=timezone.now(),
+        )
+        return start(job, by=by) if starts else job
 
 
 def select_approvers(job: RedriveJob) -> QuerySet[Person]:
@@ -161,7 +163,7 @@ def start(job: RedriveJob, *, by: Person) -> RedriveJob:
             f"Ask {locked_job.requested_by.name}, or draft your own.",
         )
     _require_state(locked_job, State.DRAFT)
-    if refusal := load_route(locked_job.source, locked_job.destination).refusal:
+    if refusal := find_refusal(load_routes(locked_job)):
         raise Conflict(refusal, "Fix this first. Nothing is sent until then.")
     _set_state(locked_job, State.SELECTING, started_at=timezone.now())
     event_data = {
@@ -181,7 +183,8 @@ def approve(job: RedriveJob, *, by: Person, note: str = "") -> RedriveJob:
     locked_job = lock_job(job)
     permissions.require_redrive_approver(by, locked_job)
     _require_state(locked_job, State.AWAITING_APPROVAL)
-    _set_state(locked_job, State.CANARY, approved_by=by, approved_at=timezone.now())
+    destinations.confirm_used(locked_job, approver=by)
+    _set_state(locked_job, get_sending_state(locked_job), approved_by=by, approved_at=timezone.now())
     record_event("redrive.approved", locked_job, by=by, note=note, letters=locked_job.total)
     return locked_job
 
@@ -204,7 +207,7 @@ def resume(job: RedriveJob, *, by: Person, note: str = "") -> RedriveJob:
     note = clean_remark("note", note)
     locked_job = _lock_for_control(job, by)
     _require_state(locked_job, State.PAUSED)
-    if refusal := load_route(locked_job.source, locked_job.destination).refusal:
+    if refusal := find_refusal(load_routes(locked_job)):
         raise Conflict(refusal, "Fix this first. Nothing is sent until then.")
     _set_state(
         locked_job,
@@ -301,6 +304,7 @@ def record_event(kind: str, job: RedriveJob, *, by: Person | None, **more: Any) 
     source = job.source
     subject = f"{actions.format_subject(source)}/redrive/{job.pk}"
     data = {"redrive": job.pk, "source": source.place, "topic": job.topic, **more}
+    data |= {"further_topics": list(job.further_destinations)} if job.further_destinations else {}
     events.record(kind, by=by, integration=source.integration, subject=subject, data=data)
     transaction.on_commit(wake_worker)
 
@@ -325,11 +329,14 @@ def _strip_relative_times(selector_data: Mapping[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in selector_data.items() if name not in time_keys}
 
 
-def _check_rate(validator: Validator, route: Route, rate: int | None) -> None:
-    limit = route.limit
-    max_rate = limit[0] if limit else MAX_RATE
+def get_max_rate(plans: Iterable[Plan]) -> int:
+    return min((plan.rate_limit for plan in plans if plan.rate_limit), default=MAX_RATE)
+
+
+def _check_rate(validator: Validator, plans: list[Plan], rate: int | None) -> None:
+    max_rate = get_max_rate(plans)
     if rate is not None and (isinstance(rate, bool) or not 1 <= rate <= max_rate):
-        suffix = f", as {limit[1]} allows" if limit else ""
+        suffix = ", as the design allows" if max_rate != MAX_RATE else ""
         validator.add_error(
             "rate_per_minute", "is out of range", f"Write 1 to {max_rate:,} messages per minute{suffix}."
         )
@@ -367,7 +374,11 @@ def _get_resume_state(job: RedriveJob) -> str:
         return State.SELECTING
     if job.needs_second and job.approved_by_id is None:
         return State.AWAITING_APPROVAL
-    return State.RUNNING if job.wave == 2 else State.CANARY
+    return get_sending_state(job)
+
+
+def get_sending_state(job: RedriveJob) -> str:
+    return State.RUNNING if job.wave == len(WAVES) else State.CANARY
 
 
 def _set_state(job: RedriveJob, state: str, **changes: Any) -> None:

@@ -1,8 +1,8 @@
 """Computes what a redrive would do, from the design in force and the stored messages, before anything is sent."""
 
 from collections import Counter
-from collections.abc import Mapping
-from dataclasses import asdict, dataclass, field
+from collections.abc import Mapping, Sequence
+from dataclasses import asdict, dataclass, field, replace
 from datetime import datetime
 from functools import reduce
 from operator import or_
@@ -13,16 +13,16 @@ from django.db.models import Case, Count, Exists, F, Max, Min, OuterRef, Q, Quer
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.dead_letters import actions, guarantees
+from registry.dead_letters import guarantees, second_person
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.connecting import readers
 from registry.dead_letters.connecting.readers import Audience
 from registry.dead_letters.content import payloads
-from registry.dead_letters.redrives import differences, messages
-from registry.dead_letters.redrives.route import Clause, Route, load_route
+from registry.dead_letters.redrives import differences, messages, targets
+from registry.dead_letters.redrives.route import Clause, Route, is_few, load_route
 from registry.dead_letters.redrives.selector import Selector, limit_duration
 from registry.design.record.findings import Problem
-from registry.models import DeadLetter, DeadLetterSource, PayloadEdit, Person, RedriveItem, RedriveJob
+from registry.models import DeadLetter, DeadLetterSource, PayloadEdit, Person
 from registry.services.live.board import Breaker
 
 MAX_LETTERS = 100_000
@@ -30,6 +30,9 @@ MAX_LETTERS = 100_000
 MAX_PLAN_MS = 15_000
 """The maximum duration of each statement of a plan."""
 EXAMPLES = 5
+WAVE_SECONDS = 30
+"""About how long one of the first two waves takes, if the consumer is quick."""
+UNKNOWN_PLACE = "an unknown place"
 MAX_LISTED = 20
 MAX_REFRESHED_BATCHES = 4
 State = DeadLetter.State
@@ -65,7 +68,7 @@ class OtherOrigin:
 
 @dataclass(frozen=True, slots=True)
 class OtherDestination:
-    """Messages that need a redrive of their own, because they have another destination."""
+    """Messages that have another destination."""
 
     topic: str
     letters: int
@@ -146,6 +149,8 @@ class Plan:
     unchecked_schema: int
     """The number of messages that weren't validated, because there was no schema or it would have taken too long."""
     edited: int
+    repeated: int
+    """The number of further dead letters of the same NATS messages. Each message is sent once."""
     forbidden: tuple[Forbidden, ...]
     is_ordered: bool
     """Whether the design guarantees an order."""
@@ -163,12 +168,8 @@ class Plan:
     made_at: datetime = field(default_factory=timezone.now)
 
     @property
-    def max_letters(self) -> int:
-        return MAX_LETTERS
-
-    @property
-    def checked_schema(self) -> int:
-        return self.sending - self.unchecked_schema
+    def is_ready(self) -> bool:
+        return not (self.refusals or self.audience.problem)
 
     @property
     def needs_second(self) -> bool:
@@ -178,19 +179,28 @@ class Plan:
     def not_sent(self) -> int:
         return sum(group.letters for group in self.forbidden)
 
-    @property
-    def skipped_count(self) -> int:
-        for_elsewhere = sum(destination.letters for destination in self.other_destinations)
-        return self.not_sent + self.from_elsewhere + for_elsewhere + self.others
-
-    @property
-    def from_unlisted_origins(self) -> int:
-        return self.from_elsewhere - sum(origin.letters for origin in self.other_origins)
-
     def to_json(self) -> dict[str, Any]:
         """Return the plan as JSON, as it is stored with the redrive."""
         plan_json: dict[str, Any] = _to_json(asdict(self))
         return plan_json
+
+
+def make_plans(
+    source: DeadLetterSource, selector: Selector, topics: Sequence[str] | None = None, *, by: Person, **options: Any
+) -> list[Plan]:
+    """Plan one redrive to these destinations, or to all that the messages have. Rate and approval are for the whole."""
+    first = make_plan(source, selector, by=by, destination=topics[0] if topics else "", **options)
+    further = topics[1:] if topics else [other.topic for other in first.other_destinations[:MAX_LISTED]]
+    plans = [first, *(make_plan(source, selector, by=by, destination=topic, **options) for topic in further)]
+    ready_plans = [plan for plan in plans if not plan.refusals]
+    if len(ready_plans) < 2:
+        return plans
+    routes = [load_route(source, plan.topic) for plan in ready_plans]
+    sending, edited = sum(plan.sending for plan in ready_plans), sum(plan.edited for plan in ready_plans)
+    rate = options.get("rate_per_minute") or min(route.choose_rate(sending) for route in routes)
+    reason = second_person.explain_for_redrive(routes, sending, edited, by=by)
+    seconds = estimate_seconds(sending, rate)
+    return [replace(plan, rate_per_minute=rate, expected_seconds=seconds, second_because=reason) for plan in plans]
 
 
 def make_plan(
@@ -201,10 +211,13 @@ def make_plan(
     rate_per_minute: int | None = None,
     sends_forbidden: bool = False,
     destination: str = "",
+    choices: targets.Choices | None = None,
+    asks_broker: bool = False,
 ) -> Plan:
     """Compute the plan in a constant number of statements, apart from refreshing stale messages. Raises Invalid.
 
-    Without `destination`, the plan is for the one that most of the messages have.
+    Without `destination`, the plan is for the one that most of the messages have. Don't ask the broker while
+    holding locks.
     """
     permissions.require_redriver(by)
     selection = selector.select(source)
@@ -213,32 +226,33 @@ def make_plan(
     with limit_duration(MAX_PLAN_MS, Problem("letters", "are too many to check", fix)):
         total = _count_capped(letters)
         letters = letters if total <= MAX_LETTERS else letters.none()
-        tallies = _count_origins(source, letters)
-        destinations = _sum_destinations(source, tallies)
-        topic = destination or next((other.topic for other in destinations), source.topic)
-        route = load_route(source, "" if topic == source.topic else topic)
-        letters = letters.exclude(origin_conflict__gt="").filter(destination=route.destination)
+        choices = targets.choose_defaults(source, destination) if choices is None else choices
+        target = targets.build_expression(source, choices)
+        tallies = _count_origins(source, letters, target)
+        destinations = _sum_destinations(tallies)
+        route = load_route(source, destination or next((other.topic for other in destinations), ""))
+        letters = letters.alias(target=target).filter(target=route.name) if route.name else letters.none()
         failures = _group_failures(letters, route, sends_forbidden=sends_forbidden)
         counts = _sum_counts(failures)
         sendable = _select_sendable(letters, route, failures)
         overtaken = _count_overtaken(source, sendable) if counts["keyed"] else Overtaken()
         letter_differences = _count_differences(sendable) if counts.pop("differing") else []
-        audience = readers.find_audience(route, sendable)
         others = _count_capped(selection.exclude(state=State.OPEN).order_by())
     sending = counts.pop("letters")
+    audience = readers.find_audience(route, sendable, asks_broker=asks_broker and bool(sending) and not route.refusal)
     origins = _sum_conflicts(tallies)
     stale = sum(tally.stale for tally in tallies)
     from_elsewhere = sum(origin.letters for origin in origins)
     sender = messages.replace_topic(source, route.name, route.kind)
     common_differences = [Difference(text, sending) for text in differences.describe_common_differences(sender)]
     forbidden = _list_forbidden(failures)
-    rate = rate_per_minute or route.rate_per_minute
+    rate = rate_per_minute or route.choose_rate(sending)
     grade = guarantees.get_redrive_guarantee(route)
     return Plan(
         broker=source.broker.slug,
         topic=route.name,
         topic_kind=route.kind,
-        version=route.release.revision.version if route.release and not route.is_confirmed else "",
+        version=route.release.revision.version if route.release and not route.is_set_by_hand else "",
         refusals=tuple(
             _list_refusals(
                 route, sending, total, from_elsewhere=from_elsewhere, stale=stale, has_forbidden=bool(forbidden)
@@ -262,47 +276,17 @@ def make_plan(
         rate_per_minute=rate,
         rate_because=route.rate_because,
         rate_limit=route.limit[0] if route.limit else None,
-        expected_seconds=estimate_seconds(source, sending, rate),
-        second_because=explain_second_person(route, sending, counts["edited"], by=by),
+        expected_seconds=estimate_seconds(sending, rate),
+        second_because=second_person.explain_for_redrive([route], sending, counts["edited"], by=by),
         grade=grade.name,
         grade_because=grade.sentence,
         **counts,
     )
 
 
-def explain_second_person(
-    route: Route, sending: int, edited: int, *, by: Person, exclude_job: RedriveJob | None = None
-) -> str:
-    """Return why a second user must approve this redrive, or "" if none is needed."""
-    integration = route.source.integration
-    sent_alone = _count_sent_alone(route.source, by, exclude_job) if sending else 0
-    total = sending + sent_alone
-    prefix = f"together with the {sent_alone:,} that {by.name} sent alone in the last 24 hours, " if sent_alone else ""
-    no_promise = "the design does not state" if route.release else "no design states"
-    reasons = (
-        (integration is not None and integration.is_critical, f"{route.source.owner.name} is critical"),
-        (
-            total > actions.SECOND_PERSON_THRESHOLD,
-            f"{prefix}{total:,} messages are more than {actions.SECOND_PERSON_THRESHOLD}",
-        ),
-        (edited > 0, "it contains an edited message" if edited == 1 else f"{edited:,} of them are edited"),
-        (not route.is_idempotent, f"{no_promise} that processing a message twice is safe"),
-    )
-    return "; ".join(reason for applies, reason in reasons if applies)
-
-
-def _count_sent_alone(source: DeadLetterSource, by: Person, exclude_job: RedriveJob | None) -> int:
-    """Count the messages of this source in the user's redrives of the last day that no second user approved."""
-    filters = {"job__source": source, "job__requested_by": by, "job__started_at__gt": timezone.now() - actions.A_DAY}
-    items = RedriveItem.objects.filter(job__needs_second=False, **filters).exclude(job=exclude_job)
-    unsent_states = (RedriveItem.State.SKIPPED, RedriveItem.State.REFUSED, RedriveItem.State.CANCELLED)
-    return items.exclude(state__in=unsent_states).order_by()[:MAX_LETTERS].count()
-
-
-def estimate_seconds(source: DeadLetterSource, count: int, rate_per_minute: int) -> int:
-    """Estimate the duration: the waiting times after the first waves, then the rest at its rate."""
-    graces = sum(count > wave_end for wave_end in (1, 11))
-    return graces * source.returns_within_seconds + -(-count * 60 // rate_per_minute)
+def estimate_seconds(count: int, rate_per_minute: int) -> int:
+    """Estimate the duration: the first waves, then the rest at its rate."""
+    return (0 if is_few(count) else 2 * WAVE_SECONDS) + -(-count * 60 // rate_per_minute)
 
 
 def _list_refusals(
@@ -317,7 +301,7 @@ def _list_refusals(
         unchecked = f"{stale:,} of these messages are still being checked. Try again in a minute."
         refusals.append(payloads.find_decryption_problem(route.source) or unchecked)
     elif from_elsewhere == total:
-        refusals += [f"All of these messages failed elsewhere than in {route.name}."] if route.name else []
+        refusals += [f"None of these messages is known to have failed in {route.name}."] if route.name else []
     elif not sending and not has_forbidden:
         refusals.append(f"None of these messages has the destination {route.name}.")
     elif not sending:
@@ -327,33 +311,39 @@ def _list_refusals(
 
 class _Tally(NamedTuple):
     conflict: str | None
-    destination: str
+    target: str
     letters: int
     stale: int
 
 
-def _count_origins(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> list[_Tally]:
+def refresh_stale(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> None:
+    """Compare some of the stale messages with the source's settings at once. A worker does the rest."""
+    for _ in range(MAX_REFRESHED_BATCHES):
+        if not letters.filter(is_stale=True).exists() or not refreshing.refresh_batch(source.pk, letters):
+            return
+
+
+def _count_origins(source: DeadLetterSource, letters: QuerySet[DeadLetter], target: Case) -> list[_Tally]:
     """Count the messages by what their origin means, after some stale ones were refreshed."""
-    counts = letters.values_list("origin_conflict", "destination")
+    counts = letters.annotate(target=target).values_list("origin_conflict", "target")
     rows = counts.annotate(Count("pk"), stale=Count("pk", filter=Q(is_stale=True)))
     if any(stale for *_, stale in rows):
-        for _ in range(MAX_REFRESHED_BATCHES):
-            refreshing.refresh_batch(source.pk, letters)
+        refresh_stale(source, letters)
         rows = rows.all()
     return [_Tally(*row) for row in rows]
 
 
 def _sum_conflicts(tallies: list[_Tally]) -> list[OtherOrigin]:
-    origins = [OtherOrigin(tally.conflict, tally.letters) for tally in tallies if tally.conflict]
+    origins = [OtherOrigin(tally.conflict or UNKNOWN_PLACE, tally.letters) for tally in tallies if not tally.target]
     return sorted(origins, key=lambda origin: (-origin.letters, origin.origin))
 
 
-def _sum_destinations(source: DeadLetterSource, tallies: list[_Tally]) -> list[OtherDestination]:
+def _sum_destinations(tallies: list[_Tally]) -> list[OtherDestination]:
     """Return the destinations, the one with the most messages first."""
     counts = Counter[str]()
     for tally in tallies:
-        if not tally.conflict:
-            counts[tally.destination or source.topic] += tally.letters
+        if tally.target:
+            counts[tally.target] += tally.letters
     destinations = [OtherDestination(topic, count) for topic, count in counts.items()]
     return sorted(destinations, key=lambda destination: (-destination.letters, destination.topic))
 
@@ -388,6 +378,7 @@ def _group_failures(letters: QuerySet[DeadLetter], route: Route, *, sends_forbid
     newest = Subquery(edits.order_by("-pk").values("schema_problem")[:1])
     problem = Case(When(Exists(edits), then=newest), default=F("schema_problem"))
     older = Q(died_at__lt=timezone.now() - route.window) if route.window else Q(pk__isnull=True)
+    in_stream = ~Q(stream_position="")
     counts = {
         "letters": Count("pk"),
         "oldest_at": Min("died_at"),
@@ -396,6 +387,7 @@ def _group_failures(letters: QuerySet[DeadLetter], route: Route, *, sends_forbid
         "failing_schema": Count("pk", filter=Q(problem__gt="")),
         "unchecked_schema": Count("pk", filter=Q(problem__isnull=True)),
         "edited": Count("pk", filter=Q(is_edited=True)),
+        "repeated": Count("pk", filter=in_stream) - Count("stream_position", filter=in_stream, distinct=True),
         "keyed": Count("pk", filter=~Q(ordering_key="")),
         "unknown_origin": Count("pk", filter=Q(origin_conflict__isnull=True)),
         "differing": Count("pk", filter=~Q(differences=[])),
@@ -427,6 +419,7 @@ def _sum_counts(failures: list[_FailureGroup]) -> dict[str, Any]:
         "failing_schema",
         "unchecked_schema",
         "edited",
+        "repeated",
         "keyed",
         "unknown_origin",
         "differing",

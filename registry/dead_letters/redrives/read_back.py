@@ -73,12 +73,20 @@ def select_unsearched(now: datetime) -> QuerySet[RedriveItem]:
 
 def search_destination(job: RedriveJob) -> None:
     """Confirm the uncertain messages that are in the destination, and note at the others what was searched."""
+    copied_items = [key for topic in job.topics for key in _search_topic(job, topic)]
+    select_uncertain().filter(pk__in=copied_items).update(note=COPY_NOTE)
+
+
+def _search_topic(job: RedriveJob, topic: str) -> list[int]:
+    """Return the items of which the topic has a copy from an unknown attempt."""
     now = timezone.now()
     source = job.source
-    rows = select_uncertain().filter(job=job).values_list("pk", "letter__root", "letter")
+    # After a restore, a message may have no attempt that says where it went.
+    went_elsewhere = Q(attempts__destination__in=job.topics.keys() - {topic})
+    rows = select_uncertain().filter(job=job).exclude(went_elsewhere).values_list("pk", "letter__root", "letter")
     root_by_item = {key: str(root or letter) for key, root, letter in rows}
     if not root_by_item:
-        return
+        return []
     attempts = RedriveAttempt.objects.filter(item__in=root_by_item, state=RedriveAttempt.State.UNKNOWN)
     claims = list(attempts.values_list("pk", "item", "claimed_at"))
     has_all_attempts = {item for _, item, _ in claims} == set(root_by_item)
@@ -87,21 +95,19 @@ def search_destination(job: RedriveJob) -> None:
     items = select_uncertain().filter(pk__in=root_by_item, letter__moved_at__lte=now)
     try:
         with (
-            connections.open(source.broker, job.topic, job.topic_kind) as client,
+            connections.open(source.broker, topic, job.topics[topic]) as client,
             closing(client.read_since(since - CLOCK_DIFFERENCE)) as messages,
         ):
             is_complete = search.scan(messages)
     except UnsupportedOperation as error:
         items.update(searched_at=now, note=f"The registry can't look for it. {error}")
-        return
+        return []
     except BrokerError as error:
         items.update(note=truncate(f"The registry will look for it again. {error}", 500))
-        return
+        return []
     settling.confirm_located(job, search.positions)
-    items.update(searched_at=now, note=_describe_search(search, job.topic, now, is_complete=is_complete))
-    items.filter(pk__in=[key for key, root in root_by_item.items() if root in search.copied_roots]).update(
-        note=COPY_NOTE
-    )
+    items.update(searched_at=now, note=_describe_search(search, topic, now, is_complete=is_complete))
+    return [key for key, root in root_by_item.items() if root in search.copied_roots]
 
 
 def _describe_search(search: Search, topic: str, at: datetime, *, is_complete: bool) -> str:

@@ -4,6 +4,7 @@ to retry.
 
 import json
 import re
+from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import timedelta
 from functools import cached_property
@@ -16,7 +17,7 @@ from registry.design.record import DesignRecord
 from registry.design.record.base import to_seconds
 from registry.design.record.contracts import Contract, ErrorRow
 from registry.design.record.topics import Topic
-from registry.models import DeadLetterSource, Release, SourceDestination
+from registry.models import DeadLetterSource, RedriveJob, Release, SourceDestination
 from registry.services.live import board, releases
 from registry.services.live.board import Breaker
 
@@ -33,6 +34,9 @@ SHARE_PERCENT = 50
 """The share of the contract's rate limit that a redrive uses by default. The rest is left for regular traffic."""
 DEFAULT_RATE_PER_MINUTE = 60
 """The default rate if the design states no limit."""
+FEW = 50
+"""Up to so many messages are sent at once, without waves."""
+AT_ONCE_PER_MINUTE = 6_000
 OPEN = ("open", "forced_open")
 # A number only counts as a status in a context such as `HTTP 422`, `status code: 422`, `(422)` or `422 Client Error`.
 _STATUS_KEYWORD = r"(?:\m(?:http\w*|\w*status\w*|\w*code|answered|returned)\M[^0-9a-z]{0,12})"
@@ -86,9 +90,9 @@ class Route:
         return self.rules[0].topic_kind if self.rules else self.source.topic_kind
 
     @property
-    def is_confirmed(self) -> bool:
-        """Whether two people allowed the destination, so that no design has to name it."""
-        return any(rule.confirmed_at for rule in self.rules)
+    def is_set_by_hand(self) -> bool:
+        """Whether a lead allowed the destination, so that no design has to name it."""
+        return any(not rule.is_designed for rule in self.rules)
 
     @cached_property
     def topic(self) -> Topic | None:
@@ -98,7 +102,7 @@ class Route:
         topics = {topic.name: topic for topic in self.record.topics}
         if self.name in topics:
             return topics[self.name]
-        if len(self.rules) != 1 or not self.is_confirmed:
+        if len(self.rules) != 1 or not self.is_set_by_hand:
             return None
         origin = topics.get(self.rules[0].origin)
         return origin if origin and self.rules[0].consumer in origin.consumer_groups else None
@@ -114,12 +118,12 @@ class Route:
         source = self.source
         environment_name = self.source.broker.environment.name
         if not self.name:
-            return "These messages have no destination yet. A lead sets one, and a second person confirms it."
+            return "These messages have no destination yet."
         if self.destination and not self.rules:
             return f"{self.name} is not an allowed destination of this source."
-        if self.release is None and not self.is_confirmed:
+        if self.release is None and not self.is_set_by_hand:
             return f"Nothing of {source.owner.name} is served in {environment_name}, so no design names {self.name}."
-        if self.topic is None and not self.is_confirmed:
+        if self.topic is None and not self.is_set_by_hand:
             return f"The design in force in {environment_name} no longer names {self.name}."
         if not (source.is_active and source.broker.is_active):
             return "This source, or its broker, is switched off."
@@ -172,9 +176,11 @@ class Route:
         ]
         return min(limits, default=None)
 
-    @property
-    def rate_per_minute(self) -> int:
-        return max(1, self.limit[0] * SHARE_PERCENT // 100) if self.limit else DEFAULT_RATE_PER_MINUTE
+    def choose_rate(self, count: int) -> int:
+        """Return the default rate per minute for so many messages."""
+        if self.limit:
+            return max(1, self.limit[0] * SHARE_PERCENT // 100)
+        return AT_ONCE_PER_MINUTE if is_few(count) else DEFAULT_RATE_PER_MINUTE
 
     @property
     def rate_because(self) -> str:
@@ -246,14 +252,27 @@ class Route:
         }
 
 
+def is_few(count: int) -> bool:
+    return count <= FEW
+
+
 def load_route(source: DeadLetterSource, destination: str = "") -> Route:
     """Return the current route of a source to its topic, or to another destination."""
+    destination = "" if destination == source.topic else destination
     release = releases.get_in_force(source.integration, source.broker.environment) if source.integration else None
     route = Route(source, release, release.revision.record if release else DesignRecord(), destination)
-    if route.is_confirmed and route.topic is None:
+    if route.is_set_by_hand and route.topic is None:
         # What the design promises about its own consumers says nothing about those of this destination.
         return Route(source, None, DesignRecord(), destination)
     return route
+
+
+def load_routes(job: RedriveJob) -> list[Route]:
+    return [load_route(job.source, topic) for topic in job.topics]
+
+
+def find_refusal(routes: Iterable[Route]) -> str:
+    return next((route.refusal for route in routes if route.refusal), "")
 
 
 def _find_error_row(contract: Contract, status: str | None, code: str | None) -> ErrorRow | None:

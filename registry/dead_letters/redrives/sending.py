@@ -7,7 +7,8 @@ certain of.
 
 import logging
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from contextlib import ExitStack
 from datetime import timedelta
 
 from django.db.models import Exists, F, OuterRef, Q
@@ -22,7 +23,7 @@ from registry.dead_letters.redrives.claiming import Claim, claim
 from registry.dead_letters.redrives.gathering import gather
 from registry.dead_letters.redrives.leases import Lease, LostLease, RateShare, take
 from registry.dead_letters.redrives.recovery import expire_attempts, presume_resolved
-from registry.dead_letters.redrives.route import Route, load_route
+from registry.dead_letters.redrives.route import Route, find_refusal, is_few, load_routes
 from registry.dead_letters.redrives.settling import AttemptOutcome, SendResult, settle_with_retries
 from registry.dead_letters.redrives.watching import check_destinations
 from registry.dead_letters.redrives.waves import (
@@ -106,24 +107,29 @@ def _send_waves(lease: Lease, until: float) -> int:
     sent_count = 0
     if job.state not in (JobState.CANARY, JobState.RUNNING):
         return 0
-    route = load_route(job.source, job.destination)
-    if reason := route.refusal or find_decryption_problem(job.source):
+    routes = load_routes(job)
+    if reason := find_refusal(routes) or find_decryption_problem(job.source):
         return stop(lease, reason)
-    if reason := _find_wait_reason(job, route):
+    if reason := _find_wait_reason(job, routes):
         return keep_waiting(lease, reason)
-    resends = guarantees.get_unknown_policy(route) == "resend"
+    resends = all(guarantees.get_unknown_policy(route) == "resend" for route in routes)
     if not has_work(job, resends=resends):
         return advance_when_idle(lease)
-    lease.share = _compute_share(job, route)
+    shares = filter(None, (_compute_share(job, route) for route in routes))
+    lease.share = min(shares, key=lambda share: share.per_minute, default=None)
     try:
-        with connections.open(job.source.broker, job.topic, job.topic_kind) as broker:
+        with ExitStack() as stack:
+            clients = {
+                topic: stack.enter_context(connections.open(job.source.broker, topic, kind))
+                for topic, kind in job.topics.items()
+            }
             while time.monotonic() < until and _wait_for_rate(lease.job, until):
                 if reason := find_stop_reason(lease.job):
                     return stop(lease, reason)
                 claims = claim(lease, resends=resends)
                 if not claims:
                     break
-                results = _send_all(broker, claims, lease)
+                results = _send_all(clients, claims, lease)
                 settle_with_retries(results)
                 sent_count += sum(send_result.outcome != AttemptOutcome.NOT_SENT for send_result in results)
                 if failure_reason := next(
@@ -140,11 +146,12 @@ def _send_waves(lease: Lease, until: float) -> int:
     return sent_count if sent_count and has_work(lease.job, resends=resends) else sent_count + advance_when_idle(lease)
 
 
-def _find_wait_reason(job: RedriveJob, route: Route) -> str:
+def _find_wait_reason(job: RedriveJob, routes: list[Route]) -> str:
     """Return why nothing can be sent at the moment (an open breaker, or a source or topic that isn't read), or ""."""
-    if breaker := route.describe_open_breaker():
-        return f"Waiting for the circuit breaker. {breaker}"
-    if job.state != JobState.RUNNING:
+    for route in routes:
+        if breaker := route.describe_open_breaker():
+            return f"Waiting for the circuit breaker. {breaker}"
+    if job.state != JobState.RUNNING or is_few(job.total):
         return ""
     return describe_stalled_consumer(job) if was_read(job, timezone.now() - MAX_UNREAD) else WAITING_FOR_READ
 
@@ -161,7 +168,8 @@ def _compute_share(job: RedriveJob, route: Route) -> RateShare | None:
         "source__integration": source.integration_id,
         "source__broker__environment": source.broker.environment_id,
     }
-    same_topic = Q(destination=job.topic) | Q(destination="", source__topic=job.topic)
+    same_topic = Q(destination=route.name) | Q(destination="", source__topic=route.name)
+    same_topic |= Q(further_destinations__has_key=route.name)
     others = RedriveJob.objects.filter(same_topic, state__in=(JobState.CANARY, JobState.RUNNING), **same_environment)
     return RateShare(*route.limit, redrives=1 + others.exclude(pk=job.pk).filter(Exists(waiting)).count())
 
@@ -176,7 +184,7 @@ def _wait_for_rate(job: RedriveJob, until: float) -> bool:
     return True
 
 
-def _send_all(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
+def _send_all(clients: Mapping[str, Broker], claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
     """Send the messages one by one. Stop if the broker doesn't respond, or if the lease is about to end."""
     results: list[SendResult] = []
     stop_reason = ""
@@ -187,7 +195,7 @@ def _send_all(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[Sen
             results.append(SendResult(current_claim, AttemptOutcome.NOT_SENT, stop_reason))
             continue
         try:
-            outcome = broker.send(current_claim.message)
+            outcome = clients[current_claim.attempt.destination or ""].send(current_claim.message)
             reason = _clean_answer(outcome.reason, current_claim)
             results.append(SendResult(current_claim, _RESULT_BY_STATUS[outcome.sent], reason, outcome.position))
             stop_reason = results[-1].reason if outcome.sent == SendStatus.UNKNOWN else ""

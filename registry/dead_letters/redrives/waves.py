@@ -8,6 +8,7 @@ from django.utils import timezone
 
 from registry.access import permissions
 from registry.dead_letters.redrives import consumption, jobs
+from registry.dead_letters.redrives.jobs import WAVES
 from registry.dead_letters.redrives.leases import Lease, renew
 from registry.design.quantities.plurals import format_count
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob
@@ -15,7 +16,8 @@ from registry.services.validation import truncate
 from registry.support.errors import Conflict
 
 BATCH = 50
-WAVES = (1, 11)
+QUIET_TIME = timedelta(seconds=10)
+"""How long nothing must come back before the next wave. Later failures count towards the stop limit."""
 MAX_RESENDS = 5
 MAX_BACKOFF = timedelta(minutes=1)
 MAX_STALL = timedelta(minutes=5)
@@ -127,16 +129,15 @@ def _begin_wave(job: RedriveJob) -> None:
     if awaited_items.filter(read_at__isnull=True).exists():
         return _set_trouble(job, _describe_unread(job))
     if last_read_at := awaited_items.aggregate(at=Max("read_at"))["at"]:
-        ends_at = last_read_at + timedelta(seconds=job.source.returns_within_seconds)
+        ends_at = last_read_at + min(QUIET_TIME, timedelta(seconds=job.source.returns_within_seconds))
         if ends_at > timezone.now():
-            day = "" if ends_at.date() == timezone.now().date() else f"{ends_at:%d %b}, "
             return _set_trouble(
-                job, f"{WAITING_FOR_FAILURES} {day}{ends_at:%H:%M:%S} UTC to see whether the first messages fail again."
+                job, f"{WAITING_FOR_FAILURES} {ends_at:%H:%M:%S} UTC to see whether the first messages fail again."
             )
         if not was_read(job, ends_at):
             return _set_trouble(job, WAITING_FOR_READ)
     job.wave += 1
-    job.state = JobState.RUNNING if job.wave == len(WAVES) else JobState.CANARY
+    job.state = jobs.get_sending_state(job)
     job.trouble = ""
     job.save(update_fields=("wave", "state", "trouble"))
     return None

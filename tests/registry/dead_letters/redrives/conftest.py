@@ -18,6 +18,12 @@ def _books_balance(db: None) -> Iterator[None]:
     assert count_imbalance() == 0
 
 
+@pytest.fixture(autouse=True)
+def in_waves(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A few messages stand for many."""
+    monkeypatch.setattr("registry.dead_letters.redrives.route.FEW", 0)
+
+
 @pytest.fixture
 def stream() -> Iterator[Stream]:
     redis_stream = redriving.create_stream()

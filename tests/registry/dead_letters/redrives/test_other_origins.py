@@ -37,7 +37,12 @@ def test_the_plan_counts_other_origins_and_the_redrive_skips_them(
 ) -> None:
     collect(source, stream.name, "payments", "payments", "shipping", f"{stream.name}-retry-0", "")
     page = text(browse(ops_on_call).get(reverse("redrive-new", args=[source.pk])))
-    for sentence in ("Redrive 3 messages", "Skipped 3", "Failed in payments", "The origin of 1 can't be compared"):
+    for sentence in (
+        "Retry 2 messages",
+        "4 of the selected messages stay open",
+        "2 messages failed in payments",
+        "1 message doesn't say where",
+    ):
         assert sentence in page
     job = start_redrive()
     assert "Each entry gets a new entry ID." in text(browse(ops_on_call).get(reverse("redrive", args=[job.pk])))
@@ -54,7 +59,7 @@ def test_override_reason_cannot_send_a_message_from_another_origin(
     source: DeadLetterSource, start_redrive: StartRedrive
 ) -> None:
     collect(source, "payments")
-    with pytest.raises(Conflict, match="All of these messages failed elsewhere"):
+    with pytest.raises(Conflict, match="None of these messages is known to have failed in"):
         start_redrive(override_reason="I am sure")
 
 

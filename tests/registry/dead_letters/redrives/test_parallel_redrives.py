@@ -16,6 +16,7 @@ from registry.models import Broker, DeadLetter, DeadLetterSource, Integration, P
 from registry.services.live import overrides
 from tests import landscape
 from tests import letters as factories
+from tests.letters import set_second_person_limit
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream, drive
 
@@ -78,7 +79,7 @@ def test_second_approver_threshold_counts_across_redrives(
     zoe: Person,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr("registry.dead_letters.actions.SECOND_PERSON_THRESHOLD", 4)
+    set_second_person_limit(source, 4)
     cora.groups.add(landscape.get_group("on-call"))
     dead_letters = [factories.create_letter(source) for _ in range(8)]
     first = select_messages(start_redrive(*dead_letters[:3]))
@@ -102,7 +103,7 @@ def test_second_approver_threshold_counts_across_redrives(
 def test_old_redrives_do_not_count_toward_the_approval_threshold(
     source: DeadLetterSource, start_redrive: StartRedrive, ops_on_call: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("registry.dead_letters.actions.SECOND_PERSON_THRESHOLD", 4)
+    set_second_person_limit(source, 4)
     dead_letters = [factories.create_letter(source) for _ in range(6)]
     first = drive(start_redrive(*dead_letters[:3]))
     assert first.state == "finished"
@@ -116,7 +117,7 @@ def test_old_redrives_do_not_count_toward_the_approval_threshold(
 def test_simultaneous_redrives_count_together_toward_the_approval_threshold(
     source: DeadLetterSource, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("registry.dead_letters.actions.SECOND_PERSON_THRESHOLD", 4)
+    set_second_person_limit(source, 4)
     dead_letters = [factories.create_letter(source) for _ in range(6)]
     jobs = [start_redrive(*dead_letters[:3]), start_redrive(*dead_letters[3:])]
     assert [job.needs_second for job in jobs] == [False, False]

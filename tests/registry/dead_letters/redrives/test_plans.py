@@ -10,9 +10,10 @@ from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
 
 from registry.dead_letters.content import payloads
-from registry.dead_letters.redrives.plan import Forbidden, Overtaken, explain_second_person, make_plan
+from registry.dead_letters.redrives.plan import Forbidden, Overtaken, make_plan
 from registry.dead_letters.redrives.route import load_route
 from registry.dead_letters.redrives.selector import Selector
+from registry.dead_letters.second_person import explain_for_redrive
 from registry.models import DeadLetter, DeadLetterSource, Integration, PayloadEdit, Person, Release
 from registry.services.live import overrides
 from registry.support.errors import Invalid, NotAllowed
@@ -34,7 +35,7 @@ def test_plan_reports_counts_warnings_and_rate(
     assert (plan.broker, plan.topic, plan.version, plan.refusals) == (source.broker.slug, source.topic, "1.0", ())
     assert (plan.total, plan.others, plan.sending) == (4, 1, 3)
     assert (plan.window, plan.older_than_window, plan.edited) == ("P14D", 1, 0)
-    assert (plan.failing_schema, plan.checked_schema, plan.unchecked_schema) == (1, 2, 1)
+    assert (plan.failing_schema, plan.sending - plan.unchecked_schema, plan.unchecked_schema) == (1, 2, 1)
     assert plan.forbidden == (
         Forbidden(
             "payments-api: 400 VALIDATION_ERROR, fix the request",
@@ -45,7 +46,7 @@ def test_plan_reports_counts_warnings_and_rate(
     assert plan.overtaken == Overtaken(1, 1, ("order-1",))
     assert (plan.rate_per_minute, plan.rate_limit) == (300, 600)
     assert plan.rate_because == "50 % of the 600 requests per minute payments-api allows."
-    assert plan.expected_seconds == 600 + 1
+    assert plan.expected_seconds == 60 + 1
     assert (plan.needs_second, plan.grade) == (False, "once within window")
     assert plan.to_json()["oldest_at"] == (now - timedelta(days=20)).isoformat()
     assert first.state == "open"
@@ -65,7 +66,7 @@ def test_plan_checks_the_latest_edit_against_the_schema(source: DeadLetterSource
     assert (plan.total, plan.edited, plan.failing_schema, plan.unchecked_schema) == (4, 3, 2, 0)
     create_edit(sound, None, by=ops_on_call)
     plan = make_plan(source, Selector(), by=ops_on_call)
-    assert (plan.failing_schema, plan.checked_schema, plan.unchecked_schema) == (1, 3, 1)
+    assert (plan.failing_schema, plan.sending - plan.unchecked_schema, plan.unchecked_schema) == (1, 3, 1)
     assert make_plan(source, Selector(letters=(as_it_came.pk,)), by=ops_on_call).failing_schema == 1
 
 
@@ -83,7 +84,13 @@ def test_skipped_letters_are_excluded_from_other_plan_counts(source: DeadLetterS
     execute_without_triggers(f"UPDATE registry_deadletter SET state = 'resolved' WHERE id = {later.pk}")
     plan = make_plan(source, Selector(), by=ops_on_call)
     assert (plan.total, plan.sending, plan.not_sent) == (4, 1, 3)
-    assert (plan.older_than_window, plan.failing_schema, plan.checked_schema, plan.edited, plan.keyed) == (
+    assert (
+        plan.older_than_window,
+        plan.failing_schema,
+        plan.sending - plan.unchecked_schema,
+        plan.edited,
+        plan.keyed,
+    ) == (
         0,
         0,
         0,
@@ -137,18 +144,18 @@ def test_slow_plan_times_out_with_a_hint(
 
 def test_size_edits_or_criticality_require_a_second_approver(source: DeadLetterSource, ops_on_call: Person) -> None:
     route = load_route(source)
-    assert explain_second_person(route, 100, 0, by=ops_on_call) == ""
-    many = explain_second_person(route, 101, 2, by=ops_on_call)
+    assert explain_for_redrive([route], 100, 0, by=ops_on_call) == ""
+    many = explain_for_redrive([route], 101, 2, by=ops_on_call)
     assert many == "101 messages are more than 100; 2 of them are edited"
     factories.get_integration(source).criticality = "critical"
-    assert explain_second_person(route, 1, 0, by=ops_on_call) == "Orders to payments is critical"
+    assert explain_for_redrive([route], 1, 0, by=ops_on_call) == "Orders to payments is critical"
 
 
 def test_rate_limit_override_lowers_the_redrive_rate(source: DeadLetterSource, ops_on_call: Person) -> None:
     patch = {"contracts": {"payments-api": {"rate_limit": {"requests_per_minute": 120}}}}
     place = source.broker.environment
     overrides.begin(factories.get_integration(source), place, patch=patch, reason="Overload", by=ops_on_call)
-    assert load_route(source).rate_per_minute == 60
+    assert load_route(source).choose_rate(1) == 60
 
 
 def test_plan_reports_an_open_breaker(source: DeadLetterSource, ops_on_call: Person) -> None:
@@ -223,6 +230,7 @@ def test_selector_round_trips_and_filters_letters(source: DeadLetterSource) -> N
 
 def test_plan_query_count_is_constant(source: DeadLetterSource, ops_on_call: Person) -> None:
     letter = factories.create_letter(source, message="HTTP 400 for order 1", key=b"order-1")
+    make_plan(source, Selector(), by=ops_on_call)
     with CaptureQueriesContext(connection) as few:
         make_plan(source, Selector(), by=ops_on_call)
     unique_columns = ("id", "identity", "ordering_key")

@@ -342,6 +342,7 @@ def test_redrive_pauses_when_the_design_drops_its_topic(
     factories.create_letter(source)
     job = start_redrive()
     DeadLetterSource.objects.update(topic="somewhere.else")
+    RedriveJob.objects.update(choices={"*": "somewhere.else"})
     job = drive(job)
     reason = "The design in force in Production no longer names somewhere.else."
     assert (job.state, job.paused_because, stream.read_ids()) == ("paused", reason, [])

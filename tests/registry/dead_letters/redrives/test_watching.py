@@ -57,11 +57,10 @@ def test_stopped_consumer_holds_back_the_waves_and_nothing_is_presumed(job: Redr
     assert len(stream.read_ids()) == 1
 
 
-def test_wave_waits_as_long_as_the_source_says_after_the_message_was_read(job: RedriveJob, stream: Stream) -> None:
+def test_wave_waits_a_short_time_after_the_message_was_read(job: RedriveJob, stream: Stream) -> None:
     let_time_pass(3_600)
     stream.consume()
     run_cycles(job)
-    let_time_pass(590)
     assert run_cycles(job).trouble.startswith("Waits until")
     assert len(stream.read_ids()) == 1
     let_time_pass(10)
@@ -71,7 +70,7 @@ def test_wave_waits_as_long_as_the_source_says_after_the_message_was_read(job: R
     run_cycles(job)
     assert recovery.presume_resolved(at=get_future_time()) == 5
     assert jobs.load_outlook(job).unread == 6
-    assert estimate_seconds(job.source, 5_000, 60) == 5_000 + 2 * 600
+    assert estimate_seconds(5_000, 60) == 5_000 + 2 * 30
 
 
 def test_last_wave_stops_while_the_consumer_does_not_read(job: RedriveJob, stream: Stream) -> None:
