@@ -1,4 +1,4 @@
-"""The destinations of a source: those it allows, those that wait for a second person, and origins without one."""
+"""The destinations that a source allows."""
 
 from http import HTTPStatus
 from typing import Any
@@ -50,27 +50,19 @@ class DestinationForm(forms.Form):
 def source_destinations(request: PageRequest, source: int) -> HttpResponse:
     by = get_user(request)
     letter_source = get_object_or_404(select_sources(), pk=source)
-    is_adding = request.method == "POST" and not {"confirm", "remove"} & request.POST.keys()
+    is_adding = request.method == "POST" and not {"remove", "remove_alias"} & request.POST.keys()
     initial = {name: request.GET.get(name, "") for name in ("origin", "consumer")}
     form = DestinationForm(request.POST if is_adding else None, broker=letter_source.broker, initial=initial)
     if request.method == "POST":
-        message = _add(letter_source, form, by) if is_adding else _decide(letter_source, request.POST, by)
+        message = _add(letter_source, form, by) if is_adding else _remove(letter_source, request.POST, by)
         if message:
             messages.success(request, message)
             return redirect("source-destinations", source)
-    rows = list(letter_source.destinations.select_related("proposed_by", "confirmed_by"))
-    may_keep = permissions.may_manage_sources(by, letter_source.owner)
-    may_read = permissions.may_read_messages(by, source)
-    waiting_for_me = [row for row in rows if not row.is_allowed and row.proposed_by_id != by.pk]
-    may_confirm = bool(waiting_for_me) and permissions.may_confirm_destination(by, waiting_for_me[0])
     context = {
         "source": letter_source,
-        "destinations": rows,
-        "confirmable": waiting_for_me if may_confirm else [],
-        "unrouted": destinations.list_unrouted(letter_source) if may_read else [],
-        "max_examined": destinations.MAX_EXAMINED,
+        "destinations": letter_source.destinations.select_related("proposed_by", "confirmed_by"),
         "form": form,
-        "may_keep": may_keep,
+        "may_keep": permissions.may_manage_sources(by, letter_source.owner),
     }
     status = HTTPStatus.UNPROCESSABLE_ENTITY if form.errors else HTTPStatus.OK
     return render(request, "console/dead_letters/sources/destinations.html", context, status=status)
@@ -85,19 +77,15 @@ def _add(source: DeadLetterSource, form: DestinationForm, by: Person) -> str:
     except Invalid as error:
         add_form_errors(form, error)
         return ""
-    if destination.is_designed:
-        return f"{destination.topic} is allowed, because the approved design names it."
-    return f"{destination.topic} is set. Ask a second person to confirm it on this page."
+    return f"Messages that failed in {destination.origin} go to {destination.topic}."
 
 
-def _decide(source: DeadLetterSource, posted: QueryDict, by: Person) -> str:
-    destination = source.destinations.filter(
-        pk=parse_number(posted.get("confirm") or posted.get("remove", "")) or 0
-    ).first()
+def _remove(source: DeadLetterSource, posted: QueryDict, by: Person) -> str:
+    if alias := posted.get("remove_alias"):
+        destinations.remove_alias(source, alias, by=by)
+        return "The destination is removed."
+    destination = source.destinations.filter(pk=parse_number(posted.get("remove", "")) or 0).first()
     if destination is None:
         raise Conflict("This destination was removed.", "Reload the page.")
-    if posted.get("confirm"):
-        destinations.confirm(destination, by=by)
-        return f"{destination.topic} is confirmed."
     destinations.remove(destination, by=by)
     return f"{destination.topic} is removed."

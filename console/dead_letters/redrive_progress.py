@@ -5,8 +5,8 @@ from dataclasses import dataclass
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
-from registry.dead_letters.redrives.jobs import Progress
-from registry.dead_letters.redrives.waves import WAVES
+from registry.dead_letters.redrives.jobs import WAVES, Progress
+from registry.dead_letters.redrives.route import is_few
 from registry.models import RedriveJob
 
 WIDTH, HEIGHT = 1_000, 10
@@ -58,6 +58,8 @@ def build_outcomes(progress: Progress) -> tuple[Segment, ...]:
 
 def build_waves(job: RedriveJob, progress: Progress) -> list[Wave]:
     """Return the waves, each with its progress. Waves without messages are left out."""
+    if is_few(progress.total) and job.wave == len(WAVES):
+        return []
     started = progress.total - progress.waiting - progress.cancelled
     start = 0
     waves = []

@@ -1,11 +1,9 @@
-"""Redrives: the plan before anything is sent, the page of one redrive, and the list of all."""
+"""The page of one redrive, and the list of all."""
 
 from collections.abc import Callable, Mapping
-from dataclasses import replace
 from datetime import timedelta
 from http import HTTPStatus
 from typing import Any
-from uuid import uuid4
 
 from django.contrib import messages
 from django.http import HttpResponse, QueryDict
@@ -16,22 +14,15 @@ from django.views.decorators.http import require_http_methods
 
 from console.current_user import get_user
 from console.dead_letters import redrive_progress
-from console.dead_letters.letter_filters import LABELS, LetterFilters, describe_value
-from console.error_pages import describe_error, get_status, list_problems
+from console.error_pages import describe_error, get_status
 from console.listings import MAX_CURSOR_LENGTH, clean_param
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.dead_letters import actions, edits
+from registry.dead_letters import actions
 from registry.dead_letters.redrives import consumption, jobs, waves
-from registry.dead_letters.redrives.plan import Plan, estimate_seconds, make_plan
-from registry.dead_letters.redrives.selector import Selector
-from registry.design.record.findings import Problem
 from registry.models import (
     DeadLetter,
-    DeadLetterGroup,
-    DeadLetterSource,
-    PayloadEdit,
     Person,
     RedriveItem,
     RedriveJob,
@@ -50,43 +41,6 @@ SETTLE_ALL_ACTIONS = ("all_arrived", "all_lost")
 SETTLE_LABEL = "How do you know?"
 ItemState = RedriveItem.State
 Action = Callable[[RedriveJob, Person, str], str]
-
-
-@never_cache
-@require_http_methods(["GET", "HEAD", "POST"])
-def new(request: PageRequest, source: int) -> HttpResponse:
-    """Show the plan. A POST request recalculates it, or starts the redrive if the plan has not changed."""
-    by = get_user(request)
-    letter_source = _get_source(source)
-    selector = LetterFilters.from_query(request.GET, letter_source).build_selector(letter_source, by)
-    posted = request.POST
-    override = _collapse_whitespace(posted.get("override_reason", ""))
-    destination = clean_param(posted.get("destination") or request.GET.get("destination", ""), max_length=300)
-    plan = make_plan(letter_source, selector, by=by, sends_forbidden=bool(override), destination=destination)
-    plan, problems = _apply_rate(letter_source, plan, posted.get("rate_per_minute", ""))
-    status = HTTPStatus.UNPROCESSABLE_ENTITY if problems else HTTPStatus.OK
-    if posted.get("act") == "send" and not problems:
-        try:
-            return redirect("redrive", _begin_redrive(letter_source, selector, plan, posted, by).pk)
-        except DomainError as error:
-            problems, status = list_problems(error), get_status(error)
-    problems_by_field = {problem.path: problem for problem in problems}
-    form_fields = {"reason", "override_reason", "rate_per_minute", "stop_percent"}
-    context = {
-        "source": letter_source,
-        "plan": plan,
-        "chosen": _describe_selection(letter_source, selector),
-        "skips": not override,
-        "posted": posted,
-        "key": posted.get("idempotency_key") or uuid4().hex,
-        "most": plan.rate_limit or jobs.MAX_RATE,
-        "stop_percent": posted.get("stop_percent", "10"),
-        "seconds": _list_approvers(by) if plan.needs_second else [],
-        "edits": _list_edits(letter_source, selector, plan.topic) if plan.edited else [],
-        "problems": problems_by_field,
-        "elsewhere": [problem for problem in problems if problem.path not in form_fields],
-    }
-    return render(request, "console/dead_letters/redrives/new.html", context, status=status)
 
 
 @never_cache
@@ -129,74 +83,6 @@ def all_redrives(request: PageRequest) -> HttpResponse:
 
 
 _RELATED = ("source__integration", "source__broker__environment", "requested_by", "approved_by")
-
-
-def _get_source(key: int) -> DeadLetterSource:
-    return get_object_or_404(DeadLetterSource.objects.with_related(), pk=key)
-
-
-def _describe_selection(source: DeadLetterSource, selector: Selector) -> list[tuple[str, str]]:
-    """Describe how the messages were selected."""
-    group = DeadLetterGroup.objects.filter(source=source, pk=selector.group).first() if selector.group else None
-    by_hand = {"letters": f"{len(selector.letters):,} by hand"} if selector.letters else {}
-    criteria = selector.to_json() | by_hand
-    facts = criteria.pop("facts", {})
-    return [(LABELS[name], describe_value(name, value, group)) for name, value in criteria.items()] + list(
-        facts.items()
-    )
-
-
-def _apply_rate(source: DeadLetterSource, plan: Plan, rate_text: str) -> tuple[Plan, list[Problem]]:
-    """Return the plan with the typed rate, or the original plan with a problem if that rate is not allowed."""
-    max_rate = plan.rate_limit or jobs.MAX_RATE
-    rate = parse_number(rate_text.strip())
-    if not rate_text.strip():
-        return plan, []
-    if rate is None or not 1 <= rate <= max_rate:
-        fix = f"Write 1 to {max_rate:,} messages per minute."
-        return plan, [Problem("rate_per_minute", "is out of range", fix)]
-    return replace(plan, rate_per_minute=rate, expected_seconds=estimate_seconds(source, plan.sending, rate)), []
-
-
-def _begin_redrive(
-    source: DeadLetterSource, selector: Selector, plan: Plan, posted: QueryDict, by: Person
-) -> RedriveJob:
-    """Start the redrive if the plan still has the number of messages that was shown.
-
-    If the form is submitted twice, the second request returns the redrive that the first one started.
-    """
-    key = posted.get("idempotency_key", "")
-    if existing_job := RedriveJob.objects.filter(idempotency_key=key, source=source, requested_by=by).first():
-        return existing_job
-    if parse_number(posted.get("seen", "")) != plan.sending:
-        letters_now = f"{plan.sending:,} {'message' if plan.sending == 1 else 'messages'}"
-        raise DomainError(
-            f"The redrive would now send {letters_now}, but you confirmed {posted.get('seen', '')[:9] or 'none'}.",
-            "Check the plan again. Nothing was sent.",
-        )
-    return jobs.create_and_start(
-        source,
-        selector,
-        reason=_collapse_whitespace(posted.get("reason", "")),
-        destination=plan.topic,
-        idempotency_key=key,
-        rate_per_minute=plan.rate_per_minute,
-        override_reason=_collapse_whitespace(posted.get("override_reason", "")),
-        stop_percent=parse_number(posted.get("stop_percent", "10")) or 0,
-        by=by,
-    )
-
-
-def _list_approvers(by: Person) -> list[Person]:
-    """Return some of the users who could approve a redrive that this user requests."""
-    return list(jobs.select_approvers(RedriveJob(requested_by=by))[:MAX_NAMES])
-
-
-def _list_edits(source: DeadLetterSource, selector: Selector, topic: str) -> list[PayloadEdit]:
-    """Return the newest edits of the messages that would be sent."""
-    letters = selector.select(source).of_state(DeadLetter.State.OPEN).exclude(origin_conflict__gt="")
-    letter_keys = letters.filter(destination="" if topic == source.topic else topic).values("pk")
-    return list(edits.select_newest(letter_keys)[:MAX_NAMES])
 
 
 def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> dict[str, Any]:
@@ -320,8 +206,8 @@ def _start(job: RedriveJob, by: Person, note: str) -> str:
 
 
 def _approve(job: RedriveJob, by: Person, note: str) -> str:
-    total = jobs.approve(job, by=by, note=note).total
-    return f"Approved. The first message of {total:,} is sent."
+    jobs.approve(job, by=by, note=note)
+    return "Approved. Sending starts now."
 
 
 def _pause(job: RedriveJob, by: Person, note: str) -> str:

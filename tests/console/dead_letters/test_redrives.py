@@ -27,6 +27,7 @@ from tests.console.browsing import form, text
 from tests.letters import count_imbalance
 from tests.on_call import ops_on_call as ops_on_call
 from tests.registry.dead_letters.redrives import redriving
+from tests.registry.dead_letters.redrives.conftest import in_waves as in_waves
 from tests.states import shared_fixture
 
 TOPIC = "orders.events"
@@ -62,6 +63,17 @@ def browse(client: Client) -> Browse:
     return sign_in
 
 
+@pytest.fixture(autouse=True)
+def _broker_names_no_readers(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Only for plans. Sending still fails, so that redrives stay as they are."""
+    monkeypatch.setattr("registry.dead_letters.connecting.readers._fetch_readers", lambda route, letters: [])
+
+
+def open_plan(client: Client, address: str, **fields: str) -> Any:
+    """The messages don't say where they failed, so the topic is chosen."""
+    return client.post(address, {"to:none": TOPIC, **fields})
+
+
 def select_messages(job: RedriveJob) -> RedriveJob:
     """Let the redrive select its messages. Nothing is sent, because its broker doesn't respond."""
     sending.advance(job.pk)
@@ -82,25 +94,18 @@ def test_plan_previews_the_redrive_without_starting(
     letters.create_letter(source, message=UNPROCESSABLE)
     letters.create_letter(source, state="parked")
     client = browse(ops_on_call)
-    with django_assert_num_queries(19):
-        page = client.get(build_plan_url(source))
+    with django_assert_num_queries(27):
+        page = open_plan(client, build_plan_url(source))
     page_text = text(page)
     for expected in (
-        "Redrive 3 messages",
-        "Will be sent 3 Skipped 2",
-        "The design says: Log, do not retry: fix the request payments-api 400 VALIDATION_ERROR 1",
-        "No longer open: sent, parked or closed 1",
+        "Retry 3 messages",
+        "1 stays open. The design says: Log, do not retry: fix the request ( payments-api 400 VALIDATION_ERROR).",
+        "1 of the selected messages stays open. 1 is left out",
         "50 % of the 600 requests per minute payments-api allows. At most 600.",
-        "All are within the deduplication window of 14 days",
-        "Once within window.",
-        "1 was checked and matches the schema of its event. Checked against the design at the time it was "
-        "collected or edited.",
-        "2 were not checked against a schema.",
         "Pause when failures exceed % Share of the last 50 messages that failed again or were refused.",
-        "No later message with the same key was redriven. The registry doesn't know messages that never failed.",
     ):
         assert expected in page_text.replace("\xa0", " "), expected
-    assert "second person" not in page_text
+    assert not re.search("second person|deduplication|schema|breaker", page_text), "Only what was found is listed."
     assert RedriveJob.objects.count() == 0
     assert {letter.state for letter in DeadLetter.objects.all()} == {"open", "parked"}
 
@@ -115,7 +120,7 @@ def test_double_submit_starts_a_single_redrive(source: DeadLetterSource, browse:
     letter_ids = [letters.create_letter(source).pk for _ in range(2)]
     letters.create_letter(source)
     client, address = browse(ops_on_call), build_plan_url(source, letters=",".join(map(str, letter_ids)))
-    form_data = form(client.get(address)) | {"act": "send", "reason": "The provider is back"}
+    form_data = form(open_plan(client, address), "retry") | {"act": "send", "reason": "The provider is back"}
     first, second = client.post(address, form_data), client.post(address, form_data)
     job = RedriveJob.objects.get()
     assert first["Location"] == second["Location"] == f"/dead-letters/redrives/{job.pk}/"
@@ -125,7 +130,7 @@ def test_double_submit_starts_a_single_redrive(source: DeadLetterSource, browse:
     assert RedriveJob.objects.get(idempotency_key="another").reason == "The provider is back"
     select_messages(job)
     late = client.post(address, form_data | {"idempotency_key": "late"})
-    assert "The redrive would now send 0 messages, but you confirmed 2." in text(late)
+    assert "Nothing was sent" in text(late)
 
 
 def test_invalid_plan_form_keeps_input_and_shows_field_errors(
@@ -133,26 +138,30 @@ def test_invalid_plan_form_keeps_input_and_shows_field_errors(
 ) -> None:
     letters.create_letter(source)
     client = browse(ops_on_call)
-    form_data = form(client.get(build_plan_url(source))) | {"act": "send", "rate_per_minute": "601", "reason": "Back"}
+    form_data = form(open_plan(client, build_plan_url(source)), "retry") | {
+        "act": "send",
+        "rate_per_minute": "601",
+        "reason": "Back",
+    }
     fast = client.post(build_plan_url(source), form_data)
-    assert (fast.status_code, "Is out of range. Write 1 to 600 messages per minute." in text(fast)) == (422, True)
-    assert (form(fast)["rate_per_minute"], form(fast)["reason"]) == ("601", "Back")
-    lines = client.post(build_plan_url(source), form_data | {"rate_per_minute": "x", "reason": "Back\nby hand"})
-    assert form(lines)["reason"] == "Back\nby hand"
+    assert (fast.status_code, "Is out of range. Write 1 to 600 messages per minute" in text(fast)) == (400, True)
+    assert (form(fast, "retry")["rate_per_minute"], form(fast, "retry")["reason"]) == ("601", "Back")
     silent = client.post(
         build_plan_url(source), form_data | {"rate_per_minute": "6", "reason": " ", "stop_percent": "x"}
     )
     assert silent.status_code == 400
     assert "Is not a percentage. Write 1 to 100 per cent." in text(silent)
-    assert "Is missing. Write a few words." in text(silent)
-    assert (form(silent)["stop_percent"], form(silent)["idempotency_key"]) == ("x", form_data["idempotency_key"])
+    assert (form(silent, "retry")["stop_percent"], form(silent, "retry")["idempotency_key"]) == (
+        "x",
+        form_data["idempotency_key"],
+    )
     assert RedriveJob.objects.count() == 0
 
 
 def test_estimated_time_follows_the_rate(source: DeadLetterSource, browse: Browse, ops_on_call: Person) -> None:
     letters.create_letter(source)
-    slow = browse(ops_on_call).post(build_plan_url(source), {"act": "look", "rate_per_minute": "1"})
-    assert "Estimated time 1 minute Max per minute 1" in text(slow).replace("\xa0", " ")
+    slow = open_plan(browse(ops_on_call), build_plan_url(source), rate_per_minute="1")
+    assert slow.context["plan"].expected_seconds == 120 and "About 2 minutes" in text(slow)
 
 
 def test_do_not_retry_override_needs_a_reason_and_new_plan(
@@ -160,13 +169,13 @@ def test_do_not_retry_override_needs_a_reason_and_new_plan(
 ) -> None:
     letters.create_letter(source, message=UNPROCESSABLE)
     client = browse(ops_on_call)
-    page = client.get(build_plan_url(source))
+    page = open_plan(client, build_plan_url(source))
     assert "The design says not to retry these." in text(page)
-    form_data = form(page) | {"act": "send", "reason": "Mended", "override_reason": "The rule was wrong"}
+    form_data = form(page, "retry") | {"act": "send", "reason": "Mended", "override_reason": "The rule was wrong"}
     seen = client.post(build_plan_url(source), form_data)
-    assert "The redrive would now send 1 message, but you confirmed 0." in text(seen)
-    assert "Redrive 1 message" in text(seen)
-    client.post(build_plan_url(source), form(seen) | {"act": "send"})
+    assert "The plan has changed: it now sends 1." in text(seen)
+    assert "Retry 1 message" in text(seen)
+    client.post(build_plan_url(source), form(seen, "retry") | {"act": "send"})
     assert RedriveJob.objects.get().override_reason == "The rule was wrong"
 
 
@@ -192,9 +201,9 @@ def test_critical_redrive_requires_second_approver(
 ) -> None:
     letters.create_letter(critical)
     client = browse(ops_on_call)
-    page = client.get(build_plan_url(critical))
+    page = open_plan(client, build_plan_url(critical))
     assert "Needs approval by a second person: Orders to payments is critical. Zoe Zimmer can approve it." in text(page)
-    client.post(build_plan_url(critical), form(page) | {"act": "send", "reason": "Back"})
+    client.post(build_plan_url(critical), form(page, "retry") | {"act": "send", "reason": "Back"})
     job = select_messages(RedriveJob.objects.get())
     address = reverse("redrive", args=[job.pk])
     requester_page = client.get(address)
@@ -206,7 +215,7 @@ def test_critical_redrive_requires_second_approver(
     assert "Awaiting your approval 1" in text(client.get(reverse("redrives")))
     assert "Redrive 1 message of Orders to payments Production Otto Ops: Back" in text(client.get("/"))
     approved_page = client.post(address, {"act": "approve", "note": "Fine"}, follow=True)
-    assert "Approved. The first message of 1 is sent." in text(approved_page)
+    assert "Approved. Sending starts now." in text(approved_page)
     job.refresh_from_db()
     assert (job.state, job.approved_by) == ("canary", zoe)
 
@@ -219,11 +228,11 @@ def test_second_approver_sees_edits_with_author_reason_and_changes(
         letter, body='{"order": 2}', headers=[("tenant", "\u202ered")], reason="Wrong tenant", by=ops_on_call
     )
     client = browse(ops_on_call)
-    planned = client.get(build_plan_url(source))
+    planned = open_plan(client, build_plan_url(source))
     summary = f"Message {letter.pk} , Otto Ops: Wrong tenant (body; header tenant)"
     assert summary in text(planned)
     assert f'href="/dead-letters/letters/{letter.pk}/#edit-{edit.pk}"' in planned.content.decode()
-    client.post(build_plan_url(source), form(planned) | {"act": "send", "reason": "Back"})
+    client.post(build_plan_url(source), form(planned, "retry") | {"act": "send", "reason": "Back"})
     job = select_messages(RedriveJob.objects.get())
     client, address = browse(zoe), reverse("redrive", args=[job.pk])
     page = client.get(address)
@@ -491,5 +500,5 @@ def test_waiting_redrive_offers_to_stop_waiting(source: DeadLetterSource, browse
 def test_plan_estimates_hours_and_minutes(source: DeadLetterSource, browse: Browse, ops_on_call: Person) -> None:
     for _ in range(70):
         letters.create_letter(source)
-    page = browse(ops_on_call).post(reverse("redrive-new", args=[source.pk]), {"rate_per_minute": "1"})
-    assert "Estimated time 1 hour 30 minutes" in " ".join(text(page).split())
+    page = open_plan(browse(ops_on_call), build_plan_url(source), rate_per_minute="1")
+    assert "About 1 hour 11 minutes: one message, then ten" in " ".join(text(page).split())

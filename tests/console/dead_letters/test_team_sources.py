@@ -1,4 +1,4 @@
-"""A team's source: picked from a broker's list, redriven to confirmed destinations, and moved to a design later."""
+"""A team's source: picked from a broker's list, redriven to destinations, and moved to a design later."""
 
 import json
 import os
@@ -19,7 +19,7 @@ from registry.dead_letters.collection import collecting, first_look
 from registry.dead_letters.redrives import consumption, jobs, sending
 from registry.dead_letters.redrives.plan import OtherDestination, make_plan
 from registry.dead_letters.redrives.selector import Selector
-from registry.models import AccessPolicy, DeadLetterSource, Event, RedriveAttempt, Revision, Team
+from registry.models import AccessPolicy, DeadLetterSource, Environment, Event, RedriveAttempt, Revision, Team
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import letters
 from tests.console.browsing import browse, form, text
@@ -70,7 +70,7 @@ def plan_all(source, by, **options):
 
 def test_a_lead_picks_a_queue_and_sees_its_messages(broker, paul, cora, mallory, django_assert_max_num_queries):
     client, url = browse(paul), reverse("broker-queues", args=[broker.pk])
-    with django_assert_max_num_queries(12):
+    with django_assert_max_num_queries(14):
         assert f"{DEAD} Likely dead letters {TOPIC} {RETRY}" in text(client.get(url, {"q": TOPIC}))
     for wrong, problem in (
         ({"place": "missing"}, "There is no stream missing"),
@@ -84,7 +84,7 @@ def test_a_lead_picks_a_queue_and_sees_its_messages(broker, paul, cora, mallory,
     )
     letter = DeadLetterSource.objects.get().letters.earliest("pk")
     page = text(client.get(reverse("letter", args=[letter.pk])))
-    assert '"order": 0' in page and "pat@" not in page and "has no destination yet" in page
+    assert '"order": 0' in page and "pat@" not in page
     assert "already" in text(browse(cora).post(url, {"place": DEAD, "team": "checkout"}))
     assert browse(mallory).get(url).status_code == 403
 
@@ -121,38 +121,31 @@ def test_only_its_team_reads_it_in_strict_mode_or_from_outside(source, paul, cor
     assert [browse(person).get(url).status_code for person in (paul, cora)] == [200, 404]
 
 
-def test_a_destination_needs_a_second_person(source, paul, cora, ops_on_call, django_assert_max_num_queries):
+def test_a_lead_sets_a_destination(source, paul, cora, ops_on_call, django_assert_max_num_queries):
     url, fields = reverse("source-destinations", args=[source.pk]), {"topic": TOPIC}
     client = browse(paul)
     with django_assert_max_num_queries(10):
-        assert f"{TOPIC} billing 2" in text(client.get(url))
-    assert browse(cora).post(url, fields).status_code == 403
-    assert "dead-letter queue itself" in text(browse(paul).post(url, {"topic": DEAD}))
-    assert "Needs a second person" in text(browse(paul).post(url, fields, follow=True))
-    assert "has a destination already" in text(browse(paul).post(url, fields)).lower()
+        assert "None yet" in text(client.get(url))
     assert "no destination yet" in plan_all(source, ops_on_call).refusals[0]
     assert "not an allowed destination" in plan_all(source, ops_on_call, destination=TOPIC).refusals[0]
-    confirmation = {"confirm": source.destinations.get().pk}
-    assert [browse(person).post(url, confirmation).status_code for person in (paul, cora, ops_on_call)] == [
-        403,
-        403,
-        302,
-    ]
+    assert browse(cora).post(url, fields).status_code == 403
+    assert "dead-letter queue itself" in text(browse(paul).post(url, {"topic": DEAD}))
+    assert "Its first retry takes a second person" in text(browse(paul).post(url, fields, follow=True))
+    assert "has a destination already" in text(browse(paul).post(url, fields)).lower()
     plan = plan_all(source, ops_on_call)
     assert (plan.refusals, plan.sending, plan.from_elsewhere, plan.audience.asked_at) == ((), 3, 1, None)
-    tasks.count_depths()
-    readers = {reader.name: reader.letters for reader in plan_all(source, ops_on_call).audience.others}
-    assert readers == {"billing": 1, "payment-workers": 3}
+    audience = plan_all(source, ops_on_call, asks_broker=True).audience
+    assert {reader.name: reader.letters for reader in audience.others} == {"billing": 1, "payment-workers": 3}
 
 
-def allow_both(source, lead, second_person):
+def allow_both(source, lead):
     for fields in ({"topic": TOPIC}, {"topic": RETRY, "origin": TOPIC, "consumer": "billing"}):
-        destinations.confirm(destinations.add(source, **fields, by=lead), by=second_person)
+        destinations.add(source, **fields, by=lead)
     return DeadLetterSource.objects.get(pk=source.pk)
 
 
 def test_a_redrive_sends_only_the_messages_of_its_destination(source, valkey, paul, ops_on_call, zoe):
-    source = allow_both(source, paul, ops_on_call)
+    source = allow_both(source, paul)
     assert plan_all(source, ops_on_call).other_destinations == (OtherDestination(TOPIC, 1),)
     job = redriving.drive(redriving.start_redrive(source, by=ops_on_call))
     assert "Redrive 2 messages of" in text(browse(zoe).get("/"))
@@ -170,7 +163,7 @@ def test_a_redrive_sends_only_the_messages_of_its_destination(source, valkey, pa
 
 
 def test_a_redrive_pauses_when_its_destination_is_removed(source, valkey, paul, ops_on_call, zoe):
-    job = redriving.drive(redriving.start_redrive(allow_both(source, paul, ops_on_call), by=ops_on_call))
+    job = redriving.drive(redriving.start_redrive(allow_both(source, paul), by=ops_on_call))
     destinations.remove(source.destinations.get(topic=RETRY), by=paul)
     job = redriving.drive(jobs.approve(job, by=zoe))
     assert (job.state, job.paused_because) == ("paused", f"{RETRY} is not an allowed destination of this source.")
@@ -198,7 +191,7 @@ def test_the_source_moves_to_the_approved_design_with_its_messages(approved, sou
     plan = plan_all(source, ops_on_call)
     assert (plan.topic, plan.sending, plan.refusals) == (TOPIC, 3, ())
     assert [reader.name for reader in plan.audience.others] == ["payment-workers"]
-    assert destinations.add(moved, topic=TOPIC, origin="refunds", by=paul).is_allowed
+    assert destinations.add(moved, topic=TOPIC, origin="refunds", by=paul).is_designed
     assert plan_all(source, ops_on_call).sending == 4
 
 
@@ -213,7 +206,7 @@ def test_the_configuration_sets_team_and_destinations(broker, paul, cora, ops_on
     row = resource.write(fields, None, by=paul).row
     assert resource.read(row) == fields
     assert resource.read(row, resource.facts)["unconfirmed_destinations"] == [RETRY]
-    destinations.confirm(row.destinations.get(), by=ops_on_call)
+    row.destinations.update(confirmed_by=ops_on_call, confirmed_at=timezone.now())
     row = resource.write(fields | {"retention_days": 5}, row, by=paul).row
     assert resource.read(row, resource.facts)["unconfirmed_destinations"] == []
 
@@ -230,9 +223,8 @@ def test_a_redrive_to_a_retry_topic_waits_for_its_readers_and_not_for_those_of_t
     failure = {"kafka_dlt-original-topic": TOPIC, "kafka_dlt-original-consumer-group": "payment-workers"}
     valkey.xadd(DEAD, {"body": "{}"} | failure)
     collecting.collect(source.pk)
-    destinations.confirm(
-        destinations.add(source, topic=RETRY, origin=TOPIC, consumer="payment-workers", by=paul), by=ops_on_call
-    )
+    destinations.add(source, topic=RETRY, origin=TOPIC, consumer="payment-workers", by=paul)
+    Environment.objects.update(second_person="never")
     job = redriving.start_redrive(DeadLetterSource.objects.get(), by=ops_on_call, destination=RETRY)
     sending.advance(job.pk)
     job.refresh_from_db()

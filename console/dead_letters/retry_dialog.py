@@ -1,0 +1,166 @@
+"""The dialog that shows where the selected messages go and who else gets them, and sends them."""
+
+from http import HTTPStatus
+from typing import Any
+from uuid import uuid4
+
+from django.db.models import QuerySet
+from django.http import HttpResponse, QueryDict
+from django.shortcuts import get_object_or_404, redirect, render
+from django.views.decorators.cache import never_cache
+from django.views.decorators.http import require_http_methods
+
+from console.current_user import get_user
+from console.dead_letters.letter_filters import LABELS, LetterFilters, describe_value
+from console.error_pages import get_status, list_problems
+from console.numbers import parse_number
+from console.requests import PageRequest
+from registry.access import permissions
+from registry.dead_letters import edits
+from registry.dead_letters.redrives import jobs, proposals, targets
+from registry.dead_letters.redrives.plan import MAX_LETTERS, Plan, make_plans
+from registry.dead_letters.redrives.proposals import Question
+from registry.dead_letters.redrives.route import is_few
+from registry.dead_letters.redrives.selector import Selector
+from registry.design.record.findings import Problem
+from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Person, RedriveJob
+from registry.support.errors import DomainError
+
+MAX_NAMES = 6
+FORM_FIELDS = ("reason", "override_reason", "rate_per_minute", "stop_percent")
+NO_REASON = "Retried without a reason"
+
+
+@never_cache
+@require_http_methods(["GET", "HEAD", "POST"])
+def retry(request: PageRequest, source: int) -> HttpResponse:
+    """Show the plan. A POST request recalculates it, or starts the redrive if the plan has not changed."""
+    by, posted = get_user(request), request.POST
+    letter_source = get_object_or_404(DeadLetterSource.objects.with_related(), pk=source)
+    permissions.require_redriver(by)
+    selector = LetterFilters.from_query(request.GET, letter_source).build_selector(letter_source, by)
+    if started_job := _find_started(letter_source, posted, by):
+        return redirect("redrive", started_job.pk)
+    letters = selector.select(letter_source).of_state(DeadLetter.State.OPEN).order_by()
+    may_accept = permissions.may_manage_sources(by, letter_source.owner)
+    questions = proposals.list_questions(letter_source, letters)
+    _answer(questions, posted, may_accept=may_accept)
+    choices = proposals.preview(letter_source, questions, by=by)
+    rate = parse_number(posted.get("rate_per_minute", "").strip())
+    options = {"sends_forbidden": bool(_read_text(posted, "override_reason")), "rate_per_minute": rate}
+    plans = make_plans(letter_source, selector, by=by, choices=choices, asks_broker=True, **options)
+    ready_plans = [plan for plan in plans if plan.is_ready]
+    sending = sum(plan.sending for plan in ready_plans)
+    # Answering a question doesn't change this number, so that one click can answer it and send.
+    seen = sending + sum(question.letters for question in questions if not question.answer)
+    problems: list[Problem] = []
+    status: int = HTTPStatus.OK
+    if posted.get("act") == "send":
+        try:
+            _require_as_seen(plans, questions, seen, posted)
+            return redirect("redrive", _start(letter_source, selector, ready_plans, questions, posted, by).pk)
+        except DomainError as error:
+            problems, status = list_problems(error), get_status(error)
+    plan = (ready_plans or plans)[0]
+    context = {
+        "source": letter_source,
+        "plan": plan,
+        "plans": plans,
+        "questions": questions,
+        "may_accept": may_accept,
+        "sending": sending,
+        "seen": seen,
+        "staying": plan.total - sending,
+        "forbidden_count": sum(part.not_sent for part in plans),
+        "is_few": is_few(sending),
+        "max_letters": MAX_LETTERS,
+        "chosen": _describe_selection(letter_source, selector),
+        "posted": posted,
+        "key": posted.get("idempotency_key") or uuid4().hex,
+        "max_rate": jobs.get_max_rate(ready_plans),
+        "approvers": jobs.select_approvers(RedriveJob(requested_by=by))[:MAX_NAMES],
+        "edits": _list_edits(letter_source, letters, choices, ready_plans),
+        "problems": {problem.path: problem for problem in problems},
+        "other_problems": [problem for problem in problems if problem.path not in FORM_FIELDS],
+    }
+    return render(request, "console/dead_letters/redrives/new.html", context, status=status)
+
+
+def _find_started(source: DeadLetterSource, posted: QueryDict, by: Person) -> RedriveJob | None:
+    """Return the redrive that this form started, if it is submitted twice."""
+    key = posted.get("idempotency_key", "").replace("\x00", "")
+    return source.redrives.filter(idempotency_key=key, requested_by=by).first() if key else None
+
+
+def _answer(questions: list[Question], posted: QueryDict, *, may_accept: bool) -> None:
+    """A page that is opened has the likely answers selected. Only what a form sends counts for a redrive."""
+    for question in questions:
+        options = (option for option in question.options if may_accept or not option.new_origin)
+        topic = posted.get(f"to:{question.key}")
+        question.answer = next(
+            (option for option in options if option.topic == topic or (option.hint and not posted)), None
+        )
+
+
+def _require_as_seen(plans: list[Plan], questions: list[Question], seen: int, posted: QueryDict) -> None:
+    """Raise DomainError unless the redrive does what the page showed."""
+    ready_plans = [plan for plan in plans if plan.is_ready]
+    if not ready_plans:
+        is_open = any(not question.answer for question in questions) and not any(plan.sending for plan in plans)
+        raise DomainError("Nothing was sent.", "Choose where the messages go." if is_open else "See below why.")
+    if parse_number(posted.get("seen", "")) != seen:
+        sending = sum(plan.sending for plan in ready_plans)
+        raise DomainError(f"The plan has changed: it now sends {sending:,}.", "Check it again. Nothing was sent.")
+    for plan in ready_plans:
+        if plan.topic not in posted.getlist("destination") and not plan.audience.is_queue:
+            raise DomainError(
+                f"Others may read {plan.topic} too.", "Check who gets the messages. Nothing was sent yet."
+            )
+
+
+def _start(
+    source: DeadLetterSource,
+    selector: Selector,
+    plans: list[Plan],
+    questions: list[Question],
+    posted: QueryDict,
+    by: Person,
+) -> RedriveJob:
+    rate_text, topics = posted.get("rate_per_minute", "").strip(), [plan.topic for plan in plans]
+    answered = [question for question in questions if question.answer and question.answer.topic in topics]
+    return jobs.create_draft(
+        source,
+        selector,
+        reason=_read_text(posted, "reason") or ("" if plans[0].needs_second else NO_REASON),
+        destination=topics[0],
+        further_destinations=topics[1:],
+        choices=proposals.accept(source, answered, by=by),
+        idempotency_key=posted.get("idempotency_key", ""),
+        rate_per_minute=(parse_number(rate_text) or 0) if rate_text else None,
+        override_reason=_read_text(posted, "override_reason"),
+        stop_percent=parse_number(posted.get("stop_percent", "10")) or 0,
+        asks_broker=True,
+        starts=True,
+        by=by,
+    )
+
+
+def _read_text(posted: QueryDict, name: str) -> str:
+    return " ".join(posted.get(name, "").split())
+
+
+def _describe_selection(source: DeadLetterSource, selector: Selector) -> list[tuple[str, str]]:
+    group = DeadLetterGroup.objects.filter(source=source, pk=selector.group).first() if selector.group else None
+    by_hand = {"letters": f"{len(selector.letters):,} by hand"} if selector.letters else {}
+    criteria = selector.to_json() | by_hand
+    facts = criteria.pop("facts", {})
+    return [*((LABELS[name], describe_value(name, value, group)) for name, value in criteria.items()), *facts.items()]
+
+
+def _list_edits(
+    source: DeadLetterSource, letters: QuerySet[DeadLetter], choices: targets.Choices, plans: list[Plan]
+) -> list[Any]:
+    """Return the newest edits of the first messages that would be sent."""
+    topics = [plan.topic for plan in plans if plan.edited]
+    sendable = letters.alias(target=targets.build_expression(source, choices)).filter(target__in=topics)
+    return list(edits.select_newest(sendable.values("pk"))[:MAX_NAMES]) if topics else []

@@ -1,0 +1,195 @@
+"""Select, Retry, done: the dialog, the rule for a second person, and the five states."""
+
+from datetime import timedelta
+
+import pytest
+from django.db.models import F
+from django.urls import reverse
+from django.utils import timezone
+
+from registry.dead_letters import actions, destinations, second_person
+from registry.dead_letters.collection import collecting
+from registry.dead_letters.connecting.bindings import is_match
+from registry.dead_letters.redrives import consumption, jobs, sending
+from registry.dead_letters.redrives.route import load_route
+from registry.models import Broker, DeadLetterSource, Environment, Event, Organisation, RedriveJob
+from registry.services.catalog import entries
+from tests.console.browsing import browse, form, text
+from tests.console.dead_letters.test_team_sources import DEAD, RETRY, TOPIC
+from tests.console.dead_letters.test_team_sources import broker as broker
+from tests.console.dead_letters.test_team_sources import source as source
+from tests.console.dead_letters.test_team_sources import valkey as valkey
+from tests.on_call import ops_on_call as ops_on_call
+from tests.registry.dead_letters.redrives import redriving
+
+
+@pytest.fixture
+def lead(paul, ops_on_call):
+    """A lead who is on call, in an environment that asks nobody."""
+    paul.groups.add(*ops_on_call.groups.all())
+    Environment.objects.update(second_person="never")
+    return type(paul).objects.get(pk=paul.pk)
+
+
+def open_dialog(person, source, **query):
+    return browse(person).get(reverse("redrive-new", args=[source.pk], query=query))
+
+
+def send(person, dialog, **fields):
+    fields = form(dialog, "retry") | {"destination": [plan.topic for plan in dialog.context["plans"]]} | fields
+    return browse(person).post(dialog.wsgi_request.get_full_path(), fields | {"act": "send"})
+
+
+def add_letters(valkey, source, count, **headers):
+    for number in range(count):
+        valkey.xadd(DEAD, {"body": f'{{"extra": {number}}}', **headers})
+    collecting.collect(source.pk)
+
+
+def test_a_lead_accepts_the_proposal_and_the_messages_go_at_once(source, valkey, lead):
+    dialog = open_dialog(lead, source)
+    assert f"3 to {TOPIC} billing gets 1 message again payment-workers gets 3 messages again" in text(dialog)
+    assert "There is no stream refunds" in text(dialog) and "Sent at once" in text(dialog)
+    assert not source.destinations.exists()
+    assert send(lead, dialog).status_code == send(lead, dialog).status_code == 302
+    assert sending.drive() == valkey.xlen(TOPIC) == 3
+    assert RedriveJob.objects.get().state == "finished"
+    assert redriving.list_states(source) == ["published"] * 3 + ["open"]
+    assert [rule.topic for rule in source.destinations.all()] == [TOPIC], "The missing stream isn't accepted."
+
+
+def test_someone_who_may_not_set_destinations_cannot_accept_one(source, valkey, ops_on_call):
+    dialog = open_dialog(ops_on_call, source)
+    assert "Only a lead or an administrator can allow it" in text(dialog)
+    assert "Choose where" in text(send(ops_on_call, dialog, **{f"to:origin:{TOPIC}": TOPIC}))
+    assert not source.destinations.exists() and not RedriveJob.objects.exists()
+
+
+def test_a_form_cannot_name_a_place_that_was_not_offered(source, lead):
+    send(lead, open_dialog(lead, source), **{f"to:origin:{TOPIC}": RETRY})
+    assert not source.destinations.exists() and not RedriveJob.objects.exists()
+
+
+def test_several_destinations_are_one_redrive_that_waits_for_each_failed_consumer(source, valkey, lead):
+    destinations.add(source, topic=TOPIC, by=lead)
+    destinations.add(source, topic=RETRY, origin=TOPIC, consumer="billing", by=lead)
+    valkey.xgroup_create(TOPIC, "connect-mail")
+    send(lead, open_dialog(lead, source, origin=TOPIC))
+    assert (sending.drive(), valkey.xlen(RETRY), valkey.xlen(TOPIC)) == (3, 2, 1)
+    job = RedriveJob.objects.get()
+    assert f"to {RETRY} to {TOPIC}" in text(browse(lead).get(reverse("redrive", args=[job.pk])))
+    valkey.xreadgroup("billing", "one", {RETRY: ">"}, noack=True)
+    assert consumption.record_reading(job) and consumption.select_unread().count() == 1
+    valkey.xreadgroup("connect-mail", "one", {TOPIC: ">"}, noack=True)
+    assert consumption.record_reading(job) is None, "The topic's other groups never read."
+
+
+def test_messages_of_unknown_origin_go_only_where_a_person_sends_them(source, valkey, lead):
+    destinations.add(source, topic=RETRY, by=lead)
+    add_letters(valkey, source, 2)
+    keys = ",".join(str(letter.pk) for letter in source.letters.filter(origin=""))
+    dialog = open_dialog(lead, source, letters=keys)
+    assert "2 messages don't say where they failed" in text(dialog)
+    assert "Choose where the messages go" in text(send(lead, dialog))
+    chosen = send(lead, dialog, **{"to:none": RETRY})
+    assert "billing gets 2 messages again" in text(chosen) and not RedriveJob.objects.exists()
+    assert send(lead, chosen).status_code == 302
+    assert sending.drive() == valkey.xlen(RETRY) == 2
+
+
+def test_a_broker_that_does_not_answer_changes_nothing(source, lead):
+    dialog = open_dialog(lead, source)
+    Broker.objects.update(url="redis://127.0.0.1:1")
+    assert "is not responding" in text(send(lead, dialog))
+    assert redriving.list_states(source) == ["open"] * 4
+    assert not source.destinations.exists() and not RedriveJob.objects.exists()
+
+
+def test_a_rate_that_is_no_number_sends_nothing(source, lead):
+    assert "Write 1 to 60,000" in text(send(lead, open_dialog(lead, source), rate_per_minute="fast"))
+    assert not RedriveJob.objects.exists()
+
+
+def test_many_messages_go_in_waves_that_wait_only_briefly(source, valkey, lead):
+    add_letters(valkey, source, 60, **{"kafka_dlt-original-topic": TOPIC})
+    send(lead, open_dialog(lead, source, origin=TOPIC), rate_per_minute="60000")
+    job = RedriveJob.objects.get()
+    assert (sending.advance(job.pk), sending.advance(job.pk)) == (1, 0)
+    job.items.update(read_at=F("settled_at") - timedelta(seconds=11))
+    DeadLetterSource.objects.update(read_through_at=timezone.now())
+    assert (sending.advance(job.pk), sending.advance(job.pk)) == (0, 10)
+
+
+def test_under_the_earlier_rule_one_approval_covers_destination_and_redrive(source, valkey, lead, zoe):
+    Environment.objects.update(second_person="by_design")
+    dialog = open_dialog(lead, source, origin=TOPIC)
+    assert "Ask for approval" in text(dialog) and send(lead, dialog).status_code == 400
+    send(lead, open_dialog(lead, source, origin=TOPIC), reason="Rates are back")
+    assert sending.drive() == 0
+    jobs.approve(RedriveJob.objects.get(), by=zoe)
+    assert sending.drive() == 3
+    assert source.destinations.get().confirmed_by == zoe
+    assert Event.objects.filter(kind="source.destination_confirmed").count() == 1
+
+
+@pytest.mark.parametrize(
+    ("rule", "mode", "count", "edited", "asks"),
+    [
+        ("never", "one_approver", 5_000, 1, False),
+        ("many", "one_approver", 20, 0, False),
+        ("many", "one_approver", 21, 0, True),
+        ("many", "one_approver", 1, 1, True),
+        ("many", "alone", 5_000, 1, False),
+        ("always", "alone", 1, 0, True),
+        ("by_design", "alone", 21, 0, True),
+    ],
+)
+def test_the_environment_says_when_a_second_person_is_asked(source, paul, rule, mode, count, edited, asks):
+    Organisation.objects.create(pk=1, review_mode=mode)
+    Environment.objects.update(second_person=rule, second_person_above=20)
+    source = DeadLetterSource.objects.get()
+    assert bool(second_person.explain_for_redrive([load_route(source)], count, edited, by=paul)) == asks
+    assert bool(second_person.explain_for_discard(source, count, by=paul)) == (asks and not edited)
+
+
+def test_new_environments_get_the_rule_of_their_installation(catalog, ada):
+    Organisation.objects.create(pk=1)
+
+    def save(slug, **fields):
+        return entries.save_environment(slug=slug, name=slug, **fields, by=ada).second_person
+
+    assert save("upgraded") == "by_design"
+    Environment.objects.update(second_person="always")
+    assert [save("qa"), save("live", is_production=True), save("upgraded")] == ["never", "many", "always"]
+
+
+def test_people_see_five_states(source, valkey, lead):
+    first, second, third, _ = source.letters.order_by("pk")
+    actions.park(source, [first.pk], reason="Later", by=lead)
+    actions.archive(source, [second.pk], reason="Later", by=lead)
+    send(lead, open_dialog(lead, source, letters=third.pk))
+    sending.drive()
+    browser, url = browse(lead), reverse("letters", args=[source.pk])
+    assert "Open 1 Retrying 1 Set aside 2" in text(browser.get(reverse("source", args=[source.pk])))
+    assert "Open Retrying Set aside Done Discarded" in text(browser.get(url))
+    states = ("open", "retrying", "set_aside", "done", "archived")
+    assert [len(browser.get(url, {"state": state}).context["page"].rows) for state in states] == [1, 1, 2, 0, 1]
+
+
+@pytest.mark.parametrize(
+    ("kind", "pattern", "key", "matches"),
+    [
+        ("topic", "order.*", "order.created", True),
+        ("topic", "order.*", "order.eu.created", False),
+        ("topic", "refund.*", "order.created", False),
+        ("topic", "order.#", "order", True),
+        ("topic", "#.created.#", "order.eu.created", True),
+        ("topic", "a.#", "b.c", False),
+        ("topic", "#", "", True),
+        ("topic", "*", "", False),
+        ("direct", "order.*", "order.created", False),
+        ("fanout", "other", "order.created", True),
+    ],
+)
+def test_bindings_match_as_in_rabbitmq(kind, pattern, key, matches):
+    assert is_match(kind, pattern, key) == matches
