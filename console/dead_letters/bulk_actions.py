@@ -14,6 +14,7 @@ from django.views.decorators.http import require_http_methods
 from console.current_user import get_user
 from console.dead_letters.letter_filters import LetterFilters
 from console.dead_letters.letters import get_readable_source
+from console.dead_letters.statuses import STATUSES
 from console.error_pages import get_status
 from console.numbers import parse_number
 from console.requests import PageRequest
@@ -35,8 +36,7 @@ class ActionTexts:
 
 
 ACTION_TEXTS: Mapping[str, ActionTexts] = {
-    "archive": ActionTexts("Archive", "archived", "They are closed. You can reopen them until their retention ends."),
-    "park": ActionTexts("Park", "parked", "They are set aside. You can reopen them until their retention ends."),
+    "archive": ActionTexts("Set", "set aside", "You can reopen them until their retention ends.", after="aside"),
     "reopen": ActionTexts("Reopen", "open again", "They are open again."),
     "take": ActionTexts("Assign", "assigned to you", "They are assigned to you.", after="to me"),
     "discard": ActionTexts("Discard", "discarded", "Their content is deleted permanently.", after="permanently"),
@@ -50,7 +50,8 @@ def bulk_action(request: PageRequest, source: int) -> HttpResponse:
     by = get_user(request)
     letter_source = get_readable_source(source, by)
     filters = LetterFilters.from_query(request.GET, letter_source)
-    action = request.GET.get("act") or "archive"
+    # Released pages link to "park", which also meant setting aside.
+    action = request.GET.get("act", "").replace("park", "archive") or "archive"
     if action not in ACTION_TEXTS:
         raise Http404("Unknown action.")
     try:
@@ -74,6 +75,7 @@ def bulk_action(request: PageRequest, source: int) -> HttpResponse:
         "marked": filters.selected,
         "filters": [label for label, _ in filters.chips(group)],
         "sweep": plan,
+        "states": [(state, *STATUSES[state], count) for state, count in plan.states.items()],
         "act": action,
         "words": ACTION_TEXTS[action],
         "tabs": [

@@ -26,6 +26,7 @@ from registry.models import Broker, DeadLetterSource, Person, Team
 from registry.support.errors import Conflict, Invalid
 
 MAX_LISTED = 50
+TAKE_OVER = "take_over"
 
 
 class QueueForm(forms.Form):
@@ -50,6 +51,10 @@ class QueueForm(forms.Form):
         assert isinstance(team, forms.ModelChoiceField)
         team.queryset = permissions.select_teams_for_sources(by)
         team.initial = by.memberships.values_list("team__slug", flat=True).first()
+        if permissions.may_manage_catalog(by) and not Team.objects.exists():
+            self.fields["team"] = forms.CharField(
+                max_length=200, help_text="The name of your first team, which owns it."
+            )
         if not has_list:
             self.fields["place"].label = "Queue, stream or topic"
             self.fields["place"].required = True
@@ -82,12 +87,14 @@ def pick_queue(request: PageRequest, key: int) -> HttpResponse:
         except (Invalid, Conflict) as error:
             add_form_errors(form, error)
         else:
-            return _show_messages(source, by)
+            return _show_messages(source, by, takes_over=request.POST.get("act") == TAKE_OVER)
+    may_take_over = permissions.may_manage_catalog(by) or by.memberships.filter(is_lead=True).exists()
     context |= {
         "broker": broker,
         "form": form,
         "effects": BROKERS[broker.kind].look_risk,
-        "has_teams": Team.objects.exists(),
+        "take_over_risk": BROKERS[broker.kind].consume_risk if may_take_over else "",
+        "has_teams": permissions.may_manage_catalog(by) or Team.objects.exists(),
         "may_edit_broker": permissions.may_manage_catalog(by),
     }
     return render(request, "console/dead_letters/sources/pick.html", context, status=422 if form.errors else 200)
@@ -100,12 +107,16 @@ def look(request: PageRequest, source: int) -> HttpResponse:
     by = get_user(request)
     letter_source = get_object_or_404(select_sources(), pk=source)
     permissions.require_looker(by, letter_source.owner)
+    if request.POST.get("act") == TAKE_OVER:
+        return _show_messages(letter_source, by, takes_over=True)
+    may_keep = permissions.may_manage_sources(by, letter_source.owner)
     context: dict[str, Any] = {
         "source": letter_source,
+        "take_over_risk": BROKERS[letter_source.broker.kind].consume_risk if may_keep else "",
         "can_look": first_look.can_look(letter_source),
         "effects": BROKERS[letter_source.broker.kind].look_risk,
         "max_messages": first_look.MAX_MESSAGES,
-        "may_keep": permissions.may_manage_sources(by, letter_source.owner),
+        "may_keep": may_keep,
         "may_design": letter_source.integration is None and permissions.may_edit(by),
     }
     status: int = HTTPStatus.OK
@@ -156,8 +167,10 @@ def _list_queues(broker: Broker, text: str) -> dict[str, Any]:
     }
 
 
-def _show_messages(source: DeadLetterSource, by: Person) -> HttpResponse:
-    if first_look.can_look(source) and permissions.may_read_messages(by, source.pk):
+def _show_messages(source: DeadLetterSource, by: Person, *, takes_over: bool) -> HttpResponse:
+    if takes_over and first_look.can_look(source):
+        first_look.take_over(source, by=by)
+    elif first_look.can_look(source) and permissions.may_read_messages(by, source.pk):
         # The form said what a look changes, so the browser repeats its POST request there.
         return redirect("source-look", source.pk, preserve_request=True)
     return redirect("source", source.pk)

@@ -5,10 +5,11 @@ from dataclasses import dataclass, replace
 from typing import Any
 from urllib.parse import urlencode
 
-from django.db.models import Exists, OuterRef
+from django.db.models import Exists, OuterRef, Q
 from django.http import QueryDict
 
 from console import visible_text
+from console.dead_letters import statuses
 from console.list_pages import MAX_CHOICES, Choice
 from console.listings import clean_param
 from console.numbers import parse_number
@@ -21,7 +22,6 @@ from registry.support.errors import Invalid
 
 MAX_LENGTH = 300
 MAX_ERROR_CHOICES = 50
-State = DeadLetter.State
 LABELS: Mapping[str, str] = {
     "body": "Contains",
     "q": "Error, ID or key",
@@ -30,6 +30,7 @@ LABELS: Mapping[str, str] = {
     "error_class": "Error",
     "event_type": "Event",
     "origin": "Origin",
+    "consumer": "Consumer",
     "ordering_key": "Key",
     "assignee": "Assigned",
     "since": "Failed after",
@@ -74,7 +75,7 @@ class LetterFilters:
 
     def build_selector(self, source: DeadLetterSource, by: Person) -> Selector:
         """Return the selector for these filters, without the state. Raises Invalid."""
-        if self.state and self.state not in State.values:
+        if self.state and statuses.build_condition(self.state) is None:
             raise Invalid([Problem("state", "is not a message state", "Choose an option from the list.")])
         if self.unnamed_value:
             raise Invalid([Problem("fact_name", "is missing", "Choose the field or header whose value you typed.")])
@@ -86,7 +87,7 @@ class LetterFilters:
     def select_letters(self, source: DeadLetterSource, by: Person) -> DeadLetterQuerySet:
         """Return the matching messages, unordered. Raises Invalid."""
         rows = self.build_selector(source, by).select(source)
-        return rows.of_state(self.state) if self.state else rows
+        return rows.filter(statuses.build_condition(self.state) or Q())
 
     @property
     def query(self) -> str:
@@ -126,7 +127,7 @@ def build_menus(source: DeadLetterSource, filters: LetterFilters) -> dict[str, A
     groups = DeadLetterGroup.objects.filter(source=source).exclude(error_class="").order_by("-last_at", "-pk")
     errors = groups.values_list("error_class", flat=True)[:MAX_ERROR_CHOICES]
     return {
-        "states": State.choices,
+        "states": statuses.LABELS.items(),
         "ages": [(value, label) for value, (label, *_) in AGES.items()],
         # Options cannot contain badges for invisible characters. Errors that need one can be found through their cause.
         "errors": dict.fromkeys(
@@ -147,7 +148,7 @@ def _list_assignees(source: DeadLetterSource, selected: str) -> list[Choice]:
 def describe_value(name: str, value: Any, group: DeadLetterGroup | None) -> str:
     """Describe the value of a filter."""
     if name == "state":
-        return str(dict(State.choices).get(value, value)).lower()
+        return str(value).replace("_", " ")
     if name == "age":
         return AGES[value][0].lower() if value in AGES else value
     if name == "assignee" and value in (ME, NOBODY):

@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
+from console.dead_letters.statuses import STATUSES
 from registry.models import DeadLetter, LetterMove, RedriveAttempt
 
 State = DeadLetter.State
@@ -15,8 +16,8 @@ STATE_TEXTS: Mapping[str, str] = {
     State.RESOLVED: "processed, as reported by its consumer",
     State.PRESUMED_RESOLVED: "presumed processed: did not fail again in time",
     State.RETURNED: "failed again",
-    State.PARKED: "set aside",
-    State.ARCHIVED: "closed",
+    State.PARKED: "held back",
+    State.ARCHIVED: "no retry is planned",
     State.DISCARDED: "content deleted",
     State.EXPIRED: "content deleted after its retention period",
 }
@@ -43,20 +44,16 @@ class Step:
     """A change of state, with its details."""
 
     move: LetterMove
-    label: str
+    status: str
     words: str
 
 
 def build_steps(moves: Iterable[LetterMove]) -> list[Step]:
-    return [Step(move, _get_label(move.became), _describe_move(move)) for move in moves]
+    return [Step(move, STATUSES[move.became][0], _describe_move(move)) for move in moves]
 
 
 def describe_outcome(attempt: RedriveAttempt) -> str:
     return OUTCOMES.get(attempt.state, attempt.get_state_display().lower())
-
-
-def _get_label(state: str) -> str:
-    return str(State(state).label) if state in State.values else state
 
 
 def _describe_move(move: LetterMove) -> str:

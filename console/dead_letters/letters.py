@@ -7,7 +7,7 @@ from http import HTTPStatus
 from typing import Any
 
 from django.contrib import messages
-from django.db.models import OuterRef, Subquery
+from django.db.models import OuterRef, Q, Subquery
 from django.db.models.functions import Coalesce
 from django.http import HttpResponse
 from django.http.response import HttpResponseBase
@@ -20,14 +20,14 @@ from django_htmx.http import HttpResponseClientRefresh
 
 from console import charts
 from console.current_user import get_user
-from console.dead_letters import grouping, letter_filters, letters_export
+from console.dead_letters import grouping, letter_filters, letters_export, statuses
 from console.dead_letters.letter_filters import LetterFilters
 from console.error_pages import get_status, list_problems, render_error
 from console.listings import MAX_CURSOR_LENGTH, clean_param
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.dead_letters import actions, edits, guarantees, trends
+from registry.dead_letters import actions, edits, trends
 from registry.dead_letters.collection import first_look, reading_modes
 from registry.dead_letters.content import content_search
 from registry.dead_letters.redrives.route import Clause, Route, load_route
@@ -62,9 +62,9 @@ State = DeadLetter.State
 LIST_TEMPLATE = "console/dead_letters/letters.html"
 Action = Callable[[DeadLetterSource, Iterable[int], str, Person], int]
 ACTIONS: Mapping[str, tuple[str, Action]] = {
-    "park": ("parked", lambda source, keys, reason, by: actions.park(source, keys, reason=reason, by=by)),
+    "park": ("set aside", lambda source, keys, reason, by: actions.park(source, keys, reason=reason, by=by)),
     "reopen": ("open again", lambda source, keys, reason, by: actions.reopen(source, keys, reason=reason, by=by)),
-    "archive": ("archived", lambda source, keys, reason, by: actions.archive(source, keys, reason=reason, by=by)),
+    "archive": ("set aside", lambda source, keys, reason, by: actions.archive(source, keys, reason=reason, by=by)),
     "take": ("assigned to you", lambda source, keys, reason, by: actions.assign(source, keys, to=by, by=by)),
     "leave": ("assigned to no one", lambda source, keys, reason, by: actions.assign(source, keys, to=None, by=by)),
 }
@@ -115,7 +115,6 @@ def source(request: PageRequest, source: int) -> HttpResponse:
     context = {
         "source": letter_source,
         "risk": reading_modes.describe_risk(letter_source, letter_source.mode),
-        "grade": guarantees.get_redrive_guarantee(route),
         "depths": charts.draw_depths(levels),
         "oldest": charts.draw_ages(levels),
         "ages": [(name, count, charts.draw_share(count, peak)) for name, count in ages] if peak else [],
@@ -137,7 +136,6 @@ def source(request: PageRequest, source: int) -> HttpResponse:
         "may_redrive": permissions.may_redrive(by),
         "can_look": first_look.can_look(letter_source),
         "may_design": letter_source.integration is None and permissions.may_edit(by),
-        "needs_destination": letter_source.reads and not (letter_source.topic or letter_source.allowed_destinations),
     }
     return render(request, "console/dead_letters/source.html", context)
 
@@ -230,14 +228,14 @@ def _find_clauses(route: Route, keys: list[int]) -> dict[int, Clause]:
     return {key: clause for key, status, code in failures if (clause := route.find_clause(status, code))}
 
 
-def _count_letters(letter_source: DeadLetterSource) -> tuple[list[tuple[DeadLetter.State, int]], list[tuple[str, int]]]:
+def _count_letters(letter_source: DeadLetterSource) -> tuple[list[tuple[str, int]], list[tuple[str, int]]]:
     """Count the messages by state, and the undecided ones by age.
 
     Counting stops at `COUNTED_UP_TO + 1`, which means that there are more than `MAX_COUNT`.
     """
     now = timezone.now()
     of_source = DeadLetter.objects.filter(source=OuterRef("pk")).order_by()
-    querysets = {str(state): of_source.filter(state=state) for state in State}
+    querysets = {status: of_source.filter(statuses.build_condition(status) or Q()) for status in statuses.LABELS}
     for name, since, until in AGES:
         aged = of_source.filter(IS_UNDECIDED)
         aged = aged.filter(died_at__gt=now - since) if since else aged
@@ -246,14 +244,18 @@ def _count_letters(letter_source: DeadLetterSource) -> tuple[list[tuple[DeadLett
     counts = {f"count_{index}": count for index, count in enumerate(bounded)}
     row = DeadLetterSource.objects.filter(pk=letter_source.pk).annotate(**counts).values_list(*counts).get()
     totals = dict(zip(querysets, row, strict=True))
-    return [(state, totals[state]) for state in State if totals[state]], [(name, totals[name]) for name, _, _ in AGES]
+    return [(status, totals[status]) for status in statuses.LABELS if totals[status]], [
+        (name, totals[name]) for name, _, _ in AGES
+    ]
 
 
 def _load_listing(letter_source: DeadLetterSource, filters: LetterFilters, by: Person, cursor: str) -> Listing:
     try:
         selector = filters.build_selector(letter_source, by)
         letter_search = selector.find_search(letter_source)
-        page = selector.load_page(letter_source, search=letter_search, state=filters.state, cursor=cursor)
+        page = selector.load_page(
+            letter_source, search=letter_search, states=statuses.build_condition(filters.state), cursor=cursor
+        )
     except Invalid as error:
         if any(problem.path == "cursor" for problem in error.problems):
             raise

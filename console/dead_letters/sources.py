@@ -127,7 +127,7 @@ def source_settings(request: PageRequest, source: int) -> HttpResponse:
         "agreed_label": CONSENT_LABEL,
         "problems": problems,
         "grade": guarantees.get_redrive_guarantee(route),
-        "taken_in": guarantees.get_collection_guarantee(letter_source),
+        "collection_note": guarantees.describe_collection(letter_source),
         "by_design": guarantees.get_designed_policy(route).label,
     }
     return render(request, "console/dead_letters/sources/settings.html", context, status=422 if form.errors else status)

@@ -12,12 +12,13 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString, mark_safe
 
 from console import highlight, icons, policy_differences, verdicts, visible_text
-from console.dead_letters import redrive_progress
+from console.dead_letters import redrive_progress, statuses
 from registry.design.compatibility import Effect
 from registry.design.record import base, labels
 from registry.design.record.monitoring import Metric
 from registry.design.record.policy import Policy
 from registry.design.record.testing import Scenario
+from registry.models import DeadLetter
 from registry.models.topics import Declaration
 from registry.services.audit import event_names
 
@@ -68,14 +69,9 @@ _STATES |= {
     "paused": ("is-warn", "lock"),
     "finished": ("is-good", "done"),
     "cancelled": ("is-out", "cross"),
-    "queued": ("is-note", "outline"),
-    "publishing": ("is-note", "half"),
-    "published": ("is-note", "full"),
-    "resolved": ("is-good", "done"),
-    "presumed_resolved": ("is-good", "outline"),
-    "returned": ("is-bad", "past"),
-    "parked": ("is-warn", "lock"),
-    "archived": ("is-out", "past"),
+    "retrying": ("is-note", "half"),
+    "set_aside": ("is-out", "past"),
+    "done": ("is-good", "done"),
     "discarded": ("is-out", "cross"),
     "expired": ("is-out", "past"),
     "sending": ("is-note", "half"),
@@ -100,6 +96,14 @@ def state_badge(state: str, word: str = "") -> SafeString:
         color,
         icons.render_icon(shape),
         word or state.replace("_", " ").capitalize(),
+    )
+
+
+@register.simple_tag
+def letter_badge(letter: DeadLetter) -> SafeString:
+    status, note = statuses.describe(letter)
+    return (
+        format_html('{} <span class="small soft">{}</span>', state_badge(status), note) if note else state_badge(status)
     )
 
 

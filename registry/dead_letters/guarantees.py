@@ -19,20 +19,18 @@ class Guarantee:
     sentence: str
 
 
-def get_collection_guarantee(source: DeadLetterSource) -> Guarantee:
-    """Return how often a message of this source is collected."""
+def describe_collection(source: DeadLetterSource) -> str:
+    """Say how often a message of this source is collected."""
     if source.mode != Mode.CONSUME or BROKERS[source.broker.kind].assigns_message_ids:
-        return Guarantee("exact", "Each message is identified by its position and is stored once.")
+        return "Each message is identified by its position and is stored once."
     if source.place_kind in BROKERS[source.broker.kind].delivery_counting_kinds:
-        return Guarantee(
-            "exact",
+        return (
             "Messages are identified by their ID. Those without one are identified by content, headers and the queue's"
-            " delivery count. One may be stored twice only if two workers in a row stop while collecting it.",
+            " delivery count. One may be stored twice only if two workers in a row stop while collecting it."
         )
-    return Guarantee(
-        "at least once",
+    return (
         "Messages are identified by their ID. One without an ID may be stored twice if the worker stops while"
-        " collecting it, since classic queues do not count deliveries.",
+        " collecting it, since classic queues do not count deliveries."
     )
 
 

@@ -9,16 +9,18 @@ from django.db import transaction
 
 from registry.access import permissions
 from registry.brokers import BrokerError, BrokerMessage
-from registry.dead_letters import design_sync, failure_headers, sources
+from registry.dead_letters import design_sync, sources
 from registry.dead_letters.collection import collecting, schema_fetching
 from registry.dead_letters.collection.reading_modes import list_modes
 from registry.dead_letters.connecting import connections, places
-from registry.dead_letters.content import masking
-from registry.dead_letters.content.masking import Mask, MaskedPayload
+from registry.dead_letters.content import conventions
+from registry.dead_letters.content.masking import MaskedPayload
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.failure_headers import Failure
 from registry.models import Broker, DeadLetterSource, Person, Team
+from registry.services.catalog import entries
+from registry.support import names
 from registry.support.errors import Conflict, NotAllowed
 
 MAX_MESSAGES = 10
@@ -35,25 +37,37 @@ class Glimpse:
 
 
 def add_source(
-    team: Team, broker: Broker, *, place: str, place_kind: str = "", masked: Iterable[str] = (), by: Person
+    team: Team | str, broker: Broker, *, place: str, place_kind: str = "", masked: Iterable[str] = (), by: Person
 ) -> DeadLetterSource:
-    """Add a source if the broker has the place, and copy its first messages if it is a log."""
-    permissions.require_source_adder(by, team)
+    """Add a source if the broker has the place, and copy its first messages if it is a log. A name is a new team."""
     settings: dict[str, Any] = {"place": place, "place_kind": place_kind, "masked": list(masked)}
     # Validated first, so that the broker is only asked about a valid name, and outside a transaction.
     with transaction.atomic():
-        place = sources.define(team, broker, **settings, by=by).place
+        place = _define(team, broker, settings, by).place
         transaction.set_rollback(True)
     try:
         with connections.open(broker, place, place_kind) as client:
             depth = client.measure_depth()
     except BrokerError as error:
         raise Conflict(str(error), "Nothing was added.") from None
-    source = sources.define_and_copy(team, broker, **settings, by=by)
+    source = _define(team, broker, settings, by)
     DeadLetterSource.objects.filter(pk=source.pk).update(depth=depth.messages, oldest_at=depth.oldest_at)
     if source.reads:
         collecting.collect(source.pk, limit=1)
     return source
+
+
+@transaction.atomic
+def _define(team: Team | str, broker: Broker, settings: dict[str, Any], by: Person) -> DeadLetterSource:
+    if isinstance(team, str):
+        team = entries.save_team(slug=names.slugify(team) or "team", name=team, leads=[by], by=by)
+    return sources.define_and_copy(team, broker, **settings, by=by)
+
+
+def take_over(source: DeadLetterSource, *, by: Person) -> None:
+    """Take the messages out of a queue from now on, and store the first ones at once. The user has seen the risk."""
+    sources.change_mode(source, Mode.CONSUME, agreed=True, by=by)
+    collecting.collect(source.pk, limit=collecting.BATCH)
 
 
 def can_look(source: DeadLetterSource) -> bool:
@@ -96,7 +110,7 @@ def _lock_counted_queue(source: DeadLetterSource) -> DeadLetterSource:
 
 
 def _mask(source: DeadLetterSource, message: BrokerMessage, schemas: SourceSchemas) -> Glimpse:
-    payload = schemas.decode(PlainPayload(message.body, message.headers, message.key))
-    headers = Mask(source.masked).bind(payload).apply_to_headers(payload.headers)
-    failure = failure_headers.parse(headers, source.error_headers)
-    return Glimpse(masking.mask_payload(payload, source.masked), failure, message.delivered)
+    content = conventions.mask_with_failure(
+        source, schemas.decode(PlainPayload(message.body, message.headers, message.key))
+    )
+    return Glimpse(content, content.failure, message.delivered)

@@ -53,6 +53,7 @@ _TEXT_FILTER_LENGTHS = {
     "error_class": 300,
     "event_type": 300,
     "origin": 300,
+    "consumer": 300,
     "ordering_key": 300,
     "wire_id": 500,
     "assignee": 300,
@@ -71,6 +72,7 @@ class Selector:
     error_class: str = ""
     event_type: str = ""
     origin: str = ""
+    consumer: str = ""
     ordering_key: str = ""
     wire_id: str = ""
     assignee: str = ""
@@ -163,6 +165,7 @@ class Selector:
         *,
         search: LetterSearch | None = None,
         state: str = "",
+        states: Q | None = None,
         cursor: str = "",
         size: int = 50,
     ) -> Page[DeadLetter]:
@@ -170,21 +173,24 @@ class Selector:
 
         The cost doesn't grow with the number of messages: sorted filters use an index, others are searched as described
         at `paginate_search`. A query that takes longer than MAX_MS is stopped with advice on how to narrow it.
-        With `body`, the page has the matches that `search` has so far.
+        With `body`, the page has the matches that `search` has so far. `states` is a condition for several states.
         """
         rows = self._select_base(source, search or self.find_search(source)).select_related("assignee")
         if state:
             # With a state, the messages of a group are also sorted by an index.
             rows = rows.filter(state=state).filter(**({"group": self.group} if self.group else {}))
-        search_filters = [name for name in ("q", "error_class", "event_type", "origin", "facts") if getattr(self, name)]
+        search_filters = [
+            name for name in ("q", "error_class", "event_type", "origin", "consumer", "facts") if getattr(self, name)
+        ]
         search_filters += ["group"] if self.group and not state else []
         search_filters += ["assignee"] if self.assignee == NOBODY else []
+        search_filters += ["state"] if states else []
         if not search_filters:
             return paginate(rows, order="-died_at", cursor=cursor, size=size)
         self._refuse_short()
-        scan_condition = self._build_equality_filter() & self._build_scan_filter()
-        index_condition = self._build_equality_filter() & self._build_index_filter(source)
-        fix = "Add a time range or a state."
+        scan_condition = self._build_equality_filter() & self._build_scan_filter() & (states or Q())
+        index_condition = self._build_equality_filter() & self._build_index_filter(source) & (states or Q())
+        fix = "Add a time range."
         with limit_duration(MAX_MS, Problem(search_filters[0], "matches too many old messages", fix)):
             return paginate_search(
                 rows,
@@ -220,6 +226,7 @@ class Selector:
             "error_class": self.error_class,
             "event_type": self.event_type,
             "origin": self.origin,
+            "consumer": self.consumer,
             "assignee__isnull": self.assignee == NOBODY,
             "facts__contains": self.facts,
         }

@@ -1,4 +1,4 @@
-"""The confirmation page before all matching messages are archived, parked, opened, assigned or discarded."""
+"""The confirmation page before all matching messages are set aside, parked, opened, assigned or discarded."""
 
 from typing import Any
 
@@ -6,11 +6,11 @@ import pytest
 from django.test import Client
 from django.urls import reverse
 
-from registry.dead_letters import actions as acts
 from registry.dead_letters import bulk_actions
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from tests import letters
 from tests.console.browsing import browse, form, text
+from tests.letters import set_second_person_limit
 from tests.states import shared_fixture
 
 
@@ -39,14 +39,14 @@ def test_group_is_archived_after_confirming_the_count(
     assert url in linked
     with django_assert_num_queries(11):
         page = client.get(url)
-    assert "Archive 2 messages All with the cause TimeoutError, not only those on this page." in text(page)
-    assert "Open 2 Archived" in text(page)
+    assert "Set 2 messages aside All with the cause TimeoutError, not only those on this page." in text(page)
+    assert "Open 2 Set aside" in text(page)
     form_data = form(page)
     response = client.post(url, form_data | {"why": ""})
     assert (response.status_code, "why: is missing" in text(response)) == (400, True)
     letters.create_letter(source, error_class="TimeoutError")
     archived_page = client.post(url, form_data | {"why": "Sold out"}, follow=True)
-    assert "2 messages are archived." in text(archived_page)
+    assert "2 messages are set aside." in text(archived_page)
     assert list(source.letters.order_by("pk").values_list("state", flat=True)) == ["archived"] * 2 + ["open"] * 2
     assert "None of the selected messages" in text(client.post(url, form_data | {"why": "Again"}))
 
@@ -68,14 +68,14 @@ def test_bulk_action_above_the_batch_limit_asks_again(
 def test_bulk_discard_explains_the_two_person_rule(
     source: DeadLetterSource, client: Client, cora: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(acts, "SECOND_PERSON_THRESHOLD", 1)
+    set_second_person_limit(source, 1)
     for _ in range(2):
         letters.create_letter(source)
     page = client.get(build_url(source, act="discard"))
-    assert "Nothing to discard" in text(page)
+    assert "Nothing to change" in text(page)
     assert "Discarding these messages requires two people: there are more than 1." in text(page)
-    assert f'href="{build_url(source, act="archive")}">Archive them first' in page.content.decode()
-    assert "Open 2 Unchanged: not archived" in text(page)
+    assert f'href="{build_url(source, act="archive")}">Set them aside first' in page.content.decode()
+    assert "Open 2 Unchanged: not set aside" in text(page)
     assert client.post(build_url(source, act="discard"), {"count": 2, "newest": 9**9, "why": "x"}).status_code == 409
     assert not source.letters.exclude(state="open").exists()
 

@@ -1,0 +1,48 @@
+"""The five states that people see. The database and the API have twelve, which a note tells apart."""
+
+from collections.abc import Mapping
+
+from django.db.models import Q
+
+from registry.models import DeadLetter
+from registry.models.dead_letters.letters import IS_UNDECIDED
+
+State = DeadLetter.State
+LABELS: Mapping[str, str] = {
+    "open": "Open",
+    "retrying": "Retrying",
+    "set_aside": "Set aside",
+    "done": "Done",
+    "discarded": "Discarded",
+}
+STATUSES: Mapping[str, tuple[str, str]] = {
+    State.OPEN: ("open", ""),
+    State.UNCERTAIN: ("open", "delivery uncertain"),
+    State.QUEUED: ("retrying", "not sent yet"),
+    State.PUBLISHING: ("retrying", ""),
+    State.PUBLISHED: ("retrying", "sent"),
+    State.PARKED: ("set_aside", ""),
+    State.ARCHIVED: ("set_aside", ""),
+    State.RESOLVED: ("done", ""),
+    State.PRESUMED_RESOLVED: ("done", "presumed: it did not fail again"),
+    State.RETURNED: ("done", "failed again, as a new message"),
+    State.DISCARDED: ("discarded", ""),
+    State.EXPIRED: ("discarded", "expired"),
+}
+"""The status and the note for each state."""
+
+
+def describe(letter: DeadLetter) -> tuple[str, str]:
+    if letter.state == State.PARKED and letter.is_undecided:
+        return "open", "held: reopen it to retry"
+    return STATUSES[letter.state]
+
+
+def build_condition(name: str) -> Q | None:
+    """Return the condition for a status, or for a state as the API names it. None if there is no such name."""
+    if name == "open":
+        return IS_UNDECIDED
+    states = [state for state, (status, _) in STATUSES.items() if name in (status, state)]
+    if name == "set_aside":
+        return Q(state__in=states, moved_by__isnull=False) | Q(state=State.ARCHIVED)
+    return Q(state__in=states) if states else None
