@@ -123,9 +123,6 @@ class ChainCheckpoint(models.Model):
     class Meta:
         constraints = (models.UniqueConstraint(fields=("chain", "sequence"), name="checkpoint_once"),)
 
-    def __str__(self) -> str:
-        return f"{self.chain} {self.sequence}"
-
     @property
     def statement(self) -> bytes:
         """What the signature covers."""

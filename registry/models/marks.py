@@ -13,6 +13,3 @@ class DatabaseMark(models.Model):
 
     class Meta:
         constraints = (models.CheckConstraint(condition=Q(pk=1), name="one_mark"),)
-
-    def __str__(self) -> str:
-        return self.mark

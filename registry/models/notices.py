@@ -27,9 +27,6 @@ class Notice(models.Model):
             models.Index(fields=("person",), condition=Q(read_at__isnull=True), name="notice_unread"),
         )
 
-    def __str__(self) -> str:
-        return self.title
-
 
 class Nudge(models.Model):
     """A reminder or escalation that was sent, so that it isn't sent twice."""
@@ -45,9 +42,6 @@ class Nudge(models.Model):
 
     class Meta:
         constraints = (models.UniqueConstraint(fields=("review", "kind", "turn"), name="nudge_once"),)
-
-    def __str__(self) -> str:
-        return f"{self.kind} {self.turn} of {self.review}"
 
 
 class Webhook(models.Model):
@@ -120,9 +114,6 @@ class Delivery(models.Model):
             models.Index(fields=("next_attempt_at",), condition=Q(state="waiting"), name="delivery_waiting"),
             models.Index(fields=("webhook", "-id"), name="delivery_by_webhook"),
         )
-
-    def __str__(self) -> str:
-        return f"{self.kind} to {self.webhook}"
 
 
 class DeliveryAttempt(models.Model):

@@ -19,6 +19,3 @@ class AccessPolicy(models.Model):
             ("write_any_record", "Can write the design records of all teams"),
             ("audit", "Can read everything and change nothing"),
         )
-
-    def __str__(self) -> str:
-        return "strict" if self.is_strict else "open"

@@ -124,6 +124,3 @@ class Membership(models.Model):
     class Meta:
         ordering = ("-is_lead", "person__username")
         constraints = (models.UniqueConstraint(fields=("team", "person"), name="membership_once_per_team"),)
-
-    def __str__(self) -> str:
-        return f"{self.person} in {self.team}"

@@ -16,9 +16,6 @@ class AuthenticatorApp(models.Model):
     """The time step of the last accepted code. Only later codes are accepted, so that each works once."""
     created_at = models.DateTimeField(default=timezone.now)
 
-    def __str__(self) -> str:
-        return f"authenticator app of {self.person}"
-
 
 class Passkey(models.Model):
     """The public part of a WebAuthn credential."""
@@ -45,9 +42,6 @@ class RecoveryCode(models.Model):
     person = models.ForeignKey(Person, on_delete=models.CASCADE, related_name="+")
     digest = models.CharField(max_length=64)
 
-    def __str__(self) -> str:
-        return f"recovery code of {self.person}"
-
 
 class SignIn(models.Model):
     """Who started a browser session, how, and from where."""
@@ -73,9 +67,6 @@ class SignIn(models.Model):
                 condition=Q(method__in=["password", "second_factor", "passkey", "sso"]), name="sign_in_method_known"
             ),
         )
-
-    def __str__(self) -> str:
-        return f"session of {self.person}"
 
 
 class ProviderAnswer(models.Model):

@@ -33,9 +33,6 @@ class AttachedFile(models.Model):
             ),
         )
 
-    def __str__(self) -> str:
-        return self.sha256
-
     @property
     def is_picture(self) -> bool:
         return self.media_type != attached_files.DOWNLOAD

@@ -78,9 +78,6 @@ class ReferenceEntry(models.Model):
     class Meta:
         indexes = (models.Index(fields=("description", "id"), name="reference_entry_in_order"),)
 
-    def __str__(self) -> str:
-        return self.name
-
 
 class FollowedSource(models.Model):
     """An address that is read again and again, with the permissions of the user who entered it."""

@@ -78,9 +78,6 @@ class IndexedParty(models.Model):
             models.Index(fields=("team_slug", "revision"), name="indexed_party_by_team"),
         )
 
-    def __str__(self) -> str:
-        return f"{self.role} {self.system_slug}"
-
 
 class IndexedContract(models.Model):
     """A contract of the record, with the numbers that are compared between integrations."""
@@ -124,9 +121,6 @@ class IndexedContract(models.Model):
             ),
         )
 
-    def __str__(self) -> str:
-        return self.name
-
 
 class IndexedTopic(models.Model):
     """A topic or queue of the record."""
@@ -158,9 +152,6 @@ class IndexedTopic(models.Model):
             GinIndex(OpClass(Upper("name"), name="gin_trgm_ops"), name="indexed_topic_by_words"),
         )
 
-    def __str__(self) -> str:
-        return self.name
-
 
 class IndexedEvent(models.Model):
     """An event the record publishes."""
@@ -184,9 +175,6 @@ class IndexedEvent(models.Model):
             GinIndex(OpClass(Upper("type"), name="gin_trgm_ops"), name="indexed_event_by_words"),
         )
 
-    def __str__(self) -> str:
-        return self.name
-
 
 class IndexedFinding(models.Model):
     """A rule that had findings at the last check, with their number."""
@@ -207,6 +195,3 @@ class IndexedFinding(models.Model):
             ),
         )
         indexes = (models.Index(fields=("code", "revision"), name="indexed_finding_by_code"),)
-
-    def __str__(self) -> str:
-        return f"{self.code}: {self.count}"

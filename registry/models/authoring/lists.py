@@ -71,6 +71,3 @@ class ListPreference(models.Model):
             models.UniqueConstraint(fields=("person", "page"), name="list_preference_once"),
             models.CheckConstraint(condition=Q(page__in=LISTS), name="list_preference_page_known"),
         )
-
-    def __str__(self) -> str:
-        return f"{self.page} for {self.person}"

@@ -110,6 +110,3 @@ class Contribution(models.Model):
 
     class Meta:
         constraints = (models.UniqueConstraint(fields=("revision", "person"), name="contribution_once"),)
-
-    def __str__(self) -> str:
-        return f"{self.person} in {self.revision}"

@@ -56,9 +56,6 @@ class SearchEntry(models.Model):
             *(GinIndex(fields=("vector",), condition=Q(kind=kind), name=f"search_{kind}_by_words") for kind in KINDS),
         )
 
-    def __str__(self) -> str:
-        return f"{self.kind} {self.title}"
-
 
 class SearchWord(models.Model):
     """A word from the index, for partial and misspelled search terms. May be duplicated, and may remain after its text
@@ -72,6 +69,3 @@ class SearchWord(models.Model):
             models.Index(fields=("text",), name="search_word_by_text"),
             GinIndex(fields=("text",), opclasses=("gin_trgm_ops",), name="search_word_by_likeness"),
         )
-
-    def __str__(self) -> str:
-        return self.text

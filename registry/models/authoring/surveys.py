@@ -19,9 +19,6 @@ class Survey(models.Model):
     class Meta:
         ordering = ("-id",)
 
-    def __str__(self) -> str:
-        return f"{self.found} findings at {self.taken_at}"
-
 
 class SurveyFindingQuerySet(models.QuerySet["SurveyFinding"]):
     """Queries for the findings of a comparison."""
@@ -59,9 +56,6 @@ class SurveyFinding(models.Model):
             models.Index(fields=("code", "id"), name="survey_finding_by_rule"),
             models.Index(fields=("severity", "id"), name="survey_finding_by_severity"),
         )
-
-    def __str__(self) -> str:
-        return f"{self.code}: {self.message}"
 
     @property
     def here(self) -> RelatedPlace:

@@ -40,6 +40,3 @@ class Tagging(models.Model):
     class Meta:
         constraints = (models.UniqueConstraint(fields=("integration", "tag"), name="tag_once_per_integration"),)
         indexes = (models.Index(fields=("tag", "integration"), name="tagging_by_tag"),)
-
-    def __str__(self) -> str:
-        return f"{self.tag} on {self.integration}"

@@ -24,6 +24,3 @@ class Upload(models.Model):
         ordering = ("-created_at", "key")
         indexes = (models.Index(fields=("created_at",), name="upload_by_age"),)
         constraints = (models.CheckConstraint(condition=Q(sha256__regex=SHA256), name="upload_sha256_is_one"),)
-
-    def __str__(self) -> str:
-        return f"{self.filename} by {self.person_id}"

@@ -84,9 +84,6 @@ class Override(models.Model):
             models.Index(fields=("integration", "-begun_at"), name="override_of_integration"),
         )
 
-    def __str__(self) -> str:
-        return f"override {self.pk}"
-
     @property
     def is_running(self) -> bool:
         """Whether the override is active."""

@@ -106,6 +106,3 @@ class ReleaseCounter(models.Model):
     environment = models.OneToOneField(Environment, on_delete=models.CASCADE, primary_key=True, related_name="counter")
     number = models.PositiveBigIntegerField(default=0)
     epoch = models.PositiveIntegerField(default=1)
-
-    def __str__(self) -> str:
-        return f"{self.environment_id}: {self.number}"

@@ -82,9 +82,6 @@ class Rollout(models.Model):
             models.CheckConstraint(condition=Q(due_at__gt=F("started_at")), name="rollout_due_after_start"),
         )
 
-    def __str__(self) -> str:
-        return f"rollout {self.pk}"
-
     @property
     def is_running(self) -> bool:
         return self.state == self.State.RUNNING

@@ -68,6 +68,3 @@ class ScheduledRelease(models.Model):
             models.CheckConstraint(condition=Q(due_at__gt=F("scheduled_at")), name="scheduled_for_later"),
         )
         indexes = (models.Index(fields=("due_at", "id"), condition=Q(state="waiting"), name="scheduled_waiting"),)
-
-    def __str__(self) -> str:
-        return f"scheduled release {self.pk}"

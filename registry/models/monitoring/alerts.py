@@ -71,6 +71,3 @@ class Alert(models.Model):
             models.Index(fields=("-started_at", "-id"), name="alert_newest"),
             models.Index(fields=("started_at", "id"), condition=Q(ended_at__isnull=True), name="alert_unresolved"),
         )
-
-    def __str__(self) -> str:
-        return self.name

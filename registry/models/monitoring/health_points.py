@@ -42,6 +42,3 @@ class HealthPoint(models.Model):
             ),
         )
         indexes = (models.Index(fields=("step_seconds", "starts_at"), name="health_point_by_age"),)
-
-    def __str__(self) -> str:
-        return f"{self.integration_id} at {self.starts_at}"

@@ -34,9 +34,6 @@ class Measurement(models.Model):
             models.UniqueConstraint(fields=("consumer", "provider", "environment"), name="measurement_once"),
         )
 
-    def __str__(self) -> str:
-        return f"{self.consumer} → {self.provider}"
-
 
 class ObservationQuerySet(models.QuerySet["Observation"]):
     def current(self) -> Self:
@@ -102,6 +99,3 @@ class Observation(models.Model):
                 name="observation_by_traffic",
             ),
         )
-
-    def __str__(self) -> str:
-        return self.title

@@ -65,6 +65,3 @@ class ScenarioResult(models.Model):
             ),
         )
         indexes = (models.Index(fields=("reported_at",), name="scenario_result_by_time"),)
-
-    def __str__(self) -> str:
-        return f"{self.scenario}: {self.outcome}"

@@ -58,9 +58,6 @@ class SyntheticCheck(models.Model):
         )
         indexes = (models.Index(fields=("due_at",), condition=Q(due_at__isnull=False), name="synthetic_check_due"),)
 
-    def __str__(self) -> str:
-        return f"{self.contract} in {self.environment_id}"
-
 
 class SyntheticCheckHour(models.Model):
     """How many runs of a check passed and failed in one hour."""
@@ -73,9 +70,6 @@ class SyntheticCheckHour(models.Model):
     class Meta:
         constraints = (models.UniqueConstraint(fields=("synthetic_check", "hour"), name="synthetic_check_hour_once"),)
         indexes = (models.Index(fields=("hour",), name="synthetic_check_hour_by_time"),)
-
-    def __str__(self) -> str:
-        return f"{self.synthetic_check_id} at {self.hour}"
 
 
 class SyntheticCheckOutage(models.Model):
@@ -104,6 +98,3 @@ class SyntheticCheckOutage(models.Model):
             models.Index(fields=("synthetic_check", "-started_at"), name="synthetic_outage_of_check"),
             models.Index(fields=("ended_at",), name="synthetic_outage_by_end"),
         )
-
-    def __str__(self) -> str:
-        return f"{self.synthetic_check_id} from {self.started_at}"

@@ -85,9 +85,6 @@ class ObservedPair(models.Model):
             ),
         )
 
-    def __str__(self) -> str:
-        return f"{self.client_name} → {self.server_name}"
-
 
 class ObservedDay(models.Model):
     """The calls of a pair on one day in UTC."""
@@ -100,9 +97,6 @@ class ObservedDay(models.Model):
     class Meta:
         constraints = (models.UniqueConstraint(fields=("pair", "day"), name="observed_day_once"),)
         indexes = (models.Index(fields=("day",), name="observed_day_by_age"),)
-
-    def __str__(self) -> str:
-        return f"{self.pair_id} on {self.day}"
 
 
 class ObservedTopic(models.Model):
@@ -121,9 +115,6 @@ class ObservedTopic(models.Model):
     class Meta:
         constraints = (models.UniqueConstraint(fields=("broker", "name"), name="observed_topic_once"),)
 
-    def __str__(self) -> str:
-        return self.name
-
 
 class NameRule(models.Model):
     """What people decided about a name in telemetry: it is a system, or noise."""
@@ -140,6 +131,3 @@ class NameRule(models.Model):
             models.UniqueConstraint(fields=("name", "callee"), name="name_rule_once"),
             models.CheckConstraint(condition=Q(system__isnull=True) | Q(callee=""), name="name_rule_alias_or_ignored"),
         )
-
-    def __str__(self) -> str:
-        return self.name

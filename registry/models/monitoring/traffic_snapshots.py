@@ -19,6 +19,3 @@ class TrafficSnapshot(models.Model):
     class Meta:
         constraints = (models.UniqueConstraint(fields=("total", "at"), name="traffic_snapshot_once"),)
         indexes = (models.Index(fields=("at",), name="traffic_snapshot_by_time"),)
-
-    def __str__(self) -> str:
-        return f"{self.total_id} at {self.at}"

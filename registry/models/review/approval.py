@@ -113,9 +113,6 @@ class Delegation(models.Model):
         )
         indexes = (models.Index(fields=("delegate", "ends_at"), name="delegation_by_delegate"),)
 
-    def __str__(self) -> str:
-        return f"{self.delegate} for {self.holder}"
-
     @property
     def last_moment(self) -> datetime:
         """The last moment of the delegation, so that a delegation until 21 December is displayed with that date."""

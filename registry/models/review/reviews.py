@@ -493,9 +493,6 @@ class SignOff(models.Model):
             ),
         )
 
-    def __str__(self) -> str:
-        return f"{self.get_role_display()}: {self.printed_name}"
-
     @property
     def is_alone(self) -> bool:
         """Whether this signature approved the version without a second person. The mark is part of what is signed."""

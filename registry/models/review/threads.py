@@ -64,9 +64,6 @@ class Thread(models.Model):
         )
         indexes = (models.Index(fields=("revision",), condition=Q(resolved_at__isnull=True), name="thread_unresolved"),)
 
-    def __str__(self) -> str:
-        return f"{self.path or 'the whole record'}, by {self.opened_by}"
-
     @property
     def is_resolved(self) -> bool:
         """Whether the thread is resolved."""
@@ -110,9 +107,6 @@ class Comment(models.Model):
             models.CheckConstraint(condition=Q(outcome="") | Q(proposes=True), name="comment_outcome_of_a_proposal"),
         )
 
-    def __str__(self) -> str:
-        return f"{self.by}: {self.text[:40]}"
-
 
 class VisitQuerySet(models.QuerySet["Visit"]):
     """Queries for visited reviews."""
@@ -152,9 +146,6 @@ class Visit(models.Model):
     class Meta:
         constraints = (models.UniqueConstraint(fields=("person", "revision"), name="visit_once"),)
 
-    def __str__(self) -> str:
-        return f"{self.person} at {self.review}"
-
 
 class PendingComment(models.Model):
     """A comment that wasn't sent yet. Only its author can see it."""
@@ -179,9 +170,6 @@ class PendingComment(models.Model):
         )
         indexes = (models.Index(fields=("person", "revision"), name="pending_comment_of_person"),)
 
-    def __str__(self) -> str:
-        return f"{self.person}, not sent: {self.text[:40]}"
-
 
 class ViewedSection(models.Model):
     """A section a user marked as viewed. The mark is valid as long as the section's hash is unchanged."""
@@ -196,6 +184,3 @@ class ViewedSection(models.Model):
             models.UniqueConstraint(fields=("person", "revision", "section"), name="viewed_section_once"),
             models.CheckConstraint(condition=Q(section_hash__regex=SHA256), name="viewed_section_hash_is_sha256"),
         )
-
-    def __str__(self) -> str:
-        return f"{self.section}, viewed by {self.person}"
