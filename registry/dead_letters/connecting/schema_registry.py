@@ -82,11 +82,13 @@ class _ConfluentClient(_Client):
 
     def fetch_schema(self, path: str) -> tuple[str, list[Reference]]:
         answer = as_dict(self.fetch_json(path))
-        references = [
-            (as_text(entry.get("name")), f"/subjects/{_quote(entry, 'subject')}/versions/{_quote(entry, 'version')}")
-            for entry in map(as_dict, as_list(answer.get("references")))
-        ]
+        entries = map(as_dict, as_list(answer.get("references")))
+        references = [(as_text(entry.get("name")), self._locate_version(entry)) for entry in entries]
         return _require_text(answer.get("schema")), references
+
+    def _locate_version(self, entry: dict[str, Any]) -> str:
+        """A version that was deleted softly is still needed for the messages that were written with it."""
+        return f"/subjects/{_quote(entry, 'subject')}/versions/{_quote(entry, 'version')}?deleted=true"
 
 
 class _ApicurioClient(_Client):

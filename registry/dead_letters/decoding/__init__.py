@@ -152,13 +152,14 @@ def _decode_with(schema: WriterSchema, frame: Frame) -> Decoded:
 
 
 def _decode_with_design(frame: Frame, schemas: SchemaFinder) -> Decoded | None:
-    """The producer may have used another schema, so exactly one of the design's must fit all bytes."""
+    """The producer may have used another schema, so exactly one of the design's must fit: all bytes, or else some."""
     candidates = []
     for schema in schemas.list_designed():
         try:
             candidates.append(_decode_with(schema, frame))
         except DecodeError:
             continue
+    candidates = [candidate for candidate in candidates if not candidate[1].is_partial] or candidates
     if len(candidates) > 1:
         raise DecodeError("The schemas of several events fit it. Add the schema registry to the broker.")
     if not candidates:

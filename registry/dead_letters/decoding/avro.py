@@ -5,7 +5,7 @@ import io
 import json
 import math
 from decimal import Decimal
-from functools import lru_cache, partial
+from functools import lru_cache
 from typing import Any
 
 import fastavro
@@ -18,15 +18,27 @@ NON_FINITE = {"nan": "NaN", "inf": "Infinity", "-inf": "-Infinity"}
 
 
 def decode(content: bytes, schema: WriterSchema) -> Decoded:
-    codec = _compile(schema)
+    """A topic with several types of events has a union as its schema. Each body then starts with its branch."""
+    codecs = _compile(schema)
+    prefix = next((prefix for prefix in codecs if content.startswith(prefix)), None)
+    if prefix is None:
+        raise DecodeError("Its bytes don't fit its Avro schema.")
+    codec, content = codecs[prefix], content.removeprefix(prefix)
     text = codec.read(content)
-    return text, Layer("Avro", partial(codec.rewrite, content, text), codec.name)
+    return text, Layer("Avro", lambda edited: prefix + codec.rewrite(content, text, edited), codec.name)
 
 
 @lru_cache(maxsize=64)
-def _compile(schema: WriterSchema) -> "_Codec":
+def _compile(schema: WriterSchema) -> dict[bytes, "_Codec"]:
+    """Return the codecs by the bytes that choose them."""
     try:
-        return _Codec(schema)
+        types: dict[str, Any] = {}
+        for text in (*(text for _, text in schema.references), schema.text):
+            declaration = json.loads(text, object_hook=_drop_logical_type)
+            parsed: Any = fastavro.parse_schema(declaration, types, _ignore_default_error=True)
+        if isinstance(parsed, list):
+            return {_write_datum(index, "long"): _Codec(branch, types) for index, branch in enumerate(parsed)}
+        return {b"": _Codec(parsed, types)}
     except DecodeError:
         raise
     except Exception:
@@ -34,23 +46,32 @@ def _compile(schema: WriterSchema) -> "_Codec":
         raise DecodeError("Its schema is not a valid Avro schema, and the body is not JSON.") from None
 
 
+def _write_datum(datum: Any, schema: Any) -> bytes:
+    stream = io.BytesIO()
+    fastavro.schemaless_writer(stream, schema, datum)
+    return stream.getvalue()
+
+
 class _Codec:
-    def __init__(self, schema: WriterSchema) -> None:
-        self.types: dict[str, Any] = {}
-        for text in (*(text for _, text in schema.references), schema.text):
-            declaration = json.loads(text, object_hook=_drop_logical_type)
-            self.schema: Any = fastavro.parse_schema(declaration, self.types, _ignore_default_error=True)
-        self.name: str = self.schema.get("name", "") if isinstance(self.schema, dict) else ""
+    def __init__(self, schema: Any, types: dict[str, Any]) -> None:
+        self.types = types
+        self.schema = self._resolve(schema)
+        self.name: str = self.schema.get("name", "")
+        # fastavro only finds referenced types from within a record. One with a single field adds no bytes.
+        wrapper = {"type": "record", "name": "_Body", "fields": [{"name": "body", "type": self.name or schema}]}
+        self.wrapper = fastavro.parse_schema(wrapper, dict(types))
         # The compiled reader doesn't limit its depth, so a long chain of records would crash the process.
         reader = python_reader if self._is_recursive(self.schema, (), set()) else fastavro
-        self._read_datum = reader.schemaless_reader
+        self._read_datum: Any = reader.schemaless_reader
 
     def read(self, content: bytes) -> bytes:
         if len(content) > MAX_PARSED_SIZE:
             raise DecodeError(f"It is Avro of more than {MAX_PARSED_SIZE:,} bytes.")
         stream = io.BytesIO(content)
         try:
-            text = json.dumps(_to_json(self._read_datum(stream, self.schema, None)), ensure_ascii=False).encode()
+            text = json.dumps(
+                _to_json(self._read_datum(stream, self.wrapper, None)["body"]), ensure_ascii=False
+            ).encode()
         except Exception:
             raise DecodeError("Its bytes don't fit its Avro schema.") from None
         if stream.tell() != len(content):
@@ -65,12 +86,10 @@ class _Codec:
 
     def _write(self, text: bytes) -> bytes:
         datum = self._from_json(json.loads(text), self.schema, "")
-        stream = io.BytesIO()
         try:
-            fastavro.schemaless_writer(stream, self.schema, datum)
+            return _write_datum({"body": datum}, self.wrapper)
         except (ValueError, TypeError, ArithmeticError):
             raise EncodeError("has a number that is too large for its Avro schema") from None
-        return stream.getvalue()
 
     def _resolve(self, schema: Any) -> Any:
         return self.types.get(schema, {"type": schema}) if isinstance(schema, str) else schema

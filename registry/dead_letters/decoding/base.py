@@ -32,6 +32,8 @@ class Layer:
     encode: Callable[[bytes], bytes]
     type_name: str = ""
     """The name of the message's type, if the encoding has one."""
+    is_partial: bool = False
+    """Whether the body has fields that the schema doesn't have."""
 
 
 Decoded = tuple[bytes, Layer]

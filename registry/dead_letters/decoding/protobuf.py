@@ -31,9 +31,16 @@ def decode(content: bytes, schema: WriterSchema, choice: list[int] | str) -> Dec
         raise DecodeError("Its bytes don't fit its Protobuf schema, or it has an Any of an unknown type.") from None
     size = message.ByteSize()
     message.DiscardUnknownFields()
-    if message.ByteSize() != size:
-        raise DecodeError("It has fields that its Protobuf schema doesn't have.")
-    return text, Layer("Protobuf", partial(_encode, type(message)), message.DESCRIPTOR.full_name)
+    name = message.DESCRIPTOR.full_name
+    if message.ByteSize() == size:
+        return text, Layer("Protobuf", partial(_encode, type(message)), name)
+    if not message.ByteSize():
+        raise DecodeError("It has fields that its Protobuf schema doesn't have, and no others.")
+    return text, Layer("Protobuf without its unknown fields", _refuse_edit, name, is_partial=True)
+
+
+def _refuse_edit(_edited: bytes) -> bytes:
+    raise EncodeError("has fields that its Protobuf schema doesn't have, which an edit would lose")
 
 
 def _get_pool(message_class: type[Message]) -> Any:

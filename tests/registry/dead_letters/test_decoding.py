@@ -189,7 +189,7 @@ def test_an_edit_never_moves_another_value_to_a_different_branch_of_its_union():
         (build_record(("a", "Unknown")), b"\x02", "Its schema is not a valid Avro schema"),
         ("message A { optional B b = 1; }", b"\0", "Its Protobuf schema can't be used"),
         ("message A {", b"\0", "Its Protobuf schema is not valid"),
-        ("message A { optional int32 a = 1; }", b"\0\x10\x01", "It has fields that its Protobuf schema doesn't have."),
+        ("message A { optional int32 a = 1; }", b"\0\x10\x01", "that its Protobuf schema doesn't have, and no others."),
         ("message A {}", b"\x02\x06", "It is a message that its Protobuf schema doesn't have."),
     ],
     ids=range(9),
@@ -326,3 +326,26 @@ def test_any_bytes_are_decoded_or_left_as_they_are(start, rest, schema):
     payload = decode(start + rest, {"task": "a"}, Registered(schema), key=start + rest)
     assert payload.layers or payload.body == start + rest
     assert masking.mask_payload(payload, ["email"]).form in ("json", "hidden", "text")
+
+
+@pytest.mark.parametrize("is_inline", [False, True])
+def test_each_event_of_an_avro_union_is_read_and_edited_as_its_own_type(is_inline):
+    money = {"type": "record", "name": "acme.Money", "fields": [{"name": "cents", "type": "int"}]}
+    fields = [{"name": "id", "type": "string"}, {"name": "total", "type": "acme.Money"}]
+    events = [{"type": "record", "name": name, "fields": fields} for name in ("acme.Created", "acme.Cancelled")]
+    references = [(schema["name"], json.dumps(schema)) for schema in ([money] if is_inline else [money, *events])]
+    schemas = Registered(json.dumps(events if is_inline else ["acme.Created", "acme.Cancelled"]), *references)
+    payload = decode(b"\0\0\0\0\x01\x02\x06A-1\x0a", schemas=schemas)
+    assert (json.loads(payload.body), payload.type_name) == ({"id": "A-1", "total": {"cents": 5}}, "acme.Cancelled")
+    assert edit(payload, id="B") == b"\0\0\0\0\x01\x02\x02B\x0a"
+    assert "don't fit" in decode(b"\0\0\0\0\x01\x04\x06A-1\x0a", schemas=schemas).problem
+
+
+def test_protobuf_with_unknown_fields_is_shown_but_not_edited():
+    old, new = (f"message A {{ optional int32 a = 1; {more} }}" for more in ("", "optional int32 b = 2;"))
+    body = b"\0\0\0\0\x01\0\x08\x07\x10\x01"
+    payload = decode(body, schemas=Registered(old))
+    assert (json.loads(payload.body), "without its unknown fields" in payload.encodings) == ({"a": 7}, True)
+    with pytest.raises(EncodeError, match="an edit would lose"):
+        edit(payload, a=8)
+    assert json.loads(decode(body, schemas=Designed(WriterSchema(old), WriterSchema(new))).body) == {"a": 7, "b": 1}

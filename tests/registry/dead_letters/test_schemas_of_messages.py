@@ -111,7 +111,7 @@ REFERENCES = [{"name": "City", "subject": "a/city", "artifactId": "a/city", "ver
 REGISTRIES: dict[str, dict[str, object]] = {
     "": {
         "/schemas/ids/9": {"schema": TRIP, "references": REFERENCES},
-        "/subjects/a%2Fcity/versions/2": {"schema": CITY},
+        "/subjects/a%2Fcity/versions/2?deleted=true": {"schema": CITY},
     },
     "/apis/registry/v2": {
         "/ids/globalIds/9": TRIP,
