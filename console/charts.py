@@ -14,7 +14,6 @@ from registry.design.quantities.plurals import format_count
 STEP = 4
 BAR = 3
 HEIGHT = 40
-ARROWS = {"rising": "\N{BLACK UP-POINTING TRIANGLE}", "falling": "\N{BLACK DOWN-POINTING TRIANGLE}", "steady": "="}
 Bar = tuple[str, int, float, int, float, str]
 """The class, x, y, width and height of a bar, and its value in words."""
 
@@ -67,18 +66,14 @@ def draw_share(count: int, maximum: int) -> SafeString:
 
 
 def draw_trend(trend: Trend, *, with_axes: bool = False) -> SafeString:
-    """Draw two days of a group by hour. The text next to the chart says whether the failures are increasing."""
-    if trend.direction == "quiet":
+    """Draw two days of a group by hour."""
+    if not any(trend.hours):
         return format_html('<span class="soft">{}</span>', "None for two days")
     peak = max(trend.hours)
     chart = _draw("", len(trend.hours), _build_hourly_bars(trend.hours, peak, past_hours=DAY))
     return format_html(
-        '{}<p class="small"><span class="trend is-{}"><span aria-hidden="true">{}</span> {}</span> '
-        '<span class="soft">{}</span></p>',
+        '{}<p class="small soft">{}</p>',
         _add_axes(chart, top=f"{peak:,} an hour", start="2 days ago") if with_axes else chart,
-        trend.direction,
-        ARROWS[trend.direction],
-        trend.direction.capitalize(),
         f"{trend.last_day:,} in the last day, {trend.day_before:,} the day before",
     )
 

@@ -53,7 +53,6 @@ def cause(request: PageRequest, source: int, group: int) -> HttpResponse:
         "source": letter_source,
         "group": letter_group,
         "trend": charts.draw_trend(trend, with_axes=True),
-        "recent": trend.recent,
         "is_failing": quiet_for < STILL_FAILING,
         "newest": newest,
         "content": content,
@@ -77,7 +76,9 @@ def cause(request: PageRequest, source: int, group: int) -> HttpResponse:
 def _build_merge_context(group: DeadLetterGroup) -> dict[str, Any]:
     others = DeadLetterGroup.objects.filter(source=group.source_id, letters__gt=0).exclude(pk=group.pk)
     labels = {
-        other.pk: visible_text.replace_with_code_points(f"{other.title[:60]}: {(other.example or other.message)[:80]}")
+        other.pk: visible_text.replace_with_code_points(
+            f"{other.title[:60]}: {(other.example or other.message)[:80]} {other.consumer[:40]}"
+        )
         for other in others.order_by("-open_letters", "-pk")[:MAX_MERGE_CHOICES]
     }
     return {"other_groups": list(labels.items()), "merged_count": group.merged_groups.count()}

@@ -14,8 +14,6 @@ from registry.models import DeadLetterSource, GroupHour
 DAY = 24
 LEVEL_HOURS = 72
 HOUR = timedelta(hours=1)
-TREND_FACTOR = 1.5
-"""Failures are rising if there are at least this many times as many as the day before."""
 
 # Looks up one reading per hour and source, instead of reading all sixty, since there may be hundreds of sources.
 _DEPTHS = """
@@ -44,27 +42,12 @@ class Trend:
     hours: tuple[int, ...] = (0,) * 2 * DAY
 
     @property
-    def recent(self) -> int:
-        """Return the number of failures in the current hour, which may have just begun, and the one before."""
-        return sum(self.hours[-2:])
-
-    @property
     def last_day(self) -> int:
         return sum(self.hours[DAY:])
 
     @property
     def day_before(self) -> int:
         return sum(self.hours[:DAY])
-
-    @property
-    def direction(self) -> str:
-        """Return whether failures are rising, falling or steady, or quiet if there were none."""
-        last, before = self.last_day, self.day_before
-        if last == before:
-            return "steady" if last else "quiet"
-        if last >= before * TREND_FACTOR:
-            return "rising"
-        return "falling" if last * TREND_FACTOR <= before else "steady"
 
 
 def load_group_trends(groups: Iterable[int]) -> dict[int, Trend]:

@@ -3,7 +3,6 @@
 from datetime import timedelta
 from typing import Any
 
-import pytest
 from django.utils import timezone
 
 from registry.dead_letters import trends
@@ -40,16 +39,8 @@ def test_trend_covers_two_days_by_hour_oldest_first(source: DeadLetterSource) ->
     by_group = trends.load_group_trends([busy.pk, quiet.pk])
     trend = by_group[busy.pk]
     assert {place: count for place, count in enumerate(trend.hours) if count} == {0: 1, 23: 1, 24: 2, 47: 5}
-    assert (trend.last_day, trend.day_before, trend.direction) == (7, 2, "rising")
+    assert (trend.last_day, trend.day_before) == (7, 2)
     assert by_group[quiet.pk] == Trend()
-
-
-@pytest.mark.parametrize(
-    ("before", "last", "course"),
-    [(0, 0, "quiet"), (0, 1, "rising"), (1, 0, "falling"), (10, 14, "steady"), (10, 15, "rising"), (15, 10, "falling")],
-)
-def test_small_increase_is_not_a_rise(before: int, last: int, course: str) -> None:
-    assert Trend((before, *[0] * (2 * DAY - 2), last)).direction == course
 
 
 def test_hour_is_the_same_in_every_time_zone() -> None:
