@@ -15,7 +15,8 @@ KINDS_HELP = (
     " Leave empty for other brokers."
 )
 SECURITY_FIELDS = ("authority", "client_certificate", "client_key", "token_url", "token_scope")
-LIST_FIELDS = ("masked", "searchable", "origin_aliases")
+LIST_FIELDS = ("masked", "searchable")
+RARE_FIELDS = ("searchable", "returns_within_seconds", "unknown_policy", "partitioner")
 POLICIES = (("", "As in the design"), *DeadLetterSource.UnknownPolicy.choices)
 
 
@@ -48,14 +49,10 @@ class BrokerForm(forms.Form):
         help_text="Without user and password, such as amqps://rabbit.example.com:5671/orders.",
         widget=forms.TextInput(attrs={"inputmode": "url", "autocomplete": "off", "spellcheck": "false"}),
     )
-    credentials = forms.CharField(
-        required=False,
-        max_length=300,
-        help_text=(
-            f"Where user:password is stored: env:{VARIABLE_PREFIX}… or file:/… The registry doesn't store passwords."
-            " For SQS and MSK, aws:default uses the registry's own AWS role."
-        ),
-        widget=forms.TextInput(attrs={"autocomplete": "off", "spellcheck": "false"}),
+    credentials = _build_code_field(
+        "Credentials",
+        f"Where user:password is stored: env:{VARIABLE_PREFIX}… or file:/… The registry doesn't store passwords."
+        " For SQS and MSK, aws:default uses the registry's own AWS role.",
     )
     authority = _build_code_field("Authority", "The PEM file of a private authority: file:/…")
     client_certificate = _build_code_field("Client certificate", "A PEM file: file:/…")
@@ -66,18 +63,18 @@ class BrokerForm(forms.Form):
         max_length=500,
     )
     token_scope = _build_code_field("Token scope")
-    schema_registry_url = forms.CharField(
-        required=False,
+    management_url = _build_code_field(
+        "Management API",
+        "For RabbitMQ, to list queues and bindings, such as https://rabbit.example.com:15671. It gets the credentials.",
         max_length=500,
-        label="Schema registry",
-        help_text="For Avro and Protobuf messages. Apicurio's address ends in /apis/registry/v3 or v2.",
-        widget=forms.TextInput(attrs={"inputmode": "url", "autocomplete": "off", "spellcheck": "false"}),
     )
-    schema_registry_credentials = forms.CharField(
-        required=False,
-        max_length=300,
-        help_text="Where its user:password or token is stored.",
-        widget=forms.TextInput(attrs={"autocomplete": "off", "spellcheck": "false"}),
+    schema_registry_url = _build_code_field(
+        "Schema registry",
+        "For Avro and Protobuf messages. Apicurio's address ends in /apis/registry/v3 or v2.",
+        max_length=500,
+    )
+    schema_registry_credentials = _build_code_field(
+        "Schema registry credentials", "Where its user:password or token is stored."
     )
     is_active = forms.BooleanField(required=False, initial=True, label="In use")
 
@@ -123,7 +120,7 @@ class SourceSettingsForm(forms.Form):
         help_text="Then the content is deleted. Messages that wait for a decision are kept.",
     )
     max_redrives = forms.IntegerField(
-        initial=3, label="Redriven at most", help_text="Messages that fail more often are parked until someone decides."
+        initial=3, label="Retried at most", help_text="Messages that fail more often are held until someone decides."
     )
     returns_within_seconds = forms.IntegerField(
         initial=600,
@@ -131,27 +128,19 @@ class SourceSettingsForm(forms.Form):
         help_text="Messages that don't fail again within this time are presumed processed.",
     )
     unknown_policy = forms.ChoiceField(choices=POLICIES, required=False, label="When delivery is uncertain")
-    origin_aliases = forms.CharField(
-        required=False,
-        widget=forms.Textarea(attrs={"rows": 2, "spellcheck": "false"}),
-        label="Other origins",
-        help_text="Messages that failed elsewhere than in the topic are not redriven. List other topics, queues or"
-        " exchanges whose messages belong to it. Retry topics named after it needn't be listed. One per line.",
-    )
     partitioner = forms.ChoiceField(
         choices=DeadLetterSource.Partitioner.choices, required=False, label="Kafka partition"
     )
 
-    error_class_header = forms.CharField(
-        required=False,
-        max_length=200,
-        label="Header with the error's class",
-        help_text="Only if your own code writes it. The headers of Spring, NServiceBus and others are known.",
-    )
-    error_message_header = forms.CharField(required=False, max_length=200, label="Header with the error's message")
-    stack_header = forms.CharField(required=False, max_length=200, label="Header with the stack")
-
     units = {"retention_days": "days", "max_redrives": "times", "returns_within_seconds": "seconds"}
+
+    @property
+    def main_fields(self) -> list[forms.BoundField]:
+        return [field for field in self if field.name not in RARE_FIELDS]
+
+    @property
+    def rare_fields(self) -> list[forms.BoundField]:
+        return [field for field in self if field.name in RARE_FIELDS]
 
     @staticmethod
     def build_initial(source: DeadLetterSource) -> dict[str, Any]:
@@ -161,9 +150,6 @@ class SourceSettingsForm(forms.Form):
             "returns_within_seconds",
             "unknown_policy",
             "partitioner",
-            "error_class_header",
-            "error_message_header",
-            "stack_header",
             "is_active",
         )
         lines = {name: "\n".join(getattr(source, name)) for name in LIST_FIELDS}
@@ -192,8 +178,6 @@ class EditSourceForm(SourceSettingsForm):
         self.source = source
         if not BROKERS[source.broker.kind].has_partitions:
             del self.fields["partitioner"]
-        if not source.topic:
-            self.fields["origin_aliases"].widget = forms.HiddenInput()
         for field in self.fields.values():
             field.show_hidden_initial = True
 

@@ -1,4 +1,4 @@
-"""Open messages by error class, event type or origin, and the actions that change causes."""
+"""Open messages by error class, event type, origin or consumer, and the actions that change causes."""
 
 from collections import Counter
 from dataclasses import dataclass
@@ -15,7 +15,7 @@ from registry.dead_letters import causes
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource
 from registry.models.dead_letters.letters import UNDECIDED
 
-GROUPINGS = {"error_class": "Error class", "event_type": "Event type", "origin": "Origin"}
+GROUPINGS = {"error_class": "Error class", "event_type": "Event type", "origin": "Origin", "consumer": "Consumer"}
 MAX_COUNTED = 10_000
 MAX_ROWS = 50
 

@@ -22,8 +22,7 @@ from console.error_pages import get_status, list_problems, render_error
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.brokers import BROKERS
-from registry.dead_letters import actions, edits, sources
+from registry.dead_letters import actions, edits, failure_headers, sources
 from registry.dead_letters.content import contents
 from registry.dead_letters.content.hidden_values import HiddenValues
 from registry.dead_letters.content.masking import MAX_SHOWN_LENGTH, MaskedHeader
@@ -155,7 +154,7 @@ def _save_edit(request: PageRequest, dead_letter: DeadLetter, by: Person) -> Htt
     except DomainError as error:
         context = _build_form_context(dead_letter, edits.start(dead_letter, base=base, by=by), seen=seen, posted=posted)
         return render(request, EDIT_TEMPLATE, context | {"problems": list_problems(error)}, status=get_status(error))
-    messages.success(request, "Saved. A redrive sends the edited message after a second person approves it.")
+    messages.success(request, "Saved. A retry sends the edited message.")
     return redirect("letter", dead_letter.pk)
 
 
@@ -218,8 +217,7 @@ def _build_context(dead_letter: DeadLetter, by: Person) -> dict[str, Any]:
         "source": dead_letter.source,
         "clause": _find_clause(dead_letter),
         "content": content,
-        "cause": causes.describe_failure(content.headers, dead_letter.source.error_headers),
-        "age_note": BROKERS[dead_letter.source.broker.kind].age_note,
+        "meaning": failure_headers.explain_reason(content.failure.reason),
         "headers": [causes.build_row(header) for header in content.headers],
         "facts": {
             name: dead_letter.facts[name]
@@ -257,7 +255,7 @@ def _list_lineage(dead_letter: DeadLetter) -> list[DeadLetter]:
     """Return all dead letters of the same message, oldest first, or an empty list if it failed only once."""
     root = dead_letter.root_id or dead_letter.pk
     relatives = DeadLetter.objects.filter(Q(pk=root) | Q(root=root)).order_by("pk")
-    rows = list(relatives.only("state", "died_at", "parent_id", "error_class", "reason")[:MAX_LINEAGE])
+    rows = list(relatives.only("state", "moved_by_id", "died_at", "parent_id", "error_class", "reason")[:MAX_LINEAGE])
     return rows if len(rows) > 1 else []
 
 

@@ -129,8 +129,8 @@ class Description:
     has_subjects: bool = False
     limits_header_count: bool = False
     failure_record: FailureRecord | None = None
-    age_note: str = ""
-    """Explains the age of a message whose headers have no time of failure."""
+    keeps_sent_time: bool = False
+    """Whether the timestamp of a dead letter is still that of its first sending."""
     has_headers_in_body: Callable[[str, Headers], bool] = lambda _place_kind, _headers: False
     is_command_header: Callable[[str], bool] = lambda _name: False
     """Whether the broker would obey a header of this name. Such headers are never sent."""

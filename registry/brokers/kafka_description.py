@@ -51,7 +51,10 @@ KAFKA = Description(
     ),
     choose_login=_choose_login,
     reading_mode=Mode.CURSOR,
-    counting_notes={"": "Kafka does not report the age of the oldest message unless messages are read."},
+    counting_notes={
+        "": "Kafka does not report the age of the oldest message unless messages are read. It counts offsets, so with"
+        " transactions or compaction there are fewer messages."
+    },
     has_plain_topics=True,
     has_partitions=True,
     list_common_differences=lambda _: ["Each record gets the time of the redrive as its timestamp."],

@@ -56,15 +56,14 @@ RABBITMQ = Description(
     },
     consume_risk="Messages are removed from the queue once they are stored here. The registry needs to be the"
     " queue's only consumer, and waits while there is another one. Since RabbitMQ 4.0 quorum queues drop messages that"
-    " were returned too often: set delivery-limit to -1. Better, send dead letters to a stream, which is copied without"
-    ' loss: declare orders.dead with x-queue-type=stream and use a policy such as {"dead-letter-exchange": "",'
-    ' "dead-letter-routing-key": "orders.dead"}.',
+    " were returned too often: set delivery-limit to -1. A stream is copied instead, without risk.",
     look_risk="The messages are delivered to the registry and put back. They are marked as redelivered, and may"
     " change their place in the queue. A quorum queue raises their delivery count, so a look is refused unless the"
     " management API shows that it has no delivery-limit. Since RabbitMQ 4.0 that takes a limit of -1.",
     delivery_counting_kinds=(QUORUM,),
     has_management_api=True,
     has_routing_keys=True,
+    keeps_sent_time=True,
     failure_record=FailureRecord.DEATH_HEADERS,
     is_command_header=lambda name: name in ROUTING_HEADERS,
     list_common_differences=_list_common_differences,

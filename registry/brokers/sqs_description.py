@@ -41,7 +41,7 @@ SQS = Description(
     assigns_message_ids=True,
     limits_header_count=True,
     failure_record=FailureRecord.SOURCE_ARN,
-    age_note="SQS records when a message was sent, not when it failed. Its age is counted from then.",
+    keeps_sent_time=True,
     list_common_differences=lambda _: ["Each message gets a new SQS message ID, time, sender and deduplication ID."],
     list_differences=_list_differences,
 )

@@ -51,6 +51,8 @@ class BrokerEntry(Entry):
     """For OAUTHBEARER: the endpoint that exchanges the credentials for a token."""
     token_scope: str = ""
     """The scope that is requested there."""
+    management_url: str = ""
+    """For RabbitMQ: the address of its management API, which lists queues and bindings."""
     schema_registry_url: str = ""
     """The schema registry with which Avro and Protobuf bodies are decoded."""
     schema_registry_credentials: str = ""
@@ -97,7 +99,7 @@ def _sort_destinations(entries: list[DestinationEntry]) -> list[DestinationEntry
 
 class SourceFacts(Numbered):
     unconfirmed_destinations: list[str]
-    """The topics that a second person has yet to confirm in the browser."""
+    """The topics whose first redrive takes a second person, under the rule `by_design`."""
 
 
 class SourceSettingsEntry(Entry):
@@ -138,15 +140,21 @@ class SourceSettingsEntry(Entry):
     origin_aliases: Names = []
     """Other topics, queues and exchanges whose failed messages belong to the topic."""
     destinations: Annotated[list[DestinationEntry], AfterValidator(_sort_destinations)] = []
-    """Further destinations. A second person confirms those that the approved design doesn't name."""
+    """Further destinations."""
     partitioner: Annotated[str, one_of(Partitioner.values)] = "original"
     """How the partition of a redriven Kafka message is chosen."""
     error_class_header: str = ""
-    """The header in which the team's own code names the error's class."""
+    """The header, or the path of a field in the body, in which the team's own code names the error's class."""
     error_message_header: str = ""
-    """The header with the error's message."""
+    """The header or field with the error's message."""
     stack_header: str = ""
-    """The header with the stack."""
+    """The header or field with the stack."""
+    origin_header: str = ""
+    """The header or field with the topic or queue in which the message failed."""
+    id_header: str = ""
+    """The header or field with the ID of a message that has no other."""
+    removed_headers: Names = []
+    """Further headers that a redrive doesn't send, such as a count of retries."""
     is_active: bool = True
     """Whether the source is read."""
 
@@ -172,7 +180,7 @@ class DeadLetterSources(Resource[DeadLetterSource]):
         rules = sorted(row.destinations.all(), key=lambda rule: (rule.origin, rule.consumer))
         return {
             "destinations": [destinations.to_entry(rule) for rule in rules],
-            "unconfirmed_destinations": [rule.topic for rule in rules if not rule.is_allowed],
+            "unconfirmed_destinations": [rule.topic for rule in rules if rule.is_unconfirmed],
             "environment": row.broker.environment.slug,
             "broker": row.broker.slug,
             "agreed": row.mode != Mode.COUNTS,

@@ -17,6 +17,7 @@ from registry.dead_letters.content.personal_fields import list_personal_fields
 from registry.dead_letters.content.remasking import REFRESHING_SETTINGS, hide_newly_masked
 from registry.dead_letters.designs import find_designed_topic, get_served_design, to_broker_slug
 from registry.models import Broker, DeadLetterSource, Integration, Person, RedriveJob, Team
+from registry.models.dead_letters.sources import CONVENTIONS
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.validation import Validator
@@ -47,10 +48,8 @@ def define(
     returns_within_seconds: int = 600,
     origin_aliases: Iterable[str] = (),
     partitioner: str = Partitioner.ORIGINAL,
-    error_class_header: str = "",
-    error_message_header: str = "",
-    stack_header: str = "",
     by: Person,
+    **conventions: Any,
 ) -> DeadLetterSource:
     """Define a source for one topic of the approved design, or for a team. It is only counted until its owner agrees
     to more.
@@ -82,7 +81,7 @@ def define(
         returns_within_seconds=returns_within_seconds,
     )
     fields |= _validate_routing(validator, origin_aliases, partitioner)
-    fields |= _validate_error_headers(validator, error_class_header, error_message_header, stack_header)
+    fields |= _validate_conventions(validator, conventions, fields["masked"])
     validator.raise_if_invalid()
     if other and integration:
         return _move_to_design(other, integration, topic_fields, fields["masked"], by=by)
@@ -116,7 +115,7 @@ def _move_to_design(
         raise Conflict(f"{source.place} was just added to another design.", "Reload the page.")
     if locked_source.redrives.under_way().exclude(state=RedriveJob.State.DRAFT).exists():
         raise Conflict(f"A redrive from {source.place} is under way.", "Wait until it ends, or cancel it.")
-    _write(locked_source, {"integration": integration, "team": None, "readers_at": None, **topic_fields})
+    _write(locked_source, {"integration": integration, "team": None, **topic_fields})
     new_masks = [*masked, *list_personal_fields(get_served_design(locked_source))]
     before = {name: getattr(locked_source, name) for name in (*REFRESHING_SETTINGS, "searchable")}
     _write(locked_source, {"masked": list(dict.fromkeys([*locked_source.masked, *new_masks]))})
@@ -139,11 +138,9 @@ def change(
     returns_within_seconds: int,
     origin_aliases: Iterable[str] | None = None,
     partitioner: str = "",
-    error_class_header: str | None = None,
-    error_message_header: str | None = None,
-    stack_header: str | None = None,
     is_active: bool = True,
     by: Person,
+    **conventions: Any,
 ) -> DeadLetterSource:
     """Change how messages are stored and redriven. The place itself can't be changed: define another source instead."""
     locked_source = lock_source(source)
@@ -164,17 +161,24 @@ def change(
         fields["masked"] = locked_source.masked
     aliases = locked_source.origin_aliases if origin_aliases is None else origin_aliases
     fields |= _validate_routing(validator, aliases, partitioner or locked_source.partitioner)
-    fields |= _validate_error_headers(validator, error_class_header, error_message_header, stack_header)
+    fields |= _validate_conventions(validator, conventions, fields["masked"])
     validator.raise_if_invalid()
     before = {name: getattr(locked_source, name) for name in fields}
     if before != fields:
-        old_error_headers = locked_source.error_headers
         _write(locked_source, fields)
-        if locked_source.error_headers != old_error_headers:
+        if any(fields[name] != before[name] for name in conventions):
             causes.start_regrouping(locked_source, locked_source.letters.all())
         hide_newly_masked(locked_source, before)
         record_event("source.changed", locked_source, {"before": before, "after": fields}, by=by)
     return locked_source
+
+
+@transaction.atomic
+def change_conventions(source: DeadLetterSource, *, by: Person, **conventions: Any) -> DeadLetterSource:
+    locked_source = lock_source(source)
+    names = ("masked", "searchable", "retention_days", "max_redrives", "unknown_policy", "returns_within_seconds")
+    settings = {name: getattr(locked_source, name) for name in names}
+    return change(locked_source, **settings, **conventions, is_active=locked_source.is_active, by=by)
 
 
 @transaction.atomic
@@ -343,10 +347,15 @@ def _validate_routing(validator: Validator, origin_aliases: Iterable[str], parti
     }
 
 
-def _validate_error_headers(validator: Validator, *names: str | None) -> dict[str, str]:
-    """None leaves a setting as it is."""
-    settings = zip(("error_class_header", "error_message_header", "stack_header"), names, strict=True)
-    return {path: validator.clean_line(path, name, required=False) for path, name in settings if name is not None}
+def _validate_conventions(validator: Validator, conventions: dict[str, Any], masked: list[str]) -> dict[str, Any]:
+    """A convention that isn't named stays as it is."""
+    paths = [path for path in CONVENTIONS if path in conventions]
+    fields: dict[str, Any] = {path: validator.clean_line(path, conventions[path], required=False) for path in paths}
+    if fields.get("id_header") and Mask(masked).covers(fields["id_header"]):
+        validator.add_error("id_header", "is masked", "The ID identifies the message, so it can't be hidden.")
+    if "removed_headers" in conventions:
+        fields["removed_headers"] = _validate_names(validator, "removed_headers", conventions["removed_headers"])
+    return fields
 
 
 def _validate_names(validator: Validator, path: str, values: Iterable[str]) -> list[str]:

@@ -52,9 +52,10 @@ def test_letter_redriven_in_the_browser_reaches_its_stream(
     page = context.new_page()
     sign_in(page, live_server.url, ops)
     page.goto(live_server.url + reverse("redrive-new", args=[source.pk]))
-    expect(page.get_by_role("heading", level=1)).to_have_text("Redrive 1 message")
-    page.get_by_label("Reason", exact=True).fill("The provider is back")
-    page.get_by_role("button", name="Redrive 1 message").dblclick()
+    page.get_by_label(f"Send to {stream.name}").check()
+    expect(page.get_by_role("heading", level=1)).to_have_text("Retry 1 message")
+    expect(page.get_by_text("payment-workers gets 1 message again")).to_be_visible()
+    page.get_by_role("button", name="Retry").dblclick()
     expect(page.get_by_text("Collecting messages")).to_be_visible()
     job = RedriveJob.objects.get()
     sending.advance(job.pk)
@@ -97,7 +98,9 @@ def test_every_page_of_dead_letters_and_redrives_is_accessible_and_fits(
     source: DeadLetterSource,
     ada: Person,
     list_layout_problems: Callable[..., dict[str, list[str]]],
+    monkeypatch: pytest.MonkeyPatch,
 ) -> None:
+    monkeypatch.setattr("registry.dead_letters.redrives.route.FEW", 1)
     ada.groups.add(landscape.get_group("on-call"))
     keyed, unprocessable = (
         letters.create_letter(source, key=b"7"),
@@ -126,6 +129,7 @@ def test_every_page_of_dead_letters_and_redrives_is_accessible_and_fits(
         "dead-letters": reverse("dead-letters"),
         "source": reverse("source", args=[source.pk]),
         "destinations": reverse("source-destinations", args=[source.pk]),
+        "conventions": reverse("source-conventions", args=[source.pk]),
         "queues": reverse("broker-queues", args=[source.broker_id]),
         "letters": reverse("letters", args=[source.pk]),
         "all": reverse("letters-all", args=[source.pk]),
@@ -158,6 +162,23 @@ def test_every_page_of_dead_letters_and_redrives_is_accessible_and_fits(
         status = 409 if name == "letter-fixed-edit" else 200
         problems |= list_layout_problems(page, live_server.url + address, name, status=status)
     assert problems == {}
+
+
+def test_the_preview_of_conventions_follows_typing(
+    live_server: Any, context: BrowserContext, source: DeadLetterSource, ada: Person
+) -> None:
+    ada.groups.add(landscape.get_group("on-call"))
+    letters.create_letter(source, body=b'{"failure": {"text": "No stock"}}', headers=[("x-tries", "3")])
+    page = context.new_page()
+    sign_in(page, live_server.url, ada)
+    page.goto(live_server.url + reverse("source-conventions", args=[source.pk]))
+    preview, field = page.get_by_role("region", name="Preview"), page.locator("[name=error_message_header]")
+    field.fill("failure.txt")
+    expect(preview).to_contain_text("failure.txt matches nothing")
+    field.fill("failure.text")
+    expect(preview.get_by_text("No stock", exact=True)).to_be_visible()
+    expect(field).to_be_focused()
+    assert DeadLetterSource.objects.get(pk=source.pk).error_message_header == ""
 
 
 def test_untouched_edit_form_round_trips_byte_for_byte(

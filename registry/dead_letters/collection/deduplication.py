@@ -6,12 +6,13 @@ from datetime import datetime
 from django.db.models import Q
 from django.db.models.functions import Coalesce
 
-from registry.brokers import BROKERS, BrokerMessage
+from registry.brokers import ATTEMPT, BROKERS, BrokerMessage, get_header
 from registry.dead_letters import failure_headers
 from registry.dead_letters.collection import parsing
 from registry.dead_letters.collection.leases import SourceLease
-from registry.dead_letters.collection.parsing import TopicDesign
-from registry.dead_letters.content import payloads
+from registry.dead_letters.content import conventions, payloads
+from registry.dead_letters.content.payloads import PlainPayload
+from registry.dead_letters.failure_headers.base import clean_text
 from registry.dead_letters.redrives import returns
 from registry.models import DeadLetter, DeadLetterSource, RedriveAttempt
 from registry.models.dead_letters.letters import DeadLetterQuerySet
@@ -20,7 +21,7 @@ MAX_KEY_DISTANCE = 500
 """The keys of the messages in one batch differ by less than this."""
 
 
-def find_already_copied(reader: SourceLease, messages: Sequence[BrokerMessage], at: datetime) -> set[int]:
+def find_already_copied(reader: SourceLease, messages: Sequence[BrokerMessage]) -> set[int]:
     """Return the positions of messages that were copied from an earlier log: same place, time and bytes.
 
     This avoids duplicates when a log was reset a little, as after a failover, or moved to another cluster. If the
@@ -35,21 +36,18 @@ def find_already_copied(reader: SourceLease, messages: Sequence[BrokerMessage], 
         for identity in parsing.list_earlier_identities(source, message)
     }
     rows = DeadLetter.objects.filter(source=source, identity__in=positions)
+    # Earlier versions only stored the time of the failure.
+    stored = rows.values_list("identity", Coalesce("placed_at", "died_at"), "size", "payload__sha256")
     return {
         positions[identity]
-        for identity, failed_at, size, sha256 in rows.values_list("identity", "died_at", "size", "payload__sha256")
-        if _is_same(messages[positions[identity]], reader.design, failed_at, size, sha256, at)
+        for identity, stored_at, size, sha256 in stored
+        if _is_same(messages[positions[identity]], stored_at, size, sha256)
     }
 
 
-def _is_same(
-    message: BrokerMessage, design: TopicDesign, failed_at: datetime, size: int, sha256: str | None, at: datetime
-) -> bool:
-    message_failed_at = parsing.get_failure_time(
-        message, failure_headers.parse(parsing.mask_headers(message, design)), at
-    )
+def _is_same(message: BrokerMessage, stored_at: datetime, size: int, sha256: str | None) -> bool:
     is_same_body = payloads.hash_body(message.body) == sha256 if sha256 else len(message.body) == size
-    return message_failed_at == failed_at and is_same_body
+    return is_same_body and stored_at in (message.placed_at, failure_headers.parse(message.headers).died_at)
 
 
 def find_redelivered(source: DeadLetterSource, messages: Sequence[BrokerMessage], *, is_all: bool) -> dict[int, int]:
@@ -133,6 +131,7 @@ def match_own_attempts(source: DeadLetterSource, messages: Sequence[BrokerMessag
     claimed_attempts = {
         number: returns.parse_attempt_number(message.headers) for number, message in enumerate(messages)
     }
+    claimed_attempts |= _match_retried_tasks(source, messages)
     unchanged_attempts = _match_unchanged(source, messages)
     attempt_ids = {
         attempt_id
@@ -156,6 +155,19 @@ def match_own_attempts(source: DeadLetterSource, messages: Sequence[BrokerMessag
     return {
         number: attempts[attempt] for number, attempt in unchanged_attempts.items() if attempt in arrived_ids
     } | verified_attempts
+
+
+def _match_retried_tasks(source: DeadLetterSource, messages: Sequence[BrokerMessage]) -> dict[int, int]:
+    """Map positions to the last attempt at the same Dramatiq task. Its retries are new messages without headers."""
+    task_ids = {
+        number: clean_text(task["message_id"])
+        for number, message in enumerate(messages)
+        if not get_header(message.headers, ATTEMPT) and (task := conventions.parse_dramatiq_task(message.body))
+    }
+    attempts = RedriveAttempt.objects.filter(letter__source=source, letter__wire_id__in=task_ids.values())
+    sent_attempts = attempts.exclude(state=RedriveAttempt.State.REFUSED).order_by("claimed_at")
+    last_attempts = dict(sent_attempts.values_list("wire_id", "pk"))
+    return {number: last_attempts[task_id] for number, task_id in task_ids.items() if task_id in last_attempts}
 
 
 def _match_unchanged(source: DeadLetterSource, messages: Sequence[BrokerMessage]) -> dict[int, int]:
@@ -194,7 +206,9 @@ def _match_unchanged(source: DeadLetterSource, messages: Sequence[BrokerMessage]
 def _is_what_was_sent(source: DeadLetterSource, message: BrokerMessage, attempt: RedriveAttempt) -> bool:
     message_id = parsing.get_message_id(source, message)
     sha256: str | None = attempt.sent_sha256  # type: ignore[attr-defined]
-    return message_id == attempt.wire_id if message_id else sha256 == payloads.hash_body(message.body)
+    if attempt.wire_id in (message_id, conventions.read_id(source, PlainPayload(message.body, message.headers))):
+        return True
+    return not message_id and sha256 == payloads.hash_body(message.body)
 
 
 def find_known_identities(source: DeadLetterSource, letters: Iterable[DeadLetter]) -> set[str]:

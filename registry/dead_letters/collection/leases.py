@@ -11,6 +11,7 @@ from registry.dead_letters.collection.parsing import TopicDesign
 from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.models import DeadLetterSource
+from registry.models.dead_letters.sources import CONVENTIONS
 from registry.services.validation import truncate
 from registry.support.errors import locate_error
 
@@ -42,7 +43,7 @@ class SourceLease:
         self.source.origin_aliases = current.origin_aliases
         self.source.partitioner = current.partitioner
         self.source.allowed_destinations = current.allowed_destinations
-        for name in ("error_class_header", "error_message_header", "stack_header"):
+        for name in (*CONVENTIONS, "removed_headers"):
             setattr(self.source, name, getattr(current, name))
         self.design.mask = Mask(current.masked)
         self.design.writer_schemas = SourceSchemas(self.source)

@@ -19,7 +19,7 @@ from registry.dead_letters.collection.deduplication import (
     select_unsettled,
 )
 from registry.dead_letters.collection.leases import SourceLease
-from registry.dead_letters.content import payloads
+from registry.dead_letters.content import conventions, payloads
 from registry.dead_letters.redrives import returns
 from registry.models import DeadLetter, DeadLetterSource, RedriveAttempt
 from registry.services.validation import truncate
@@ -68,7 +68,7 @@ def store(
     now = timezone.now()
     source = lease.source
     redelivered = find_redelivered(source, messages, is_all=is_all)
-    copied_positions = find_already_copied(lease, messages, now)
+    copied_positions = find_already_copied(lease, messages)
     fresh_messages = [
         message
         for position, message in enumerate(messages)
@@ -125,7 +125,7 @@ def _build_letters(
         identities = find_known_identities(source, letters)
         for number in attempts:
             letter = letters[number]
-            if letter.identity not in identities:
+            if not letter.identity or letter.identity not in identities:
                 identities.add(letter.identity)
                 _link_to_parent(source, letter, messages[number], attempts[number], at)
     return list(zip(letters, messages, strict=True))
@@ -136,6 +136,8 @@ def _link_to_parent(
 ) -> None:
     if returns.parse_attempt_number(message.headers) == attempt.pk:
         lineage = returns.record_return(source, message, at)
+    elif conventions.parse_dramatiq_task(message.body):
+        lineage = returns.record_return_of(source, attempt, at)
     else:
         lineage = returns.record_unchanged_return(attempt, at)
     letter.parent = lineage.parent

@@ -9,9 +9,10 @@ from functools import partial
 from typing import Any, Self
 
 from registry import brokers
-from registry.brokers import BROKERS, BrokerMessage, Headers, Mode, get_header
+from registry.brokers import BROKERS, BrokerMessage, Headers, Mode, advisories, get_header
 from registry.dead_letters import decoding, failure_headers
-from registry.dead_letters.content import masking, payloads
+from registry.dead_letters.content import conventions, masking, payloads
+from registry.dead_letters.content.conventions import NO_MASK
 from registry.dead_letters.content.masking import HIDDEN, Mask, hash_key
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
@@ -34,11 +35,13 @@ MAX_ID_LENGTH = 500
 MAX_KEY_LENGTH = 300
 MAX_FACT_LENGTH = 300
 MAX_ATTEMPTS = 2**31 - 1
+GENERATED_ID = "reg:"
 ID = ("ce_id", "ce-id", "cloudevents:id", "cloudevents_id")
 TYPE = ("ce_type", "ce-type", "cloudevents:type", "cloudevents_type")
+TIME_COPYING_FAMILIES = frozenset({"Kafka Connect", "Kafka Streams"})
+"""They give a dead letter the timestamp of the record that failed."""
 FAILURE_COLUMNS = ("reason", "error_class", "message", "origin", "consumer")
 """The details of a failure that are stored with the message."""
-NO_MASK = Mask(())
 
 
 @dataclass(slots=True)
@@ -109,9 +112,7 @@ class ParsedBody:
     def get_text_at(self, path: str) -> str:
         """Return the value at a path such as customer.email as text, or "" if it isn't a scalar."""
         for start in (self.value, self.data):
-            node = start
-            for step in path.removeprefix("$.").split("."):
-                node = node.get(step) if isinstance(node, dict) else None
+            node = conventions.find_field(start, path)
             if isinstance(node, str | int | float | bool):
                 return str(node).lower() if isinstance(node, bool) else str(node)
         return ""
@@ -131,7 +132,7 @@ def build_dead_letter(
     payload = design.decode(message)
     body = parse_decoded_body(payload)
     mask = design.mask.bind(payload)
-    failure = failure_headers.parse(mask_headers(message, design), source.error_headers)
+    failure = conventions.read_failure(source, payload, design.mask)
     id_kind, identity = identify(source, message, attempt)
     letter = DeadLetter(
         source=source,
@@ -144,11 +145,12 @@ def build_dead_letter(
         position=truncate(message.position, 200),
         partition=truncate(message.partition, 100),
         size=len(message.body),
-        died_at=get_failure_time(message, failure, at),
+        died_at=_get_failure_time(source, message, failure, at),
+        placed_at=_to_utc(message.placed_at),
         harvested_at=at,
         unsettled_count=message.delivered if id_kind == DeadLetter.IdKind.WEAK else None,
         mark=message.mark if id_kind == DeadLetter.IdKind.WEAK else "",
-        **hide_id(source, _choose_wire_id(source, message, body), mask),
+        **hide_id(source, _choose_wire_id(source, message, payload, body), mask),
         **describe_payload(source, message, payload, body, mask),
     )
     letter.group = build_group(letter, payload, mask)
@@ -173,7 +175,7 @@ def describe_payload(
 ) -> dict[str, Any]:
     """Return the columns that follow from a payload and the source's settings. `mask` is bound to the payload."""
     headers = mask.apply_to_headers(payload.headers) if mask else payload.headers
-    failure = failure_headers.parse(headers, source.error_headers)
+    failure = conventions.read_failure(source, payload, mask)
     raw_payload = PlainPayload(original.body, original.headers, original.key)
     origin = messages.find_origin(source, raw_payload)
     destination = origin.destination
@@ -186,6 +188,7 @@ def describe_payload(
         "message": truncate(failure.message, 2_000),
         "origin": truncate(failure.origin, 300),
         "consumer": truncate(failure.consumer, 300),
+        "stream_position": truncate(advisories.get_position(original.headers), 300),
         "destination": messages.get_destination_name(source, origin),
         "origin_conflict": origin.conflict and _hide_conflict(origin.conflict, failure, mask),
         "differences": [
@@ -242,13 +245,12 @@ def build_group(letter: DeadLetter, payload: DecodedPayload, mask: Mask) -> Dead
     those that aren't hidden. Errors that only differ in masked values have the same cause.
     """
     source = letter.source
-    failure = failure_headers.parse(payload.headers, source.error_headers)
-    masked_failure = (
-        failure_headers.parse(mask.apply_to_headers(payload.headers), source.error_headers) if mask else failure
-    )
+    failure = conventions.read_failure(source, payload)
+    masked_failure = conventions.read_failure(source, payload, mask) if mask else failure
     root = failure_headers.find_root_error(masked_failure.stack)
-    is_task = payload.encodings.endswith(celery_tasks.LABEL)
-    key = failure_headers.compute_group_key(failure, task=payload.type_name if is_task else "", redact=mask.redact)
+    is_task = payload.encodings.endswith(celery_tasks.LABEL) or "Dramatiq" in failure.families
+    task = (payload.type_name or failure.event_type) if is_task else ""
+    key = failure_headers.compute_group_key(failure, task=task, redact=mask.redact)
     return DeadLetterGroup(
         source=source,
         key=key,
@@ -258,6 +260,7 @@ def build_group(letter: DeadLetter, payload: DecodedPayload, mask: Mask) -> Dead
         root_class=truncate(root.error_class, 300),
         example=truncate(root.message or letter.message, 300),
         location=truncate(next(iter(root.frames), letter.event_type if is_task else ""), 300),
+        consumer=truncate(masked_failure.failed_in, 300),
         first_at=letter.died_at,
         last_at=letter.died_at,
     )
@@ -313,16 +316,16 @@ def identify(source: DeadLetterSource, message: BrokerMessage, attempt: RedriveA
     return str(kind), _shorten_identity(identity)
 
 
-def mask_headers(message: BrokerMessage, design: TopicDesign) -> Headers:
-    """Return the headers without those that are masked by name."""
-    return design.mask.apply_to_headers(message.headers) if design.mask else message.headers
-
-
-def get_failure_time(message: BrokerMessage, failure: failure_headers.Failure, at: datetime) -> datetime:
-    """Return the time of the failure according to the headers, or else the broker, but no later than the time of
-    collection.
-    """
-    return min(at, _to_utc(failure.died_at) or _to_utc(message.placed_at) or at)
+def _get_failure_time(source: DeadLetterSource, message: BrokerMessage, failure: Failure, at: datetime) -> datetime:
+    """Return the time according to the headers, or else the broker, or else `at`, the time of collection."""
+    if died_at := _to_utc(failure.died_at):
+        return min(at, died_at)
+    placed_at = _to_utc(message.placed_at)
+    if not placed_at or BROKERS[source.broker.kind].keeps_sent_time or TIME_COPYING_FAMILIES & set(failure.families):
+        return at
+    # Other code may copy the timestamp too, but the message wasn't there when the source was last read to its end.
+    absent_at = source.read_through_at
+    return absent_at if absent_at and placed_at < absent_at < at else min(at, placed_at)
 
 
 def list_earlier_identities(source: DeadLetterSource, message: BrokerMessage) -> list[str]:
@@ -344,9 +347,10 @@ def _shorten_identity(identity: str) -> str:
     return f"{short_identity[:400]}#{hashlib.sha256(identity.encode(errors='surrogatepass')).hexdigest()}"
 
 
-def _choose_wire_id(source: DeadLetterSource, message: BrokerMessage, body: ParsedBody) -> str:
-    producer_id = get_message_id(source, message, body) or message.message_id
-    return truncate(producer_id, MAX_ID_LENGTH) or f"reg:{uuid.uuid4()}"
+def _choose_wire_id(source: DeadLetterSource, message: BrokerMessage, payload: PlainPayload, body: ParsedBody) -> str:
+    """A message is sent with this ID, so a convention must not replace one that it already has."""
+    producer_id = get_message_id(source, message, body) or conventions.read_id(source, payload) or message.message_id
+    return truncate(producer_id, MAX_ID_LENGTH) or f"{GENERATED_ID}{uuid.uuid4()}"
 
 
 def _get_event_type(headers: Headers, body: ParsedBody, failure: Failure) -> str:

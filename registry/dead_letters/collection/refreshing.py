@@ -12,7 +12,7 @@ from django.utils import timezone
 from registry.dead_letters import causes, failure_headers
 from registry.dead_letters.collection import parsing
 from registry.dead_letters.collection.parsing import TopicDesign
-from registry.dead_letters.content import payloads
+from registry.dead_letters.content import conventions, payloads
 from registry.dead_letters.content.masking import HIDDEN, Mask
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
@@ -24,7 +24,7 @@ from registry.support.sealing import DecryptionError, SourceCipher
 BATCH = 500
 MAX_BATCH_BYTES = 32_000_000
 MAX_RUN_S = 5
-GROUP_TEXTS = ("error_class", "reason", "message", "root_class", "example", "location")
+GROUP_TEXTS = ("error_class", "reason", "message", "root_class", "example", "location", "consumer")
 MAX_MISSING_SCHEMAS = 200
 NO_EXAMPLES = "jsonb_set(%(expressions)s, '{overtaken,examples}', '[]')"
 """Removes the example keys from a redrive plan."""
@@ -97,6 +97,9 @@ def refresh_batch(source_id: int, letters: QuerySet[DeadLetter]) -> int:
         return 0
     design = TopicDesign.load(source)
     stored_payloads = Payload.objects.in_bulk([letter.pk for letter in batch])
+    sent_ids = set(
+        source.letters.filter(pk__in=stored_payloads, redrive_attempts__isnull=False).values_list("pk", flat=True)
+    )
     new_groups: dict[DeadLetter, DeadLetterGroup] = {}
     has_new_keys = False
     for letter in batch:
@@ -106,7 +109,10 @@ def refresh_batch(source_id: int, letters: QuerySet[DeadLetter]) -> int:
         mask = design.mask.bind(payload) if payload else design.mask
         if original and payload:
             columns = _compute_columns(letter, original, payload, design, mask)
-            columns |= parsing.hide_id(source, payloads.decrypt_wire_id(letter, cipher=cipher), mask)
+            wire_id = payloads.decrypt_wire_id(letter, cipher=cipher)
+            if wire_id.startswith(parsing.GENERATED_ID) and letter.pk not in sent_ids and not letter.parent_id:
+                wire_id = truncate(conventions.read_id(source, payload), parsing.MAX_ID_LENGTH) or wire_id
+            columns |= parsing.hide_id(source, wire_id, mask)
         else:
             columns = _hide_error(letter, mask)
         changes = {name: value for name, value in columns.items() if getattr(letter, name) != value}

@@ -48,6 +48,7 @@ def save(
     client_key: str = "",
     token_url: str = "",
     token_scope: str = "",
+    management_url: str = "",
     schema_registry_url: str = "",
     schema_registry_credentials: str = "",
     is_active: bool = True,
@@ -69,6 +70,7 @@ def save(
         "client_key": broker_secrets.validate_file(validator, "client_key", client_key),
         "token_url": _validate_http_url(validator, "token_url", token_url),
         "token_scope": validator.clean_line("token_scope", token_scope, max_length=300, required=False),
+        "management_url": _validate_http_url(validator, "management_url", management_url).rstrip("/"),
         "schema_registry_url": _validate_http_url(validator, "schema_registry_url", schema_registry_url).rstrip("/"),
         "schema_registry_credentials": broker_secrets.validate_credentials(
             validator, "schema_registry_credentials", schema_registry_credentials
@@ -152,13 +154,15 @@ def get_from_schema_registry(broker: Broker, path: str, max_size: int, ends_at: 
 
 def get_from_management(broker: Broker, path: str, max_size: int, ends_at: float) -> outgoing_http.Response | None:
     """Send a request to RabbitMQ's management API, with the virtual host in place of {vhost}. Return None if the
-    broker's address doesn't name its port. Raises BrokerError.
+    broker has neither its address nor its port. Raises BrokerError.
     """
     address = _parse_address(broker)
-    if "management" not in address.options:
+    url = broker.management_url.removesuffix("/api")
+    if not url and "management" in address.options:
+        endpoint = Endpoint(address.endpoints[0].host, int(address.options["management"]))
+        url = f"{'https' if address.is_tls else 'http'}://{endpoint}"
+    if not url:
         return None
-    endpoint = Endpoint(address.endpoints[0].host, int(address.options["management"]))
-    url = f"{'https' if address.is_tls else 'http'}://{endpoint}"
     path = path.replace("{vhost}", quote(unquote(address.path[1:]) or "/", safe=""))
     return _get(broker, url + path, broker.credentials, max_size, ends_at)
 
@@ -256,11 +260,15 @@ def _validate_login(validator: Validator, kind: str, fields: dict[str, Any]) -> 
         validator.add_error("credentials", "are for AWS", "Use them with SQS, or with sasl=AWS_MSK_IAM in the address.")
     if fields["token_url"] and login is not Login.OAUTH:
         validator.add_error("token_url", "is not used", "Leave it empty, or add sasl=OAUTHBEARER to a Kafka address.")
+    if fields["management_url"] and not description.has_management_api:
+        validator.add_error("management_url", "is only for RabbitMQ", "Leave it empty.")
     if fields["token_scope"] and not fields["token_url"]:
         validator.add_error("token_scope", "is not used", "Leave it empty, or enter the token endpoint.")
     if fields["client_key"] and not fields["client_certificate"]:
         validator.add_error("client_certificate", "is missing", "Name the certificate that belongs to the key.")
-    uses_https = any(fields[name].startswith("https:") for name in ("schema_registry_url", "token_url"))
+    uses_https = any(
+        fields[name].startswith("https:") for name in ("management_url", "schema_registry_url", "token_url")
+    )
     if (fields["authority"] or fields["client_certificate"]) and not (address.is_tls or uses_https):
         fix = f"Begin it with {description.address.tls_scheme}://, or remove the certificates."
         validator.add_error("url", "doesn't use TLS", fix)

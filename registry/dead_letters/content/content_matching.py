@@ -8,9 +8,10 @@ from registry.dead_letters.content import hidden_values, masking
 from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.decoding import DecodedPayload
 from registry.design.record.findings import InvalidRecord
+from registry.support import exact_json
 
 _FIELD_AND_VALUE = re.compile(r"(?:\$\.)?([\w.:@#-]+?)\s*=\s*(.+)")
-_USUALLY_ESCAPED = re.compile(r"""["'\\/<>&]""")
+_ESCAPED_OR_REFORMATTED = re.compile(r"""["'\\/<>&\s:,{}\[\]]""")
 
 
 class ContentMatcher:
@@ -22,7 +23,7 @@ class ContentMatcher:
         field_match = _FIELD_AND_VALUE.fullmatch(self.text)
         self.field, self.value = (field_match[1], field_match[2].strip("\"'")) if field_match else ("", self.text)
         self.path = tuple(self.field.split("."))
-        self.plain_part = max(_USUALLY_ESCAPED.split(self.value), key=len)
+        self.plain_part = max(_ESCAPED_OR_REFORMATTED.split(self.value), key=len)
 
     def matches(self, payload: DecodedPayload) -> bool:
         if not self._may_match(payload):
@@ -59,13 +60,19 @@ class ContentMatcher:
             return False
         if mask and isinstance(fields, str):
             return False
-        return self._matches_fields(mask.apply(fields), ())
+        masked_fields = mask.apply(fields)
+        # A line that was copied from the message's page has other white space than the body.
+        shown = exact_json.dump(masked_fields, indent=0).casefold() if '"' in self.text else ""
+        return " ".join(self.text.split()) in " ".join(shown.split()) or self._matches_fields(masked_fields, ())
 
     def _matches_fields(self, node: Any, path: tuple[str, ...]) -> bool:
         if isinstance(node, dict):
             return any(self._matches_fields(member, (*path, name.casefold())) for name, member in node.items())
         if isinstance(node, list):
             return any(self._matches_fields(element, path) for element in node)
+        inner = masking.parse_embedded(node) if len(path) < masking.MAX_EMBEDDED_DEPTH else None
+        if inner and self._matches_fields(inner, path):
+            return True
         is_field = path[-len(self.path) :] == self.path
         return any(self.text in text or (is_field and text == self.value) for text in _spell(node))
 

@@ -1,19 +1,60 @@
 """Shows the content of a dead letter: masked, with one value revealed, or as a download."""
 
+from dataclasses import dataclass
+
 from django.db import transaction
+from django.db.models import prefetch_related_objects
 
 from registry.access import permissions
+from registry.dead_letters import failure_headers
 from registry.dead_letters.actions import record_letter_event
-from registry.dead_letters.content import masking, payloads
+from registry.dead_letters.collection import parsing, refreshing
+from registry.dead_letters.content import conventions, masking, payloads
 from registry.dead_letters.content.masking import MaskedPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.decoding import DecodedPayload
-from registry.models import DeadLetter, Person
+from registry.models import DeadLetter, DeadLetterSource, Person
 from registry.services.validation import MAX_REMARK_LENGTH, Validator, normalize_like_browser, truncate
 from registry.support.errors import Conflict, NotAllowed
+from registry.support.sealing import SourceCipher
 
 MAX_PATH_LENGTH = 500
 """The maximum length of the path to a hidden value in the audit log. A longer path is cut, and its hash is added."""
+PREVIEW_COUNT = 50
+
+
+@dataclass(frozen=True, slots=True)
+class Preview:
+    """One of the latest messages as a source's conventions read it."""
+
+    letter: DeadLetter
+    index: int
+    count: int
+    content: MaskedPayload
+    message_id: str
+    sent_names: list[str]
+    unmatched: list[str]
+    """The conventions that match none of the latest messages."""
+
+
+def preview(source: DeadLetterSource, index: int) -> Preview | None:
+    """Try the conventions of `source`, which needn't be saved. Only for people who may read its messages."""
+    latest = refreshing.limit_size(list(source.letters.filter(payload__isnull=False)[:PREVIEW_COUNT]))
+    if not latest or payloads.find_decryption_problem(source):
+        return None
+    cipher, schemas = SourceCipher(source.sealed_key), SourceSchemas(source)
+    prefetch_related_objects(latest, "payload")
+    samples = [schemas.decode(payloads.decrypt(letter, cipher=cipher)) for letter in latest]
+    matched = {name.lower() for sample in samples for name, _ in conventions.add_fields(source, sample)}
+    names = (*source.error_headers, source.origin_header, source.id_header, *source.removed_headers)
+    index %= len(latest)
+    letter, payload = latest[index], samples[index]
+    content = conventions.mask_with_failure(source, payload)
+    own_id = conventions.read_id(source, payload) if letter.wire_id.startswith(parsing.GENERATED_ID) else ""
+    message_id = content.values.redact(own_id) or letter.wire_id
+    sent_names = [name for name, _ in failure_headers.strip(payload.headers, source.broker.kind, source.unsent_headers)]
+    unmatched = [name for name in names if name and name.lower() not in matched]
+    return Preview(letter, index, len(latest), content, message_id, sent_names, unmatched)
 
 
 def decode(letter: DeadLetter) -> DecodedPayload:
@@ -25,7 +66,7 @@ def get_masked_content(letter: DeadLetter, *, by: Person) -> MaskedPayload:
     """Return the content of the message, without the values its source hides."""
     permissions.require_message_reader(by, letter)
     try:
-        return masking.mask_payload(decode(letter), letter.source.masked)
+        return conventions.mask_with_failure(letter.source, decode(letter))
     except Conflict as error:
         return MaskedPayload(error.message, "gone")
 

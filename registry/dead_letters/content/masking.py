@@ -15,6 +15,7 @@ from registry.dead_letters.content.hidden_values import HIDDEN as HIDDEN
 from registry.dead_letters.content.hidden_values import HiddenValues
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.decoding import MAX_PARSED_SIZE, DecodedPayload, xml_fields
+from registry.dead_letters.failure_headers import NO_FAILURE, Failure
 from registry.design.record.findings import InvalidRecord
 from registry.support import exact_json
 from registry.support.sealing import SourceCipher
@@ -30,6 +31,8 @@ CHARS_PER_INVALID = 10
 MIN_COPY_LENGTH = 4
 """A shorter value in another field, a key or an ID is taken for a coincidence, and not for a copy of a masked value."""
 _XML = re.compile(r"<(?:[?!]|[A-Za-z_][^<>]*/>|[A-Za-z_][^<>]*>.*</)", re.DOTALL)
+MAX_EMBEDDED_DEPTH = 20
+"""Below this depth, JSON in a string is hidden as a whole."""
 ENCODED = "data_base64"
 """The field of a CloudEvent that holds binary data, which isn't searched."""
 
@@ -66,6 +69,7 @@ class MaskedPayload:
     """The key as JSON, if it was written with a schema."""
     is_xml: bool = False
     """Whether the body is XML, which is displayed as JSON because values are hidden in it."""
+    failure: Failure = NO_FAILURE
 
     @property
     def is_hidden(self) -> bool:
@@ -162,6 +166,9 @@ class Mask:
 
     def _apply_to_header_part(self, value: Value, steps: tuple[str | int, ...]) -> Value:
         """Unlike a field of the body, a text keeps all but the masked values, so that errors stay readable."""
+        if not self.hides_sentences and (inner := self._open(value, steps)):
+            text = to_text(_embed(self._apply_to_header_part(inner, steps), inner, value))
+            return self.redact(text)
         if self.hides(steps) or self.is_opaque(value, steps):
             return HIDDEN
         if isinstance(value, dict):
@@ -190,6 +197,8 @@ class Mask:
 
     def apply(self, value: Any, steps: tuple[str | int, ...] = ()) -> Any:
         """Return the value with masks in place of hidden values."""
+        if inner := self._open(value, steps):
+            return _embed(self.apply(inner, steps), inner, value)
         if self.hides(steps) or self.is_opaque(value, steps) or self._is_copy(value):
             return HIDDEN
         if isinstance(value, dict):
@@ -200,6 +209,7 @@ class Mask:
 
     def iter_hidden_paths(self, value: Any, steps: tuple[str | int, ...] = ()) -> Iterator[tuple[str | int, ...]]:
         """Yield the paths of hidden values."""
+        value = self._open(value, steps) or value
         if self.hides(steps) or self.is_opaque(value, steps) or self._is_copy(value):
             yield steps
         elif isinstance(value, dict):
@@ -209,8 +219,13 @@ class Mask:
             for index, element in enumerate(value):
                 yield from self.iter_hidden_paths(element, (*steps, index))
 
+    def _open(self, value: Any, steps: tuple[str | int, ...]) -> Any:
+        """Return the JSON in a string whose fields can be masked one by one, or None."""
+        inner = parse_embedded(value) if self and len(steps) < MAX_EMBEDDED_DEPTH else None
+        return inner if inner and not self.hides(steps) and to_text(value).strip() not in self.values.values else None
+
     def is_opaque(self, value: Any, steps: tuple[str | int, ...] = ()) -> bool:
-        """Whether a value may contain hidden fields in a form that isn't parsed, such as JSON in a string or bytes."""
+        """Whether a value may contain hidden fields in a form that isn't parsed, such as XML in a string, or bytes."""
         if not self.paths or not isinstance(value, str | bytes):
             return False
         if steps and steps[-1] == ENCODED:
@@ -220,6 +235,18 @@ class Mask:
             return True
         decoded = spellings.decode_base64_text(text)
         return bool(decoded) and any(self._list_values(decoded, steps))
+
+
+def parse_embedded(value: Any) -> Any:
+    """Return the JSON object or list that a text consists of, or None."""
+    is_json = isinstance(value, str | bytes) and to_text(value).lstrip().startswith(("{", "["))
+    return hidden_values.unwrap(value) if is_json else None
+
+
+def _embed(masked: Any, unmasked: Any, text: Value) -> Value:
+    if masked == unmasked:
+        return text
+    return HIDDEN if masked == HIDDEN else exact_json.dump(masked)
 
 
 def _is_sentence(value: str | bytes) -> bool:
@@ -275,6 +302,7 @@ def get_value_at(payload: PlainPayload, path: str) -> str | None:
         return decode_if_mostly_text(payload.body) or _decode(payload.body)[0]
     node = parse_fields(payload.body)
     for step in path.removeprefix(f"{BODY}/").split("/"):
+        node = parse_embedded(node) or node
         name = step.replace("~1", "/").replace("~0", "~")
         if isinstance(node, dict) and name in node:
             node = node[name]

@@ -70,7 +70,7 @@ def _hide_errors(source: DeadLetterSource) -> None:
     for rows in (source.letters, source.groups):
         rows.exclude(message__in=("", HIDDEN)).update(message=HIDDEN)
         rows.exclude(reason__regex=r"^\w*$").update(reason=HIDDEN)
-    source.groups.update(root_class="", example="", location="")
+    source.groups.update(root_class="", example="", location="", consumer="")
     source.letters.exclude(facts={}).update(facts={})
 
 

@@ -134,7 +134,7 @@ def _find_hidden_changes(before: bytes, after: bytes, mask: Mask) -> tuple[str, 
 
 def _dump_at(value: Any, steps: Sequence[str | int]) -> str:
     for step in steps:
-        value = value[step]
+        value = (masking.parse_embedded(value) or value)[step]
     return exact_json.dump(value, sort_keys=True)
 
 

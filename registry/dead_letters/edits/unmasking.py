@@ -22,6 +22,8 @@ class Unmasker:
     def _unmask(self, new: Any, old: Any, steps: Steps) -> Any:
         if new == HIDDEN:
             return self._restore_hidden(old, steps)
+        if isinstance(new, str) and HIDDEN in new and (masking.parse_embedded(new) or masking.parse_embedded(old)):
+            return self._unmask_embedded(new, old, steps)
         if isinstance(new, dict):
             old_members = old if isinstance(old, dict) else {}
             return {
@@ -31,6 +33,12 @@ class Unmasker:
         if isinstance(new, list):
             return self._unmask_list(new, old if isinstance(old, list) else [], steps)
         return new
+
+    def _unmask_embedded(self, new: str, old: Any, steps: Steps) -> str:
+        new_fields, old_fields = masking.parse_embedded(new), masking.parse_embedded(old)
+        if not (new_fields and old_fields):
+            return self._mark_lost(steps)
+        return exact_json.rewrite(old.encode(), self._unmask(new_fields, old_fields, steps)).decode()
 
     def _restore_hidden(self, old: Any, steps: Steps) -> Any:
         if old is not _NOTHING and next(self.mask.iter_hidden_paths(old, steps), None) == steps:
@@ -77,4 +85,4 @@ def _dump(value: Any) -> str:
 def _contains_mask(value: Any) -> bool:
     if isinstance(value, dict):
         return any(_contains_mask(member) for member in value.values())
-    return any(_contains_mask(element) for element in value) if isinstance(value, list) else bool(value == HIDDEN)
+    return any(_contains_mask(element) for element in value) if isinstance(value, list) else HIDDEN in str(value)

@@ -13,7 +13,7 @@ from registry.brokers import BROKERS
 from registry.brokers.base import AMQP_TYPES, REDIS_FIELDS, REGISTRY_PREFIX, SQS_TRACE, Headers, Value
 
 from . import amqp, clouds, dotnet, kafka, others
-from .base import MAX_STACK_LENGTH, Detail, Failure, Family, HeaderFields, build_name_set, parse_time, unpack_integer
+from .base import MAX_STACK_LENGTH, Failure, Family, HeaderFields, build_name_set, parse_time, unpack_integer
 from .fingerprints import compute_group_key, normalize
 from .meanings import explain_reason
 from .stacks import find_root_error
@@ -43,52 +43,52 @@ TIME_HEADERS = frozenset(
 NO_FAILURE = Failure()
 _ERROR_FIELDS = ("error_class", "message", "stack")
 """These fields are taken together from one family, so that they describe the same error."""
-_OTHER_FIELDS = [field.name for field in fields(Failure) if field.name not in ("families", "details", *_ERROR_FIELDS)]
+_OTHER_FIELDS = [field.name for field in fields(Failure) if field.name not in ("families", *_ERROR_FIELDS)]
 
 
 def parse(headers: Headers, own_names: Sequence[str] = ()) -> Failure:
     """Parse the headers. Never fails, whatever they contain.
 
-    `own_names` are a team's own headers for the error's class, message and stack. They come before all families.
+    `own_names` are a team's own headers for the error's class, message and stack, and for the origin. They come first.
     """
     header_fields = HeaderFields(headers)
-    failure = _parse_own(header_fields, *own_names) if any(own_names) else NO_FAILURE
+    failure = _parse_own(header_fields, own_names) if any(own_names) else NO_FAILURE
     for family in FAMILIES:
         if family.matches(header_fields):
             failure = _merge(failure, family.read(header_fields), family.name)
     return failure
 
 
-def _parse_own(header_fields: HeaderFields, class_name: str, message_name: str, stack_name: str) -> Failure:
+def _parse_own(header_fields: HeaderFields, names: Sequence[str]) -> Failure:
+    class_name, message_name, stack_name, origin_name = names
     stack = header_fields.get_text(stack_name, max_length=MAX_STACK_LENGTH)
     root = find_root_error(stack)
     error_class = header_fields.get_text(class_name) or root.error_class
-    message = header_fields.get_text(message_name) or root.message
-    if not (error_class or message or stack):
-        return NO_FAILURE
-    return Failure(error_class=error_class, message=message, stack=stack, families=("the source's own headers",))
+    message = header_fields.get_text(message_name) or root.message or ("" if error_class else stack.partition("\n")[0])
+    failure = Failure(error_class=error_class, message=message, stack=stack, origin=header_fields.get_text(origin_name))
+    return failure if failure == NO_FAILURE else replace(failure, families=("the source's conventions",))
 
 
-def strip(headers: Headers, broker_kind: str) -> Headers:
+def strip(headers: Headers, broker_kind: str, own_names: Sequence[str] = ()) -> Headers:
     """Return the headers that are sent again: without those of a family or the registry, and commands to the broker."""
-    return tuple(header for header in headers if not _is_removed(header[0], broker_kind))
+    return tuple(header for header in headers if not _is_removed(header[0], broker_kind, own_names))
 
 
-def list_lost_headers(headers: Headers, broker_kind: str) -> list[str]:
+def list_lost_headers(headers: Headers, broker_kind: str, own_names: Sequence[str] = ()) -> list[str]:
     """Return the names of the headers that aren't sent again, although they don't describe the failure."""
     fields = HeaderFields(headers)
     failure_names = [build_name_set(family.owned_names) for family in FAMILIES if family.matches(fields)]
     lost = []
     for name, _ in headers:
-        if not _is_removed(name, broker_kind) or name.lower() in CARRIED_OTHERWISE:
+        if not _is_removed(name, broker_kind, own_names) or name.lower() in CARRIED_OTHERWISE:
             continue
         if name in UNSENT_PROPERTIES or not any(name.lower() in family for family in failure_names):
             lost.append(name)
     return lost
 
 
-def _is_removed(name: str, broker_kind: str) -> bool:
-    if BROKERS[broker_kind].is_command_header(name):
+def _is_removed(name: str, broker_kind: str, own_names: Sequence[str]) -> bool:
+    if BROKERS[broker_kind].is_command_header(name) or name.lower() in map(str.lower, filter(None, own_names)):
         return True
     return name != SQS_TRACE and name.lower() in OWNED
 
@@ -117,5 +117,4 @@ def _merge(failure: Failure, other: Failure, family: str) -> Failure:
         for name in parts
         if getattr(failure, name) == getattr(NO_FAILURE, name) and getattr(other, name) != getattr(NO_FAILURE, name)
     }
-    details = failure.details | {name: detail for name, detail in other.details.items() if name not in failure.details}
-    return replace(failure, families=(*failure.families, family), details=details, **missing)
+    return replace(failure, families=(*failure.families, family), **missing)

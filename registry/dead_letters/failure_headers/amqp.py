@@ -6,11 +6,9 @@ from registry.brokers.base import Value
 
 from .base import (
     MAX_STACK_LENGTH,
-    Detail,
     Failure,
     Family,
     HeaderFields,
-    build_details,
     clean_text,
     join_parts,
     list_tables,
@@ -40,50 +38,15 @@ def _parse_rabbitmq(fields: HeaderFields) -> Failure:
         # failure.
         died_at=max((at for entry in entries if (at := parse_time(entry.get("time")))), default=None),
         attempts=_count_attempts(entries),
-        details=_describe_route(last, _find_ttl(entries, "original-expiration"), exchange)
-        | build_details(
-            ("First failure here", parse_time(last.get("time")) if (parse_count(last.get("count")) or 0) > 1 else None),
-            ("First failure", _describe_other_failure(fields, "x-first-death-", (reason, origin))),
-            ("Last failure", _describe_other_failure(fields, "x-last-death-", (reason, origin))),
-            ("Deliveries counted", _describe_deliveries(parse_count(fields.get_value("x-delivery-count")))),
-            ("Times acquired", parse_count(fields.get_value("x-acquired-count"))),
-        ),
+        route=_describe_route(last, exchange),
     )
 
 
-def _describe_route(entry: dict[str, Value], ttl: str, exchange: Value = None) -> dict[str, Detail]:
-    """Return the route by which the message reached the queue it failed in, and its time to live there."""
+def _describe_route(entry: dict[str, Value], exchange: Value = None) -> str:
+    exchange_name = clean_text(entry.get("exchange", exchange))
     keys = entry.get("routing-keys")
-    key_texts = [clean_text(key) for key in keys[:MAX_KEYS]] if isinstance(keys, list) else [clean_text(keys)]
-    return build_details(
-        ("Exchange", _describe_exchange(entry.get("exchange", exchange))),
-        ("Routing keys", join_parts(*key_texts)),
-        ("Would expire after", f"{ttl} ms" if ttl else ""),
-    )
-
-
-def _find_ttl(entries: Sequence[dict[str, Value]], name: str) -> str:
-    """Return the time to live that the producer set. RabbitMQ moves it to the entry of the first expiry."""
-    return next((ttl for entry in entries if (ttl := clean_text(entry.get(name), max_length=30))), "")
-
-
-def _describe_exchange(exchange: Value) -> str:
-    return "the default one" if exchange in ("", b"") else clean_text(exchange)
-
-
-def _describe_deliveries(delivery_count: int | None) -> str:
-    return (
-        "" if delivery_count is None else f"{delivery_count}; the default limit of a quorum queue in RabbitMQ 4 is 20"
-    )
-
-
-def _describe_other_failure(fields: HeaderFields, prefix: str, described_failure: tuple[str, str]) -> str:
-    """Describe the failure in these headers, or return "" if it is the one already described."""
-    reason, queue = fields.get_text(f"{prefix}reason"), fields.get_text(f"{prefix}queue")
-    exchange = _describe_exchange(fields.get_value(f"{prefix}exchange"))
-    if (reason, queue) == described_failure:
-        return ""
-    return join_parts(reason, f"in {queue}" if queue else "", f"exchange {exchange}" if exchange else "")
+    key_text = join_parts(*map(clean_text, keys[:MAX_KEYS] if isinstance(keys, list) else [keys]))
+    return join_parts(exchange_name and f"exchange {exchange_name}", key_text and f"routing key {key_text}")
 
 
 def _count_attempts(entries: Sequence[dict[str, Value]]) -> int | None:
@@ -118,8 +81,7 @@ def _parse_amqp_1_0(fields: HeaderFields) -> Failure:
         origin=clean_text(last.get("queue")),
         died_at=parse_time(last.get("last-time")) or parse_time(last.get("first-time")),
         attempts=_count_attempts(entries),
-        details=_describe_route(last, _find_ttl(entries, "ttl"))
-        | build_details(("First failure here", parse_time(last.get("first-time")))),
+        route=_describe_route(last),
     )
 
 
@@ -138,7 +100,10 @@ def _parse_spring(fields: HeaderFields) -> Failure:
 FAMILIES = (
     Family(
         "Spring AMQP",
-        ("x-original-exchange", "x-original-routingkey", "x-exception-message", "x-exception-stacktrace"),
+        (
+            *("x-original-exchange", "x-original-routingkey", "x-exception-message", "x-exception-stacktrace"),
+            "retry-count",
+        ),
         _parse_spring,
         identifying_names=("x-original-exchange", "x-original-routingkey"),
     ),

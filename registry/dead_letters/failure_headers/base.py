@@ -3,7 +3,7 @@
 import math
 import re
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from functools import cache
 
@@ -11,11 +11,8 @@ from registry.brokers.base import Headers, Value
 
 MAX_TEXT_LENGTH = 2_000
 MAX_STACK_LENGTH = 20_000
-MAX_NAME_LENGTH = 100
 MAX_HEADERS = 2_000
 """The maximum number of headers that are parsed, counted from the last one. Earlier ones are stored, but not parsed."""
-MAX_DETAILS = 20
-"""The maximum number of headers in one namespace that are listed as details."""
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 LATEST_S = 253_402_300_799
 WRAPPERS = (
@@ -27,10 +24,9 @@ BYTE_SIZE, INT_SIZE, LONG_SIZE, ANY_SIZE = (1,), (4,), (8,), range(1, 9)
 """The sizes in bytes of Java's byte, int, long, and a BigInteger of up to 8 bytes."""
 _NAMESPACE_ENDINGS = (".", "-", ":")
 _DIGITS = re.compile(r"-?[0-9]{1,18}")
+_HEADING = re.compile(r'(?:Exception in thread "[^"]*" )?([\w.$<>+`]{1,300})(?: [(\[][\w-]+[)\]])? ?(?::(.*))?')
+"""A class and its message. .NET and Node.js put an error's code between them."""
 _PRINTABLE = re.compile(rb"[\x20-\x7e]+")
-
-
-Detail = str | int | datetime
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,8 +53,13 @@ class Failure:
     """When it was first sent."""
     event_type: str = ""
     """The type of the message according to its library."""
-    details: dict[str, Detail] = field(default_factory=dict)
-    """Other details, by their display name."""
+    route: str = ""
+    """The exchange and the routing keys by which it reached the origin."""
+
+    @property
+    def failed_in(self) -> str:
+        """The consumer, or else the origin without its routing key, which may differ in each message."""
+        return self.consumer or self.origin.partition(":")[0]
 
 
 class HeaderFields:
@@ -68,11 +69,7 @@ class HeaderFields:
 
     def __init__(self, headers: Headers) -> None:
         self._headers = headers[-MAX_HEADERS:]
-        self._values: dict[str, Value] = {}
-        self._original_names: dict[str, str] = {}
-        for name, value in self._headers:
-            self._values[name.lower()] = value
-            self._original_names[name.lower()] = name
+        self._values = {name.lower(): value for name, value in self._headers}
         self.names = frozenset(self._values)
 
     def prefer_first(self) -> "HeaderFields":
@@ -88,21 +85,10 @@ class HeaderFields:
 
     def get_packed(self, name: str, sizes: Mapping[str, Sequence[int]]) -> int | None:
         """Return a number that is encoded in the number of bytes given for its name, or in digits."""
-        return unpack_integer(self.get_value(name), sizes[name.lower()])
+        return unpack_integer(self.get_value(name), sizes.get(name.lower(), ()))
 
     def get_time(self, *names: str) -> datetime | None:
         return parse_time(self.get_value(*names))
-
-    def get_namespace(self, namespace: str, label: str = "") -> dict[str, Detail]:
-        """Return the first MAX_DETAILS headers whose names start with the namespace, by the rest of their name."""
-        matching_names = sorted(
-            name for name in self.names if name.startswith(namespace.lower()) and name != namespace.lower()
-        )
-        labels = {
-            name: clean_text(self._original_names[name][len(namespace) :], max_length=MAX_NAME_LENGTH)
-            for name in matching_names[:MAX_DETAILS]
-        }
-        return build_details(*((f"{label} {labels[name]}".strip(), self.get_text(name)) for name in labels))
 
 
 @dataclass(frozen=True, slots=True)
@@ -189,17 +175,6 @@ def parse_time(value: Value) -> datetime | None:
         return None
 
 
-def format_position(partition: int | None, offset: int | None) -> str:
-    """Describe the partition and offset, as far as they are known."""
-    parts = (("partition", partition), ("offset", offset))
-    return join_parts(*(f"{name} {value}" for name, value in parts if value is not None))
-
-
-def build_details(*pairs: tuple[str, Detail | None]) -> dict[str, Detail]:
-    """Return the details that have a value."""
-    return {name: value for name, value in pairs if value is not None and value != ""}
-
-
 def join_parts(*parts: str) -> str:
     return ", ".join(part for part in parts if part)
 
@@ -207,8 +182,8 @@ def join_parts(*parts: str) -> str:
 def parse_first_line(stack: str) -> tuple[str, str]:
     """Return the class and message from the first line of a stack trace."""
     line = stack.partition("\n")[0].strip()
-    name, _, message = line.partition(":")
-    return (name.strip(), message.strip()) if re.fullmatch(r"[\w.$]{1,300}", name.strip()) else ("", line)
+    heading = _HEADING.fullmatch(line)
+    return (heading[1], (heading[2] or "").strip()) if heading else ("", line)
 
 
 def unwrap_error_class(name: str, cause: str) -> str:

@@ -1,22 +1,12 @@
-"""Headers of hosted brokers: Azure Service Bus, Amazon SQS, Google Pub/Sub, and Knative Eventing."""
+"""Headers of Amazon SQS and Knative Eventing."""
 
 import base64
 import binascii
 
-from .base import Failure, Family, HeaderFields, build_details, clean_text, parse_count
+from .base import Failure, Family, HeaderFields, clean_text, parse_count
 
-PUBSUB = "CloudPubSubDeadLetterSource"
-PUBSUB_SUFFIXES = ("DeliveryCount", "Subscription", "SubscriptionProject", "TopicPublishTime", "DeliveryErrorMessage")
 SQS_IDENTIFYING_NAMES = ("approximatereceivecount", "deadletterqueuesourcearn")
 MAX_DATA = 8_000
-
-
-def _parse_azure(fields: HeaderFields) -> Failure:
-    return Failure(
-        reason=fields.get_text("DeadLetterReason"),
-        message=fields.get_text("DeadLetterErrorDescription"),
-        origin=fields.get_text("DeadLetterSource"),
-    )
 
 
 def _parse_sqs(fields: HeaderFields) -> Failure:
@@ -28,28 +18,6 @@ def _parse_sqs(fields: HeaderFields) -> Failure:
         attempts=receive_count - 1 if receive_count and source else None,
         # By SQS's own clock. SQS doesn't record when it moved a message.
         sent_at=fields.get_time("sqs:SentTimestamp", "SentTimestamp"),
-        details=build_details(
-            (
-                "First received",
-                fields.get_time("sqs:ApproximateFirstReceiveTimestamp", "ApproximateFirstReceiveTimestamp"),
-            ),
-            ("Received, with our looks", receive_count),
-            ("Sender", fields.get_text("sqs:SenderId", "SenderId")),
-            ("Message group", fields.get_text("sqs:MessageGroupId", "MessageGroupId")),
-            ("Deduplication id", fields.get_text("sqs:MessageDeduplicationId", "MessageDeduplicationId")),
-            ("Sequence number", fields.get_text("sqs:SequenceNumber", "SequenceNumber")),
-        ),
-    )
-
-
-def _parse_pubsub(fields: HeaderFields) -> Failure:
-    project, subscription = fields.get_text(f"{PUBSUB}SubscriptionProject"), fields.get_text(f"{PUBSUB}Subscription")
-    return Failure(
-        message=fields.get_text(f"{PUBSUB}DeliveryErrorMessage"),
-        origin="/".join(part for part in (project, subscription) if part),
-        attempts=parse_count(fields.get_value(f"{PUBSUB}DeliveryCount")),
-        consumer=subscription,
-        sent_at=fields.get_time(f"{PUBSUB}TopicPublishTime"),
     )
 
 
@@ -71,7 +39,6 @@ def _decode_base64(encoded_text: str) -> str:
 
 
 FAMILIES = (
-    Family("Azure Service Bus", ("deadletterreason", "deadlettererrordescription", "deadlettersource"), _parse_azure),
     Family(
         "Knative",
         tuple(
@@ -79,7 +46,6 @@ FAMILIES = (
         ),
         _parse_knative,
     ),
-    Family("Google Pub/Sub", tuple(f"{PUBSUB}{suffix}".lower() for suffix in PUBSUB_SUFFIXES), _parse_pubsub),
     Family(
         "Amazon SQS",
         ("sqs:", "approximatereceivecount", "approximatefirstreceivetimestamp", "deadletterqueuesourcearn"),

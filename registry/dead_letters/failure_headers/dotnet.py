@@ -9,7 +9,6 @@ from .base import (
     Failure,
     Family,
     HeaderFields,
-    build_details,
     is_wrapper,
     parse_count,
     parse_first_line,
@@ -39,21 +38,6 @@ def _parse_nservicebus(fields: HeaderFields) -> Failure:
         sent_at=_parse_wire_time(fields.get_text(f"{BUS}TimeSent")),
         # The header lists several types, the most derived first, each with its assembly.
         event_type=fields.get_text(f"{BUS}EnclosedMessageTypes").partition(";")[0],
-        details=build_details(
-            ("Thrown in", fields.get_text(f"{INFO}Source")),
-            ("Help", fields.get_text(f"{INFO}HelpLink")),
-            ("Machine", fields.get_text(f"{BUS}ProcessingMachine")),
-            ("Sent by", fields.get_text(f"{BUS}OriginatingEndpoint")),
-            ("Sent from machine", fields.get_text(f"{BUS}OriginatingMachine")),
-            ("Message id", fields.get_text(f"{BUS}MessageId")),
-            ("Correlation id", fields.get_text(f"{BUS}CorrelationId")),
-            ("Conversation id", fields.get_text(f"{BUS}ConversationId")),
-            ("Caused by message", fields.get_text(f"{BUS}RelatedTo")),
-            ("Intent", fields.get_text(f"{BUS}MessageIntent")),
-            ("Content type", fields.get_text(f"{BUS}ContentType")),
-        )
-        | fields.get_namespace(f"{INFO}Data.", "Data")
-        | fields.get_namespace("ServiceControl.", "ServiceControl"),
     )
 
 
@@ -72,11 +56,6 @@ def _parse_masstransit(fields: HeaderFields) -> Failure:
         stack=fields.get_text("MT-Fault-StackTrace", max_length=MAX_STACK_LENGTH),
         consumer=fields.get_text("MT-Fault-ConsumerType"),
         event_type=fields.get_text("MT-Fault-MessageType", "MT-MessageType").partition(";")[0],
-        details=build_details(
-            ("Original message id", fields.get_text("MT-OriginalMessageId")),
-            ("Faults are sent to", fields.get_text("MT-Fault-Address")),
-        )
-        | fields.get_namespace("MT-Host-", "Host"),
     )
 
 

@@ -35,6 +35,9 @@ _VARIABLE_PART = re.compile(
     re.VERBOSE | re.IGNORECASE,
 )
 
+_MIXED_WORD = re.compile(r"(?<![\w.@-])(?![\da-f]+\b)(?=\w{0,18}[a-z])(?=\w{0,18}[A-Z\d])[A-Za-z\d]{10,19}(?![\w@-])")
+_HUMP = re.compile(r"[A-Z][a-z]{2,}|^[a-z]{3,}(?=[A-Z])")
+_UNSPEAKABLE = re.compile(r"[^aeiouy]{5}|^[^aeiouy]+$|q(?!u)", re.IGNORECASE)
 _PLACEHOLDER = re.compile(r"<[a-z]{1,5}>")
 _HOST = re.compile(
     r"""://(?:[^\s/@]{1,200}@)?([\w.-]{1,253}) | \bhost=["']?([\w.-]{1,253})
@@ -62,19 +65,21 @@ def normalize(message: str) -> str:
 def compute_group_key(failure: Failure, *, task: str = "", redact: Callable[[str], str] = str) -> str:
     """Return the same key for failures with the same cause.
 
-    A cause is the root exception with the application's first frames, or without those the normalized message. Hosts,
-    statuses and error codes keep causes apart. `redact` removes values that the source masks.
+    A cause is the root exception with the application's first frames, or without those the normalized message.
+    Consumers, hosts, statuses and error codes keep causes apart. `redact` removes values that the source masks.
     """
     root = find_root_error(failure.stack)
     message = root.message or failure.message
     texts = redact(f"{failure.message[:MAX_COMPARED_LENGTH]}\n{root.message[:MAX_COMPARED_LENGTH]}")
-    if root.frames:
+    error_class = root.error_class or failure.error_class
+    if root.frames and error_class:
         codes = {match["kept"] for match in _VARIABLE_PART.finditer(texts) if match["kept"]}
-        details = [*root.frames, *sorted(codes | set(_STATUS.findall(texts)))]
+        details = sorted(codes | set(_STATUS.findall(texts)))
     else:
         details = [_PLACEHOLDER.sub("<>", redact(normalize(message)))]
-    error_name = root.error_class or failure.error_class or normalize(failure.reason)
-    content = "\0".join((error_name, task, *details, *_list_hosts(texts)))
+    failed_in = task + redact(failure.failed_in)
+    error_name = error_class or normalize(failure.reason)
+    content = "\0".join((error_name, failed_in, *root.frames, *details, *_list_hosts(texts)))
     return hashlib.sha256(content.encode(errors="surrogatepass")).hexdigest()[:32]
 
 
@@ -83,6 +88,12 @@ def _list_hosts(text: str) -> list[str]:
     return sorted({re.sub(r"\d+", "0", "".join(groups).lower().rstrip(".")) for groups in _HOST.findall(text)})
 
 
+def _is_random(word: str) -> bool:
+    """Tell aB3dE5fGxhIj from names such as getUserById and Base64Decoder, which mostly consist of words."""
+    readable_length = sum(len(hump) for hump in _HUMP.findall(word) if not _UNSPEAKABLE.search(hump))
+    return readable_length / len(word) < (0.5 if word.isalpha() else 0.7)
+
+
 def _replace_variable_parts(message: str) -> str:
-    line = " ".join(message.split())
+    line = _MIXED_WORD.sub(lambda word: "<key>" if _is_random(word[0]) else word[0], " ".join(message.split()))
     return _VARIABLE_PART.sub(lambda match: match["kept"] or f"<{match.lastgroup}>", line)[:MAX_LENGTH].strip()

@@ -40,14 +40,6 @@ def _parse_masstransit_address(address: str) -> str:
     return unquote(path.rstrip("/").rpartition("/")[2])
 
 
-def _parse_pulsar_topic(address: str) -> str:
-    return re.sub(r"-partition-\d+$", "", address.rpartition("/")[2])
-
-
-def _parse_entity_path(path: str) -> str:
-    return re.split("/subscriptions/", path, flags=re.IGNORECASE)[0]
-
-
 def _parse_arn(arn: str) -> str:
     return arn.rpartition(":")[2]
 
@@ -80,15 +72,13 @@ LIBRARY_HEADERS = (
     OriginHeader("rbs2-source-queue", parse=_strip_host),
     OriginHeader("topic_poisoned"),
     OriginHeader("dlq-original-topic"),
-    OriginHeader("real_topic", parse=_parse_pulsar_topic),
-    OriginHeader("deadlettersource", parse=_parse_entity_path),
 )
-"""Google Pub/Sub and Knative are missing: they name a subscription or a URL, which says nothing about the topic."""
+"""Knative is missing: it names a URL, which says nothing about the topic."""
 
 
-def read_hops(headers: Headers, broker_kind: str) -> list[Hop]:
-    """Return the places in which the message failed, the most reliable first: what this broker recorded, what libraries
-    and other brokers recorded, then expiries. Within each of these, the latest failure is first.
+def read_hops(headers: Headers, broker_kind: str, own_header: str = "") -> list[Hop]:
+    """Return the places in which the message failed, the most reliable first: what the source's own header says, what
+    this broker recorded, what libraries and other brokers did, then expiries. Within each, the latest failure is first.
     """
     fields = HeaderFields(headers)
     values: dict[str, list[Value]] = {}
@@ -99,7 +89,8 @@ def read_hops(headers: Headers, broker_kind: str) -> list[Hop]:
         FailureRecord.ADVISORY: _read_advisory(fields),
         FailureRecord.SOURCE_ARN: _read_origin_headers(values, SQS_HEADERS),
     }
-    hops = by_broker.pop(BROKERS[broker_kind].failure_record, [])
+    hops = _read_origin_headers(values, (OriginHeader(own_header.lower()),)) if own_header else []
+    hops += by_broker.pop(BROKERS[broker_kind].failure_record, [])
     hops += _read_origin_headers(values, LIBRARY_HEADERS)
     hops += _read_spring_amqp(fields)
     for other_hops in by_broker.values():

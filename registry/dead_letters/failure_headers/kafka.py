@@ -2,22 +2,20 @@
 
 from collections.abc import Sequence
 from datetime import datetime
+from functools import partial
 
 from .base import (
     ANY_SIZE,
     BYTE_SIZE,
     INT_SIZE,
     LONG_SIZE,
-    MAX_NAME_LENGTH,
     MAX_STACK_LENGTH,
     Failure,
     Family,
     HeaderFields,
-    build_details,
-    format_position,
+    join_parts,
     parse_count,
     parse_first_line,
-    parse_integer,
     parse_time,
     unwrap_error_class,
 )
@@ -29,7 +27,6 @@ DELAYED = "delayed-retry-"
 DEAD = "kafka_dlt-original-"
 RETRY = "kafka_original-"
 BINDER = "x-original-"
-CLOCKS = {"CreateTime": "its producer", "LogAppendTime": "the broker"}
 PACKED: dict[str, Sequence[int]] = {
     **{f"{prefix}partition": INT_SIZE for prefix in (DEAD, RETRY, BINDER)},
     **{f"{prefix}{suffix}": LONG_SIZE for prefix in (DEAD, RETRY, BINDER) for suffix in ("offset", "timestamp")},
@@ -49,28 +46,17 @@ def _parse_connect(fields: HeaderFields) -> Failure:
         origin=fields.get_text(f"{CONNECT}topic"),
         stack=fields.get_text(f"{CONNECT}exception.stacktrace", max_length=MAX_STACK_LENGTH),
         consumer=fields.get_text(f"{CONNECT}connector.name"),
-        details=build_details(
-            ("Connector's task", fields.get_text(f"{CONNECT}task.id")),
-            ("Failed in", fields.get_text(f"{CONNECT}class.name")),
-        ),
-        origin_position=format_position(
-            parse_integer(fields.get_value(f"{CONNECT}partition")), parse_integer(fields.get_value(f"{CONNECT}offset"))
-        ),
+        origin_position=_read_position(fields, CONNECT),
     )
 
 
 def _parse_share_group(fields: HeaderFields) -> Failure:
-    """Read the headers of Kafka's share groups. Kafka copies key and value if configured to, and never the headers."""
-    others = [name for name in fields.names if not name.startswith((SHARED, "kafka:", "x-registry-"))]
     return Failure(
-        details=build_details(("Not copied", "" if others else "the headers of the record")),
         reason=fields.get_text(f"{SHARED}message"),
         origin=fields.get_text(f"{SHARED}topic"),
         attempts=parse_count(fields.get_value(f"{SHARED}delivery.count")),
         consumer=fields.get_text(f"{SHARED}group"),
-        origin_position=format_position(
-            parse_integer(fields.get_value(f"{SHARED}partition")), parse_integer(fields.get_value(f"{SHARED}offset"))
-        ),
+        origin_position=_read_position(fields, SHARED),
     )
 
 
@@ -82,9 +68,7 @@ def _parse_streams(fields: HeaderFields) -> Failure:
         message=fields.get_text(f"{STREAMS}message") or (message if name else ""),
         origin=fields.get_text(f"{STREAMS}topic"),
         stack=fields.get_text(f"{STREAMS}stacktrace", max_length=MAX_STACK_LENGTH),
-        origin_position=format_position(
-            parse_integer(fields.get_value(f"{STREAMS}partition")), parse_integer(fields.get_value(f"{STREAMS}offset"))
-        ),
+        origin_position=_read_position(fields, STREAMS),
     )
 
 
@@ -98,9 +82,7 @@ def _parse_spring_retry(fields: HeaderFields) -> Failure:
 
 def _parse_spring(fields: HeaderFields, original: str, error_prefix: str, key_error_prefix: str) -> Failure:
     """Read what both Spring libraries write. If only the key could not be deserialized, use that error."""
-    prefix, other_prefix = (
-        (error_prefix, key_error_prefix) if _has_error(fields, error_prefix) else (key_error_prefix, "")
-    )
+    prefix = error_prefix if _has_error(fields, error_prefix) else key_error_prefix
     return Failure(
         error_class=unwrap_error_class(fields.get_text(f"{prefix}fqcn"), fields.get_text(f"{prefix}cause-fqcn")),
         message=fields.get_text(f"{prefix}message"),
@@ -110,11 +92,6 @@ def _parse_spring(fields: HeaderFields, original: str, error_prefix: str, key_er
         consumer=fields.get_text(f"{original}consumer-group"),
         origin_position=_read_position(fields, original),
         sent_at=_read_time(fields, "retry_topic-original-timestamp") or _read_time(fields, f"{original}timestamp"),
-        details=build_details(
-            ("Error of the key", _describe_error(fields, other_prefix)),
-            ("Sent, by the clock of", _describe_clock(fields, f"{original}timestamp-type")),
-            ("Next try was due", _read_time(fields, "retry_topic-backoff-timestamp")),
-        ),
     )
 
 
@@ -122,18 +99,8 @@ def _has_error(fields: HeaderFields, prefix: str) -> bool:
     return any(fields.get_text(f"{prefix}{suffix}") for suffix in ("fqcn", "message", "stacktrace"))
 
 
-def _describe_error(fields: HeaderFields, prefix: str) -> str:
-    parts = (fields.get_text(f"{prefix}fqcn"), fields.get_text(f"{prefix}message")) if prefix else ()
-    return ": ".join(part for part in parts if part)
-
-
 def _read_time(fields: HeaderFields, name: str) -> datetime | None:
     return parse_time(fields.get_packed(name, PACKED))
-
-
-def _describe_clock(fields: HeaderFields, name: str) -> str:
-    """Describe which clock set the timestamp."""
-    return CLOCKS.get(clock_type := fields.get_text(name, max_length=MAX_NAME_LENGTH), clock_type)
 
 
 def _parse_cloud_stream(fields: HeaderFields) -> Failure:
@@ -145,53 +112,26 @@ def _parse_cloud_stream(fields: HeaderFields) -> Failure:
         stack=stack,
         origin_position=_read_position(fields, BINDER),
         sent_at=_read_time(fields, f"{BINDER}timestamp"),
-        details=build_details(("Sent, by the clock of", _describe_clock(fields, f"{BINDER}timestamp-type"))),
     )
 
 
-def _parse_smallrye(all_fields: HeaderFields) -> Failure:
+def _parse_smallrye(all_fields: HeaderFields, prefix: str = "dead-letter-") -> Failure:
     fields = all_fields.prefer_first()
+    retries = parse_count(fields.get_value(f"{prefix}count"))
+    cause_class = fields.get_text(f"{prefix}cause-class-name")
     return Failure(
-        error_class=unwrap_error_class(
-            fields.get_text("dead-letter-exception-class-name"), fields.get_text("dead-letter-cause-class-name")
-        ),
-        message=fields.get_text("dead-letter-reason", "dead-letter-cause"),
-        details=build_details(("Cause", _describe_cause(fields))),
-        origin=fields.get_text("dead-letter-topic"),
-        origin_position=format_position(
-            parse_integer(fields.get_value("dead-letter-partition")),
-            parse_integer(fields.get_value("dead-letter-offset")),
-        ),
-    )
-
-
-def _parse_smallrye_delayed(all_fields: HeaderFields) -> Failure:
-    fields = all_fields.prefer_first()
-    retries = parse_count(fields.get_value(f"{DELAYED}count"))
-    return Failure(
-        error_class=unwrap_error_class(
-            fields.get_text(f"{DELAYED}exception-class-name"), fields.get_text(f"{DELAYED}cause-class-name")
-        ),
-        message=fields.get_text(f"{DELAYED}reason", f"{DELAYED}cause"),
-        details=build_details(("Cause", _describe_cause(fields, DELAYED))),
-        origin=fields.get_text(f"{DELAYED}topic"),
+        error_class=unwrap_error_class(fields.get_text(f"{prefix}exception-class-name"), cause_class),
+        message=fields.get_text(f"{prefix}reason", f"{prefix}cause"),
+        origin=fields.get_text(f"{prefix}topic"),
         attempts=None if retries is None else parse_count(retries + 1),
-        sent_at=fields.get_time(f"{DELAYED}original-timestamp"),
-        origin_position=format_position(
-            parse_integer(fields.get_value(f"{DELAYED}partition")), parse_integer(fields.get_value(f"{DELAYED}offset"))
-        ),
+        sent_at=fields.get_time(f"{prefix}original-timestamp"),
+        origin_position=_read_position(fields, prefix),
     )
-
-
-def _describe_cause(fields: HeaderFields, prefix: str = "dead-letter-") -> str:
-    parts = (fields.get_text(f"{prefix}cause-class-name"), fields.get_text(f"{prefix}cause"))
-    return ": ".join(part for part in parts if part)
 
 
 def _read_position(fields: HeaderFields, prefix: str) -> str:
-    return format_position(
-        fields.get_packed(f"{prefix}partition", PACKED), fields.get_packed(f"{prefix}offset", PACKED)
-    )
+    numbers = {name: fields.get_packed(prefix + name, PACKED) for name in ("partition", "offset")}
+    return join_parts(*(f"{name} {number}" for name, number in numbers.items() if number is not None))
 
 
 def _count_attempts(fields: HeaderFields) -> int | None:
@@ -219,12 +159,13 @@ FAMILIES = (
     Family("Kafka Connect", (CONNECT,), _parse_connect),
     Family("Kafka Streams", (STREAMS,), _parse_streams),
     Family("Kafka share groups", (SHARED,), _parse_share_group),
-    Family("SmallRye delayed retries", (DELAYED,), _parse_smallrye_delayed),
+    Family("SmallRye delayed retries", (DELAYED,), partial(_parse_smallrye, prefix=DELAYED)),
     Family(
         "SmallRye",
         (
             *("dead-letter-reason", "dead-letter-cause", "dead-letter-topic", "dead-letter-partition"),
             *("dead-letter-offset", "dead-letter-exception-class-name", "dead-letter-cause-class-name"),
+            "deserialization-failure-",
         ),
         _parse_smallrye,
     ),

@@ -7,14 +7,9 @@ MEANINGS = {
     "delivery_limit": "It reached the queue's delivery limit.",
     "max_deliver": "It reached the consumer's delivery limit without being acknowledged.",
     "terminated": "A consumer terminated it.",
-    "headersizeexceeded": "Its headers are larger than Service Bus allows.",
-    "ttlexpiredexception": "It expired before it was consumed.",
-    "session id is null": "It has no session ID, and its queue or subscription requires one.",
-    "maxtransferhopcountexceeded": "It was forwarded more often than Service Bus allows.",
-    "maxdeliverycountexceeded": "It reached the queue's delivery limit without being completed.",
 }
 
 
 def explain_reason(reason: str) -> str:
     """Explain a reason in plain words, or return "" if it isn't a known keyword."""
-    return MEANINGS.get(reason.strip().rstrip(".").lower(), "")
+    return MEANINGS.get(reason.lower(), "")

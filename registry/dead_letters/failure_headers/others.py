@@ -1,9 +1,9 @@
-"""Headers of NATS JetStream's advisories, Watermill's poison queue, eventferry, and Pulsar's retry topics."""
+"""Headers of NATS JetStream's advisories, Watermill's poison queue and eventferry, and Dramatiq's fields."""
 
-from .base import Failure, Family, HeaderFields, build_details, parse_count, parse_integer
+from .base import MAX_STACK_LENGTH, Failure, Family, HeaderFields, parse_count
+from .stacks import find_root_error
 
-ORIGIN_IDS = ("origin_message_id", "origin_message_idy_time")
-"""One release of Pulsar's client wrote the second name instead of the first."""
+DRAMATIQ_FIELDS = ("$.actor_name", "$.options.traceback", "$.options.retries", "$.message_id")
 
 
 def _parse_watermill(fields: HeaderFields) -> Failure:
@@ -11,7 +11,6 @@ def _parse_watermill(fields: HeaderFields) -> Failure:
         message=fields.get_text("reason_poisoned"),
         origin=fields.get_text("topic_poisoned"),
         consumer=fields.get_text("handler_poisoned", "subscriber_poisoned"),
-        details=build_details(("Subscriber", fields.get_text("subscriber_poisoned"))),
     )
 
 
@@ -25,16 +24,16 @@ def _parse_eventferry(fields: HeaderFields) -> Failure:
     )
 
 
-def _parse_pulsar(fields: HeaderFields) -> Failure:
-    delay_ms = parse_integer(fields.get_value("DELAY_TIME"))
+def _parse_dramatiq(fields: HeaderFields) -> Failure:
+    """Dramatiq rejects the message as it received it, so the body describes the attempt before the last."""
+    stack = fields.get_text("$.options.traceback", max_length=MAX_STACK_LENGTH)
+    root = find_root_error(stack)
     return Failure(
-        origin=fields.get_text("REAL_TOPIC"),
-        attempts=parse_count(fields.get_value("RECONSUMETIMES")),
-        origin_position=fields.get_text(*ORIGIN_IDS, max_length=200),
-        details=build_details(
-            ("Retry topic", fields.get_text("RETRY_TOPIC")),
-            ("Waited before the next try", f"{delay_ms} ms" if delay_ms is not None else ""),
-        ),
+        error_class=root.error_class,
+        message=root.message,
+        stack=stack,
+        attempts=parse_count((parse_count(fields.get_value("$.options.retries")) or 0) + 1),
+        event_type=fields.get_text("$.actor_name"),
     )
 
 
@@ -64,10 +63,5 @@ FAMILIES = (
         ("dlq-reason", "dlq-error-class", "dlq-original-topic", "dlq-failed-at", "dlq-attempts"),
         _parse_eventferry,
     ),
-    Family(
-        "Pulsar",
-        (*("reconsumetimes", "delay_time", "real_topic", "retry_topic"), *ORIGIN_IDS),
-        _parse_pulsar,
-        identifying_names=("reconsumetimes", "real_topic", *ORIGIN_IDS),
-    ),
+    Family("Dramatiq", DRAMATIQ_FIELDS, _parse_dramatiq, identifying_names=("$.actor_name",)),
 )

@@ -1,4 +1,4 @@
-"""Finds the root exception and the application's own frames in stacks of Java, .NET, Python and Node.js."""
+"""Finds the root exception and the application's own frames in stacks of Java, .NET, Python, Node.js and Go."""
 
 import re
 from dataclasses import dataclass
@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from .base import parse_first_line
 
 FRAME_COUNT = 2
+MAX_GROUP_DEPTH = 10
 LIBRARY_PREFIXES = (
     *("java.", "javax.", "jakarta.", "jdk.", "sun.", "com.sun.", "kotlin.", "kotlinx.", "scala.", "reactor.", "feign."),
     *("org.springframework.", "org.apache.", "org.hibernate.", "org.postgresql.", "org.jboss.", "org.eclipse."),
@@ -14,11 +15,24 @@ LIBRARY_PREFIXES = (
     *("com.mysql.", "com.mongodb.", "com.rabbitmq.", "oracle.", "okhttp3.", "okio.", "retrofit2.", "software.amazon."),
     *("System.", "Microsoft.", "NServiceBus.", "MassTransit.", "Rebus.", "Newtonsoft.", "Npgsql.", "Polly.", "Dapper."),
 )
-_LIBRARY_PATH = re.compile(r"site-packages|dist-packages|node_modules|node:|[/\\]lib[/\\]python|<frozen|<anonymous>")
-_JAVA_OR_DOTNET_FRAME = re.compile(r"^\s*at (?:[\w.@-]{0,100}/){0,2}([\w$.<>`+|\[\],]{1,300})\(", re.MULTILINE)
-_NODE_FRAME = re.compile(r"^\s*at (?:async )?(?:(.{1,200}?) \()?([^\s()]{1,500}):\d+:\d+\)?$", re.MULTILINE)
-_PYTHON_FRAME = re.compile(r'^\s*File "([^"\n]{1,500})", line \d+, in (\S{1,200})', re.MULTILINE)
+_LIBRARY_PATH = re.compile(
+    r"site-packages|dist-packages|node_modules|node:|[/\\]lib[/\\]python|<frozen|<anonymous>"
+    r"|/pkg/mod/|/vendor/|@v\d|/go(?:lang|-[\d.]+)?/src/(?:runtime|net|reflect|encoding|database|sync|strconv)/"
+)
+_JAVA_OR_DOTNET_FRAME = re.compile(
+    # .NET translates the word at: bei, à, 場所, a következő helyen:
+    r"(?:^[ \t]{1,40}(?:[^\s.(]{1,12} ){1,3}|^at |\A\w{1,9} )(?:[\w.@-]{0,100}/){0,2}([\w$.<>`+|\[\],]{1,300})\(",
+    re.MULTILINE,
+)
+_NODE_FRAME = re.compile(r"^\s*at (?:async )?(?:(.{1,200}?) \()?([^\s()]{1,500}):\d+:\d+\)?(?: \{|,)?$", re.MULTILINE)
+_NODE_FIRST_MEMBER = re.compile(r"\[errors\]: \[\n( +)(.*?)(?=,\n\1\S|\Z)", re.DOTALL)
+_GO_FRAME = re.compile(r"^(\S{1,300}?)(?:\([^()\n]{0,500}\))?\n\t(\S{1,500}\.go):\d+", re.MULTILINE)
+_PYTHON_FRAME = re.compile(r'File "([^"\n]{1,500})", line \d+, in (\S{1,200})')
 _PYTHON_CHAIN = re.compile(r"\n(?:The above exception was the direct cause|During handling of the above exception)")
+_PYTHON_FIRST_MEMBER = "+-+---------------- 1 ----------------"
+_CAUSE = re.compile(r"^(?:[Cc]aused by: | *\[cause\]: )(?!\[CIRCULAR)|---> ", re.MULTILINE)
+_SIDE_ERRORS = re.compile(r"^[ \t]+Suppressed: .*(?:\n(?!Caused by: ).*)*|---> \((?s:.*)", re.MULTILINE)
+"""Java's suppressed exceptions, and the later members of .NET's AggregateException."""
 _GENERATED_NUMBER = re.compile(r"(?<=\$)\d+|(?<=__)\d+(?:_\d+)?|(?<=DisplayClass)\d+_\d+")
 _PROXY = re.compile(r"\$\$|\$Proxy")
 
@@ -32,15 +46,21 @@ class RootError:
 
 
 def find_root_error(stack: str) -> RootError:
+    """Follow the causes to the innermost one. Of a group of exceptions, the first member counts."""
+    stack = stack.replace("\r\n", "\n")
     if _PYTHON_FRAME.search(stack):
         return _parse_python(stack)
-    # Java lists the root last, and leaves out the frames that it shares with the exceptions before.
-    sections = re.split(r"^(?:Caused by: |\s*\[cause\]: )", stack, flags=re.MULTILINE)[::-1]
-    # .NET lists the headings from the outermost on, and then the frames from the innermost on.
-    heading = sections[0].rpartition("---> ")[2].lstrip()
-    error_class, message = ("", "") if heading.startswith("at ") else parse_first_line(heading)
-    frames = [frame for section in sections for frame in _list_frames(section.partition("\tSuppressed: ")[0])]
-    return RootError(error_class, message if error_class else "", _select_first(frames))
+    if _GO_FRAME.search(stack):
+        return _parse_go(stack)
+    for _ in range(MAX_GROUP_DEPTH):
+        if member := _NODE_FIRST_MEMBER.search(stack):
+            stack = f"{stack[: member.start()]}\n[cause]: {member[2]}"
+    # The root is listed last. Java leaves out the frames that it shares with the exceptions before.
+    sections = _CAUSE.split(_SIDE_ERRORS.sub("", stack))[::-1]
+    headings = (parse_first_line(section.lstrip(" \n[")) for section in sections)
+    error_class, message = next((heading for heading in headings if heading[0]), ("", ""))
+    frames = [frame for section in sections for frame in _list_frames(section)]
+    return RootError(error_class, message, _select_first(frames))
 
 
 def _list_frames(section: str) -> list[str]:
@@ -54,16 +74,28 @@ def _list_frames(section: str) -> list[str]:
 
 
 def _parse_python(stack: str) -> RootError:
-    """Python lists the root first, and in each traceback the innermost frame last."""
-    tracebacks = _PYTHON_CHAIN.split(stack)
+    """Python lists the root first, but a group before its members, and in each traceback the innermost frame last."""
+    if _PYTHON_FIRST_MEMBER in stack:
+        up_to_first_member = re.split(r"\n +\+-{16}", stack)[0]
+        stack = re.sub(r"^ *[|+] ", "", up_to_first_member, flags=re.MULTILINE)
+    chain = _PYTHON_CHAIN.split(stack)
+    tracebacks = [traceback for link in chain for traceback in reversed(link.split(_PYTHON_FIRST_MEMBER))]
     frames = []
     for traceback in tracebacks:
         for path, function in reversed(_PYTHON_FRAME.findall(traceback)):
             if not _LIBRARY_PATH.search(path):
                 frames.append(_name_frame(path, function))
-    lines = tracebacks[0].rpartition('File "')[2].splitlines()[1:]
+    lines = _PYTHON_FRAME.split(tracebacks[0])[-1].splitlines()
     error_class, message = parse_first_line(next((line for line in lines if line[:1].strip()), ""))
     return RootError(error_class, message if error_class else "", _select_first(frames))
+
+
+def _parse_go(stack: str) -> RootError:
+    """Go's errors have no class. The frames above a panic are those of the code that recovered from it."""
+    calls = _GO_FRAME.findall(stack.rpartition("\npanic(")[2])
+    frames = [function for function, path in calls if not _LIBRARY_PATH.search(path)]
+    heading = stack.partition("\n")[0].removeprefix("panic: ")
+    return RootError("", "" if heading.startswith("goroutine ") else heading, _select_first(frames))
 
 
 def _name_frame(path: str, function: str) -> str:
@@ -73,4 +105,7 @@ def _name_frame(path: str, function: str) -> str:
 
 
 def _select_first(frames: list[str]) -> tuple[str, ...]:
-    return tuple(dict.fromkeys(frames))[:FRAME_COUNT]
+    """A class or file of checks throws for many callers, so the first frame outside of it counts too."""
+    owners = {frame: re.sub(r"[ .][^ .]*$", "", frame) for frame in frames}
+    callers = [frame for frame, owner in owners.items() if owner != owners[frames[0]]]
+    return tuple(dict.fromkeys([*list(owners)[:FRAME_COUNT], *callers[:1]]))

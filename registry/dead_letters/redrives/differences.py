@@ -5,6 +5,7 @@ from registry.brokers.description import Difference, Resend
 from registry.dead_letters import failure_headers
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.origins import Origin
+from registry.dead_letters.redrives.messages import reset_retries
 from registry.models import DeadLetterSource
 from registry.services.validation import truncate
 
@@ -25,7 +26,7 @@ def describe_differences(source: DeadLetterSource, payload: PlainPayload, origin
     kind = source.broker.kind
     resend = Resend(
         stored_headers=payload.headers,
-        sent_headers=failure_headers.strip(payload.headers, kind),
+        sent_headers=failure_headers.strip(payload.headers, kind, source.unsent_headers),
         key=payload.key,
         place_kind=source.place_kind,
         topic=source.topic,
@@ -34,10 +35,11 @@ def describe_differences(source: DeadLetterSource, payload: PlainPayload, origin
         partition=origin.partition,
         keeps_partition=source.partitioner == DeadLetterSource.Partitioner.ORIGINAL,
     )
-    removals = [
-        Difference("{header} is removed.", name) for name in failure_headers.list_lost_headers(payload.headers, kind)
-    ]
-    texts = list(dict.fromkeys(map(_format_difference, (*removals, *BROKERS[kind].list_differences(resend)))))
+    lost_headers = failure_headers.list_lost_headers(payload.headers, kind, source.removed_headers)
+    changes = [Difference("{header} is removed.", name) for name in lost_headers]
+    if reset_retries(payload) != payload:
+        changes.append(Difference("The task's count of retries is set to 0."))
+    texts = list(dict.fromkeys(map(_format_difference, (*changes, *BROKERS[kind].list_differences(resend)))))
     if len(texts) > MAX_DIFFERENCES:
         return [*texts[:MAX_DIFFERENCES], "Further headers are removed or changed."]
     return texts

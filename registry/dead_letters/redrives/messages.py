@@ -5,10 +5,13 @@ own.
 import secrets
 from contextlib import suppress
 from copy import copy
+from dataclasses import replace
 
-from registry.brokers import ATTEMPT, BROKERS, Headers, OutgoingMessage
+from registry.brokers import ATTEMPT, BROKERS, Headers, OutgoingMessage, get_header
 from registry.dead_letters import failure_headers
+from registry.dead_letters.content import conventions
 from registry.dead_letters.content.payloads import PlainPayload
+from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.failure_headers.hops import read_hops
 from registry.dead_letters.origins import Destination, Origin, choose_destination
 from registry.models import DeadLetterSource, RedriveAttempt
@@ -32,7 +35,11 @@ def generate_attempt_number() -> int:
 def find_origin(source: DeadLetterSource, payload: PlainPayload) -> Origin:
     """Choose among the source's destinations by the origin in an unedited payload."""
     kind = source.broker.kind
-    headers = payload.headers
+    headers = (
+        conventions.add_fields(source, SourceSchemas(source).decode(payload))
+        if source.origin_header
+        else payload.headers
+    )
     if BROKERS[kind].has_headers_in_body(source.place_kind, headers):
         # The fields about the failure are part of the body.
         with suppress(ValueError, RecursionError):
@@ -44,7 +51,7 @@ def find_origin(source: DeadLetterSource, payload: PlainPayload) -> Origin:
         for row in source.allowed_destinations
     ]
     consumer = failure_headers.parse(headers).consumer if others or not source.topic else ""
-    return choose_destination(read_hops(headers, kind), consumer, default, others)
+    return choose_destination(read_hops(headers, kind, source.origin_header), consumer, default, others)
 
 
 def get_destination_name(source: DeadLetterSource, origin: Origin) -> str:
@@ -59,14 +66,16 @@ def replace_topic(source: DeadLetterSource, topic: str, topic_kind: str) -> Dead
     return redirected_source
 
 
-def describe_conflict(source: DeadLetterSource, conflict: str) -> str:
-    if source.allowed_destinations or not source.topic:
-        return f"It failed in {conflict}, for which this source has no destination."[:500]
-    return f"It failed in {conflict}, but this source sends to {source.topic}."[:500]
-
-
-def describe_other_destination(source: DeadLetterSource, destination: str) -> str:
-    return f"Its destination is {destination or source.topic}, which needs a redrive of its own."[:500]
+def reset_retries(payload: PlainPayload) -> PlainPayload:
+    """Give a task of Dramatiq or Celery all its tries again. The counters of other libraries are removed as headers."""
+    task = conventions.parse_dramatiq_task(payload.body)
+    if task and task["options"].get("retries"):
+        task["options"]["retries"] = 0
+        return replace(payload, body=exact_json.rewrite(payload.body, task))
+    if get_header(payload.headers, "task") and isinstance(dict(payload.headers).get("retries"), int):
+        headers = tuple((name, 0 if name == "retries" else value) for name, value in payload.headers)
+        return replace(payload, headers=headers)
+    return payload
 
 
 def build_outgoing(
@@ -81,9 +90,10 @@ def build_outgoing(
         (NUMBER, str(letter.redrive_count + deliveries + 1)),
     )
     keeps_partition = source.partitioner == DeadLetterSource.Partitioner.ORIGINAL
+    payload = reset_retries(payload)
     return OutgoingMessage(
         payload.body,
-        (*failure_headers.strip(payload.headers, source.broker.kind), *registry_headers),
+        (*failure_headers.strip(payload.headers, source.broker.kind, source.unsent_headers), *registry_headers),
         payload.key,
         attempt.wire_id,
         # A broker that removes duplicates must not take a reopened message for its earlier delivery.

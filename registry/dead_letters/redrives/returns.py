@@ -77,6 +77,11 @@ def record_return(source: DeadLetterSource, message: BrokerMessage, at: datetime
         return Lineage(ignored_reason="Its headers name a redrive attempt of another message.")
     if attempt.state == AttemptState.REFUSED:
         return Lineage(ignored_reason="Its headers name a redrive attempt that was not sent.")
+    return record_return_of(source, attempt, at)
+
+
+def record_return_of(source: DeadLetterSource, attempt: RedriveAttempt, at: datetime) -> Lineage:
+    parent = attempt.letter
     _mark_returned(attempt, parent, at)
     count = parent.redrive_count + 1
     return Lineage(parent, parent.root or parent, count, _find_park_reason(source, count))

@@ -44,7 +44,6 @@ def test_letter_page_shows_consumer_origin_and_header_source(source: DeadLetterS
     assert "Failed in payments Originally in orders.placed, partition 5, offset 4294967301" in page_text
     assert "Sent 04 Nov 2025, 08:11:25 UTC" in page_text
     assert "Reported by Spring Kafka" in page_text
-    assert "Sent, by the clock of its producer" in page_text
     assert "Stack trace a.Broken: no stock" in page_text
     for harmful in ("<b>x</b>", "\u202e", "\x1b"):
         assert harmful not in response.content.decode()
@@ -96,18 +95,16 @@ def test_masked_table_fields_are_hidden_in_failure_details(source: DeadLetterSou
     }
     page_text = text(get_letter_page(source, ann, [("x-death", [failure])]))
     assert "cora@example" not in page_text
-    assert f"Exchange shop Routing keys {HIDDEN}" in page_text
+    assert f"exchange shop, routing key {HIDDEN}" in page_text
 
 
 @pytest.mark.parametrize(
     ("sample", "expected"),
     [
-        ("azure-service-bus", "MaxDeliveryCountExceeded It reached the queue's delivery limit"),
-        ("rabbitmq-quorum", "Deliveries counted 21; the default limit of a quorum queue in RabbitMQ 4 is 20"),
-        ("rabbitmq-quorum", "Times acquired 22"),
-        ("nservicebus", "Thrown in Sales"),
-        ("pulsar", "Originally in persistent://shop/orders/placed, 12:4:-1"),
-        ("kafka-connect", "Failed in org.apache.kafka.connect.json.JsonConverter"),
+        ("nats-jetstream", "max_deliver It reached the consumer's delivery limit"),
+        ("rabbitmq-quorum", "x-acquired-count 22"),
+        ("nservicebus", "NServiceBus.ExceptionInfo.Source Sales"),
+        ("kafka-connect", "__connect.errors.class.name org.apache.kafka.connect.json.JsonConverter"),
     ],
 )
 def test_failure_details_are_shown_for_each_header_family(
@@ -118,10 +115,3 @@ def test_failure_details_are_shown_for_each_header_family(
 
 def test_no_cause_is_shown_without_failure_headers(source: DeadLetterSource, ann: Person) -> None:
     assert "Cause" not in text(get_letter_page(source, ann, [("tenant", "blue")]))
-
-
-def test_sqs_letter_explains_that_its_time_is_the_send_time(source: DeadLetterSource, ann: Person) -> None:
-    source.broker.kind = "sqs"
-    source.broker.save(update_fields=["kind"])
-    headers = samples.decode_headers(samples.load("sqs-moved")["headers"])
-    assert "SQS records when a message was sent, not when it failed" in text(get_letter_page(source, ann, headers))

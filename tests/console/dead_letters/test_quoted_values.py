@@ -166,7 +166,7 @@ def test_a_mask_can_be_added_after_an_edit_failed_its_schema(
         (json.dumps([{"name": f"user{number}"} for number in range(3_000)]), "No user2999.", f"No {HIDDEN}."),
         ("{}", '[400] during [POST]: [{"name":"Sam"}]', f'[400] during [POST]: [{{"name":"{HIDDEN}"}}]'),
         ("{}", '{"name": "Sam Oth', f'{{"name": "{HIDDEN}'),
-        ("{}", '{"anything": 1}', HIDDEN),
+        ("{}", '{"name": "Ann", "code": 7}', f'{{"name": "{HIDDEN}", "code": 7}}'),
         *(("{}", error, error) for error in (FEIGN, '"x" is missing', "<null> is not allowed", "{id} is unknown")),
         ('{"name": "Pat"}', base64.b64encode(b"No Pat").decode(), HIDDEN),
         ('{"name": "Pat"}', b"\xac\xed\0\5No Pat", HIDDEN),
@@ -218,7 +218,15 @@ def test_a_value_is_hidden_however_it_is_stored_and_quoted(body: dict[str, Any],
     payload = PlainPayload(json.dumps(body | {"order": 4711}).encode(), ((ERROR, f"No ({quoted}) {rest}"),))
     displayed = masking.mask_payload(payload, ["name"])
     assert displayed.headers[0].value == f"No ({HIDDEN}) {rest}"
-    assert json.loads(displayed.body) == dict.fromkeys(body, HIDDEN) | {"order": 4711}
+    shown = json.loads(displayed.body)
+    assert {name: unnest(shown[name]) for name in shown} == dict.fromkeys(body, HIDDEN) | {"order": 4711}
+
+
+def unnest(value: Any) -> Any:
+    """Return the innermost value of JSON in strings, whose objects each have one field."""
+    while isinstance(value, str) and value.startswith("{"):
+        [value] = json.loads(value).values()
+    return value
 
 
 @pytest.mark.parametrize("prefix", ["", "a", "ab"])

@@ -11,14 +11,13 @@ from tests.registry.dead_letters.failure_headers import samples
 
 DLT, PARTITION = "kafka_dlt-original-topic", "kafka_dlt-original-partition"
 TOPICS_OF_SAMPLES = {
-    **dict.fromkeys(("amqp-1-0", "azure-service-bus", "connect-inside-spring", "eventferry"), "orders"),
+    **dict.fromkeys(("amqp-1-0", "connect-inside-spring", "eventferry"), "orders"),
     **dict.fromkeys(("kafka-connect", "kafka-share-group", "masstransit", "rabbitmq-quorum", "rebus"), "orders"),
     **dict.fromkeys(("smallrye", "smallrye-delayed", "sqs-moved", "watermill"), "orders"),
     **{f"spring-kafka{end}": "orders.placed" for end in ("", "-key", "-original", "-retry", "-wrapped")},
     **{f"rabbitmq-{end}": f"rabbitmq-{end}" for end in ("delivery-limit", "expired", "maxlen", "rejected", "retried")},
     **dict.fromkeys(("nservicebus", "nservicebus-wrapped"), "sales"),
     "kafka-streams": "stock",
-    "pulsar": "placed",
     "spring-cloud-stream": "slots",
 }
 

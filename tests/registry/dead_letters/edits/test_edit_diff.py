@@ -49,7 +49,7 @@ def test_a_body_is_compared_as_it_is_shown() -> None:
         ({"email": SECRET, "n": 1}, {"n": 1}, "changed", ()),
         ({"n": 1}, {"n": 1, "email": SECRET}, "changed", ()),
         ({"a": {"email": [SECRET, 1]}}, {"a": {"email": {"x": OTHER}}}, "same", ("body/a/email",)),
-        ({"note": f'{{"email": "{SECRET}"}}'}, {"note": f'{{"email": "{OTHER}"}}'}, "same", ("body/note",)),
+        ({"note": f'{{"email": "{SECRET}"}}'}, {"note": f'{{"email": "{OTHER}"}}'}, "same", ("body/note/email",)),
         (f"<a>{SECRET}".encode(), f"<b>{OTHER}".encode(), "hidden", ()),
         (f"<a>{SECRET}".encode(), b'{"n": 1}', "hidden", ()),
         (f"<a><email>{SECRET}</email></a>".encode(), b'{"n": 1}', "changed", ()),

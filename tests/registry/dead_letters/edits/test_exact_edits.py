@@ -8,12 +8,14 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from registry.dead_letters.content import masking
+from registry.dead_letters.content.content_matching import ContentMatcher
 from registry.dead_letters.content.masking import Mask
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.decoding import DecodedPayload
 from registry.dead_letters.edits import edit_diff, validation
 from registry.services.validation import Validator
 from registry.support import exact_json
+from registry.support.errors import Invalid
 
 NUMBERS = ("12345678901234567.89", "19.90", "1.234567890123456789", "1E+2", "-0", "1e-400", "18446744073709551615")
 BODY = (
@@ -77,3 +79,16 @@ def test_a_rewritten_body_has_the_new_value(old: Any, new: Any, indent: int | No
     assert exact_json.rewrite(original, exact_json.parse(original, max_bytes=100_000)) == original
     assert json.dumps(json.loads(exact_json.rewrite(original, new))) == json.dumps(new)
     assert exact_json.dump(new, indent=2) == json.dumps(new, indent=2, ensure_ascii=False)
+
+
+def test_json_in_a_string_is_masked_searched_and_edited_field_by_field() -> None:
+    body = rb'{"Message":"{\"order\":1042,\"card\":\"4111\",\"status\":\"NEW\"}","n":2}'
+    shown = masking.mask_payload(PlainPayload(body), ["card"])
+    assert json.loads(json.loads(shown.body)["Message"]) == {"order": 1042, "card": masking.HIDDEN, "status": "NEW"}
+    assert [masking.get_value_at(PlainPayload(body), path) for path in shown.hidden] == ["4111"]
+    assert edit(body, "NEW", "PAID", "card") == body.replace(b"NEW", b"PAID")
+    with pytest.raises(Invalid):
+        edit(body, '"Message"', '"Moved"', "card")
+    searches = ("order=1042", "1042", '"n": 2', '"n": 3', "card=4111", "4111")
+    matches = [text for text in searches if ContentMatcher(text, Mask(["card"])).matches(DecodedPayload(body))]
+    assert matches == ["order=1042", "1042", '"n": 2']

@@ -44,7 +44,7 @@ ORIGINS = frozenset(
     {
         *("__connect.errors.topic", "__streams.errors.topic", "kafka_dlt-original-topic", "kafka_original-topic"),
         *("x-original-topic", "dead-letter-topic", "nservicebus.failedq", "mt-fault-inputaddress", "topic_poisoned"),
-        *("rbs2-source-queue", "dlq-original-topic", "deadlettersource", "x-original-routingkey", "real_topic"),
+        *("rbs2-source-queue", "dlq-original-topic", "x-original-routingkey"),
         *("x-first-death-queue", "x-last-death-queue"),
     }
 )
@@ -58,7 +58,7 @@ def test_sample_headers_parse_to_the_recorded_failure(name: str) -> None:
 
 def test_every_family_has_a_sample() -> None:
     sampled = {family for name in samples.list_names() for family in samples.load(name)["death"].get("families", [])}
-    assert sampled == {family.name for family in FAMILIES}
+    assert sampled == {family.name for family in FAMILIES} - {"Dramatiq"}, "Dramatiq writes no headers."
 
 
 @given(st.lists(st.tuples(names, values), max_size=12))
@@ -170,9 +170,6 @@ def test_a_forged_origin_changes_no_other_part_of_any_family(name: str, forged: 
         tuple((header, forged if header.lower() in ORIGINS else value) for header, value in headers)
     )
     genuine = failure_headers.parse(headers)
-    for other in ("First failure", "Last failure"):
-        failure.details.pop(other, None)
-        genuine.details.pop(other, None)
     assert replace(failure, origin="") == replace(genuine, origin="")
 
 

@@ -1,0 +1,59 @@
+"""Where a team's own code describes a failure, with a preview on stored messages."""
+
+from copy import copy
+
+from django import forms
+from django.contrib import messages
+from django.http import HttpResponse
+from django.shortcuts import get_object_or_404, redirect, render
+from django.views.decorators.cache import never_cache
+from django.views.decorators.http import require_http_methods
+
+from console.current_user import get_user
+from console.forms import add_form_errors
+from console.numbers import parse_number
+from console.requests import PageRequest
+from registry.access import permissions
+from registry.dead_letters import sources
+from registry.dead_letters.content import contents
+from registry.models import DeadLetterSource
+from registry.support.errors import Conflict, Invalid
+
+
+class ConventionsForm(forms.ModelForm):  # type: ignore[type-arg]  # generic for the checker only
+    removed_headers = forms.CharField(
+        required=False, label="Headers to remove", help_text="Such as your own count of retries, separated by commas."
+    )
+
+    class Meta:
+        model = DeadLetterSource
+        fields = ("error_message_header", "error_class_header", "stack_header", "origin_header", "id_header")
+        labels = dict(zip(fields, ("Error", "Error class", "Stack", "Origin", "ID"), strict=True))
+        help_texts = {"origin_header": "The topic or queue in which it failed.", "id_header": "If it has no other."}
+
+    def clean_removed_headers(self) -> list[str]:
+        self.instance.removed_headers = self.cleaned_data["removed_headers"].replace(",", " ").split()
+        return list(self.instance.removed_headers)
+
+
+@never_cache
+@require_http_methods(["GET", "HEAD", "POST"])
+def edit(request: PageRequest, source: int) -> HttpResponse:
+    by = get_user(request)
+    letter_source = get_object_or_404(DeadLetterSource.objects.with_related(), pk=source)
+    permissions.require_source_keeper(by, letter_source.owner)
+    initial = {"removed_headers": ", ".join(letter_source.removed_headers)}
+    form = ConventionsForm(request.POST or None, instance=copy(letter_source), initial=initial)
+    if form.is_valid() and "preview" not in request.POST:
+        try:
+            sources.change_conventions(letter_source, **form.cleaned_data, by=by)
+        except (Invalid, Conflict) as error:
+            add_form_errors(form, error)
+        else:
+            messages.success(request, "Saved. Stored messages are read again within seconds.")
+            return redirect("source-conventions", source)
+    may_read = permissions.may_read_messages(by, source)
+    preview = contents.preview(form.instance, parse_number(request.POST.get("preview", "")) or 0) if may_read else None
+    context = {"source": letter_source, "form": form, "may_read": may_read, "preview": preview}
+    status = 422 if form.errors and not request.htmx else 200
+    return render(request, "console/dead_letters/sources/conventions.html", context, status=status)

@@ -1,0 +1,78 @@
+"""Reads a failure where the source's conventions say, or where Dramatiq writes it: in headers and fields of the body.
+
+A field is treated like a header that is named by its path, so that both are masked and parsed in one way.
+"""
+
+from dataclasses import replace
+from typing import Any
+
+from registry.brokers import Headers
+from registry.dead_letters import failure_headers
+from registry.dead_letters.content import masking
+from registry.dead_letters.content.masking import HIDDEN, Mask, MaskedPayload
+from registry.dead_letters.content.payloads import PlainPayload
+from registry.dead_letters.failure_headers.base import HeaderFields
+from registry.dead_letters.failure_headers.others import DRAMATIQ_FIELDS
+from registry.design.record.findings import InvalidRecord
+from registry.models import DeadLetterSource
+from registry.support import exact_json
+
+NO_MASK = Mask(())
+LIBRARY_IDS = ("_watermill_message_uuid", "$.message_id")
+
+
+def read_failure(source: DeadLetterSource, payload: PlainPayload, mask: Mask = NO_MASK) -> failure_headers.Failure:
+    headers = add_fields(source, payload, mask)
+    return failure_headers.parse(headers, (*source.error_headers, source.origin_header))
+
+
+def read_id(source: DeadLetterSource, payload: PlainPayload) -> str:
+    header_fields = HeaderFields(add_fields(source, payload))
+    return header_fields.get_text(*filter(None, (source.id_header, *LIBRARY_IDS)))
+
+
+def mask_with_failure(source: DeadLetterSource, payload: PlainPayload) -> MaskedPayload:
+    mask = Mask(source.masked).bind(payload)
+    return replace(masking.mask_payload(payload, mask), failure=read_failure(source, payload, mask))
+
+
+def add_fields(source: DeadLetterSource, payload: PlainPayload, mask: Mask = NO_MASK) -> Headers:
+    """Return the masked headers after the fields that describe the failure. Of the same name, the header counts."""
+    paths = [path for path in (*source.error_headers, source.origin_header, source.id_header) if path]
+    fields = _parse_fields(payload.body) if paths else None
+    if task := parse_dramatiq_task(payload.body):
+        fields, paths = task, [*paths, *DRAMATIQ_FIELDS]
+    texts = {path: _format(find_field(fields, path)) for path in paths}
+    field_headers = [(path, HIDDEN if mask.covers(path) else text) for path, text in texts.items() if text]
+    headers = (*field_headers, *payload.headers)
+    return mask.apply_to_headers(headers) if mask else headers
+
+
+def find_field(fields: Any, path: str) -> Any:
+    """Return the value at a path such as errors.0.text, which may lead into JSON in a string, or None."""
+    for step in path.removeprefix("$.").split("."):
+        fields = masking.parse_embedded(fields) or fields
+        if isinstance(fields, list):
+            fields = {str(index): element for index, element in enumerate(fields)}
+        fields = fields.get(step) if isinstance(fields, dict) else None
+    return fields
+
+
+def parse_dramatiq_task(body: bytes) -> dict[str, Any] | None:
+    match _parse_fields(body) if b'"actor_name"' in body else None:
+        case {"queue_name": str(), "actor_name": str(), "message_id": str(), "options": dict()} as task:
+            return dict(task)
+    return None
+
+
+def _parse_fields(body: bytes) -> Any:
+    try:
+        return masking.parse_fields(body)
+    except InvalidRecord:
+        return None
+
+
+def _format(value: Any) -> str:
+    """Some libraries write a stack as a list of lines."""
+    lines = value if isinstance(value, list) else [value]
+    return "\n".join(line if isinstance(line, str) else exact_json.dump(line) for line in lines if line is not None)
