@@ -1,4 +1,4 @@
-"""The same calls with each plain library and with the SDK's client: the bytes on the wire, the answers and the errors."""
+"""The same calls with each plain library and with the SDK's client: bytes on the wire, answers and errors."""
 
 import asyncio
 import copy
@@ -154,6 +154,7 @@ REQUESTS_CALLS = {
     "an invalid timeout": lambda session, url: session.get(url + "a", timeout=(1, 2, 3)),
     "a pickled response": lambda session, url: pickle.loads(pickle.dumps(session.get(url + "zipped"))),
     "a copy of the session": lambda session, url: copy.copy(session).get(url + "a"),
+    "its adapter": lambda session, url: type(session.get_adapter(url)),
     "responses": send_to_mock,
 }
 
@@ -171,8 +172,8 @@ def test_requests(recorder, closed_url, name):
     call = REQUESTS_CALLS.get(name, lambda session, _: session.get(closed_url))
     with requests.Session() as plain, LiveSession(open_integration(endpoint=url), "api") as live, ExitStack() as stack:
         plain.trust_env = live.trust_env = False
-        # requests leaves the connection of a body open that it can't decode.
-        plain.hooks["response"].append(lambda response, **_: stack.enter_context(response))
+        if name == "a wrong encoding":  # requests leaves that connection open
+            plain.hooks["response"].append(lambda response, **_: stack.enter_context(response))
         compare(recorder, lambda: describe_response(call(plain, url)), lambda: describe_response(call(live, url)))
 
 

@@ -164,7 +164,7 @@ def converse(
             gate.leave(entered, contract, result, clock() - send.started_at)
         # A retry that wasn't sent must not hide that an earlier attempt was.
         last = Failed("timeout", is_excused=True) if last and result == _NOT_SENT else result
-        if _wants_refresh(contract, traits, last) and not was_refreshed:
+        if not was_refreshed and _wants_refresh(contract, traits, last):
             was_refreshed = True
             if (yield Refresh()):
                 continue

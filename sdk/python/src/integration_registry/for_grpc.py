@@ -1,4 +1,4 @@
-"""Interceptors of gRPC channels that apply the settings to unary calls."""
+"""gRPC channels and interceptors that apply the settings to unary calls."""
 
 import asyncio
 import math

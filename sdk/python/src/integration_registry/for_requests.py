@@ -4,6 +4,7 @@ import copy
 import re
 import time
 from collections.abc import Iterator
+from contextvars import ContextVar
 from functools import partial
 from typing import Any
 
@@ -26,6 +27,7 @@ __all__ = ["CircuitOpen", "LimitReached", "LiveSession"]
 
 BLOCK_BYTES = 16_384
 _ABSOLUTE_URL = re.compile(r"\s*[a-z][a-z0-9+.-]*://", re.IGNORECASE)
+_IS_SENDING = ContextVar("is_sending", default=False)
 _NETWORK_ERRORS = (requests.ConnectionError, requests.Timeout, ChunkedEncodingError, RetryError)
 
 
@@ -84,25 +86,25 @@ class LiveSession(requests.Session, forks.ForkAware):
             request.url = f"{self._get_base_url().removesuffix('/')}/{url.removeprefix('/')}"
         return super().prepare_request(request)
 
+    def send(self, request: requests.PreparedRequest, **kwargs: Any) -> requests.Response:
+        token = _IS_SENDING.set(True)
+        try:
+            return super().send(request, **kwargs)
+        finally:
+            _IS_SENDING.reset(token)
+
     def get_adapter(self, url: str) -> BaseAdapter:
-        """Return the mounted adapter with the policy around it."""
-        return _PolicyAdapter(super().get_adapter(url), self)
+        """`send` gets the adapter with the policy around it. Others get the adapter itself, to configure it."""
+        adapter = super().get_adapter(url)
+        return _PolicyAdapter(adapter, self) if _IS_SENDING.get() else adapter
 
 
 class _PolicyAdapter(BaseAdapter):
-    """Stands for another adapter, whose attributes it reads and writes."""
-
-    _adapter: BaseAdapter
-    _session: LiveSession
-
     def __init__(self, adapter: BaseAdapter, session: LiveSession) -> None:
-        vars(self).update(_adapter=adapter, _session=session)
+        self._adapter, self._session = adapter, session
 
     def __getattr__(self, name: str) -> Any:
         return getattr(object.__getattribute__(self, "_adapter"), name)
-
-    def __setattr__(self, name: str, value: object) -> None:
-        setattr(self._adapter, name, value)
 
     def send(
         self,
@@ -154,16 +156,18 @@ class _Exchange(Exchange):
     response: requests.Response | None = None
 
     def __init__(
-        self, request: requests.PreparedRequest, send: Any, caller_timeout: urllib3.Timeout, *, is_streamed: bool
+        self, request: requests.PreparedRequest, send: Any, caller_timeout: urllib3.Timeout | None, *, is_streamed: bool
     ) -> None:
         # The caller may send its request again as another call, which needs another idempotency key.
-        self._request = copy.copy(request)
+        self._request = object.__new__(type(request))
+        vars(self._request).update(vars(request))
         self._request.headers = request.headers.copy()
         self.method, self.url = str(request.method), request.url
         self.headers = self._request.headers  # type: ignore[assignment]
         self._send, self._caller_timeout, self._is_streamed = send, caller_timeout, is_streamed
-        self._body_position = _find_position(request.body)
-        if self._body_position is None and not _is_in_memory(request.body):
+        is_in_memory = _is_in_memory(request.body)
+        self._body_position = None if is_in_memory else _find_position(request.body)
+        if self._body_position is None and not is_in_memory:
             self._request.body = list(_iter_parts(request.body))  # type: ignore[assignment]
 
     def copy_for_credentials(self) -> httpx.Request:
@@ -240,8 +244,10 @@ class _Exchange(Exchange):
         return Failed("timeout", is_callers)
 
 
-def _parse_timeout(timeout: Any) -> urllib3.Timeout:
+def _parse_timeout(timeout: Any) -> urllib3.Timeout | None:
     """Raises ValueError for what requests refuses."""
+    if timeout is None:
+        return None
     if isinstance(timeout, urllib3.Timeout):
         return timeout
     if not isinstance(timeout, tuple):
@@ -262,8 +268,10 @@ def _find_position(body: Any) -> int | None:
 
 
 def _is_in_memory(body: Any) -> bool:
-    if body is None or isinstance(body, str | bytes):
+    if body is None or isinstance(body, (str, bytes)):
         return True
+    if hasattr(body, "read"):
+        return False
     try:
         memoryview(body).release()
     except TypeError:

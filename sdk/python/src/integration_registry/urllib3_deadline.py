@@ -6,6 +6,7 @@ forever. Outside an attempt, these connections behave like any other.
 
 import http.client
 import io
+import math
 import socket
 import time
 from contextvars import ContextVar
@@ -21,13 +22,15 @@ from .calls import Send
 class Timer:
     """The time limits of one attempt: those of the settings, or the caller's where they are shorter."""
 
-    def __init__(self, command: Send, caller_timeout: urllib3.Timeout) -> None:
+    def __init__(self, command: Send, caller_timeout: urllib3.Timeout | None) -> None:
         self.command = command
-        self._caller_connect_s = _read_seconds(caller_timeout.connect_timeout)
-        # urllib3 only tells the read timeout of a total time after the connection has been made.
-        started_timeout = caller_timeout.clone()
-        started_timeout.start_connect()
-        self._caller_read_s = _read_seconds(started_timeout.read_timeout)
+        self._caller_connect_s = self._caller_read_s = math.inf
+        if caller_timeout is not None:
+            # urllib3 only tells the read timeout of a total time after the connection has begun.
+            started_timeout = caller_timeout.clone()
+            started_timeout.start_connect()
+            self._caller_connect_s = _read_seconds(started_timeout.connect_timeout)
+            self._caller_read_s = _read_seconds(started_timeout.read_timeout)
         self.is_connect_timeout_callers = self._caller_connect_s < command.connect_s
         self.is_last_timeout_callers = self._caller_read_s < command.read_s
         self.is_streamed = self.has_sent = self.has_received = self.was_too_late = False
@@ -138,4 +141,4 @@ class _Reader(io.RawIOBase):
 
 
 def _read_seconds(timeout: object) -> float:
-    return timeout if isinstance(timeout, int | float) else float("inf")
+    return timeout if isinstance(timeout, int | float) else math.inf
