@@ -3,6 +3,7 @@
 /** Sends one request within its time limits. */
 /** @import { Contract } from "./api.js" */
 /** @import { PreparedRequest } from "./request.js" */
+const { watchAgent, watchDispatcher } = require("./connection-queue.js");
 const { borrowController, returnController } = require("./controllers.js");
 const { RedirectError, TimeoutError, isError } = require("./errors.js");
 const { RedirectChain } = require("./redirects.js");
@@ -20,30 +21,94 @@ const CALLER_ERRORS = ["ERR_INVALID_URL", "UND_ERR_INVALID_ARG", "UND_ERR_NOT_SU
  * @property {RedirectChain} [redirects]
  */
 
+let openAttempts = 0;
+
+/** The time limits of one attempt. They start anew once it has left the queue for a connection. */
+class AttemptTimer {
+  #contract;
+  #deadline;
+  #isStreamed;
+  /** @type {NodeJS.Timeout | undefined} */
+  #timer;
+  #hasHeaders = false;
+  loan = borrowController();
+  startedAt = 0;
+  isQueued = false;
+  /** @type {RedirectChain | undefined} */
+  redirects;
+
+  /** @param {Contract} contract @param {number} deadline @param {boolean | undefined} isStreamed */
+  constructor(contract, deadline, isStreamed) {
+    this.#contract = contract;
+    this.#deadline = deadline;
+    this.#isStreamed = isStreamed;
+    this.#start();
+  }
+
+  enterQueue() {
+    if (this.redirects?.count) return; // the request has been sent by now
+    this.isQueued = true;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.#expire(), this.#deadline - performance.now());
+  }
+
+  leaveQueue() {
+    if (!this.isQueued || !this.#timer || this.loan.controller.signal.aborted) return;
+    this.isQueued = false;
+    clearTimeout(this.#timer);
+    this.#start();
+  }
+
+  receiveHeaders() {
+    this.#hasHeaders = true;
+  }
+
+  /** A streamed body stays limited, but doesn't keep the process running. */
+  stop() {
+    if (this.#isStreamed && this.#hasHeaders) this.#timer?.unref();
+    else clearTimeout(this.#timer);
+    this.#timer = undefined;
+  }
+
+  #start() {
+    this.startedAt = performance.now();
+    const { retry, timeouts } = this.#contract;
+    const remainingMs = this.#deadline - this.startedAt;
+    const attemptMs = Math.max(1, Math.ceil(Math.min(remainingMs, retry.attemptTimeoutMs ?? Infinity)));
+    const headersMs = Math.min(attemptMs, timeouts.readMs);
+    const bodyMs = (this.#isStreamed ? remainingMs : attemptMs) - headersMs;
+    this.#timer = setTimeout(() => {
+      if (this.#hasHeaders && bodyMs > 0) this.#timer = setTimeout(() => this.#expire(), bodyMs).unref();
+      else this.#expire();
+    }, headersMs);
+  }
+
+  #expire() {
+    const problem = this.isQueued
+      ? "no connection became free in time; the request was not sent"
+      : "the provider didn't respond in time";
+    this.loan.controller.abort(new TimeoutError(`${this.#contract.name}: ${problem}`));
+  }
+}
+
 /**
  * Rejects only if the caller aborts or the request is invalid, neither of which is a failure of the provider.
- * @param {typeof fetch} send @param {PreparedRequest} request @param {Contract} contract @param {number} remainingMs
+ * @param {typeof fetch} send @param {PreparedRequest} request @param {AttemptTimer} timer
  * @returns {Promise<Outcome>}
  */
-async function attempt(send, { url, init }, contract, remainingMs) {
-  const attemptMs = Math.max(1, Math.ceil(Math.min(remainingMs, contract.retry.attemptTimeoutMs ?? Infinity)));
-  const headersMs = Math.min(attemptMs, contract.timeouts.readMs);
-  const bodyMs = (init.stream ? remainingMs : attemptMs) - headersMs;
-  const loan = borrowController();
+async function attempt(send, { url, init }, timer) {
+  const { loan } = timer;
   const { controller } = loan;
   const cancel = () => controller.abort(init.signal?.reason);
-  const expire = () => controller.abort(new TimeoutError(`${contract.name}: the provider didn't respond in time`));
-  let hasHeaders = false;
-  let timer = setTimeout(() => {
-    if (hasHeaders && bodyMs > 0) timer = setTimeout(expire, bodyMs).unref();
-    else expire();
-  }, headersMs);
   if (!init.stream) init.signal?.addEventListener("abort", cancel);
   const signal = init.stream && init.signal ? AbortSignal.any([controller.signal, init.signal]) : controller.signal;
-  const redirects = new RedirectChain(send);
+  const redirects = (timer.redirects = new RedirectChain(send));
+  const hasRivals = openAttempts++ > 0;
   try {
-    const response = await redirects.fetch(url, { ...init, signal });
-    hasHeaders = true;
+    const dispatcher = watchDispatcher(init.dispatcher, timer, hasRivals);
+    const agent = init.selectAgent?.(url) ?? init.agent;
+    const response = await watchAgent(agent, timer, () => redirects.fetch(url, { ...init, signal, dispatcher }));
+    timer.receiveHeaders();
     const { status } = response;
     const outcome = { status, response, redirects, wasNotHandled: status === 429 && !redirects.count };
     if (init.stream || !response.body) return outcome;
@@ -61,8 +126,8 @@ async function attempt(send, { url, init }, contract, remainingMs) {
     if (!isNetworkError(error)) throw error;
     return { status: 0, error, wasNotHandled: CONNECT_ERRORS.includes(readCode(error)) && !redirects.count };
   } finally {
-    if (init.stream && hasHeaders) timer.unref();
-    else clearTimeout(timer);
+    openAttempts--;
+    timer.stop();
     init.signal?.removeEventListener("abort", cancel);
   }
 }
@@ -85,4 +150,5 @@ function readCode(error) {
   return String(code ?? "");
 }
 
+exports.AttemptTimer = AttemptTimer;
 exports.attempt = attempt;

@@ -2,10 +2,13 @@
 
 /** An instance of axios whose own adapter sends each attempt of a call. */
 /** @import * as api from "./api.js" */
-const { PassThrough, Readable } = require("node:stream");
+const http = require("node:http");
+const https = require("node:https");
+const { PassThrough, Readable, finished } = require("node:stream");
 const { RedirectError, TimeoutError } = require("./errors.js");
 
 const OLDEST_MINOR_VERSION = 12;
+const EMPTY_BODY = Buffer.alloc(0);
 const CONNECTION_OPTIONS = ["httpAgent", "httpsAgent", "proxy", "socketPath", "transport"];
 
 /**
@@ -20,13 +23,20 @@ function createAxios(axios, createLiveFetch, options) {
   const liveFetch = createLiveFetch({ ...options, fetch: (url, init) => init.axiosCall.send(url, init) });
   // Without a Request class, axios passes its options to the fetch as they are.
   const env = { fetch: options.fetch ?? ((/** @type {string} */ url, init = {}) => fetch(url, init)), Request: null };
-  /** @param {any} config */
-  const adapter = (config) => new AxiosCall(axios, config, needsFetch(config) && env).run(liveFetch, instance);
+  const liveAdapters = new WeakSet();
+  /** @param {unknown} [otherAdapter] one that the program has chosen, such as a mock */
+  const createAdapter = (otherAdapter) => {
+    /** @param {any} config */
+    const adapter = (config) =>
+      new AxiosCall(axios, config, !otherAdapter && needsFetch(config) && env, otherAdapter).run(liveFetch, instance);
+    liveAdapters.add(adapter);
+    return adapter;
+  };
   /** Only a fetch can use a dispatcher. @param {any} config */
   const needsFetch = (config) => Boolean(options.fetch || options.dispatcher || config.fetchOptions?.dispatcher);
-  const instance = axios.create({ adapter });
+  const instance = axios.create({ adapter: createAdapter() });
   instance.interceptors.request.use((/** @type {any} */ config) => {
-    if (config.adapter !== adapter) throw new TypeError("another adapter would bypass the live settings");
+    if (!liveAdapters.has(config.adapter)) config.adapter = createAdapter(config.adapter);
     const ignoredOption = needsFetch(config) && CONNECTION_OPTIONS.find((name) => config[name]);
     if (ignoredOption) throw new TypeError(`${ignoredOption} has no effect together with a dispatcher or a fetch`);
     return config;
@@ -39,11 +49,17 @@ class AxiosCall {
   #axios;
   #config;
   #fetchEnv;
+  #otherAdapter;
   /** @type {any} the answer to the last attempt, whose data is a stream */
   #response;
+  #body = EMPTY_BODY;
 
-  /** @param {any} axios @param {any} config @param {object | false} fetchEnv false for axios's HTTP adapter */
-  constructor(axios, config, fetchEnv) {
+  /**
+   * @param {any} axios @param {any} config @param {object | false} fetchEnv false for axios's HTTP adapter
+   * @param {unknown} otherAdapter
+   */
+  constructor(axios, config, fetchEnv, otherAdapter) {
+    this.#otherAdapter = otherAdapter;
     this.#axios = axios;
     this.#config = config;
     this.#fetchEnv = fetchEnv;
@@ -52,16 +68,19 @@ class AxiosCall {
   /** @param {api.LiveFetch} liveFetch @param {any} instance */
   async run(liveFetch, instance) {
     const config = this.#config;
-    const controller = new AbortController();
-    const cancel = () => controller.abort();
+    // Signals are slow to create.
+    const controller = config.timeout > 0 || config.cancelToken ? new AbortController() : undefined;
+    const cancel = () => controller?.abort();
     const expire = () =>
-      controller.abort(new TimeoutError(config.timeoutErrorMessage || `timeout of ${config.timeout}ms exceeded`));
+      controller?.abort(new TimeoutError(config.timeoutErrorMessage || `timeout of ${config.timeout}ms exceeded`));
     const timer = config.timeout > 0 ? setTimeout(expire, config.timeout) : undefined;
     config.cancelToken?.subscribe(cancel);
     try {
-      const url = instance.getUri(this.#fetchEnv ? config : { ...config, params: null });
-      const signal = config.signal ? AbortSignal.any([config.signal, controller.signal]) : controller.signal;
-      return await this.#settle(await liveFetch(url, this.#buildInit(signal)));
+      const signals = [config.signal, controller?.signal].filter(Boolean);
+      const url = this.#buildUrl(instance);
+      const signal = signals.length > 1 ? AbortSignal.any(signals) : signals[0];
+      await liveFetch(url, this.#buildInit(signal));
+      return this.#settle();
     } catch (error) {
       throw this.#convertError(error);
     } finally {
@@ -70,7 +89,14 @@ class AxiosCall {
     }
   }
 
-  /** @param {AbortSignal} signal @returns {any} */
+  /** axios's HTTP adapter adds the parameters itself. @param {any} instance @returns {string} */
+  #buildUrl(instance) {
+    const config = this.#config;
+    if (this.#fetchEnv) return instance.getUri(config);
+    return config.baseURL ? instance.getUri({ ...config, params: null }) : String(config.url ?? "");
+  }
+
+  /** @param {AbortSignal | undefined} signal @returns {any} */
   #buildInit(signal) {
     const config = this.#config;
     if (this.#fetchEnv && config.auth) {
@@ -98,6 +124,9 @@ class AxiosCall {
       redirect: config.maxRedirects === 0 ? "manual" : "follow",
       stream: config.responseType === "stream",
       senderFollowsRedirects: !this.#fetchEnv,
+      retrySign: config["axios-retry"]?.retryCount > 0 ? "axios-retry has repeated a request" : undefined,
+      selectAgent: (/** @type {string} */ url) =>
+        url.startsWith("https:") ? (config.httpsAgent ?? https.globalAgent) : (config.httpAgent ?? http.globalAgent),
       axiosCall: this,
     };
   }
@@ -118,18 +147,24 @@ class AxiosCall {
       validateStatus: null,
       ...(this.#fetchEnv ? this.#buildFetchOptions(init) : this.#buildHttpOptions(init)),
     };
-    const adapter = this.#axios.getAdapter(this.#fetchEnv ? "fetch" : "http", attemptConfig);
+    if (this.#otherAdapter) Object.assign(attemptConfig, this.#buildOtherOptions(url));
+    const adapter = this.#axios.getAdapter(this.#otherAdapter ?? (this.#fetchEnv ? "fetch" : "http"), attemptConfig);
     const response = await adapter(attemptConfig).catch((/** @type {any} */ error) => {
       throw error.code?.startsWith("ERR_FR_") ? new RedirectError(error.message, { cause: error }) : error;
     });
-    if (typeof response.data?.pipe !== "function") response.data = Readable.from(response.data ?? []);
     this.#response = response;
-    return {
-      status: response.status,
-      headers: new Headers(response.headers.toJSON(true)),
-      body: response.data,
-      arrayBuffer: () => this.#readBody(),
-    };
+    const headers = readHeaders(this.#axios.AxiosHeaders.from(response.headers));
+    const { status } = response;
+    if (this.#otherAdapter) return { status, headers, body: init.stream ? response.data : null };
+    if (typeof response.data?.pipe !== "function") response.data = Readable.from(response.data ?? []);
+    return { status, headers, body: response.data, arrayBuffer: () => this.#readBody() };
+  }
+
+  /** Another adapter reads the body itself, and a mock expects the caller's own URL. @param {string} url */
+  #buildOtherOptions(url) {
+    const { url: path = "", responseType } = this.#config;
+    const hasBase = url !== path && url.endsWith(path);
+    return { responseType, ...(hasBase && { url: path, baseURL: url.slice(0, url.length - path.length) }) };
   }
 
   /** @param {any} init */
@@ -150,44 +185,48 @@ class AxiosCall {
 
   /** Keeps the caller's spelling of names, and headers that are switched off. @param {Record<string, string>} wanted */
   #buildHeaders(wanted) {
-    const headers = new this.#axios.AxiosHeaders(this.#config.headers);
-    for (const name of Object.keys(headers.toJSON())) {
-      if (!(name.toLowerCase() in wanted)) headers.delete(name);
+    const headers = new this.#axios.AxiosHeaders();
+    const addedHeaders = { ...wanted };
+    for (const [name, value] of Object.entries(this.#config.headers)) {
+      const wantedValue = wanted[name.toLowerCase()];
+      delete addedHeaders[name.toLowerCase()];
+      if (wantedValue !== undefined) headers[name] = String(value) === wantedValue ? value : wantedValue;
+      else if (value === false || value === null) headers[name] = value;
     }
-    for (const [name, value] of Object.entries(wanted)) {
-      if (String(headers.get(name)) !== value) headers.set(name, value, true);
-    }
-    return headers;
+    return Object.assign(headers, addedHeaders);
   }
 
   async #readBody() {
     const { AxiosError } = this.#axios;
     const { maxContentLength } = this.#config;
     const { data, request } = this.#response;
+    /** @type {Buffer[]} */
     const chunks = [];
     let size = 0;
     try {
-      for await (const chunk of data) {
-        chunks.push(chunk);
-        size += chunk.length;
-        if (maxContentLength > -1 && size > maxContentLength) {
+      await new Promise((resolve, reject) => {
+        data.on("data", (/** @type {Buffer} */ chunk) => {
+          chunks.push(chunk);
+          size += chunk.length;
+          if (!(maxContentLength > -1 && size > maxContentLength)) return;
           const message = `maxContentLength size of ${maxContentLength} exceeded`;
-          throw new AxiosError(message, AxiosError.ERR_BAD_RESPONSE, this.#config, request);
-        }
-      }
+          reject(new AxiosError(message, AxiosError.ERR_BAD_RESPONSE, this.#config, request));
+          data.destroy();
+        });
+        finished(data, { writable: false }, (error) => (error ? reject(error) : resolve(undefined)));
+      });
     } catch (/** @type {any} */ error) {
       if (this.#axios.isAxiosError(error)) throw error;
       throw AxiosError.from(error, error.code === "ECONNRESET" ? AxiosError.ERR_BAD_RESPONSE : null, null, request);
     }
-    return Buffer.concat(chunks);
+    return (this.#body = Buffer.concat(chunks));
   }
 
-  /** @param {Response} answer */
-  async #settle(answer) {
+  #settle() {
     const { AxiosError } = this.#axios;
     const config = this.#config;
     const response = { ...this.#response, config };
-    if (config.responseType !== "stream") response.data = decodeBody(Buffer.from(await answer.arrayBuffer()), config);
+    if (config.responseType !== "stream" && !this.#otherAdapter) response.data = decodeBody(this.#body, config);
     if (!config.validateStatus || config.validateStatus(response.status)) return response;
     const isClientError = response.status >= 400 && response.status < 500;
     const code = isClientError ? AxiosError.ERR_BAD_REQUEST : AxiosError.ERR_BAD_RESPONSE;
@@ -204,6 +243,14 @@ class AxiosCall {
     const timeoutCode = config.transitional?.clarifyTimeoutError ? AxiosError.ETIMEDOUT : AxiosError.ECONNABORTED;
     return AxiosError.from(error, error instanceof TimeoutError ? timeoutCode : error?.code, config);
   }
+}
+
+/** Returns the part of fetch's Headers that the policy reads. @param {any} headers */
+function readHeaders(headers) {
+  return {
+    get: (/** @type {string} */ name) => headers.get(name)?.toString() ?? null,
+    has: (/** @type {string} */ name) => headers.has(name),
+  };
 }
 
 /** @param {Buffer} bytes @param {any} config */

@@ -19,7 +19,7 @@ class CircuitOpenError extends Error {
   /** @param {string} contract @param {number | undefined} retryInMs */
   constructor(contract, retryInMs) {
     const until = retryInMs === undefined ? "an override holds it open" : `try again in ${Math.ceil(retryInMs)} ms`;
-    super(`${contract}: the circuit breaker is open; ${until}`);
+    super(`${contract}: the circuit breaker is open; ${until}; the request was not sent`);
     this.contract = contract;
     this.retryInMs = retryInMs;
   }
@@ -30,7 +30,8 @@ class LimitReachedError extends Error {
 
   /** @param {string} contract @param {string} limit @param {number} retryInMs */
   constructor(contract, limit, retryInMs) {
-    super(`${contract}: the limit ${limit} is reached; try again in ${Math.ceil(retryInMs)} ms`);
+    const advice = `try again in ${Math.ceil(retryInMs)} ms`;
+    super(`${contract}: the limit ${limit} is reached; ${advice}; the request was not sent`);
     this.contract = contract;
     this.limit = limit;
     this.retryInMs = retryInMs;

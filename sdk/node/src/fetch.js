@@ -7,24 +7,39 @@
 /** @import { Gate } from "./gate.js" */
 /** @import { Integration } from "./integration.js" */
 /** @import { PreparedRequest } from "./request.js" */
-const { attempt } = require("./attempt.js");
+const { AttemptTimer, attempt } = require("./attempt.js");
 const { CircuitOpenError, TimeoutError } = require("./errors.js");
 const { isRedirect } = require("./redirects.js");
 const { hasOriginOf, needsBuffering, prepare, selectSettings, withBufferedBody } = require("./request.js");
 const { discardBody } = require("./response.js");
 const { computeDelayMs, findErrorRow, isFailure, isRetryable } = require("./retries.js");
 const { REFRESH_ACTION } = require("./settings.js");
+const { RetryDetector } = require("./stacked-retries.js");
 const { sleep, waitAtMost } = require("./timing.js");
 const { Token } = require("./token.js");
 const { addTracingHeaders } = require("./tracing.js");
 
 const LOGGED_ACTIONS = ["fix_request", "alert_and_stop", "check_resource", "escalate"];
+// A call that has spent this part of its total time in the client's queues didn't leave the provider its time.
+const QUEUED_PART = 0.1;
+// Timers can fire a little early.
+const TIMER_SLACK_MS = 5;
 
 /** @param {Integration} integration @param {Gate} gate @param {api.HttpOptions} options @returns {api.LiveFetch} */
 function createLiveFetch(integration, gate, options) {
   const token = options.credentials && new Token(options.credentials);
   const send = /** @type {typeof fetch | undefined} */ (options.fetch);
+  const detector = new RetryDetector();
   let hasWarnedOfOrigin = false;
+
+  /** @param {PreparedRequest} request */
+  function warnOfRetries(request) {
+    const sign = !gate.hasWarnedOfRetries && detector.findSign(request);
+    if (!sign) return;
+    gate.hasWarnedOfRetries = true;
+    const advice = "This multiplies the attempts that the settings allow: switch its retries off";
+    integration.warn(`${gate.name}: the client retries by itself (${sign}). ${advice}`);
+  }
 
   /** @param {string} url @param {api.Contract} contract */
   function selectToken(url, contract) {
@@ -43,7 +58,13 @@ function createLiveFetch(integration, gate, options) {
     const request = prepare(input, init, contract, options);
     addTracingHeaders(request.init.headers, integration.settings.tracing);
     const call = new Call(contract, gate, request, startedAt);
-    const response = await call.run(send ?? fetch, selectToken(request.url, contract));
+    warnOfRetries(request);
+    let response;
+    try {
+      response = await call.run(send ?? fetch, selectToken(request.url, contract));
+    } finally {
+      if (call.attempts) detector.remember(request, response?.status ?? 0);
+    }
     const { action } = response.verdict;
     if (action && LOGGED_ACTIONS.includes(action)) {
       integration.warn(`${gate.name} returned ${response.status}: ${action}`);
@@ -62,7 +83,8 @@ class Call {
   #request;
   #startedAt;
   #deadline;
-  #attempts = 0;
+  #queuedMs = 0;
+  attempts = 0;
   /** @type {Outcome} */
   #outcome = { status: 0 };
   /** @type {api.ErrorRow | undefined} */
@@ -92,7 +114,7 @@ class Call {
       // A caller that runs out of time got a failure. One that cancels for another reason got no outcome.
       const { signal } = this.#request.init;
       const isOwnTimeout = error === signal?.reason && signal?.reason?.name === "TimeoutError";
-      if (isOwnTimeout && this.#attempts) this.#gate.countCall(true, performance.now() - this.#startedAt);
+      if (isOwnTimeout && this.attempts) this.#gate.countCall(true, performance.now() - this.#startedAt);
       throw error;
     }
   }
@@ -106,21 +128,25 @@ class Call {
     let retries = 0;
     for (;;) {
       signal?.throwIfAborted();
-      const now = performance.now();
-      const permit = this.#gate.enter(now, this.#deadline, this.#attempts > 0);
-      if (typeof permit === "number") {
-        await sleep(permit, signal);
-        continue;
-      }
+      const askedAt = performance.now();
+      let permit = this.#gate.queue.enter(this.#deadline, this.attempts > 0, signal);
+      if (permit instanceof Promise) permit = await permit;
       if (permit instanceof Error) return this.#reject(permit);
       if (bearer) headers.authorization = `Bearer ${bearer}`;
-      if (this.#attempts++) this.#gate.counters.retries++;
+      if (this.attempts++) this.#gate.counters.retries++;
       if (stream) discardBody(this.#outcome.response);
+      const timer = new AttemptTimer(this.#contract, this.#deadline, stream);
       try {
-        this.#record(permit, await attempt(send, this.#request, this.#contract, this.#deadline - now), now);
+        this.#outcome = await attempt(send, this.#request, timer);
       } catch (error) {
-        this.#gate.leave(permit, undefined, now);
+        this.#gate.leave(permit, undefined, timer.startedAt);
         throw error;
+      }
+      this.#queuedMs += timer.startedAt - askedAt;
+      this.#record(permit, timer);
+      if (timer.isQueued && this.attempts === 1 && this.#outcome.error instanceof TimeoutError) {
+        this.#gate.counters.rejected++;
+        throw this.#outcome.error;
       }
       if (token && bearer && !wasRefreshed && this.#needsNewToken()) {
         bearer = await this.#waitForToken(token, token.renew(bearer));
@@ -154,20 +180,22 @@ class Call {
     throw new TimeoutError(`${this.#contract.name}: the credentials didn't arrive in time`);
   }
 
-  /** @param {Period} permit @param {Outcome} outcome @param {number} startedAt */
-  #record(permit, outcome, startedAt) {
+  /** @param {Period} permit @param {AttemptTimer} timer */
+  #record(permit, timer) {
     const { counters } = this.#gate;
-    this.#outcome = outcome;
+    const outcome = this.#outcome;
     this.#row = findErrorRow(this.#contract, outcome);
-    const failed = isFailure(outcome, this.#row);
-    this.#gate.leave(permit, failed, startedAt);
+    const hasQueued = timer.isQueued || this.#queuedMs > this.#contract.timeouts.totalMs * QUEUED_PART;
+    const isExcused = hasQueued && !outcome.response && performance.now() >= this.#deadline - TIMER_SLACK_MS;
+    const failed = isExcused ? undefined : isFailure(outcome, this.#row);
+    this.#gate.leave(permit, failed, timer.startedAt);
     if (failed) counters.failedAttempts++;
     if (outcome.error instanceof TimeoutError) counters.timeouts++;
   }
 
   /** @param {Error} rejection */
   #reject(rejection) {
-    if (this.#attempts) return this.#finish(rejection instanceof CircuitOpenError ? "circuit" : "limit");
+    if (this.attempts) return this.#finish(rejection instanceof CircuitOpenError ? "circuit" : "limit");
     this.#gate.counters.rejected++;
     throw rejection;
   }
@@ -178,7 +206,7 @@ class Call {
     this.#gate.countCall(failed, performance.now() - this.#startedAt);
     const response = /** @type {Response & { verdict: api.Verdict } | undefined} */ (this.#outcome.response);
     if (!response) throw this.#outcome.error;
-    response.verdict = { attempts: this.#attempts, action: this.#row?.action, code: this.#row?.code, stoppedBy };
+    response.verdict = { attempts: this.attempts, action: this.#row?.action, code: this.#row?.code, stoppedBy };
     return response;
   }
 }

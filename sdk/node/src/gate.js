@@ -6,6 +6,7 @@
 const { CircuitBreaker } = require("./breaker.js");
 const { CircuitOpenError, LimitReachedError } = require("./errors.js");
 const { Share } = require("./share.js");
+const { WaitQueue } = require("./wait-queue.js");
 const { SlidingWindow } = require("./window.js");
 
 const LATENCY_BUCKETS_MS = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000];
@@ -26,6 +27,10 @@ class Gate {
   #budgetRetries = new SlidingWindow();
   #onChange;
   share = new Share();
+  queue = new WaitQueue(this);
+  /** The limit that last made a call wait. */
+  awaitedLimit = "";
+  hasWarnedOfRetries = false;
   counters = { calls: 0, failures: 0, attempts: 0, failedAttempts: 0, retries: 0, rejected: 0, timeouts: 0 };
 
   /** @param {string} name @param {() => void} onChange */
@@ -37,6 +42,12 @@ class Gate {
 
   get hasSharedLimits() {
     return this.#limits[0]?.isShared === true;
+  }
+
+  /** Whether a new call belongs behind those that wait. @param {number} now */
+  letsCallsWait(now) {
+    const isOpen = ["open", "forced_open"].includes(this.breaker.state(now));
+    return !isOpen && this.#limits.some(({ action }) => action === "wait");
   }
 
   /** @param {Contract | undefined} contract */
@@ -84,6 +95,7 @@ class Gate {
     const shortage = this.#checkShare(now) ?? this.#checkWindows(now);
     if (!shortage) return undefined;
     const { limit, waitMs, isAsking } = shortage;
+    this.awaitedLimit = limit.name;
     const canWait = (isAsking || limit.action === "wait") && now + waitMs < deadline;
     return canWait ? waitMs : new LimitReachedError(this.name, limit.name, waitMs);
   }

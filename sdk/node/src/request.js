@@ -7,9 +7,17 @@ const { NoSettingsError, TimeoutError } = require("./errors.js");
 const { SAFE_METHODS, selectOperation } = require("./operations.js");
 
 /**
+ * @typedef {object} SenderOptions
+ * @property {unknown} [agent] node-fetch's agent of node:http
+ * @property {(url: string) => unknown} [selectAgent] returns the agent that axios uses
+ * @property {string} [retrySign] what shows that a library has repeated the request
+ */
+
+/**
  * @typedef {object} PreparedRequest
  * @property {string} url
- * @property {CallOptions & { headers: Record<string, string> }} init with header names in lower case
+ * @property {CallOptions & SenderOptions & { headers: Record<string, string> }} init with header names in lower case
+ * @property {string | undefined} callerKey the idempotency key that the caller has set
  * @property {boolean} isRepeatable whether sending it twice can't have a second effect
  * @property {boolean} expectsRedirects whether the caller asked to receive redirects itself
  */
@@ -78,6 +86,7 @@ function mergeRequest(request, init) {
 function prepare(input, init, contract, options) {
   const method = init.method?.toUpperCase() ?? "GET";
   const headers = lowerCaseNames(init.headers);
+  const callerKey = headers[contract.idempotencyHeader ?? "idempotency-key"];
   let isRepeatable = SAFE_METHODS.includes(method);
   if (!isRepeatable && contract.idempotent !== false) {
     if (contract.idempotencyHeader) headers[contract.idempotencyHeader] ||= randomUUID();
@@ -91,7 +100,7 @@ function prepare(input, init, contract, options) {
   const redirect = init.redirect ?? "manual";
   const expectsRedirects = init.redirect === "manual";
   const fullInit = { signal: null, ...init, method, headers, dispatcher, redirect };
-  return { url, init: fullInit, isRepeatable, expectsRedirects };
+  return { url, init: fullInit, callerKey, isRepeatable, expectsRedirects };
 }
 
 /** Without an endpoint, the caller's own URL counts as one. @param {string} url @param {string | undefined} endpoint */

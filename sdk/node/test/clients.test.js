@@ -43,8 +43,6 @@ test("axios rejects with its own error, whose cause is the SDK's", async () => {
 test("what would bypass the settings or be ignored is refused", async (t) => {
   const { endpoint, received } = await serve(t, (response) => response.end());
   const integration = await openIntegration({ endpoint });
-  const client = integration.axios(axios, "api");
-  await assert.rejects(client.get(endpoint, { adapter: "http" }), /bypass/);
   const fetchClient = integration.axios(axios, "api", { fetch });
   await assert.rejects(fetchClient.get("a", { httpsAgent: {} }), /httpsAgent has no effect/);
   assert.throws(() => integration.axios({ ...axios, VERSION: "1.11.0" }, "api"), /bypass/);

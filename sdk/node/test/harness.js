@@ -1,6 +1,7 @@
 /** Connects the SDK to the line protocol of sdk/contract. The option `face` chooses the fetch to wrap. */
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
 import nodeFetch from "node-fetch";
 import pg from "pg";
 import { Agent, ProxyAgent, fetch as undiciFetch } from "undici";
@@ -22,6 +23,8 @@ const CAN = [
   "resolved",
   "rollouts",
   "redirects",
+  "deadlines",
+  "warnings",
   "operations",
   "retry-budget",
   "consecutive-failures",
@@ -37,6 +40,7 @@ const ERRORS = {
   TimeoutError: "timeout",
   NoSettingsError: "no_settings",
   TypeError: "network",
+  AbortError: "cancelled",
   FetchError: "network",
 };
 const FACES = { "node-fetch": nodeFetch, undici: undiciFetch };
@@ -54,6 +58,7 @@ class Slot {
 
   async start(command) {
     await this.stop();
+    this.warnings = [];
     const options = {
       url: command.url,
       token: command.token_file ? { file: command.token_file } : command.token,
@@ -62,7 +67,7 @@ class Slot {
       instance: command.instance,
       publicKeys: command.public_keys,
       dispatcher: buildDispatcher(command.registry_proxy, command.tls),
-      logger: { warn() {} },
+      logger: { warn: (message) => this.warnings.push(message) },
     };
     try {
       this.registry = new Registry(options, command.clock ? () => this.skippedMs : undefined);
@@ -92,10 +97,14 @@ class Slot {
     await this.registry.pollIfDue();
   }
 
-  async call({ method, path, headers, context = {} }) {
+  async call({ method, path, headers, context = {}, timeout_ms, cancel_after_ms }) {
+    const controller = new AbortController();
+    if (cancel_after_ms) setTimeout(() => controller.abort(), cancel_after_ms);
+    const signal = timeout_ms ? AbortSignal.timeout(timeout_ms) : cancel_after_ms && controller.signal;
     try {
       const incoming = { ...context, requestId: context.request_id };
-      const response = await withTracing(incoming, () => this.fetch(path, { method, headers, redirect: this.redirect }));
+      const init = { method, headers, signal, redirect: this.redirect };
+      const response = await withTracing(incoming, () => this.fetch(path, init));
       return { status: response.status, body: await response.text() };
     } catch (error) {
       if (error instanceof RedirectError) return { error: "redirect" };
@@ -105,13 +114,17 @@ class Slot {
   }
 
   async call_together(command) {
-    return { answers: await Promise.all(Array.from({ length: command.count }, () => this.call(command))) };
+    const callInTurn = async (_, number) => {
+      if (command.gap_ms) await sleep(number * command.gap_ms);
+      return this.call({ ...command, path: command.path.replace("NUMBER", number) });
+    };
+    return { answers: await Promise.all(Array.from({ length: command.count }, callInTurn)) };
   }
 
   state() {
-    const { integration, changes } = this;
+    const { integration, changes, warnings } = this;
     const release = integration.hasSettings ? integration.settings.release : null;
-    return { release, changes, breakers: { "payments-api": integration.breakerState("payments-api") } };
+    return { release, changes, warnings, breakers: { "payments-api": integration.breakerState("payments-api") } };
   }
 
   resolved({ attempt }) {

@@ -1,4 +1,4 @@
-/** The same calls with plain axios and with the SDK's instance. */
+/** The same calls with plain axios or fetch and with the SDK's clients. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createReadStream } from "node:fs";
@@ -9,7 +9,7 @@ import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import axios from "axios";
 import PackageForm from "form-data";
-import { Agent as Dispatcher } from "undici";
+import { Agent as Dispatcher, MockAgent } from "undici";
 import { OfflineRegistry } from "../src/index.js";
 
 const BYTES = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
@@ -20,6 +20,7 @@ const ANSWERS = {
   "/missing": (response) => response.writeHead(404, { "set-cookie": ["a=1", "b=2"] }).end('{"why":"gone"}'),
   "/busy": (response) => response.writeHead(503).end(),
   "/moved": (response, query) => response.writeHead(307, { location: query.get("to") ?? "/moved" }).end(),
+  "/slow": (response) => setTimeout(() => response.end(), 100),
   "/silent": () => {},
   "/late-body": (response) => response.writeHead(200).flushHeaders() ?? setTimeout(() => response.end("late"), 1_500),
   "/cut": (response) => response.writeHead(200, { "content-length": 9 }).write("a", () => response.destroy()),
@@ -38,9 +39,12 @@ async function serve(t) {
   return { endpoint: `http://127.0.0.1:${server.address().port}`, received };
 }
 
+function openIntegration(contract) {
+  return new OfflineRegistry({ orders: { contracts: { api: contract } } }).integration("orders");
+}
+
 async function openClient(contract, options) {
-  const registry = new OfflineRegistry({ orders: { contracts: { api: contract } } });
-  return (await registry.integration("orders")).axios(axios, "api", options);
+  return (await openIntegration(contract)).axios(axios, "api", options);
 }
 
 /** Boundaries are random. */
@@ -105,6 +109,15 @@ const CALLS = {
     await client.get("moved?to=/b", { beforeRedirect: (request) => paths.push(request.path) });
     return paths;
   },
+  "a proxy": async (client, received, { hostname, port }) => {
+    await client.get("http://a.invalid/b", { proxy: { protocol: "http", host: hostname, port } });
+    return received.at(-1).url;
+  },
+  "an adapter by name": async (client) => (await client.get("zipped", { adapter: "http" })).data,
+  "a mock as the adapter": async (client, received) => {
+    client.defaults.adapter = async (config) => ({ status: 201, data: { path: config.url, body: config.data } });
+    return [(await client.post("/a", { id: 7 })).data, received.length];
+  },
   "headers and parameters": async (client, received) => {
     const headers = { "User-Agent": false, "X-List": ["a", "b"] };
     const auth = { username: "a", password: "b" };
@@ -122,10 +135,84 @@ function describeError(error) {
 for (const [name, call] of Object.entries(CALLS)) {
   test(`${name}: as with plain axios`, async (t) => {
     const { endpoint, received } = await serve(t);
-    const expected = await call(axios.create({ baseURL: endpoint }), received).catch(describeError);
-    assert.deepEqual(await call(await openClient({ endpoint }), received).catch(describeError), expected);
+    const expected = await call(axios.create({ baseURL: endpoint }), received, new URL(endpoint)).catch(describeError);
+    const outcome = await call(await openClient({ endpoint }), received, new URL(endpoint)).catch(describeError);
+    assert.deepEqual(outcome, expected);
   });
 }
+
+const ADDED_HEADERS = ["x-request-id", "traceparent"];
+const FETCH_CALLS = {
+  "a form": (send, url) => send(`${url}/a`, { method: "POST", body: buildForm(new FormData(), new Blob([BYTES])) }),
+  "a Request": (send, url) => send(new Request(`${url}/moved?to=/bytes`, { method: "PUT", body: "Zoë" })),
+  "odd headers": (send, url) => send(`${url}/missing`, { headers: [["X-A", "1"], ["x-a", ""], ["X-B", "é"]] }),
+  "an invalid header": (send, url) => send(`${url}/a`, { headers: { "X A": "1" } }),
+  compression: (send, url) => send(`${url}/zipped`),
+  "a stream": (send, url) => send(`${url}/bytes`, { stream: true }),
+  "a forbidden redirect": (send, url) => send(`${url}/moved`, { redirect: "error" }),
+  "too many redirects": (send, url) => send(`${url}/moved`, { redirect: "follow" }),
+  "a cut body": (send, url) => send(`${url}/cut`),
+  "a timeout": (send, url) => send(`${url}/silent`, { signal: AbortSignal.timeout(300) }),
+  "an aborted signal": (send, url) => send(`${url}/a`, { signal: AbortSignal.abort() }),
+  "a mock": (send, url) => {
+    const dispatcher = new MockAgent();
+    dispatcher.get(url).intercept({ path: "/a", method: "POST", body: "1" }).reply(201, "mocked");
+    return send(`${url}/a`, { method: "POST", body: "1", dispatcher });
+  },
+};
+
+for (const [name, call] of Object.entries(FETCH_CALLS)) {
+  test(`${name}: as with plain fetch`, async (t) => {
+    const { endpoint, received } = await serve(t);
+    const observe = async (send) => {
+      const outcome = await call(send, endpoint)
+        .then(async (response) => {
+          const { status, url, redirected, headers } = response;
+          return [response instanceof Response, status, url, redirected, headers.getSetCookie(), await response.text()];
+        })
+        .catch((error) => error.name);
+      const listNames = ({ headers }) => Object.keys(headers).filter((header) => !ADDED_HEADERS.includes(header));
+      const describe = (request) => [request.url, listNames(request), request.headers["x-a"], describeUpload(request)];
+      return [outcome, received.splice(0).map(describe)];
+    };
+    const expected = await observe(fetch);
+    assert.deepEqual(await observe((await openIntegration({ endpoint })).http("api")), expected);
+  });
+}
+
+const TOUCHY = { consecutive_failures: 1, slow_call_threshold_ms: 700, slow_calls_percent: 1, minimum_calls: 1 };
+const ONE_CONNECTION = {
+  axios: (integration) => {
+    const [client, httpAgent] = [integration.axios(axios, "api"), new Agent({ maxSockets: 1 })];
+    return () => client.get("slow", { httpAgent });
+  },
+  fetch: (integration) => {
+    const send = integration.http("api", { dispatcher: new Dispatcher({ connections: 1 }) });
+    return () => send("slow");
+  },
+};
+
+for (const [name, prepare] of Object.entries(ONE_CONNECTION)) {
+  test(`${name}: the wait for a connection counts only against the total time`, async (t) => {
+    const { endpoint } = await serve(t);
+    const timeouts = { read_ms: 700, total_ms: 1_500 };
+    const integration = await openIntegration({ endpoint, timeouts, circuit_breaker: TOUCHY });
+    const outcomes = await Promise.allSettled(Array.from({ length: 30 }, prepare(integration)));
+    assert.equal(outcomes[7].value.status, 200);
+    assert.match(outcomes.at(-1).reason.message, /the request was not sent/);
+    assert.deepEqual([integration.breakerState("api"), integration.counters("api").failedAttempts], ["closed", 0]);
+  });
+}
+
+test("a mock as the adapter gets the retries of the settings, and axios-retry causes one warning", async (t) => {
+  const warn = t.mock.method(console, "warn", () => {});
+  const client = await openClient({ endpoint: "http://a.invalid", retry: RETRY });
+  const adapter = t.mock.fn(async () => ({ status: 503 }));
+  for (const retryCount of [0, 1, 2]) {
+    await assert.rejects(client.get("a", { adapter, "axios-retry": { retryCount } }), { status: 503 });
+  }
+  assert.deepEqual([adapter.mock.callCount(), warn.mock.callCount()], [9, 1]);
+});
 
 test("the read timeout ends with the headers", async (t) => {
   const { endpoint } = await serve(t);
