@@ -6,7 +6,6 @@ import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.HttpResponse.PushPromiseHandler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 
 /** Runs a call without holding a thread while it waits. Cancelling the result ends the call. */
 final class AsyncCall<T> {
@@ -63,7 +62,9 @@ final class AsyncCall<T> {
 
   private void proceed() throws IOException {
     if (!call.isDone()) {
-      Threads.after(call.waitNanos(), TimeUnit.NANOSECONDS, this::attempt);
+      CompletableFuture<Void> pause = call.pause();
+      result.whenComplete((response, error) -> pause.complete(null)); // a cancelled call gives up its place
+      pause.thenRunAsync(this::attempt, Threads.WORKERS);
       return;
     }
     HttpResponse<T> response = call.result();

@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,11 +35,15 @@ final class Call<T> implements AutoCloseable {
   private final URI endpoint;
   private final RedirectChain<T> redirects;
   private final long headersNanos;
+  private final RetryDetector retryDetector;
+  /** Null unless a retry of the whole call could be recognized. */
+  private final String fingerprint;
 
   private HttpRequest request;
   private boolean isRepeatable;
   private String bearer;
   private boolean wasRefreshed;
+  private volatile boolean hasHeaders;
   private HttpResponse<T> response;
   private IOException error;
 
@@ -69,6 +74,8 @@ final class Call<T> implements AutoCloseable {
         .filter(requestTimeout -> requestTimeout.compareTo(readTimeout) < 0)
         .orElse(readTimeout)
         .toNanos();
+    retryDetector = gate.retryDetector;
+    fingerprint = retryDetector.inspect(original, contract);
     HttpRequest.Builder copy = HttpRequest.newBuilder(original, (name, value) -> true);
     Tracing.addHeaders(name -> original.headers().firstValue(name).isPresent(), copy::setHeader, settings.tracing());
     isRepeatable = Objects.requireNonNullElse(isIdempotentOperation, makeRepeatable(original, copy));
@@ -87,9 +94,12 @@ final class Call<T> implements AutoCloseable {
     return progress.isDone();
   }
 
-  /** Returns the time to wait before the next call of {@link #admit}. */
-  long waitNanos() {
-    return progress.waitNanos();
+  void await() throws InterruptedException {
+    progress.await();
+  }
+
+  CompletableFuture<Void> pause() {
+    return progress.pause();
   }
 
   /** Returns whether an attempt can start now. Throws if the first attempt for a URL is rejected. */
@@ -101,6 +111,7 @@ final class Call<T> implements AutoCloseable {
 
   HttpRequest startAttempt() {
     discardResponse();
+    hasHeaders = false;
     progress.startAttempt();
     HttpRequest.Builder attempt = HttpRequest.newBuilder(request, (name, value) -> true);
     if (bearer != null) {
@@ -113,6 +124,7 @@ final class Call<T> implements AutoCloseable {
   BodyHandler<T> limitBody(BodyHandler<T> handler) {
     long endsAt = progress.attemptStartedAt() + progress.attemptNanos();
     return info -> {
+      hasHeaders = true;
       boolean isSkipped = redirects.shouldFollow(info.statusCode(), info.headers());
       BodySubscriber<T> body = isSkipped ? BodySubscribers.replacing(null) : handler.apply(info);
       return new BoundedBody<>(body, endsAt, Long.MAX_VALUE);
@@ -151,7 +163,11 @@ final class Call<T> implements AutoCloseable {
       error = new HttpTimeoutException(contract.name() + ": the provider didn't respond in time");
       error.initCause(failure);
     }
-    progress.endAttempt(true, error instanceof HttpTimeoutException);
+    if (error instanceof HttpTimeoutException) {
+      progress.endTimedOutAttempt(isTimeoutCallers());
+    } else {
+      progress.endAttempt(true, false);
+    }
     if (contract.retry().onNetworkErrors() && (isRepeatable || wasNotSent(failure))) {
       progress.retry(Optional.empty());
     } else {
@@ -160,6 +176,9 @@ final class Call<T> implements AutoCloseable {
   }
 
   HttpResponse<T> result() throws IOException {
+    if (fingerprint != null && (response == null || response.statusCode() == 429 || response.statusCode() >= 500)) {
+      retryDetector.rememberFailure(fingerprint);
+    }
     if (response == null) {
       throw error;
     }
@@ -201,6 +220,12 @@ final class Call<T> implements AutoCloseable {
       copy.setHeader(header, UUID.randomUUID().toString());
     }
     return header != null || method.equals("PUT") || method.equals("DELETE");
+  }
+
+  /** Returns whether the request's own timeout ended the attempt, before any of the settings did. */
+  private boolean isTimeoutCallers() {
+    boolean isShorter = headersNanos < Math.min(contract.timeouts().read().toNanos(), progress.attemptNanos());
+    return isShorter && !hasHeaders && measureAttemptNanos() >= headersNanos * 0.9;
   }
 
   private boolean wasNotSent(IOException failure) {

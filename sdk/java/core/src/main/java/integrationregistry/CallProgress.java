@@ -5,6 +5,9 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,12 +17,23 @@ final class CallProgress {
   private static final Logger LOG = LoggerFactory.getLogger(Call.class);
   private static final Set<ErrorAction> LOGGED_ACTIONS =
       Set.of(ErrorAction.FIX_REQUEST, ErrorAction.ALERT_AND_STOP, ErrorAction.CHECK_RESOURCE, ErrorAction.ESCALATE);
+  /** A call that has spent this part of its total time in the queue didn't leave the provider its time. */
+  private static final double QUEUED_PART = 0.1;
+  /** Timers can fire a little early, and a gRPC server may notice a deadline first. */
+  private static final long SLACK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final Contract contract;
   private final Gate gate;
   private final long startedAt = System.nanoTime();
   private final long deadline;
+  private final boolean isDeadlineCallers;
 
+  /** The place in the queue of a limit, or null. */
+  private CompletableFuture<Void> ticket;
+
+  private boolean isBehind;
+  private long askedAt;
+  private long queuedNanos;
   private LiveBreaker.Status permit;
   private long attemptStartedAt;
   private long attemptNanos;
@@ -34,31 +48,69 @@ final class CallProgress {
     this.contract = contract;
     this.gate = gate;
     deadline = startedAt + Math.min(callerNanos, contract.timeouts().total().toNanos());
+    isDeadlineCallers = callerNanos < contract.timeouts().total().toNanos();
   }
 
   boolean isDone() {
     return isDone;
   }
 
-  /** Returns the time to wait before the next call of {@link #admit}. */
-  long waitNanos() {
-    return waitNanos;
+  /** Blocks until {@link #admit} should be called again. */
+  void await() throws InterruptedException {
+    if (waitNanos <= 0) {
+      return;
+    }
+    try {
+      pause().get();
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Returns what is completed when {@link #admit} should be called again. Completing it ends the wait early. */
+  CompletableFuture<Void> pause() {
+    var pause = new CompletableFuture<Void>();
+    Future<?> timer = Threads.after(waitNanos, TimeUnit.NANOSECONDS, () -> pause.complete(null));
+    pause.thenRun(() -> timer.cancel(false));
+    if (isBehind) {
+      ticket.thenRun(() -> pause.complete(null));
+    }
+    return pause;
   }
 
   /** Returns whether an attempt can start now. Throws if the first attempt is rejected. */
   boolean admit() throws IOException {
+    if (ticket == null) {
+      ticket = new CompletableFuture<>();
+      askedAt = System.nanoTime();
+    }
+    boolean wasFirst = ticket.isDone();
     try {
-      Gate.Admission admission = gate.enter(deadline, attempts > 0);
+      Gate.Admission admission = gate.queue.enter(ticket, deadline, attempts > 0);
       permit = admission.permit();
       waitNanos = admission.waitNanos();
+      isBehind = !wasFirst;
     } catch (CircuitOpenException | LimitReachedException e) {
+      leaveQueue();
       if (attempts == 0) {
         gate.countRejection();
         throw e;
       }
       isDone = true;
     }
+    if (permit != null) {
+      leaveQueue();
+    }
     return permit != null;
+  }
+
+  private void leaveQueue() {
+    if (ticket != null) {
+      gate.queue.leave(ticket);
+      queuedNanos += System.nanoTime() - askedAt;
+    }
+    ticket = null;
+    isBehind = false;
   }
 
   void startAttempt() {
@@ -74,6 +126,21 @@ final class CallProgress {
 
   long attemptStartedAt() {
     return attemptStartedAt;
+  }
+
+  /** Ends an attempt whose time ran out. It only counts against a provider that had the time of the settings. */
+  void endTimedOutAttempt(boolean isTimeoutCallers) {
+    boolean hasQueued = queuedNanos > contract.timeouts().total().toNanos() * QUEUED_PART;
+    long allowedNanos = Math.min(contract.timeouts().attempt().toNanos(), contract.timeouts().read().toNanos());
+    boolean isCutByCaller = isDeadlineCallers && deadline - attemptStartedAt < allowedNanos;
+    boolean isAtDeadline = deadline - System.nanoTime() <= SLACK_NANOS;
+    if (!isTimeoutCallers && !(isAtDeadline && (isCutByCaller || hasQueued))) {
+      endAttempt(true, true);
+      return;
+    }
+    gate.cancel(permit, true);
+    permit = null;
+    hasFailed = true;
   }
 
   void endAttempt(boolean failed, boolean timedOut) {
@@ -120,8 +187,9 @@ final class CallProgress {
 
   /** Counts a finished call, or gives back the permit of a cancelled one. */
   void close() {
+    leaveQueue();
     if (permit != null) {
-      gate.cancel(permit);
+      gate.cancel(permit, false);
       permit = null;
     }
     if (isDone) {

@@ -15,6 +15,8 @@ final class Gate {
   record Admission(LiveBreaker.Status permit, long waitNanos) {}
 
   final String contract;
+  final WaitQueue queue = new WaitQueue(this);
+  final RetryDetector retryDetector = new RetryDetector();
   private final LiveBreaker breaker;
   private final Map<Duration, SlidingWindow> windows = new HashMap<>();
   private final long[] buckets = new long[LATENCY_BUCKETS_MS.length + 1];
@@ -25,6 +27,7 @@ final class Gate {
   private List<Contract.Limit> limits = List.of();
   private Contract.RetryBudget retryBudget;
   private Duration totalTimeout;
+  private String awaitedLimit = "";
   private int maxConcurrentCalls;
   private int openAttempts;
   private double sumMs;
@@ -76,6 +79,7 @@ final class Gate {
     long wait = shortage.waitNanos();
     boolean mayWait = shortage.isAsking() || shortage.limit().action() == Contract.LimitAction.WAIT;
     if (mayWait && wait < deadline - now) {
+      awaitedLimit = shortage.limit().name();
       return new Admission(null, wait);
     }
     throw new LimitReachedException(contract, shortage.limit().name(), Duration.ofNanos(wait));
@@ -113,6 +117,18 @@ final class Gate {
     retries += isRetry ? 1 : 0;
   }
 
+  /** Returns whether a new call belongs behind those that wait. */
+  synchronized boolean letsCallsWait() {
+    Integration.BreakerState state = breaker.status().state();
+    boolean isOpen = state == Integration.BreakerState.OPEN || state == Integration.BreakerState.FORCED_OPEN;
+    return !isOpen && limits.stream().anyMatch(limit -> limit.action() == Contract.LimitAction.WAIT);
+  }
+
+  /** Returns the limit that last made a call wait. */
+  synchronized String awaitedLimit() {
+    return awaitedLimit;
+  }
+
   /** Returns whether the retry budget allows another retry, and counts it if so. */
   synchronized boolean takeRetry() {
     if (retryBudget == null) {
@@ -148,8 +164,10 @@ final class Gate {
     timeouts += timedOut ? 1 : 0;
   }
 
-  synchronized void cancel(LiveBreaker.Status permit) {
+  /** Gives back the permit of an attempt that says nothing about the provider. */
+  synchronized void cancel(LiveBreaker.Status permit, boolean timedOut) {
     openAttempts--;
+    timeouts += timedOut ? 1 : 0;
     breaker.cancel(permit);
   }
 

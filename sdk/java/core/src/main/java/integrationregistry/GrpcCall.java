@@ -146,7 +146,11 @@ final class GrpcCall<Q, R> extends ClientCall<Q, R> {
     attempt.trailers = trailers;
     ErrorAction action = GrpcCodes.findAction(contract, code);
     boolean hasFailed = GrpcCodes.toStatus(code) >= 500 || action == ErrorAction.FAIL_FAST;
-    progress.endAttempt(hasFailed, code == Status.Code.DEADLINE_EXCEEDED);
+    if (code == Status.Code.DEADLINE_EXCEEDED) {
+      progress.endTimedOutAttempt(false);
+    } else {
+      progress.endAttempt(hasFailed, false);
+    }
     progress.logAction(code, action);
     boolean canRefresh = options.getCredentials() != null && !wasRefreshed;
     if (action == ErrorAction.REFRESH_CREDENTIALS_AND_RETRY_ONCE && canRefresh) {
@@ -172,7 +176,7 @@ final class GrpcCall<Q, R> extends ClientCall<Q, R> {
 
   private void proceed() {
     if (!progress.isDone()) {
-      Threads.after(progress.waitNanos(), TimeUnit.NANOSECONDS, this::send);
+      progress.pause().thenRunAsync(this::send, Threads.WORKERS);
       return;
     }
     close();

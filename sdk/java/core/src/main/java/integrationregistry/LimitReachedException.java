@@ -8,7 +8,8 @@ public final class LimitReachedException extends IOException {
   private final Duration retryIn;
 
   LimitReachedException(String contract, String limit, Duration retryIn) {
-    super(contract + ": the limit " + limit + " is reached; try again in " + retryIn.toMillis() + " ms");
+    super("%s: the limit %s is reached; try again in %s ms; the request was not sent"
+        .formatted(contract, limit, retryIn.toMillis()));
     this.retryIn = retryIn;
   }
 

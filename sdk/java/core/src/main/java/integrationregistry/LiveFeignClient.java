@@ -17,6 +17,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -29,11 +30,12 @@ import java.util.zip.DeflaterOutputStream;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
-/** Sends Feign's requests through a {@link LiveHttpClient}. The settings replace Feign's options and retries. */
+/** Sends Feign's requests through a {@link LiveHttpClient}. The settings replace Feign's retries. */
 public final class LiveFeignClient implements Client {
   /** The URL of a Feign target that stands for the current endpoint. No other client can reach it. */
   public static final String ENDPOINT = "http://live-endpoint.invalid";
 
+  private static final Request.Options DEFAULT_OPTIONS = new Request.Options();
   private static final String CONTENT_ENCODING = "Content-Encoding";
   private static final Set<String> RESTRICTED_HEADERS =
       Set.of("connection", "content-length", "expect", "host", "upgrade");
@@ -65,8 +67,13 @@ public final class LiveFeignClient implements Client {
         values.forEach(value -> outgoing.header(name, value));
       }
     });
+    // Feign's default must not shorten a longer time of the settings.
+    if (options.readTimeoutMillis() > 0 && options.readTimeoutMillis() != DEFAULT_OPTIONS.readTimeoutMillis()) {
+      outgoing.timeout(Duration.ofMillis(options.readTimeoutMillis()));
+    }
+    LiveHttpClient sender = options.isFollowRedirects() ? client : client.withRedirects(Redirects.RETURN);
     try {
-      return convertResponse(request, client.send(outgoing.build(), BodyHandlers.ofByteArray()));
+      return convertResponse(request, sender.send(outgoing.build(), BodyHandlers.ofByteArray()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("the request was interrupted");

@@ -15,7 +15,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
@@ -100,7 +99,7 @@ public final class LiveHttpClient extends HttpClient {
       throws IOException, InterruptedException {
     try (Call<T> call = newCall(request)) {
       while (!call.isDone()) {
-        TimeUnit.NANOSECONDS.sleep(call.waitNanos());
+        call.await();
         if (call.admit()) {
           try {
             call.onResponse(call.client.send(call.startAttempt(), call.limitBody(handler)));

@@ -1,6 +1,11 @@
 package integrationregistry;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import integrationregistry.spring.RegistryAutoConfiguration;
 import integrationregistry.spring.RegistryCustomizer;
 import integrationregistry.spring.RestClients;
@@ -18,7 +23,6 @@ import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -28,6 +32,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.BeansException;
 import org.springframework.boot.ssl.DefaultSslBundleRegistry;
 import org.springframework.boot.ssl.SslBundle;
@@ -49,8 +54,12 @@ public final class Harness {
   private static final String JDBC_URL = System.getenv("CONTRACT_JDBC_URL");
   private static final String CAN =
       "public_keys credentials context clock parallel proxy tls files listeners problems resolved rollouts redirects "
+          + "deadlines warnings "
           + "operations retry-budget consecutive-failures slow-calls concurrent-calls shared-limits grants calendar-day";
+  /** The harness whose call this thread makes. */
+  private static final ThreadLocal<Harness> CALLER = new ThreadLocal<>();
 
+  private final List<String> warnings = new CopyOnWriteArrayList<>();
   private final AtomicLong skippedMs = new AtomicLong();
   private final List<List<Long>> changes = new CopyOnWriteArrayList<>();
   private AnnotationConfigApplicationContext context;
@@ -61,6 +70,7 @@ public final class Harness {
 
   public static void main(String[] arguments) throws Exception {
     print(Map.of("sdk", Remote.SDK, "can", (JDBC_URL == null ? CAN : CAN + " events forget").split(" ")));
+    collectWarnings();
     var slots = new HashMap<Integer, Harness>();
     var lines = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = lines.readLine(); line != null; line = lines.readLine()) {
@@ -76,6 +86,22 @@ public final class Harness {
         }
       });
     }
+  }
+
+  private static void collectWarnings() {
+    var appender = new AppenderBase<ILoggingEvent>() {
+      @Override
+      protected void append(ILoggingEvent event) {
+        if (CALLER.get() != null) {
+          CALLER.get().warnings.add(event.getFormattedMessage());
+        }
+      }
+    };
+    var logger = (Logger) LoggerFactory.getLogger(Call.class);
+    appender.setContext(logger.getLoggerContext());
+    appender.start();
+    logger.setLevel(Level.WARN);
+    logger.addAppender(appender);
   }
 
   private static void print(Object response) {
@@ -113,6 +139,7 @@ public final class Harness {
     face = command.path("face").asText("sync");
     integration = context.getBean(Registry.class).integration(command.path("integration").asText());
     changes.clear();
+    warnings.clear();
     integration.onChange((previous, current) -> {
       throw new IllegalStateException("a listener that fails");
     });
@@ -191,19 +218,30 @@ public final class Harness {
     return Field.JSON.createObjectNode()
         .put("release", integration.hasSettings() ? integration.settings().release() : null)
         .putPOJO("changes", changes)
+        .putPOJO("warnings", warnings)
         .putPOJO("breakers", Map.of("payments-api", integration.breakerState("payments-api").name().toLowerCase()));
   }
 
   private Object callTogether(JsonNode command) throws InterruptedException, ExecutionException {
-    Callable<Object> call = () -> call(command);
+    var calls = new ArrayList<Callable<Object>>();
+    for (int number = 0; number < command.get("count").asInt(); number++) {
+      long delayMs = number * command.path("gap_ms").asLong();
+      ObjectNode numbered = command.deepCopy();
+      numbered.put("path", command.get("path").asText().replace("NUMBER", String.valueOf(number)));
+      calls.add(() -> {
+        Thread.sleep(delayMs);
+        return call(numbered);
+      });
+    }
     var answers = new ArrayList<Object>();
-    for (var answer : Threads.WORKERS.invokeAll(Collections.nCopies(command.get("count").asInt(), call))) {
+    for (var answer : Threads.WORKERS.invokeAll(calls)) {
       answers.add(answer.get());
     }
     return Map.of("answers", answers);
   }
 
   private Object call(JsonNode command) throws InterruptedException {
+    CALLER.set(this);
     JsonNode incoming = command.path("context");
     var tracing = Tracing.open(incoming.path("request_id").textValue(), incoming.path("traceparent").textValue(), null);
     try (tracing) {
@@ -227,6 +265,15 @@ public final class Harness {
     URI uri = path.startsWith("http") ? URI.create(path) : client.uri(path);
     var request = HttpRequest.newBuilder(uri).method(method, BodyPublishers.noBody());
     headers.forEach(header -> request.header(header.getKey(), header.getValue().asText()));
+    if (command.has("timeout_ms")) {
+      request.timeout(Duration.ofMillis(command.get("timeout_ms").asLong()));
+    }
+    if (command.has("cancel_after_ms")) {
+      var pending = client.sendAsync(request.build(), BodyHandlers.discarding());
+      Thread.sleep(command.get("cancel_after_ms").asLong());
+      pending.cancel(true);
+      throw new IOException("cancelled");
+    }
     return face.equals("async")
         ? client.sendAsync(request.build(), BodyHandlers.ofString()).get().statusCode()
         : client.send(request.build(), BodyHandlers.ofString()).statusCode();
