@@ -10,6 +10,7 @@ import time
 import warnings
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
+from logging.handlers import BufferingHandler
 from pathlib import Path
 from typing import Any
 
@@ -42,6 +43,8 @@ CAN = [
     "resolved",
     "rollouts",
     "redirects",
+    "deadlines",
+    "warnings",
     "operations",
     "retry-budget",
     "consecutive-failures",
@@ -63,6 +66,8 @@ class Harness:
         self.face = "sync"
         self.skipped_s = 0.0
         self.changes: list[tuple[int | None, int]] = []
+        self.warnings = BufferingHandler(1_000)
+        logging.getLogger().addHandler(self.warnings)
         self.loop = asyncio.new_event_loop()
         threading.Thread(target=self.loop.run_forever, daemon=True).start()
         self.database = sqlite3.connect(":memory:")
@@ -90,6 +95,7 @@ class Harness:
             return {"invalid": str(error)}
         self.integration = self.registry.integration(command["integration"], wait_s=command.get("wait_s", 2.0))
         self.changes = []
+        self.warnings.flush()
         self.integration.on_change(lambda old, new: 1 / 0)
         self.integration.on_change(lambda old, new: self.changes.append((old and old.release, new.release)))
         tokens = iter(command.get("credentials", ()))
@@ -123,10 +129,12 @@ class Harness:
         try:
             with tracing(request_id=context.get("request_id"), traceparent=context.get("traceparent")):
                 response = self.sent(command)
-        except CircuitOpen:
-            return {"error": "circuit_open"}
-        except (LimitReached, TimeoutError):
-            return {"error": "limit_reached"}
+        except CircuitOpen as error:
+            return {"error": "circuit_open", "message": str(error)}
+        except LimitReached as error:
+            return {"error": "limit_reached", "message": str(error)}
+        except TimeoutError:
+            return {"error": "cancelled"}
         except httpx.TooManyRedirects:
             return {"error": "redirect"}
         except httpx.TimeoutException:
@@ -138,18 +146,33 @@ class Harness:
         return {"status": response.status_code, "body": response.text}
 
     def call_together(self, command: dict[str, Any]) -> dict[str, Any]:
+        def call_in_turn(number: int) -> dict[str, Any]:
+            time.sleep(number * command.get("gap_ms", 0) / 1_000)
+            return self.call(command | {"path": command["path"].replace("NUMBER", str(number))})
+
         with ThreadPoolExecutor(command["count"]) as pool:
-            return {"answers": list(pool.map(self.call, [command] * command["count"]))}
+            return {"answers": list(pool.map(call_in_turn, range(command["count"])))}
 
     def sent(self, command: dict[str, Any]) -> httpx.Response:
-        pending = self.client.request(command["method"], command["path"], headers=command.get("headers"))
+        timeout_s = command["timeout_ms"] / 1_000 if "timeout_ms" in command else None
+        if "cancel_after_ms" in command:
+            self.run(self.cancel_call(command))
+        pending = self.client.request(
+            command["method"], command["path"], headers=command.get("headers"), timeout=timeout_s
+        )
         response: httpx.Response = self.run(pending) if self.face == "async" else pending
         return response
+
+    async def cancel_call(self, command: dict[str, Any]) -> None:
+        """Raises TimeoutError. Only an asynchronous call can be cancelled."""
+        async with self.integration.async_http("payments-api") as client:
+            await asyncio.wait_for(client.get(command["path"]), command["cancel_after_ms"] / 1_000)
 
     def state(self, command: dict[str, Any]) -> dict[str, Any]:
         report = self.integration.report()
         breakers = {name: breaker["state"] for name, breaker in report["breakers"].items()}
-        return {"release": report["release"], "changes": self.changes, "breakers": breakers}
+        messages = [record.getMessage() for record in self.warnings.buffer]
+        return {"release": report["release"], "changes": self.changes, "breakers": breakers, "warnings": messages}
 
     def resolved(self, command: dict[str, Any]) -> dict[str, Any]:
         self.integration.resolved(command["attempt"])
@@ -175,7 +198,6 @@ class Harness:
 
 
 def main() -> None:
-    logging.disable()
     warnings.simplefilter("error", RuntimeWarning)  # the SDK only warns of an unusable address or token
     harness = Harness()
     print(json.dumps({"sdk": f"Python {__version__}", "can": CAN}), flush=True)

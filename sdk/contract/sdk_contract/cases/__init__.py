@@ -1,7 +1,19 @@
 """The required behaviour of every SDK. A case is a function that controls a Bench, and fails with an AssertionError."""
 
 from ..bench import CASES, Bench, Case
-from . import calls, connections, events, operations, overload, redirects, reports, rollouts, settings, shares
+from . import (
+    calls,
+    connections,
+    events,
+    operations,
+    overload,
+    own_faults,
+    redirects,
+    reports,
+    rollouts,
+    settings,
+    shares,
+)
 
 __all__ = [
     "CASES",
@@ -12,6 +24,7 @@ __all__ = [
     "events",
     "operations",
     "overload",
+    "own_faults",
     "redirects",
     "reports",
     "rollouts",
