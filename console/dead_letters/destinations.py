@@ -19,6 +19,7 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.brokers import BROKERS
 from registry.dead_letters import destinations
+from registry.dead_letters.connecting import places
 from registry.models import Broker, DeadLetterSource, Person
 from registry.support.errors import Conflict, Invalid
 
@@ -42,6 +43,7 @@ class DestinationForm(forms.Form):
     def __init__(self, *args: Any, broker: Broker, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
         if kind_field := build_kind_field(broker, BROKERS[broker.kind].topic_kinds):
+            kind_field.required = False
             self.fields["topic_kind"] = kind_field
 
 
@@ -72,8 +74,10 @@ def _add(source: DeadLetterSource, form: DestinationForm, by: Person) -> str:
     permissions.require_source_keeper(by, source.owner)
     if not form.is_valid():
         return ""
+    fields = form.cleaned_data
+    fields["topic_kind"] = fields.get("topic_kind") or places.fetch_queue_kinds(source.broker).get(fields["topic"], "")
     try:
-        destination = destinations.add(source, **form.cleaned_data, by=by)
+        destination = destinations.add(source, **fields, by=by)
     except Invalid as error:
         add_form_errors(form, error)
         return ""

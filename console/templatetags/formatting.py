@@ -69,7 +69,7 @@ _STATES |= {
     "paused": ("is-warn", "lock"),
     "finished": ("is-good", "done"),
     "cancelled": ("is-out", "cross"),
-    "retrying": ("is-note", "half"),
+    "retrying": ("is-warn", "dashed"),
     "set_aside": ("is-out", "past"),
     "done": ("is-good", "done"),
     "discarded": ("is-out", "cross"),

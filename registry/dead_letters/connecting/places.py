@@ -43,6 +43,14 @@ def list_places(broker: Broker) -> list[ListedPlace]:
     return sorted(places, key=lambda place: (not looks_dead(place.name), place.name))
 
 
+def fetch_queue_kinds(broker: Broker) -> dict[str, str]:
+    """Return the kind of each queue, if the broker has several kinds and lists them."""
+    try:
+        return {place.name: place.kind for place in list_places(broker)} if BROKERS[broker.kind].place_kinds else {}
+    except BrokerError:
+        return {}
+
+
 def fetch_queue_settings(broker: Broker, name: str) -> dict[str, Any]:
     """Return what RabbitMQ's management API says about a queue. Raises BrokerError."""
     queue = _fetch_json(broker, f"/api/queues/{{vhost}}/{quote(name, safe='')}")

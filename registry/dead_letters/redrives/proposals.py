@@ -104,10 +104,7 @@ class Proposer:
 
     @cached_property
     def listed_kinds(self) -> dict[str, str]:
-        if BROKERS[self.source.broker.kind].has_management_api:
-            with suppress(BrokerError):
-                return {place.name: place.kind for place in places.list_places(self.source.broker)}
-        return {}
+        return places.fetch_queue_kinds(self.source.broker)
 
     def list_options(self, question: Question) -> list[Option]:
         if question.key.startswith(targets.ORIGIN):
