@@ -32,7 +32,7 @@ class InstanceReports(APIView):
 
         Send a report after each change and every `report_every_seconds`. After three missing reports the instance is
         silent. The header `X-Settings-Features` lists what the client obeys: `rollouts`, `operations`, `retry-budget`,
-        `consecutive-failures`, `slow-calls`, `concurrent-calls` and `shared-limits`.
+        `consecutive-failures`, `slow-calls`, `concurrent-calls`, `shared-limits`, `grants` and `calendar-day`.
         """
         report = bodies.parse_body(request, report_shapes.InstanceReport)
         by = request.user

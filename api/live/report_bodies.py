@@ -1,5 +1,6 @@
 """Converts the body of a report, and builds its answer. Shared by Django and the front."""
 
+from dataclasses import asdict
 from typing import Any
 
 from api.live import report_shapes
@@ -17,8 +18,7 @@ def build_answer(allotments: Allotments, interval_s: int) -> dict[str, Any]:
     shares: dict[str, dict[str, Any]] = {}
     for slug, by_contract in allotments.items():
         for contract, allotment in by_contract.items():
-            share = {"share_ppm": allotment.share_ppm, "daily_calls": allotment.daily_calls}
-            shares.setdefault(slug, {})[contract] = share
+            shares.setdefault(slug, {})[contract] = asdict(allotment)
             interval_s = min(interval_s, allotment.report_within_s)
     return answer | {"report_every_seconds": interval_s, "shares": shares} if shares else answer
 

@@ -6,6 +6,8 @@ from pydantic import Field
 
 from api.shapes import ReleaseNumber, Shape, Timestamp, Total
 from registry.delivery.reports import LATENCY_BUCKETS_MS
+from registry.delivery.shares import Share
+from registry.design.record.base import TimeZone
 
 
 class RefusedRelease(Shape):
@@ -67,6 +69,8 @@ class ShareReport(Shape):
     """`requests_per_minute`, or 60 times `burst_per_second` if that is less."""
     daily_quota: int | None = Field(default=None, ge=1, le=10_000_000_000)
     """The quota in the settings."""
+    quota_time_zone: TimeZone | None = None
+    """The time zone in the settings. Only sent if they have one."""
     demand: Total
     """How often an attempt has asked the limits for room since the instance started."""
     sent: Total
@@ -100,22 +104,13 @@ class InstanceReport(Shape):
     """The status of a running process."""
 
     instance: str = Field(min_length=1, max_length=200, examples=["order-service-7c9f6-x2x4v"])
-    """The ID of the process. It has to stay the same while the process runs."""
+    """The name of the process. Together with `started_at`, it identifies the process, and must not change."""
     sdk: str = Field(min_length=1, max_length=200, examples=["python 0.1.0"])
     """The name and version of the SDK."""
     started_at: Timestamp
     """When the process started. Its totals count from then."""
     integrations: dict[str, IntegrationReport] = Field(max_length=200)
     """The status by integration."""
-
-
-class Share(Shape):
-    """What an instance may use of a contract's shared limits, until it gets another share."""
-
-    share_ppm: int = Field(ge=0, le=1_000_000)
-    """Its part of the limits per second and per minute, in parts per million."""
-    daily_calls: int | None
-    """The calls that it may add to those of the last 24 hours. Null without a daily quota."""
 
 
 class ReportTaken(Shape):

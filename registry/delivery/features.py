@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import Any
 
-ROLLOUTS = "rollouts"
+ROLLOUTS, GRANTS = "rollouts", "grants"
 SETTINGS = {
     "operations": ("operations", "operation policies"),
     "retry-budget": ("retry_budget.share_percent", "the retry budget"),
@@ -11,13 +11,14 @@ SETTINGS = {
     "slow-calls": ("circuit_breaker.slow_calls_percent", "slow calls"),
     "concurrent-calls": ("rate_limit.max_concurrent_calls", "the concurrency limit"),
     "shared-limits": ("rate_limit.shared_by_instances", "shared limits"),
+    "calendar-day": ("rate_limit.quota_time_zone", "the quota's calendar day"),
 }
 """For each feature, the setting that needs it and its name in a sentence."""
 
 
 def parse_features(header: str) -> frozenset[str]:
     """Return the known features in a header."""
-    return frozenset(name.strip() for name in header.split(",")) & {ROLLOUTS, *SETTINGS}
+    return frozenset(name.strip() for name in header.split(",")) & {ROLLOUTS, GRANTS, *SETTINGS}
 
 
 def has_newer_settings(settings: Mapping[str, Any]) -> bool:

@@ -2,28 +2,29 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
-from datetime import UTC, datetime, timedelta
+from dataclasses import asdict, dataclass, field
+from datetime import UTC, datetime
 from typing import Any, NamedTuple
 
 from pydantic_core import from_json, to_json
 
 from . import share_store, totals
-from .features import ROLLOUTS
+from .features import GRANTS, ROLLOUTS
 from .reports import (
     COUNTERS,
+    SILENT_RETENTION,
     Growth,
     IntegrationReport,
     Report,
-    complete_counters,
     compute_growth,
-    dump_counters,
+    is_late,
+    merge_totals,
     shorten_reason,
 )
 from .share_store import LimitKey
-from .shares import Allotment, Claim
+from .shares import Claim, Share
 
-Allotments = dict[str, dict[str, Allotment]]
+Allotments = dict[str, dict[str, Share]]
 """The shares of one instance, by integration and contract."""
 
 _FIND_PLACES = """
@@ -42,8 +43,7 @@ _FIND_PLACES = """
         AND rollout.state = 'running' LIMIT 1
     ) running ON true
 """
-# Locks the instances, and returns the start times of their previous reports. `seen_at` only decides when an instance
-# is deleted. While it stays the same, PostgreSQL needn't update any index.
+# `seen_at` only decides when an instance is deleted. While it stays the same, PostgreSQL needn't update any index.
 _LOCK_INSTANCES = """
     INSERT INTO registry_instance AS stored
         (system_id, environment_id, name, sdk, features, follows_rollouts, started_at, seen_at)
@@ -52,26 +52,42 @@ _LOCK_INSTANCES = """
         features text[], follows_rollouts boolean, started_at timestamptz)
     ON CONFLICT (system_id, environment_id, name) DO UPDATE SET
         sdk = EXCLUDED.sdk, features = EXCLUDED.features, follows_rollouts = EXCLUDED.follows_rollouts,
+        started_at = greatest(stored.started_at, EXCLUDED.started_at),
         seen_at = CASE WHEN stored.seen_at > EXCLUDED.seen_at - interval '10 minutes'
             THEN stored.seen_at ELSE EXCLUDED.seen_at END
-    RETURNING system_id, environment_id, name, id, started_at
+    RETURNING system_id, environment_id, name, id
 """
-_NOTE_RESTARTS = """
-    UPDATE registry_instance stored SET started_at = restart.started_at
-    FROM json_to_recordset(%(rows)s::json) AS restart (id bigint, started_at timestamptz) WHERE stored.id = restart.id
-"""
+# A report stands in for the totals of its process if these are empty, or were stored by the previous release.
 _READ_PREVIOUS = """
+    WITH process (instance_id, started_at) AS (SELECT * FROM unnest(%(ids)s::bigint[], %(starts)s::timestamptz[]))
     SELECT instance_id, integration_id, release_number, reported_at, counters::text, shares::text
-    FROM registry_instancereport WHERE instance_id = ANY(%(ids)s::bigint[])
+    FROM process JOIN registry_processtotal USING (instance_id, started_at)
+    UNION ALL
+    SELECT instance_id, integration_id, release_number, reported_at, counters::text, shares::text
+    FROM process JOIN registry_instancereport report USING (instance_id)
+    WHERE reported_at >= started_at AND NOT EXISTS (
+        SELECT FROM registry_processtotal
+        WHERE instance_id = report.instance_id AND integration_id = report.integration_id
+    )
 """
+# An instance shows the last report of any process with its name.
 _SAVE_REPORTS = """
+    WITH report AS (
+        SELECT * FROM json_to_recordset(%(rows)s::json) AS sent (instance bigint, started_at timestamptz,
+            integration bigint, environment bigint, release bigint, content_hash text, applied_at timestamptz,
+            refused_number bigint, refused_reason text, breakers jsonb, counters jsonb, shares jsonb)
+    ), totals AS (
+        INSERT INTO registry_processtotal
+            (instance_id, started_at, integration_id, reported_at, release_number, counters, shares)
+        SELECT instance, started_at, integration, %(now)s, release, counters, shares
+        FROM report WHERE counters <> '{}' OR shares <> '{}'
+        ON CONFLICT (instance_id, started_at, integration_id) DO UPDATE SET reported_at = EXCLUDED.reported_at,
+            release_number = EXCLUDED.release_number, counters = EXCLUDED.counters, shares = EXCLUDED.shares
+    )
     INSERT INTO registry_instancereport (instance_id, integration_id, environment_id, reported_at, release_number,
         content_hash, applied_at, refused_number, refused_reason, breakers, counters, shares)
     SELECT instance, integration, environment, %(now)s, release,
-        content_hash, applied_at, refused_number, refused_reason, breakers, counters, shares
-    FROM json_to_recordset(%(rows)s::json) AS report (instance bigint, integration bigint, environment bigint,
-        release bigint, content_hash text, applied_at timestamptz, refused_number bigint, refused_reason text,
-        breakers jsonb, counters jsonb, shares jsonb)
+        content_hash, applied_at, refused_number, refused_reason, breakers, counters, shares FROM report
     ON CONFLICT (instance_id, integration_id) DO UPDATE SET
         reported_at = EXCLUDED.reported_at, release_number = EXCLUDED.release_number,
         content_hash = EXCLUDED.content_hash, applied_at = EXCLUDED.applied_at,
@@ -83,10 +99,6 @@ _COUNT_IN_ROLLOUT = """
         old_calls = old_calls + %(old_calls)s, old_errors = old_errors + %(old_errors)s
     WHERE id = %(id)s AND state = 'running'
 """
-
-
-class UnknownName(LookupError):
-    """A system, environment or integration was renamed after its report was checked."""
 
 
 class Place(NamedTuple):
@@ -102,11 +114,11 @@ class Place(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Previous:
-    """An instance's stored report about one integration. It has no totals if the instance has restarted since."""
+    """What a process last reported about one integration."""
 
     release: int | None = None
     reported_at: datetime | None = None
-    counters: Mapping[str, Any] | None = None
+    counters: Mapping[str, Any] = field(default_factory=dict)
     shares: Mapping[str, Any] = field(default_factory=dict)
 
 
@@ -119,64 +131,62 @@ class Batch:
     """What a number of reports change."""
 
     now: datetime
-    fresh_after: datetime
-    """All calls of a new instance that started after this time are counted."""
     rows: list[dict[str, Any]] = field(default_factory=list)
     growths: dict[totals.ContractKey, list[Growth]] = field(default_factory=lambda: defaultdict(list))
     rollouts: dict[int, Counter[str]] = field(default_factory=lambda: defaultdict(Counter))
     claims: dict[LimitKey, dict[str, Claim]] = field(default_factory=lambda: defaultdict(dict))
 
-    def add(self, report: Report, slug: str, instance_id: int, place: Place, previous: Previous) -> None:
-        reported = report.integrations[slug]
-        counters = {
-            contract: complete_counters(contract_counters, (previous.counters or {}).get(contract, {}))
-            for contract, contract_counters in reported.counters.items()
-        }
-        dumped_counters = {contract: dump_counters(values) for contract, values in counters.items()}
-        self.rows.append(_build_row(reported, instance_id, place) | {"counters": dumped_counters})
-        is_in_rollout = place.rollout_id and place.rollout_release == reported.release == previous.release
-        for contract, growth in compute_growth(
-            previous.counters, counters, is_fresh=report.started_at > self.fresh_after
-        ):
-            self.growths[place.integration_id, place.environment_id, contract].append(growth)
-            if is_in_rollout:
-                self._count_in_rollout(place, reported, growth)
-        for contract in reported.shares:
-            claim = self._build_claim(reported, contract, previous)
-            self.claims[_get_limit_key(place, contract)][report.instance] = claim
+    def add(self, report: Report, slug: str, instance_id: int, place: Place, known: Mapping[int, Previous]) -> None:
+        """Add the part of a report about one integration. `known` has the earlier reports of its process."""
+        reported, previous = report.integrations[slug], known.get(place.integration_id, Previous())
+        if is_late(reported, previous.counters, previous.shares):
+            return
+        is_fresh = report.started_at > self.now - SILENT_RETENTION
+        # The totals of an old process that is unknown may have been counted and deleted, so counting starts here.
+        is_counted = is_fresh or bool(known)
+        counters = dict(previous.counters)
+        for contract, reported_counters in reported.counters.items():
+            before = counters.get(contract, {})
+            counters[contract] = merge_totals(reported_counters, before)
+            growth = compute_growth(before, counters[contract], is_fresh=is_fresh)
+            if is_counted and any(growth):
+                self.growths[place.integration_id, place.environment_id, contract].append(growth)
+                if place.rollout_id and place.rollout_release == reported.release == previous.release:
+                    self._count_in_rollout(place, reported, growth)
+        # A contract whose limits are no longer shared keeps its totals, in case they are shared again.
+        shares = {contract: use | {"share_ppm": None} for contract, use in previous.shares.items()}
+        for contract, request in reported.shares.items():
+            before = shares.get(contract, {"demand": 0, "sent": 0} if is_counted else asdict(request))
+            elapsed_s = (self.now - (previous.reported_at or self.now)).total_seconds() if contract in shares else 0
+            new_demand, new_calls = request.demand - before["demand"], request.sent - before["sent"]
+            claim = Claim(request, new_demand, new_calls, elapsed_s, obeys_grants=GRANTS in report.features)
+            self.claims[*place[:3], contract][report.process] = claim
+            shares[contract] = asdict(request)
+        process = {"instance": instance_id, "started_at": report.started_at.astimezone(UTC)}
+        self.rows.append(_build_row(reported, place) | process | {"counters": counters, "shares": shares})
 
     def _count_in_rollout(self, place: Place, reported: IntegrationReport, growth: Growth) -> None:
         """Add the calls between two reports of the same release to the version that the instance uses."""
         assert place.rollout_id
         group = "new" if reported.content_hash == place.rollout_hash else "old"
-        counts = dict(zip(COUNTERS, growth.counts, strict=False))
+        counts = dict(zip(COUNTERS, growth, strict=False))
         self.rollouts[place.rollout_id][f"{group}_calls"] += counts["calls"] + counts["rejected"]
         self.rollouts[place.rollout_id][f"{group}_errors"] += counts["failures"] + counts["rejected"]
-
-    def _build_claim(self, reported: IntegrationReport, contract: str, previous: Previous) -> Claim:
-        request = reported.shares[contract]
-        before = previous.shares.get(contract)
-        if before is None or previous.reported_at is None:
-            return Claim(request, request.demand, request.sent, None)
-        elapsed_s = (self.now - previous.reported_at).total_seconds()
-        new_demand, new_calls = max(0, request.demand - before["demand"]), max(0, request.sent - before["sent"])
-        return Claim(request, new_demand, new_calls, elapsed_s)
 
 
 def store_reports(cursor: Any, reports: Sequence[Report], now: datetime, interval_s: int) -> list[Allotments]:
     """Store valid reports of different instances, and return the shares of each. Must run in a transaction.
 
-    `interval_s` is how often instances report. Raises UnknownName.
+    `interval_s` is how often instances report. Raises LookupError if something that they name was just renamed.
     """
     places = _find_places(cursor, reports)
-    instances = _lock_instances(cursor, reports, places, now)
-    previous_reports = _read_previous(cursor, dict(instances))
-    batch = Batch(now, now - timedelta(seconds=3 * interval_s))
-    for report, (instance_id, _) in zip(reports, instances, strict=True):
+    instance_ids = _lock_instances(cursor, reports, places, now)
+    previous_reports = _read_previous(cursor, reports, instance_ids)
+    batch = Batch(now)
+    for report, instance_id in zip(reports, instance_ids, strict=True):
         for slug in report.integrations:
             place = places[report.system, report.environment, slug]
-            previous = previous_reports.get((instance_id, place.integration_id)) or Previous()
-            batch.add(report, slug, instance_id, place, previous)
+            batch.add(report, slug, instance_id, place, previous_reports[instance_id])
     cursor.execute(_SAVE_REPORTS, {"now": now, "rows": _encode(batch.rows)})
     for rollout_id, counts in sorted(batch.rollouts.items()):
         increments = {name: counts[name] for name in ("new_calls", "new_errors", "old_calls", "old_errors")}
@@ -194,12 +204,12 @@ def _find_places(cursor: Any, reports: Sequence[Report]) -> Places:
     cursor.execute(_FIND_PLACES, {"rows": _encode(rows)})
     places = {row[:3]: Place(*row[3:]) for row in cursor.fetchall() if row[5] or not row[2]}
     if missing_keys := keys - places.keys():
-        raise UnknownName(min(missing_keys))
+        raise LookupError(min(missing_keys))
     return places
 
 
-def _lock_instances(cursor: Any, reports: Sequence[Report], places: Places, now: datetime) -> list[tuple[int, bool]]:
-    """Return the ID of each report's instance, and whether it has restarted. Locks are taken in a fixed order."""
+def _lock_instances(cursor: Any, reports: Sequence[Report], places: Places, now: datetime) -> list[int]:
+    """Return the ID of each report's instance. Locks are taken in a fixed order."""
     keys = [(*places[report.system, report.environment, ""][:2], report.instance) for report in reports]
     rows = [
         {
@@ -207,39 +217,29 @@ def _lock_instances(cursor: Any, reports: Sequence[Report], places: Places, now:
             "environment": key[1],
             "name": report.instance,
             "sdk": report.sdk,
-            "features": sorted(report.features - {ROLLOUTS}),
+            "features": sorted(report.features - {ROLLOUTS, GRANTS}),
             "follows_rollouts": ROLLOUTS in report.features,
             "started_at": report.started_at.astimezone(UTC),
         }
         for key, report in sorted(zip(keys, reports, strict=True), key=lambda pair: pair[0])
     ]
     cursor.execute(_LOCK_INSTANCES, {"now": now, "rows": _encode(rows)})
-    stored = {row[:3]: row[3:] for row in cursor.fetchall()}
-    instances, restarts = [], []
-    for key, report in zip(keys, reports, strict=True):
-        instance_id, started_at = stored[key]
-        instances.append((instance_id, started_at != report.started_at))
-        if started_at != report.started_at:
-            restarts.append({"id": instance_id, "started_at": report.started_at.astimezone(UTC)})
-    if restarts:
-        cursor.execute(_NOTE_RESTARTS, {"rows": _encode(restarts)})
-    return instances
+    instance_ids = {row[:3]: row[3] for row in cursor.fetchall()}
+    return [instance_ids[key] for key in keys]
 
 
-def _read_previous(cursor: Any, has_restarted: Mapping[int, bool]) -> dict[tuple[int, int], Previous]:
-    cursor.execute(_READ_PREVIOUS, {"ids": f"{{{','.join(map(str, has_restarted))}}}"})
-    return {
-        (instance_id, integration_id): Previous(release)
-        if has_restarted[instance_id]
-        else Previous(release, reported_at, from_json(counters), from_json(shares))
-        for instance_id, integration_id, release, reported_at, counters, shares in cursor.fetchall()
-    }
+def _read_previous(cursor: Any, reports: Sequence[Report], instance_ids: list[int]) -> dict[int, dict[int, Previous]]:
+    """Return what the processes of these reports last reported, by the IDs of the instance and the integration."""
+    cursor.execute(_READ_PREVIOUS, {"ids": instance_ids, "starts": [report.started_at for report in reports]})
+    previous: dict[int, dict[int, Previous]] = defaultdict(dict)
+    for instance_id, integration_id, release, reported_at, counters, shares in cursor.fetchall():
+        previous[instance_id][integration_id] = Previous(release, reported_at, from_json(counters), from_json(shares))
+    return previous
 
 
-def _build_row(reported: IntegrationReport, instance_id: int, place: Place) -> dict[str, Any]:
+def _build_row(reported: IntegrationReport, place: Place) -> dict[str, Any]:
     refused = reported.refused
     return {
-        "instance": instance_id,
         "integration": place.integration_id,
         "environment": place.environment_id,
         "release": reported.release,
@@ -251,27 +251,19 @@ def _build_row(reported: IntegrationReport, instance_id: int, place: Place) -> d
             name: {"state": breaker.state, "since": breaker.since.astimezone(UTC).isoformat(timespec="milliseconds")}
             for name, breaker in reported.breakers.items()
         },
-        "shares": {
-            name: {"demand": request.demand, "sent": request.sent, "share_ppm": request.share_ppm}
-            for name, request in reported.shares.items()
-        },
     }
 
 
 def _select_allotments(
-    report: Report, places: Places, allotments: Mapping[LimitKey, Mapping[str, Allotment]]
+    report: Report, places: Places, allotments: Mapping[LimitKey, Mapping[str, Share]]
 ) -> Allotments:
     selected: Allotments = {}
     for slug, reported in report.integrations.items():
         for contract in reported.shares:
-            key = _get_limit_key(places[report.system, report.environment, slug], contract)
-            if allotment := allotments[key].get(report.instance):
+            key = (*places[report.system, report.environment, slug][:3], contract)
+            if allotment := allotments.get(key, {}).get(report.process):
                 selected.setdefault(slug, {})[contract] = allotment
     return selected
-
-
-def _get_limit_key(place: Place, contract: str) -> LimitKey:
-    return place.system_id, place.environment_id, place.integration_id, contract
 
 
 def _encode(rows: list[dict[str, Any]]) -> str:

@@ -1,22 +1,26 @@
 """What instances report, and how much their totals have grown since their last report. Pure functions."""
 
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field, replace
-from datetime import datetime
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from datetime import datetime, timedelta
+from itertools import zip_longest
 from typing import Any, Literal
 
 BreakerState = Literal["closed", "open", "half_open", "forced_open", "forced_closed"]
-MAX_INTEGRATIONS = 200
 MAX_CONTRACTS = 50
 """The maximum number of contracts per integration."""
 MAX_CONTRACT_NAME_LENGTH = 100
 MAX_REASON_LENGTH = 500
+SILENT_RETENTION = timedelta(hours=24)
+"""How long instances that stopped reporting remain visible, and their totals are kept."""
 COUNTERS = ("calls", "failures", "retries", "rejected", "timeouts")
 ATTEMPT_COUNTERS = {"attempts": "calls", "failed_attempts": "failures"}
 """The counters of attempts, each with the counter of calls that stands in for it if a report has none."""
 TOTALS = (*COUNTERS, *ATTEMPT_COUNTERS)
 LATENCY_BUCKETS_MS = (5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000)
 """The upper limits of the buckets in which SDKs count the duration of calls."""
+Growth = list[int]
+"""What a report adds to each of TOTALS, and then to each entry of `Counters.latency` if it has that."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,6 +67,7 @@ class ShareRequest:
     sent: int = 0
     share_ppm: int | None = None
     is_last: bool = False
+    quota_time_zone: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,15 +99,10 @@ class Report:
     started_at: datetime
     integrations: Mapping[str, IntegrationReport]
 
-
-@dataclass(frozen=True, slots=True)
-class Growth:
-    """What a report adds to the totals of a contract."""
-
-    counts: list[int]
-    """In the order of TOTALS."""
-    latency: list[int]
-    """Like `Counters.latency`. Empty if unknown."""
+    @property
+    def process(self) -> str:
+        """Several processes may have one name, at the same time or after each other."""
+        return f"{self.instance} {self.started_at.timestamp()}"
 
 
 def shorten_reason(reason: str) -> str:
@@ -110,51 +110,35 @@ def shorten_reason(reason: str) -> str:
     return " ".join(reason.split())[:MAX_REASON_LENGTH].strip()
 
 
-def complete_counters(counters: Counters, previous: Mapping[str, Any]) -> Counters:
-    """Fill in the optional counters.
-
-    SDKs leave them out of their first report and of the one after an error. If the previous totals were forgotten
-    then, the next report would add them again.
-    """
-    return replace(
-        counters,
-        attempts=max(counters.attempts, counters.calls, previous.get("attempts", 0)),
-        failed_attempts=max(counters.failed_attempts, counters.failures, previous.get("failed_attempts", 0)),
-        latency=counters.latency or tuple(previous.get("latency", ())),
-    )
+def is_late(reported: IntegrationReport, counters: Mapping[str, Any], shares: Mapping[str, Any]) -> bool:
+    """Whether the stored totals are from a later report of the same process."""
+    for contract, totals in reported.counters.items():
+        if any(getattr(totals, key) < counters.get(contract, {}).get(key, 0) for key in COUNTERS):
+            return True
+    for contract, request in reported.shares.items():
+        stored = ShareRequest(**shares.get(contract, {}))
+        if (request.demand, request.sent, request.is_last) < (stored.demand, stored.sent, stored.is_last):
+            return True
+    return False
 
 
-def dump_counters(counters: Counters) -> dict[str, Any]:
-    fields: dict[str, Any] = {key: getattr(counters, key) for key in TOTALS}
-    return fields | ({"latency": counters.latency} if counters.latency else {})
+def merge_totals(counters: Counters, stored: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the totals to store. SDKs leave optional ones out after an error, and they must not be added again."""
+    totals: dict[str, Any] = {key: max(getattr(counters, key), _read_total(stored, key)) for key in TOTALS}
+    totals |= {key: max(totals[key], totals[fallback]) for key, fallback in ATTEMPT_COUNTERS.items()}
+    latency = list(map(max, zip_longest(counters.latency, stored.get("latency", ()), fillvalue=0)))
+    return totals | {"latency": latency} if latency else totals
 
 
-def compute_growth(
-    before: Mapping[str, Any] | None, current: Mapping[str, Counters], *, is_fresh: bool
-) -> Iterator[tuple[str, Growth]]:
-    """Yield the increase of each total. After a restart, or if the earlier total is unknown, counting starts with this
-    report.
-    """
-    for contract, counters in current.items():
-        counts = [getattr(counters, key) for key in TOTALS]
-        latency = list(counters.latency)
-        if before is not None and contract in before:
-            old_counts = [_read_total(before[contract], key) for key in TOTALS]
-            old_latency = before[contract].get("latency") or ([0] * len(latency) if is_fresh else latency)
-        elif is_fresh or before is not None:
-            old_counts, old_latency = [0] * len(TOTALS), [0] * len(latency)
-        else:
-            continue
-        growth = Growth(_subtract_totals(counts, old_counts), _subtract_totals(latency, old_latency) if latency else [])
-        if any(growth.counts) or any(growth.latency):
-            yield contract, growth
+def compute_growth(before: Mapping[str, Any], totals: Mapping[str, Any], *, is_fresh: bool) -> Growth:
+    """Return the increase of a contract's totals. Unless `is_fresh`, durations that arrive late may be known ones."""
+    latency = totals.get("latency", [])
+    old_latency = before.get("latency") or ([0] * len(latency) if is_fresh or not before else latency)
+    counts = [totals[key] - _read_total(before, key) for key in TOTALS]
+    return counts + [total - earlier for total, earlier in zip(latency, old_latency, strict=True)]
 
 
 def _read_total(stored: Mapping[str, Any], key: str) -> int:
     """Return a total of a stored report. One from before an upgrade has no attempts."""
     fallback = ATTEMPT_COUNTERS.get(key, key)
     return int(stored.get(key, stored.get(fallback, 0)))
-
-
-def _subtract_totals(current: list[int], before: list[int]) -> list[int]:
-    return [max(0, total - earlier) for total, earlier in zip(current, before, strict=True)]

@@ -1,11 +1,14 @@
 """Divides the limits of one contract among the instances of a system (ADR 34). Pure functions.
 
-Times are seconds since 1970, and shares are parts per million.
+A grant is a number of calls that may be sent at once. A share, in parts per million, sets the pace without one.
+Times are seconds since 1970.
 """
 
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from datetime import datetime, timedelta
+from zoneinfo import ZoneInfo
 
 from .reports import ShareRequest
 
@@ -24,6 +27,10 @@ REPORTS_PER_SECOND = 50
 """Larger fleets report less often, so that one limit causes at most this many reports."""
 GRACE_AFTER_OUTAGE_S = 90
 """SDKs need up to a minute to report again after an outage, and use their shares meanwhile."""
+USUAL_BURST = 15
+"""The calls that each instance may send at once while the fleet has room."""
+EVENNESS = 1.3
+"""An overloaded fleet may send this much more than its limit for SMOOTHING_S."""
 HOUR_S = 3_600
 
 
@@ -34,20 +41,32 @@ class Claim:
     request: ShareRequest
     new_demand: int
     new_calls: int
-    elapsed_s: float | None
-    """None for the first request of a process."""
+    elapsed_s: float
+    """0 for the first request of a process."""
+    obeys_grants: bool = False
 
 
 @dataclass(frozen=True, slots=True)
-class Allotment:
-    """What an instance may use until its next report."""
+class Share:
+    """What an instance may use of a contract's shared limits, until it gets another share."""
 
     share_ppm: int
+    """Its part of the limits per second and per minute, in parts per million."""
     daily_calls: int | None
+    """The calls of the daily quota that it may add to `sent` at the pace of its share. Null without a quota."""
     report_within_s: int
+    """When to report again. After three times as long without an answer, it goes on at the pace of its share."""
+    quota_returns_in_s: int | None
+    """When the daily quota has room again. Null unless it is spent."""
+    calls: int | None = None
+    """The grant: calls that it may add to `sent` at once. Null unless all instances have the feature `grants`."""
+    has_more: bool = False
+    """Whether it should report as soon as it has used half of the grant, to get another one."""
+    calls_per_second: int = 0
+    """The calls that it may send in a second, if that is more than its share and within the limit."""
 
 
-@dataclass(slots=True)
+@dataclass
 class Holder:
     """An instance with a share."""
 
@@ -59,29 +78,37 @@ class Holder:
 
 @dataclass(slots=True)
 class Ledger:
-    """The shares of one contract's limits, and the calls of the last day by hour since 1970."""
+    """The shares and grants of one contract's limits, and their use in the last day and minute."""
 
     holders: dict[str, Holder] = field(default_factory=dict)
     hourly_calls: dict[int, int] = field(default_factory=dict)
     updated_at: float = 0.0
+    grants: dict[str, int] = field(default_factory=dict)
+    recent_demand: dict[int, float] = field(default_factory=dict)
+    recent_calls: dict[int, float] = field(default_factory=dict)
+    """Both by second, for the last minute."""
 
-    def divide(self, claims: Mapping[str, Claim], now: float, max_interval_s: int) -> dict[str, Allotment]:
-        """Update the ledger with the claims of these instances, and return what each may use.
+    def divide(self, claims: Mapping[str, Claim], now: float, max_interval_s: int) -> dict[str, Share]:
+        """Update the ledger with the claims of these processes, and return what each may use.
 
-        Only a share that no other instance has is given out, so a share moves when its holder next reports.
+        Only what no other process has is given out, so a share or a grant moves when its holder next reports.
         """
         interval_s = min(max_interval_s, max(MIN_INTERVAL_S, len(self.holders) // REPORTS_PER_SECOND))
         self._expire_holders(claims, now, interval_s)
-        self._count_calls(sum(claim.new_calls for claim in claims.values()), now)
-        for instance, claim in claims.items():
-            holder = self.holders.setdefault(instance, Holder())
+        for process, claim in claims.items():
+            self.holders.pop(process.rpartition(" ")[0], None)  # the previous release knew it by its name alone
+            self.grants.pop(process, None)
+            holder = self.holders.setdefault(process, Holder())
             holder.share_ppm = holder.daily_calls = 0
             holder.demand_per_minute = _estimate_demand(holder.demand_per_minute, claim)
             holder.expires_at = now + 3 * interval_s
             if claim.request.is_last:
-                del self.holders[instance]
+                del self.holders[process]
+            elif claim.obeys_grants:
+                self.grants[process] = 0
+        self._count_use(claims, now, interval_s)
         self.updated_at = now
-        return self._allot({name: claim.request for name, claim in claims.items() if name in self.holders}, interval_s)
+        return self._allot({name: claim for name, claim in claims.items() if name in self.holders}, now, interval_s)
 
     def _expire_holders(self, claims: Mapping[str, Claim], now: float, interval_s: int) -> None:
         """Free the shares of silent instances, unless all were silent because the registry was away."""
@@ -91,36 +118,105 @@ class Ledger:
                 holder.expires_at = now + GRACE_AFTER_OUTAGE_S
         self.holders = {name: holder for name, holder in self.holders.items() if holder.expires_at > now}
 
-    def _count_calls(self, calls: int, now: float) -> None:
-        hour = int(now // HOUR_S)
-        self.hourly_calls = {past: count for past, count in self.hourly_calls.items() if past >= hour - 24}
-        self.hourly_calls[hour] = self.hourly_calls.get(hour, 0) + calls
+    def _count_use(self, claims: Mapping[str, Claim], now: float, interval_s: int) -> None:
+        """Count what the processes have reported. Those that went silent may have used all of their grants."""
+        for claim in claims.values():
+            # After an outage, a report covers a long time, and its calls must not fill the next minute.
+            seconds = int(claim.elapsed_s) if claim.elapsed_s > 3 * interval_s else 1
+            for second in range(int(now) - min(seconds, 60) + 1, int(now) + 1):
+                self.recent_demand[second] = self.recent_demand.get(second, 0) + claim.new_demand / seconds
+                self.recent_calls[second] = self.recent_calls.get(second, 0) + claim.new_calls / seconds
+            hour = _find_quota_hours(claim.request, now)[-1]
+            self.hourly_calls[hour] = self.hourly_calls.get(hour, 0) + claim.new_calls
+        lost_calls = sum(self.grants.pop(process) for process in self.grants.keys() - self.holders.keys())
+        self.recent_calls[second] += lost_calls
+        self.hourly_calls[hour] += lost_calls
+        self.recent_demand = {second: count for second, count in self.recent_demand.items() if second > now - 61}
+        self.recent_calls = {second: count for second, count in self.recent_calls.items() if second > now - 61}
+        self.hourly_calls = {hour: count for hour, count in self.hourly_calls.items() if hour >= now // HOUR_S - 25}
 
-    def _allot(self, requests: Mapping[str, ShareRequest], interval_s: int) -> dict[str, Allotment]:
-        if not requests:
+    def _allot(self, claims: Mapping[str, Claim], now: float, interval_s: int) -> dict[str, Share]:
+        if not claims:
             return {}
-        rates = [request.calls_per_minute for request in requests.values() if request.calls_per_minute]
-        demands = {name: holder.demand_per_minute for name, holder in self.holders.items()}
-        targets = compute_targets(demands, min(rates, default=None))
+        rate = min(filter(None, (claim.request.calls_per_minute for claim in claims.values())), default=None)
+        targets = compute_targets({name: holder.demand_per_minute for name, holder in self.holders.items()}, rate)
         free_ppm = CEILING_PPM - sum(holder.share_ppm for holder in self.holders.values())
         promised_calls = sum(holder.daily_calls for holder in self.holders.values())
-        used_calls = sum(self.hourly_calls.values())
+        # An older SDK keeps its pace whatever the others send, and so does one that isn't back after an outage.
+        is_recovering = any(holder.expires_at > now + 3 * interval_s for holder in self.holders.values())
+        has_grants = len(self.grants) == len(self.holders) and not is_recovering
         allotments = {}
         # Small shares first, so that those who ask for little aren't left with nothing.
-        for instance in sorted(requests, key=targets.__getitem__):
-            holder = self.holders[instance]
-            target_ppm = targets[instance]
-            quota = requests[instance].daily_quota
+        for process in sorted(claims, key=targets.__getitem__):
+            holder, claim, target_ppm = self.holders[process], claims[process], targets[process]
             holder.share_ppm = min(target_ppm, free_ppm)
             free_ppm -= holder.share_ppm
-            remaining_calls = (quota or 0) - used_calls
+            quota = claim.request.daily_quota
+            remaining_calls, returns_in_s = self._read_quota(claim.request, now)
             target_calls = math.ceil(remaining_calls * target_ppm / MILLION)
             holder.daily_calls = max(0, min(target_calls, remaining_calls - promised_calls))
             promised_calls += holder.daily_calls
+            grant: tuple[int, bool, int] | tuple[()] = ()
+            if has_grants:
+                paced_calls = (rate or 0) * target_ppm / MILLION * interval_s / 60
+                grant = self._grant(process, claim, rate, remaining_calls if quota else math.inf, paced_calls, now)
+            is_spent = quota and remaining_calls <= sum(self.grants.values())
             is_short = holder.share_ppm < target_ppm / 2
             report_within_s = interval_s // MIN_INTERVAL_S if is_short else interval_s
-            allotments[instance] = Allotment(holder.share_ppm, holder.daily_calls if quota else None, report_within_s)
+            daily_calls = holder.daily_calls if quota else None
+            allotments[process] = Share(
+                holder.share_ppm, daily_calls, report_within_s, returns_in_s if is_spent else None, *grant
+            )
         return allotments
+
+    def _read_quota(self, request: ShareRequest, now: float) -> tuple[int, int]:
+        """Return the calls that remain of the daily quota, and the seconds until used ones count no more."""
+        hours = _find_quota_hours(request, now)
+        used_calls = {hour: calls for hour, calls in self.hourly_calls.items() if calls and hour >= hours[0]}
+        returns_at: float = (min(used_calls, default=hours[-1]) + len(hours)) * HOUR_S
+        if request.quota_time_zone:
+            returns_at = _find_day(request.quota_time_zone, now)[1]
+        return (request.daily_quota or 0) - sum(used_calls.values()), math.ceil(returns_at - now)
+
+    def _grant(
+        self, process: str, claim: Claim, rate: int | None, quota_room: float, paced_calls: float, now: float
+    ) -> tuple[int, bool, int]:
+        """Grant calls that fit into the minute and the quota. Return `calls`, `has_more` and `calls_per_second`."""
+        minute_limit = rate or math.inf
+        room = min(quota_room, minute_limit - sum(self.recent_calls.values()), 10**12)
+        latest_limit = minute_limit * SMOOTHING_S / 60
+        is_calm = sum(self.recent_demand.values()) <= minute_limit
+        if not is_calm:  # otherwise each minute would be used up in its first seconds
+            room = min(room, EVENNESS * latest_limit - _sum_latest(self.recent_calls, now))
+        free_calls = max(0, int(room) - sum(self.grants.values()))
+        # Half of the room stays here, for instances that start or that ask for more.
+        idle_calls = min(max(USUAL_BURST, (rate or 0) / 30), room / 2 / len(self.holders))
+        wanted_calls = max(int(idle_calls), 3 * claim.new_demand)
+        fair_calls = math.ceil(free_calls / 2) if is_calm else min(free_calls, math.ceil(2 * paced_calls))
+        calls = self.grants[process] = min(wanted_calls, fair_calls)
+        allows_bursts = is_calm and _sum_latest(self.recent_demand, now) <= latest_limit
+        return calls, is_calm and calls < free_calls, USUAL_BURST if allows_bursts else 0
+
+
+def _sum_latest(counts: Mapping[int, float], now: float) -> float:
+    return sum(count for second, count in counts.items() if second > now - SMOOTHING_S)
+
+
+def _find_quota_hours(request: ShareRequest, now: float) -> range:
+    """Return the hours since 1970 whose calls count. The last one takes new calls.
+
+    If a day ends within an hour, as in India, its last minutes are counted in the hour before.
+    """
+    hour = int(now // HOUR_S)
+    if not request.quota_time_zone:
+        return range(hour - 24, hour + 1)
+    starts_at, ends_at = _find_day(request.quota_time_zone, now)
+    return range(int(starts_at // HOUR_S), min(hour + 1, int(ends_at // HOUR_S)))
+
+
+def _find_day(time_zone: str, now: float) -> tuple[float, float]:
+    midnight = datetime.fromtimestamp(now, ZoneInfo(time_zone)).replace(hour=0, minute=0, second=0, microsecond=0)
+    return midnight.timestamp(), (midnight + timedelta(days=1)).timestamp()
 
 
 def compute_targets(demands: Mapping[str, float | None], calls_per_minute: int | None) -> dict[str, int]:
@@ -153,7 +249,7 @@ def _cap_largest(needs: Mapping[str, float]) -> dict[str, float]:
 
 
 def _estimate_demand(previous: float | None, claim: Claim) -> float | None:
-    if not claim.elapsed_s or claim.elapsed_s < 0:
+    if claim.elapsed_s <= 0:
         return previous
     latest = claim.new_demand * 60 / claim.elapsed_s
     if previous is None:

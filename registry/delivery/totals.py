@@ -6,7 +6,7 @@ from datetime import datetime
 from itertools import zip_longest
 from typing import Any
 
-from .reports import Growth
+from .reports import TOTALS, Growth
 
 ContractKey = tuple[int, int, str]
 """The IDs of the integration and the environment, and the name of the contract."""
@@ -67,7 +67,6 @@ def add(cursor: Any, growths: Mapping[ContractKey, list[Growth]], now: datetime)
 
 
 def _build_row(key: ContractKey, growths: list[Growth]) -> dict[str, Any]:
-    counts = map(sum, zip(*(growth.counts for growth in growths), strict=True))
-    latency = map(sum, zip_longest(*(growth.latency for growth in growths), fillvalue=0))
+    sums = list(map(sum, zip_longest(*growths, fillvalue=0)))
     place = dict(zip(("integration", "environment", "contract"), key, strict=True))
-    return {**place, **dict(zip("cfrxtae", counts, strict=True)), "l": list(latency)}
+    return {**place, **dict(zip("cfrxtae", sums, strict=False)), "l": sums[len(TOTALS) :]}

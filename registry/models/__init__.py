@@ -33,7 +33,7 @@ from .dead_letters.letters import (
 )
 from .dead_letters.redrives import RedriveAttempt, RedriveItem, RedriveJob
 from .dead_letters.sources import DeadLetterSource, DepthReading, SourceDestination
-from .live.instances import Instance, InstanceReport, SharedLimit, TrafficMinute, TrafficTotal
+from .live.instances import Instance, InstanceReport, ProcessTotal, SharedLimit, TrafficMinute, TrafficTotal
 from .live.overrides import Override
 from .live.releases import Release, ReleaseCounter
 from .live.rollouts import Rollout

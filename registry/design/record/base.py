@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import re
+from functools import cache
 from typing import Annotated, Any, ClassVar
+from zoneinfo import available_timezones
 
 from pydantic import (
     AfterValidator,
@@ -159,6 +161,16 @@ def _validate_percent(text: str) -> str:
     return text
 
 
+_list_time_zones = cache(available_timezones)
+
+
+def _validate_time_zone(name: str) -> str:
+    if name == "localtime" or name not in _list_time_zones():
+        raise build_error("time_zone", "is not a time zone", "Write UTC, or a name such as America/Los_Angeles.")
+    return name
+
+
+TimeZone = Annotated[str, Field(max_length=100), AfterValidator(_validate_time_zone)]
 Line = Annotated[str, Field(max_length=300), AfterValidator(_validate_one_line)]
 Prose = Annotated[
     str, BeforeValidator(_normalize_newlines), Field(max_length=20_000), AfterValidator(_validate_printable)

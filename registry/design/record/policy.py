@@ -3,7 +3,7 @@
 from decimal import Decimal as Number
 from typing import ClassVar, Literal
 
-from .base import Decimal, Integer, Line, Part, Slug, Status, YesNo, list_field, optional_field
+from .base import Decimal, Integer, Line, Part, Slug, Status, TimeZone, YesNo, list_field, optional_field
 
 Strategy = Literal["exponential", "fixed", "explicit"]
 Jitter = Literal["full", "equal", "none"]
@@ -121,6 +121,8 @@ class RateLimit(Part):
     """Requests allowed in 24 hours."""
     daily_action: LimitAction | None = optional_field("reject_and_contact_support")
     """What happens to requests above the daily quota."""
+    quota_time_zone: TimeZone | None = optional_field("America/Los_Angeles")
+    """A shared daily quota starts again at midnight in this time zone. Without one, it counts the last 24 hours."""
     shared_by_instances: YesNo | None = optional_field(True)
     """Yes if the consumer's instances share the limits per second, minute and day. Otherwise each has them in full."""
     max_concurrent_calls: Integer | None = optional_field(50, ge=1, le=1_000_000)

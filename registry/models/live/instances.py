@@ -14,23 +14,13 @@ from ..catalog import Environment, System
 REPORT_EVERY_SECONDS: int = settings.REPORT_EVERY_SECONDS
 SILENT_AFTER = REPORTING_WINDOW
 """After three missed reports, the state of an instance is considered unknown."""
-SILENT_RETENTION = timedelta(hours=24)
-"""How long instances that stopped reporting remain visible."""
 TRAFFIC_RETENTION = timedelta(hours=2)
 LEDGER_RETENTION = timedelta(hours=25)
 """A daily quota counts calls for this long."""
 
 
-class InstanceQuerySet(models.QuerySet["Instance"]):
-    """Queries for instances."""
-
-    def past_retention(self, at: datetime) -> Self:
-        """Select instances that stopped reporting long enough ago to be deleted."""
-        return self.filter(seen_at__lt=at - SILENT_RETENTION)
-
-
 class Instance(models.Model):
-    """A process of a system in one environment, identified by the name it reports."""
+    """The processes of a system in one environment that report one name. Usually there is only one."""
 
     system = models.ForeignKey(System, on_delete=models.PROTECT, related_name="instances")
     environment = models.ForeignKey(Environment, on_delete=models.PROTECT, related_name="instances")
@@ -42,8 +32,6 @@ class Instance(models.Model):
     started_at = models.DateTimeField()
     seen_at = models.DateTimeField()
     """Up to ten minutes before its last report."""
-
-    objects = InstanceQuerySet.as_manager()
 
     class Meta:
         ordering = ("name", "id")
@@ -84,7 +72,7 @@ class InstanceReport(models.Model):
     counters = models.JSONField(default=dict)
     """The totals since the start of the instance, by contract."""
     shares = models.JSONField(default=dict, db_default={})
-    """The use of shared limits by contract: {"demand", "sent", "share_ppm"}."""
+    """The use of shared limits by contract: the fields of `ShareRequest`."""
     observed_at = models.DateTimeField(null=True)
     """For an instance that counts no calls: when telemetry last had calls with its name."""
 
@@ -100,8 +88,23 @@ class InstanceReport(models.Model):
         )
         indexes = (models.Index(fields=("integration", "environment", "reported_at"), name="report_of_integration"),)
 
-    def __str__(self) -> str:
-        return f"{self.instance_id} on {self.release_number}"
+
+class ProcessTotal(models.Model):
+    """The totals that one process last reported about one integration, as in `InstanceReport`."""
+
+    instance_id = models.BigIntegerField()
+    """No foreign key, because the previous release deletes instances without knowing this table."""
+    started_at = models.DateTimeField()
+    integration = models.ForeignKey(Integration, on_delete=models.CASCADE, related_name="+")
+    reported_at = models.DateTimeField()
+    release_number = models.PositiveBigIntegerField(null=True)
+    counters = models.JSONField()
+    shares = models.JSONField()
+
+    class Meta:
+        constraints = (
+            models.UniqueConstraint(fields=("instance_id", "started_at", "integration"), name="total_once_per_process"),
+        )
 
 
 class SharedLimit(models.Model):
@@ -113,6 +116,7 @@ class SharedLimit(models.Model):
     contract = models.CharField(max_length=100)
     holders = models.JSONField(default=dict)
     hourly_calls = models.JSONField(default=dict)
+    recent = models.JSONField(default=dict, db_default={})
     updated_at = models.DateTimeField()
 
     class Meta:
@@ -121,9 +125,6 @@ class SharedLimit(models.Model):
                 fields=("system", "environment", "integration", "contract"), name="shared_limit_once_per_contract"
             ),
         )
-
-    def __str__(self) -> str:
-        return self.contract
 
 
 class TrafficMinute(models.Model):
@@ -146,9 +147,6 @@ class TrafficMinute(models.Model):
             ),
         )
         indexes = (models.Index(fields=("minute",), name="traffic_by_minute"),)
-
-    def __str__(self) -> str:
-        return f"{self.contract} at {self.minute:%H:%M}"
 
 
 class TrafficTotal(models.Model):
@@ -177,6 +175,3 @@ class TrafficTotal(models.Model):
                 fields=("integration", "environment", "contract"), name="traffic_total_once_per_contract"
             ),
         )
-
-    def __str__(self) -> str:
-        return f"{self.contract}: {self.calls}"

@@ -11,8 +11,8 @@ from registry.delivery.report_store import Allotments, store_reports
 from registry.delivery.reports import (
     MAX_CONTRACT_NAME_LENGTH,
     MAX_CONTRACTS,
-    MAX_INTEGRATIONS,
     MAX_REASON_LENGTH,
+    SILENT_RETENTION,
     Breaker,
     BreakerState,
     Counters,
@@ -26,6 +26,7 @@ from registry.models import (
     IndexedParty,
     Instance,
     Integration,
+    ProcessTotal,
     Release,
     SharedLimit,
     System,
@@ -65,7 +66,8 @@ def report(
     served_slugs = _load_served_slugs(integrations, system, environment)
     for slug in integrations:
         if slug not in served_slugs:
-            _refuse_foreign(validator, slug)
+            fix = "Report only integrations whose settings this system reads."
+            validator.add_error(f"integrations.{slug[:100]}", "is not served to this system here", fix)
     validator.raise_if_invalid()
     valid_report = Report(system.slug, environment.slug, instance, sdk, features, started_at, integrations)
     with connection.cursor() as cursor:
@@ -79,19 +81,16 @@ def prune(*, at: datetime | None = None, limit: int = 5_000) -> int:
     now = at or timezone.now()
     TrafficMinute.objects.filter(minute__lt=now - TRAFFIC_RETENTION).delete()
     SharedLimit.objects.filter(updated_at__lt=now - LEDGER_RETENTION).delete()
-    expired = Instance.objects.past_retention(now).order_by("seen_at").values_list("pk", flat=True)
+    ProcessTotal.objects.filter(reported_at__lt=now - SILENT_RETENTION).delete()
+    expired = Instance.objects.filter(seen_at__lt=now - SILENT_RETENTION).order_by("seen_at")
     deleted_count = 0
-    while expired_ids := list(expired[:limit]):
+    while expired_ids := list(expired.values_list("pk", flat=True)[:limit]):
         Instance.objects.filter(pk__in=expired_ids).delete()
         deleted_count += len(expired_ids)
     return deleted_count
 
 
 def _require_bounds(validator: Validator, integrations: Mapping[str, IntegrationReport]) -> None:
-    if len(integrations) > MAX_INTEGRATIONS:
-        validator.add_error(
-            "integrations", f"are more than {MAX_INTEGRATIONS}", "Report the others in separate requests."
-        )
     for slug, integration_report in integrations.items():
         names = integration_report.contract_names
         if len(names) > MAX_CONTRACTS:
@@ -104,20 +103,13 @@ def _require_bounds(validator: Validator, integrations: Mapping[str, Integration
             validator.clean_line(f"integrations.{slug}.contracts", name, max_length=MAX_CONTRACT_NAME_LENGTH)
 
 
-def _refuse_foreign(validator: Validator, slug: str) -> None:
-    path = f"integrations.{slug[:100]}"
-    validator.add_error(
-        path, "is not served to this system here", "Report only integrations whose settings this system reads."
-    )
-
-
 def _load_served_slugs(
     integrations: Mapping[str, IntegrationReport], system: System, environment: Environment
 ) -> set[str]:
     """Return the integrations that were ever served to the system in this environment. A system that was removed from
     a record may still use its old settings.
     """
-    slugs = [slug for slug in integrations if "\x00" not in slug][: MAX_INTEGRATIONS + 1]
+    slugs = [slug for slug in integrations if "\x00" not in slug]
     party = IndexedParty.objects.filter(revision=OuterRef("revision"), system_slug=system.slug)
     served = Release.objects.filter(Exists(party), integration=OuterRef("pk"), environment=environment)
     return set(Integration.objects.filter(Exists(served), slug__in=slugs).values_list("slug", flat=True))

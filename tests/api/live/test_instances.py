@@ -92,5 +92,6 @@ def test_answer_has_a_share_for_each_request(approved: Integration, service: Che
     shares = {"payments-api": {"calls_per_minute": 600, "demand": 0, "sent": 0}}
     body = build_report(integrations={SLUG: {"release": 1, "shares": shares}})
     answer = service.post(ADDRESS, body, content_type="application/json").json()
-    assert answer["shares"] == {SLUG: {"payments-api": {"share_ppm": 930_000, "daily_calls": None}}}
+    share = answer["shares"][SLUG]["payments-api"]
+    assert (share["share_ppm"], share["daily_calls"], share["calls"]) == (930_000, None, None)
     assert answer["report_every_seconds"] == 2

@@ -1,121 +1,171 @@
-"""A simulated fleet of the Python SDK's limiters, with shares from the registry's ledger."""
+"""What the provider and the callers of a simulated fleet see of shared limits."""
 
-import heapq
-import itertools
-from bisect import bisect_left
-from dataclasses import dataclass, field
-from random import Random
+from dataclasses import replace
+from datetime import datetime
+from zoneinfo import ZoneInfo
 
 import pytest
-from integration_registry.limits import Limiter
 from integration_registry.settings import Limit
 
-from registry.delivery.reports import ShareRequest
-from registry.delivery.shares import Claim, Ledger
-
-INSTANCES = 20
-UNEVEN = [1 / rank for rank in range(1, INSTANCES + 1)]
-
-
-@dataclass
-class Process:
-    name: str
-    limiter: Limiter = field(default_factory=Limiter)
-    previous: ShareRequest = field(default_factory=ShareRequest)
-    reported_at: float | None = None
-
-
-@dataclass
-class Fleet:
-    limit: Limit
-    calls_per_s: float
-    restart_at: float = float("inf")
-    returns_shares: bool = True
-    outage: tuple[float, float] = (0, 0)
-    ledger: Ledger = field(default_factory=Ledger)
-
-    def run(self, seconds: float) -> list[float]:
-        """Return when the provider was called. The load moves to other instances every 100 seconds."""
-        random, sent_at = Random(1), []
-        processes = [Process(f"old-{slot}") for slot in range(INSTANCES)]
-        events = [(0.0, "call", 0), *((0.2 + slot / 10, "report", slot) for slot in range(INSTANCES))]
-        events += [(self.restart_at + 6 * slot, "restart", slot) for slot in range(INSTANCES)]
-        heapq.heapify(events)
-        weights = list(itertools.accumulate(UNEVEN))
-        while (event := heapq.heappop(events))[0] < seconds:
-            now, kind, slot = event
-            if kind == "call":
-                slot = (random.choices(range(INSTANCES), cum_weights=weights)[0] + 7 * int(now // 100)) % INSTANCES
-                if processes[slot].limiter.take([self.limit], now) is None:
-                    sent_at.append(now)
-                heapq.heappush(events, (now + random.expovariate(self.calls_per_s), "call", 0))
-            elif kind == "restart":
-                if self.returns_shares:
-                    self.report(processes[slot], now, is_last=True)
-                processes[slot] = Process(f"new-{slot}")
-                events = [other for other in events if other[1:] != ("report", slot)] + [(now + 0.3, "report", slot)]
-                heapq.heapify(events)
-            else:
-                wait_s = self.report(processes[slot], now) or random.uniform(1, 60)
-                heapq.heappush(events, (now + 0.2 + wait_s * random.uniform(0.8, 1), "report", slot))
-        return sent_at
-
-    def report(self, process: Process, now: float, *, is_last: bool = False) -> int | None:
-        if self.outage[0] <= now < self.outage[1]:
-            return None
-        daily_calls = process.limiter.count_calls("daily_quota", now)
-        request = ShareRequest(**process.limiter.share.report([self.limit], daily_calls), is_last=is_last)
-        elapsed_s = None if process.reported_at is None else now - process.reported_at
-        claim = Claim(
-            request, request.demand - process.previous.demand, request.sent - process.previous.sent, elapsed_s
-        )
-        process.previous, process.reported_at = request, now
-        allotment = self.ledger.divide({process.name: claim}, now, 30).get(process.name)
-        if allotment is None:
-            return None
-        process.limiter.share.accept({"share_ppm": allotment.share_ppm, "daily_calls": allotment.daily_calls})
-        return allotment.report_within_s
+from tests.registry.delivery.fleet import Fleet, Process
 
 
 def share(name: str, calls: int, seconds: int) -> Limit:
     return Limit(name, calls, seconds, "reject_immediately", is_shared=True)
 
 
-def count_per_minute(sent_at: list[float], first: int, last: int) -> list[int]:
-    return [bisect_left(sent_at, start + 60) - bisect_left(sent_at, start) for start in range(first, last - 60)]
+MINUTE = share("requests_per_minute", 600, 60)
+SECOND = share("burst_per_second", 20, 1)
+QUOTA = share("daily_quota", 100, 86_400)
+
+
+def start_workers(fleet: Fleet, count: int, per_second: float, burst: int = 1) -> list[Process]:
+    workers = [fleet.start() for _ in range(count)]
+    fleet.repeat(per_second / burst, lambda: fleet.call(fleet.choose(workers), burst))
+    return workers
+
+
+def recycle(fleet: Fleet, workers: list[Process], every_s: float, *, is_killed: bool = False) -> None:
+    def replace_one() -> None:
+        slot = fleet.random.randrange(len(workers))
+        fleet.end(workers[slot], is_killed=is_killed)
+        workers[slot] = fleet.start()
+
+    fleet.repeat(1 / every_s, replace_one)
+
+
+@pytest.mark.parametrize("limits", [(MINUTE,), (MINUTE, SECOND, replace(QUOTA, calls=500_000))], ids=["one", "all"])
+@pytest.mark.parametrize("burst", [1, 5])
+@pytest.mark.parametrize("load", [0.25, 0.5])
+def test_fleet_within_half_of_its_limit_is_not_rejected(limits: tuple[Limit, ...], burst: int, load: float) -> None:
+    fleet = Fleet(*limits)
+    workers = [fleet.start() for _ in range(16)]
+    fleet.repeat(10 * load / burst, lambda: fleet.call(fleet.random.choice(workers), burst))
+    recycle(fleet, workers, 10)
+    fleet.run(300)
+    assert len(fleet.sent_at) > 2_400 * load and fleet.rejected_part <= 0.005
+
+
+@pytest.mark.parametrize("idle_workers", [0, 15])
+@pytest.mark.parametrize(("calls", "gap_s"), [(30, 0.02), (300, 0)])
+def test_job_may_use_half_of_the_limit_at_once(idle_workers: int, calls: int, gap_s: float) -> None:
+    fleet = Fleet(MINUTE)
+    for _ in range(idle_workers):
+        fleet.call(fleet.start())
+    fleet.run(70)
+    fleet.run_job(calls, gap_s)
+    fleet.run(3)
+    assert (len(fleet.sent_at), fleet.rejections) == (idle_workers + calls, [])
+
+
+def test_workers_that_start_together_are_not_rejected() -> None:
+    fleet = Fleet(MINUTE)
+    for _ in range(16):
+        fleet.call(fleet.start(), 15)
+    fleet.run(5)
+    assert (len(fleet.sent_at), fleet.rejections) == (240, [])
 
 
 @pytest.mark.parametrize(
     ("limit", "overload"),
-    [
-        (share("requests_per_minute", 600, 60), 5),
-        (share("requests_per_minute", 6_000, 60), 2),
-        (share("burst_per_second", 100, 1), 5),
-    ],
-    ids=["600 a minute", "6,000 a minute", "100 a second"],
+    [(MINUTE, 5), (MINUTE, 1.3), (replace(MINUTE, calls=3_000), 2), (replace(SECOND, calls=50), 3)],
+    ids=["600 a minute", "a little too much", "3,000 a minute", "50 a second"],
 )
-@pytest.mark.parametrize("returns_shares", [True, False], ids=["closed", "killed"])
-def test_fleet_uses_its_limit_under_uneven_load_and_a_rolling_restart(
-    limit: Limit, overload: int, returns_shares: bool
-) -> None:
+@pytest.mark.parametrize("is_killed", [False, True], ids=["closed", "killed"])
+def test_overloaded_fleet_with_recycled_workers_uses_its_limit(limit: Limit, overload: float, is_killed: bool) -> None:
     per_minute = limit.calls * 60 // limit.seconds
-    sent_at = Fleet(limit, overload * per_minute / 60, restart_at=60, returns_shares=returns_shares).run(260)
-    assert max(count_per_minute(sent_at, 0, 260)) <= 1.1 * per_minute
-    assert min(count_per_minute(sent_at, 15, 260)) >= 0.8 * per_minute
+    fleet = Fleet(limit)
+    recycle(fleet, start_workers(fleet, 20, overload * per_minute / 60), 6, is_killed=is_killed)
+    fleet.run(200)
+    assert max(fleet.count_calls(0, 200)) <= 1.05 * per_minute
+    assert min(fleet.count_calls(70, 200)) >= 0.8 * per_minute
 
 
-def test_fleet_below_its_limit_is_hardly_held_back() -> None:
-    limited = Fleet(share("requests_per_minute", 6_000, 60), 50, restart_at=60).run(260)
-    unlimited = Fleet(share("requests_per_minute", 6_000_000, 60), 50, restart_at=60).run(260)
-    assert len(limited) >= 0.95 * len(unlimited)
+def test_overloaded_fleet_keeps_to_a_limit_per_second() -> None:
+    fleet = Fleet(replace(SECOND, calls=100))
+    start_workers(fleet, 8, 300)
+    fleet.run(70)
+    assert max(fleet.count_calls(10, 70, seconds=1)) <= 110
+
+
+@pytest.mark.parametrize("is_killed", [False, True], ids=["closed", "killed"])
+def test_short_jobs_do_not_exceed_the_limit(is_killed: bool) -> None:
+    fleet = Fleet(MINUTE)
+    fleet.repeat(5, lambda: fleet.run_job(10, is_killed=is_killed))
+    fleet.run(200)
+    assert (0.2 if is_killed else 0.9) * 600 <= max(fleet.count_calls(0, 200)) <= 1.05 * 600
+
+
+def test_calls_that_wait_are_sent_evenly() -> None:
+    fleet = Fleet(replace(MINUTE, action="wait"))
+    worker = fleet.start()
+    for _ in range(4):
+        fleet.call(worker, 500)
+    fleet.run(150)
+    assert max(fleet.count_calls(0, 150)) <= 1.05 * 600
+    assert min(fleet.count_calls(0, 150, seconds=5)) >= 10
 
 
 def test_shares_last_through_an_outage_and_are_not_given_out_twice_after_it() -> None:
-    sent_at = Fleet(share("requests_per_minute", 1_200, 60), 200, outage=(40, 140)).run(260)
-    counts = count_per_minute(sent_at, 15, 260)
-    assert 0.8 * 1_200 <= min(counts) <= max(counts) <= 1.1 * 1_200
+    fleet = Fleet(replace(MINUTE, calls=1_200))
+    fleet.outage = (140, 240)
+    start_workers(fleet, 20, 100)
+    fleet.run(380)
+    counts = fleet.count_calls(70, 380)
+    assert 0.75 * 1_200 <= min(counts) <= max(counts) <= 1.1 * 1_200
 
 
-def test_daily_quota_is_used_up_but_hardly_exceeded() -> None:
-    sent_at = Fleet(share("daily_quota", 5_000, 86_400), 40, restart_at=30).run(200)
-    assert 0.99 * 5_000 <= len(sent_at) <= 1.02 * 5_000
+@pytest.mark.parametrize("older", ["registry", "SDKs"])
+def test_fleet_with_older_parts_keeps_its_pace(older: str) -> None:
+    fleet = Fleet(MINUTE)
+    fleet.has_old_registry = older == "registry"
+    for worker in start_workers(fleet, 16, 50)[:: 1 if older == "registry" else 2]:
+        worker.obeys_grants = False
+    fleet.run(150)
+    assert 0.8 * 600 <= min(fleet.count_calls(15, 150)) <= max(fleet.count_calls(0, 150)) <= 1.1 * 600
+
+
+def test_daily_quota_is_used_up_but_not_exceeded() -> None:
+    fleet = Fleet(replace(QUOTA, calls=5_000))
+    recycle(fleet, start_workers(fleet, 20, 40), 3)
+    fleet.run(110)
+    assert not fleet.rejections
+    fleet.run(60)
+    assert 4_990 <= len(fleet.sent_at) <= 5_005
+
+
+@pytest.mark.parametrize("is_killed", [False, True], ids=["closed", "killed"])
+def test_spent_quota_gives_a_new_process_nothing(is_killed: bool) -> None:
+    fleet = Fleet(MINUTE, QUOTA)
+    for _ in range(30):
+        fleet.run_job(10, 0.1, is_killed=is_killed)
+        fleet.run(2)
+    assert (30 if is_killed else 100) <= len(fleet.sent_at) <= 100
+    assert fleet.rejections[-1].limit == QUOTA
+    assert fleet.rejections[-1].room_in_s == pytest.approx(25 * 3_600 - fleet.now, abs=3)
+
+
+@pytest.mark.parametrize(
+    ("zone", "day"), [("UTC", "2026-03-07"), ("Asia/Kathmandu", "2026-03-07"), ("America/New_York", "2026-10-31")]
+)
+def test_quota_by_calendar_day_starts_again_at_midnight(zone: str, day: str) -> None:
+    evening = datetime.fromisoformat(f"{day} 23:58").replace(tzinfo=ZoneInfo(zone))
+    fleet = Fleet(replace(QUOTA, time_zone=zone), now=evening.timestamp())
+    worker = fleet.start()
+    fleet.call(worker, 150)
+    fleet.run(119)
+    assert len(fleet.sent_at) == 100
+    assert fleet.rejections[-1].room_in_s == pytest.approx(116, abs=3)
+    fleet.run(5)
+    fleet.call(worker, 150)
+    fleet.run(10)
+    fleet.end(worker)
+    assert len(fleet.sent_at) == 200
+    hours = 25 if zone == "America/New_York" else 24  # summer time ends
+    fleet.run(hours * 3_600 - 60)
+    fleet.run_job(5)
+    fleet.run(60)
+    assert len(fleet.sent_at) == 200
+    fleet.run_job(5)
+    fleet.run(5)
+    assert len(fleet.sent_at) == 205

@@ -1,13 +1,23 @@
 """Reports of instances: stored, summed by minute, and deleted after a while."""
 
 from datetime import UTC, datetime, timedelta
+from random import Random
 from typing import Any
 
 import pytest
 
 from registry.delivery.report_store import Allotments
 from registry.delivery.reports import LATENCY_BUCKETS_MS, ShareRequest
-from registry.models import Event, Instance, InstanceReport, Integration, TrafficMinute, TrafficTotal
+from registry.models import (
+    Event,
+    Instance,
+    InstanceReport,
+    Integration,
+    ProcessTotal,
+    SharedLimit,
+    TrafficMinute,
+    TrafficTotal,
+)
 from registry.services.catalog import entries as catalogs
 from registry.services.live import instances
 from registry.services.live.instances import Breaker, Counters, IntegrationReport, Refusal
@@ -71,7 +81,7 @@ def test_calls_are_counted_by_how_much_totals_grew(report: Any) -> None:
     report_calls(150, NOW + timedelta(seconds=30))
     report_calls(40, NOW + timedelta(seconds=20), "two")
     report_calls(250, NOW + timedelta(seconds=60))
-    # After a restart, totals start at zero. The old totals of an instance that reports for the first time are ignored.
+    # After a restart, totals start at zero. Those of an unknown, old process may have been counted before.
     report_calls(7, NOW + timedelta(seconds=90), started_at=NOW + timedelta(seconds=80))
     report_calls(9_000, NOW + timedelta(seconds=90), "old", started_at=NOW - timedelta(days=3))
     report_calls(3, NOW + timedelta(seconds=95), started_at=NOW + timedelta(seconds=80))
@@ -81,6 +91,53 @@ def test_calls_are_counted_by_how_much_totals_grew(report: Any) -> None:
         ("payments-api", first, 190, 19),
         ("payments-api", first + timedelta(minutes=1), 107, 10),
     ]
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_totals_are_exact_with_restarts_shared_names_delays_and_repeats(report: Any, seed: int) -> None:
+    random = Random(seed)
+    deliveries: list[tuple[float, str, datetime, IntegrationReport]] = []
+    true_calls = true_failures = 0
+    for _ in range(8):
+        name, seconds = random.choice("ab"), random.uniform(0, 200)
+        started_at = NOW + timedelta(seconds=seconds)
+        seconds += random.choice((0, 95, 7_200))  # idle before its first report
+        calls = failures = 0
+        for is_last in (False, False, False, False, True):
+            calls, failures = calls + random.choice((0, 7, 100)), failures + random.choice((0, 0, 1))
+            seconds += random.uniform(0, 30)
+            counters = Counters(calls + failures, failures, latency=(calls + failures, *[0] * 13))
+            if not is_last and random.random() < 0.3:
+                counters = Counters(calls + failures, failures)
+            request = ShareRequest(daily_quota=10**6, demand=counters.calls, sent=counters.calls, is_last=is_last)
+            reported = IntegrationReport(1, counters={"payments-api": counters}, shares={"payments-api": request})
+            for _ in range(random.randint(is_last, 2)):
+                deliveries.append((seconds + random.choice((0, 0, 40, 300)), name, started_at, reported))
+        true_calls, true_failures = true_calls + calls + failures, true_failures + failures
+    for seconds, name, started_at, reported in sorted(deliveries, key=lambda delivery: delivery[0]):
+        report(name, NOW + timedelta(seconds=seconds), started_at=started_at, integrations={SLUG: reported})
+    total = TrafficTotal.objects.get()
+    assert (total.calls, total.attempts, total.latency[0], total.failures) == (*[true_calls] * 3, true_failures)
+    assert sum(TrafficMinute.objects.values_list("calls", flat=True)) == true_calls
+    assert sum(SharedLimit.objects.get().hourly_calls.values()) == true_calls
+
+
+def test_late_report_does_not_replace_the_status(report: Any) -> None:
+    for release, calls in ((2, 200), (1, 100)):
+        report(integrations={SLUG: IntegrationReport(release, counters={"payments-api": Counters(calls)})})
+    assert InstanceReport.objects.get().release_number == 2
+
+
+def test_contract_that_a_report_leaves_out_is_not_counted_again(report: Any) -> None:
+    for counters in ({"payments-api": Counters(10)}, {}, {"payments-api": Counters(12)}):
+        report(integrations={SLUG: IntegrationReport(1, counters=counters)})
+    assert TrafficTotal.objects.get().calls == 12
+
+
+def test_old_process_that_reported_no_calls_loses_none(report: Any) -> None:
+    for counters in ({}, {"payments-api": Counters(12)}):
+        report(integrations={SLUG: IntegrationReport(1, counters=counters)}, started_at=NOW - timedelta(days=3))
+    assert TrafficTotal.objects.get().calls == 12
 
 
 def test_query_count_is_independent_of_the_size_of_a_report(
@@ -128,7 +185,7 @@ def test_old_instances_are_pruned(report: Any) -> None:
     report("new", NOW, started_at=NOW, integrations=counted)
     assert instances.prune(at=NOW) == 1
     assert [instance.name for instance in Instance.objects.all()] == ["new"]
-    assert InstanceReport.objects.count() == TrafficMinute.objects.count() == 1
+    assert InstanceReport.objects.count() == ProcessTotal.objects.count() == TrafficMinute.objects.count() == 1
 
 
 def test_totals_only_increase_and_only_for_contracts_of_the_design(report: Any) -> None:
@@ -197,6 +254,6 @@ def test_daily_quota_counts_the_calls_of_stopped_and_restarted_instances(report:
     assert ask("two", 1, sent=0)[SLUG]["payments-api"].daily_calls == 70
     ask("one", 2, sent=500)
     assert ask("one", 3, sent=800, is_last=True) == {}
-    ask("two", 4, sent=60)
+    ask("two", 4, sent=60, is_last=True)
     assert ask("two", 5, sent=40, started_at=NOW)[SLUG]["payments-api"].daily_calls == 93
     assert ask("three", 26 * 3_600, sent=0)[SLUG]["payments-api"].daily_calls == 930
