@@ -41,6 +41,7 @@ SECONDARY: dict[type[Part], tuple[str, ...]] = {
     RateLimit: (
         "daily_quota",
         "daily_action",
+        "quota_time_zone",
         "max_concurrent_calls",
         "provider_requests_per_minute",
         "provider_limit_is_shared",

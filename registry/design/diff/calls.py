@@ -107,6 +107,7 @@ _LIMITS = {
     "requests_per_minute_action": "beyond the limit per minute",
     "burst_action": "beyond the burst",
     "daily_action": "beyond the daily quota",
+    "quota_time_zone": "time zone of the daily quota",
     "shared_by_instances": "all instances share the limits",
 }
 

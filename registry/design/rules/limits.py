@@ -12,20 +12,28 @@ REJECTIONS = ("reject_with_retry_after", "reject_immediately", "reject_and_conta
 @merged_rule(
     "Limits that do not fit each other",
     on=RateLimit,
-    warnings="burst-below-rate burst-above-rate quota-unreachable quota-in-minutes",
+    warnings="burst-below-rate burst-above-rate quota-unreachable quota-in-minutes calendar-day-unused",
+    hints="shares-small",
 )
 def check_limits_fit(place: Place[RateLimit]) -> MergedResults:
     """The limits per second, minute and day each have an effect only if the others let them be reached. A quota that is
     used up within an hour stops the consumer for the rest of the day.
 
     Bad: 600 a minute, with 5 or 1,000 a second. Good: 20 a second. Bad: 600 a minute (864,000 a day at most), with a
-    quota of 6,000 or 1,000,000. Good: a quota of 500,000.
+    quota of 6,000 or 1,000,000. Good: a quota of 500,000. Only a shared quota can follow a calendar day.
 
     Change one of the limits, or leave it out.
     """
     burst, rate, quota = place.part.burst_per_second, place.part.requests_per_minute, place.part.daily_quota
+    is_shared = place.part.shared_by_instances
+    if place.part.quota_time_zone and not (quota and is_shared):
+        message = "The time zone only applies to a daily quota that the instances share."
+        yield "calendar-day-unused", "quota_time_zone", message, "Share a daily quota, or leave the time zone out."
     if rate is None:
         return
+    if is_shared and rate < 100:
+        message = f"Of {rate:,} calls a minute, each instance has only a few while the registry is away."
+        yield "shares-small", "shared_by_instances", message, "Make these calls from few instances, or let them wait."
     if burst is not None and burst * 60 < rate:
         message = f"{burst:,} a second are {burst * 60:,} a minute, below {rate:,}."
         yield "burst-below-rate", "burst_per_second", message, f"Use {-(-rate // 60):,} or more."

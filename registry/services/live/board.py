@@ -10,16 +10,7 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from django.db import connection
-from django.db.models import (
-    BooleanField,
-    Case,
-    Count,
-    Prefetch,
-    Q,
-    Value,
-    When,
-    prefetch_related_objects,
-)
+from django.db.models import Case, Count, Prefetch, Q, Value, When, prefetch_related_objects
 from django.utils import timezone
 
 from registry.delivery import features, uptake
@@ -98,12 +89,14 @@ class InstanceStatus:
     """The served settings that its client doesn't know."""
 
     @property
-    def shares(self) -> list[tuple[str, float]]:
-        """Its percentage of the shared limits of each contract."""
-        if self.state == "silent":
-            return []
-        shares_ppm = {contract: share["share_ppm"] for contract, share in self.report.shares.items()}
-        return [(contract, ppm / 10_000) for contract, ppm in shares_ppm.items() if ppm is not None]
+    def shares(self) -> list[tuple[str, float, float | None]]:
+        """Its part of the shared limits of each contract: a percentage, and calls a minute if they have a rate."""
+        shares = []
+        for contract, use in self.report.shares.items():
+            if self.state != "silent" and (ppm := use["share_ppm"]) is not None:
+                rate = use.get("calls_per_minute")
+                shares.append((contract, ppm / 10_000, rate and rate * ppm / 1_000_000))
+        return shares
 
 
 @dataclass(frozen=True, slots=True)
@@ -156,7 +149,7 @@ def count_uptake(
     columns = ("integration_id", "environment_id", "release_number", "content_hash", "refused_number", "is_silent")
     counts_by_key: dict[IntegrationEnvironmentKey, Counter[State]] = {}
     for *ids, number, content_hash, refused_number, is_silent, count in (
-        reports.annotate(is_silent=_is_before(silent_before))
+        reports.annotate(is_silent=Q(reported_at__lt=silent_before))
         .values_list(*columns)
         .annotate(count=Count("id"))
         .order_by()
@@ -290,7 +283,3 @@ def load_traffic(integration: Integration, environment: Environment) -> list[Tra
         Traffic(contract, tuple(by_minute.get(begin + timedelta(minutes=step), zeros) for step in range(MINUTES)))
         for contract, by_minute in by_contract.items()
     ]
-
-
-def _is_before(cutoff: datetime) -> Any:
-    return Case(When(reported_at__lt=cutoff, then=Value(True)), default=Value(False), output_field=BooleanField())

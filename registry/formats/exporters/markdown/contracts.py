@@ -252,6 +252,8 @@ def _write_limits(limits: RateLimit) -> Iterator[str]:
         ("Burst limit", limits.burst_per_second, "1s", limits.burst_action),
         ("Daily quota", limits.daily_quota, "24h", limits.daily_action),
     ]
+    if limits.quota_time_zone:
+        rows.append(("Quota time zone", limits.quota_time_zone, UNSTATED, None))
     if limits.shared_by_instances is not None:
         rows.append(("Shared by instances", _format_scalar(limits.shared_by_instances), UNSTATED, None))
     if limits.max_concurrent_calls is not None:

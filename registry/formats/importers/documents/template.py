@@ -418,6 +418,7 @@ ROWS: dict[str, dict[str, tuple[str, ValueParser]]] = {
         "requests per minute": ("rate_limit", build_field_parser(RateLimit, "requests_per_minute")),
         "burst limit": ("rate_limit", build_field_parser(RateLimit, "burst_per_second")),
         "daily quota": ("rate_limit", build_field_parser(RateLimit, "daily_quota")),
+        "quota time zone": ("rate_limit", single_parser("quota_time_zone")),
         "shared by instances": ("rate_limit", single_parser("shared_by_instances", parse_flag)),
         "concurrent calls": ("rate_limit", build_field_parser(RateLimit, "max_concurrent_calls")),
         "provider's own limit": ("rate_limit", build_field_parser(RateLimit, "provider_requests_per_minute")),

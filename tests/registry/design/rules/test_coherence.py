@@ -693,6 +693,34 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
+        {"contracts.0.policy.rate_limit.quota_time_zone": "UTC"},
+        [
+            (
+                "calendar-day-unused",
+                "contracts[payments-api].policy.rate_limit.quota_time_zone",
+                "The time zone only applies to a daily quota that the instances share.",
+                "Share a daily quota, or leave the time zone out.",
+            )
+        ],
+    ),
+    (
+        {
+            "contracts.0.expected_requests_per_minute": 10,
+            "contracts.0.policy.rate_limit.shared_by_instances": True,
+            "contracts.0.policy.rate_limit.requests_per_minute": 60,
+            "contracts.0.policy.rate_limit.daily_quota": 50000,
+            "contracts.0.policy.rate_limit.quota_time_zone": "Asia/Kolkata",
+        },
+        [
+            (
+                "shares-small",
+                "contracts[payments-api].policy.rate_limit.shared_by_instances",
+                "Of 60 calls a minute, each instance has only a few while the registry is away.",
+                "Make these calls from few instances, or let them wait.",
+            )
+        ],
+    ),
+    (
         {"contracts.0.policy.rate_limit.daily_quota": 50000},
         [
             (
