@@ -37,6 +37,12 @@ class Process:
             raise HarnessError("the harness has ended") from None
         return self._next_response(slot)
 
+    def end(self) -> None:
+        """Close the harness's input, and wait until it has exited."""
+        assert self._process.stdin
+        self._process.stdin.close()
+        self._process.wait(LONGEST_S)
+
     def close(self) -> None:
         self._process.kill()
         self._process.wait()
@@ -66,6 +72,7 @@ class Harness:
     """Controls one SDK. It shares the process of `beside` if that can run several SDKs at once."""
 
     def __init__(self, command: list[str], beside: "Harness | None" = None) -> None:
+        self.command = command
         shared = beside._process if beside and "parallel" in beside.can else None
         self._process: Process = shared or Process(command)
         self._slot = shared.add_slot() if shared else 0
@@ -76,6 +83,9 @@ class Harness:
         """Send a command. Return the value of "ok" in the response."""
         response: dict[str, Any] = self._process.query(self._slot, {"do": do, **details})["ok"]
         return response
+
+    def end(self) -> None:
+        self._process.end()
 
     def close(self) -> None:
         self._process.close()

@@ -1,9 +1,12 @@
 """What an SDK tells the registry."""
 
 import time
+from contextlib import closing
+from dataclasses import replace
 from typing import Any
 
 from ..bench import LATE_S, PATIENCE_S, Bench, case, case_per_variant
+from ..harness import Harness
 from ..provider import Reply
 from ..registry import INTEGRATION
 
@@ -117,6 +120,17 @@ def stopping_waits_only_briefly_for_a_silent_registry(bench: Bench) -> None:
     started_at = time.monotonic()
     bench.harness.query("stop")
     assert time.monotonic() - started_at < LAST_REPORT_S + 2 * LATE_S
+
+
+@case("reports")
+def a_process_that_ends_without_stopping_sends_a_last_report(bench: Bench) -> None:
+    with closing(Harness(bench.harness.command)) as harness:
+        alone = replace(bench, harness=harness)
+        alone.obey()
+        alone.wait_until(PATIENCE_S, alone.get_last_report, "the first report")
+        alone.call()
+        harness.end()
+    assert bench.get_last_report()["counters"]["payments-api"]["calls"] == 1
 
 
 def _get_breaker_states(bench: Bench) -> dict[str, str]:

@@ -2,6 +2,7 @@
 
 import atexit
 import os
+import sys
 import threading
 import time
 from collections.abc import Callable
@@ -18,6 +19,9 @@ def watch(reporter: threading.Thread, stop: Callable[[], None]) -> None:
     """At exit, call `stop` and wait for the thread."""
     global _exit_at_once
     _reporters[reporter] = stop
+    # A Celery worker that stops kills its children while they are exiting.
+    if celery_signals := sys.modules.get("celery.signals"):
+        celery_signals.worker_process_shutdown.connect(_finish_reports)
     # The children of Celery, RQ and multiprocessing end with os._exit, which runs no handlers and has no hook.
     if _exit_at_once is None:
         _exit_at_once, os._exit = os._exit, _exit_after_reports
@@ -40,7 +44,7 @@ def _exit_after_reports(status: int) -> NoReturn:
 
 
 @atexit.register
-def _finish_reports() -> None:
+def _finish_reports(**_: object) -> None:
     reporters, ends_at = dict(_reporters), time.monotonic() + LAST_REPORT_S
     for stop in reporters.values():
         stop()

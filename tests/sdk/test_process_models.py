@@ -1,0 +1,130 @@
+"""The examples of process models run, and all their calls are in last reports."""
+
+import os
+import re
+import signal
+import socket
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+import httpx
+import integration_registry
+import pytest
+from celery import Celery
+from sdk_contract.provider import Provider
+from sdk_contract.registry import INTEGRATION, TOKEN, Registry
+
+from server.places import PROJECT
+from tests.sdk.conftest import wait_until
+from tests.sdk.languages import require_node
+
+PAGE = PROJECT / "docs" / "features" / "processes-and-clients.md"
+
+
+@dataclass
+class Site:
+    folder: Path
+    registry: Registry
+    provider: Provider
+
+    @contextmanager
+    def run(self, *command: str, **variables: str) -> Iterator["subprocess.Popen[str]"]:
+        variables |= {"REGISTRY_URL": self.registry.url, "REGISTRY_TOKEN": TOKEN, "TMPDIR": str(self.folder)}
+        variables["PYTHONPATH"] = str(Path(integration_registry.__file__).parents[1])
+        inherited = {name: text for name, text in os.environ.items() if not name.startswith(("DJANGO", "CELERY"))}
+        with subprocess.Popen(
+            command, cwd=self.folder, env=inherited | variables, stdout=subprocess.PIPE, text=True
+        ) as process:
+            try:
+                yield process
+            finally:
+                process.terminate()
+                process.communicate(timeout=60)
+
+    def list_counted_calls(self) -> list[int]:
+        """Return the calls of each process that made any."""
+        calls: dict[tuple[str, str], int] = {}
+        for report in self.registry.reports:
+            counters = report["integrations"][INTEGRATION]["counters"]
+            calls[report["instance"], report["started_at"]] = counters.get("payments-api", {}).get("calls", 0)
+        return sorted(filter(None, calls.values()))
+
+
+@pytest.fixture
+def site(tmp_path: Path) -> Iterator[Site]:
+    for name, code in re.findall(r"```\w+\n(?:#|//) (\w+\.\w+)\n(.*?)```", PAGE.read_text("utf-8"), re.DOTALL):
+        (tmp_path / name).write_text(code)
+    with Registry() as registry, Provider() as provider:
+        registry.publish(1, endpoint=provider.url)
+        yield Site(tmp_path, registry, provider)
+
+
+@pytest.mark.parametrize("options", [[], ["--preload"]], ids=["plain", "preloaded"])
+def test_recycled_workers_of_gunicorn_are_counted(site: Site, options: list[str]) -> None:
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        address = f"127.0.0.1:{probe.getsockname()[1]}"
+    command = [sys.executable, "-m", "gunicorn", "shop:app", "--bind", address, "--max-requests", "3", *options]
+    with site.run(*command), httpx.Client(transport=httpx.HTTPTransport(retries=7), timeout=60) as client:
+        assert [client.get(f"http://{address}").status_code for _ in range(5)] == [200] * 5
+    assert site.list_counted_calls() == [2, 3]
+
+
+def test_recycled_children_of_celery_are_counted(site: Site) -> None:
+    folders = {"data_folder_in": "queue", "data_folder_out": "queue", "control_folder": "control"}
+    options = {name: str(site.folder / folder) for name, folder in folders.items()}
+    (site.folder / "queue").mkdir()
+    with (site.folder / "tasks.py").open("a") as tasks:
+        print(f"app.conf.broker_transport_options = {options | {'polling_interval': 0.05}}", file=tasks)
+    with Celery(broker="filesystem://", set_as_current=False, fixups=[], broker_transport_options=options) as app:
+        for payment_id in range(3):
+            app.send_task("check_payment", [payment_id])
+    command = ["--app", "tasks", "worker", "--concurrency", "1", "--max-tasks-per-child", "2"]
+    with site.run(sys.executable, "-m", "celery", *command, BROKER_URL="filesystem://"):
+        wait_until(lambda: len(site.provider.seen) == 3, 60)
+    assert site.list_counted_calls() == [1, 2]
+
+
+@pytest.mark.parametrize(
+    ("code", "exit_code", "calls"),
+    [
+        ("import job", 0, [3]),
+        ("import job, os; os._exit(7)", 7, [3]),
+        ("import job, signal; signal.raise_signal(signal.SIGTERM)", 143, [3]),
+        (
+            "import job, multiprocessing; multiprocessing.Process(target=job.payments.get, args=['x']).start()",
+            0,
+            [1, 3],
+        ),
+        ("import function; function.handle({'id': 1}, None); function.handle({'id': 2}, None)", 0, [1, 1]),
+    ],
+    ids=["job", "os._exit", "SIGTERM", "multiprocessing", "function"],
+)
+def test_short_programs_are_counted(site: Site, code: str, exit_code: int, calls: list[int]) -> None:
+    with site.run(sys.executable, "-c", code) as process:
+        assert process.wait(60) == exit_code
+    assert site.list_counted_calls() == calls
+
+
+def test_silent_registry_delays_an_exit_only_briefly(site: Site) -> None:
+    site.registry.report_after_s = 20
+    with site.run(sys.executable, "-uc", "import job, os; print(); os._exit(0)") as process:
+        assert process.stdout and process.stdout.readline()
+        started_at = time.monotonic()
+        assert process.wait(60) == 0
+        assert time.monotonic() - started_at < 4
+
+
+def test_node_server_is_counted_after_sigterm(site: Site) -> None:
+    require_node()
+    (site.folder / "node_modules").mkdir()
+    (site.folder / "node_modules" / "integration-registry-sdk").symlink_to(PROJECT / "sdk" / "node")
+    with site.run("node", "server.cjs") as process:
+        assert process.stdout and process.stdout.readline() == "200\n"
+        process.send_signal(signal.SIGTERM)
+        assert process.wait(60) == 0
+    assert site.list_counted_calls() == [1]
