@@ -228,10 +228,10 @@ def _find_clauses(route: Route, keys: list[int]) -> dict[int, Clause]:
     return {key: clause for key, status, code in failures if (clause := route.find_clause(status, code))}
 
 
-def _count_letters(letter_source: DeadLetterSource) -> tuple[list[tuple[str, int]], list[tuple[str, int]]]:
+def _count_letters(letter_source: DeadLetterSource) -> tuple[list[tuple[str, int, int]], list[tuple[str, int]]]:
     """Count the messages by state, and the undecided ones by age.
 
-    Counting stops at `COUNTED_UP_TO + 1`, which means that there are more than `MAX_COUNT`.
+    Counting stops above MAX_COUNT, so each state also has its number at the last consistency check.
     """
     now = timezone.now()
     of_source = DeadLetter.objects.filter(source=OuterRef("pk")).order_by()
@@ -242,11 +242,11 @@ def _count_letters(letter_source: DeadLetterSource) -> tuple[list[tuple[str, int
         querysets[name] = aged.filter(died_at__lte=now - until) if until else aged
     bounded = [count_capped(rows.values("pk"), up_to=MAX_COUNT) for rows in querysets.values()]
     counts = {f"count_{index}": count for index, count in enumerate(bounded)}
-    row = DeadLetterSource.objects.filter(pk=letter_source.pk).annotate(**counts).values_list(*counts).get()
-    totals = dict(zip(querysets, row, strict=True))
-    return [(status, totals[status]) for status in statuses.LABELS if totals[status]], [
-        (name, totals[name]) for name, _, _ in AGES
-    ]
+    rows = DeadLetterSource.objects.filter(pk=letter_source.pk).annotate(**counts)
+    checked_states, *row = rows.values_list("books__states", *counts).get()
+    totals, checked = dict(zip(querysets, row, strict=True)), statuses.add_up(checked_states or {})
+    states = [(status, totals[status], checked[status]) for status in statuses.LABELS if totals[status]]
+    return states, [(name, totals[name]) for name, _, _ in AGES]
 
 
 def _load_listing(letter_source: DeadLetterSource, filters: LetterFilters, by: Person, cursor: str) -> Listing:

@@ -1,5 +1,6 @@
 """The five states that people see. The database and the API have twelve, which a note tells apart."""
 
+from collections import Counter
 from collections.abc import Mapping
 
 from django.db.models import Q
@@ -36,6 +37,14 @@ def describe(letter: DeadLetter) -> tuple[str, str]:
     if letter.state == State.PARKED and letter.is_undecided:
         return "open", "held: reopen it to retry"
     return STATUSES[letter.state]
+
+
+def add_up(counts_by_state: Mapping[str, int]) -> Counter[str]:
+    held_count = counts_by_state.get("parked_by_registry", 0)
+    counts = Counter(open=held_count, set_aside=-held_count)
+    for state, (status, _) in STATUSES.items():
+        counts[status] += counts_by_state.get(state, 0)
+    return counts
 
 
 def build_condition(name: str) -> Q | None:

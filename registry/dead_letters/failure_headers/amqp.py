@@ -26,24 +26,24 @@ COUNTS = ("x-delivery-count", "x-acquired-count")
 
 
 def _parse_rabbitmq(fields: HeaderFields) -> Failure:
-    entries = list_tables(fields.get_value("x-death"))
+    entries = list_tables(fields.get_value("x-death", "x-opt-deaths"))
     last = _find_last_failure(entries)
     reason = clean_text(last.get("reason")) or fields.get_text("x-last-death-reason", "x-first-death-reason")
     origin = clean_text(last.get("queue")) or fields.get_text("x-last-death-queue", "x-first-death-queue")
-    exchange = fields.get_value("x-last-death-exchange", "x-first-death-exchange")
+    times = (parse_time(entry.get("time") or entry.get("last-time")) for entry in entries)
     return Failure(
         reason=reason,
         origin=origin,
         # Each entry has the time of its first failure there, so the newest entry is the best estimate of the last
         # failure.
-        died_at=max((at for entry in entries if (at := parse_time(entry.get("time")))), default=None),
+        died_at=max(filter(None, times), default=None),
         attempts=_count_attempts(entries),
-        route=_describe_route(last, exchange),
+        route=_describe_route(last),
     )
 
 
-def _describe_route(entry: dict[str, Value], exchange: Value = None) -> str:
-    exchange_name = clean_text(entry.get("exchange", exchange))
+def _describe_route(entry: dict[str, Value]) -> str:
+    exchange_name = clean_text(entry.get("exchange"))
     keys = entry.get("routing-keys")
     key_text = join_parts(*map(clean_text, keys[:MAX_KEYS] if isinstance(keys, list) else [keys]))
     return join_parts(exchange_name and f"exchange {exchange_name}", key_text and f"routing key {key_text}")
@@ -73,18 +73,6 @@ def _find_last_failure(entries: Sequence[dict[str, Value]]) -> dict[str, Value]:
     return next(failures, entries[0] if entries else {})
 
 
-def _parse_amqp_1_0(fields: HeaderFields) -> Failure:
-    entries = list_tables(fields.get_value("x-opt-deaths"))
-    last = _find_last_failure(entries)
-    return Failure(
-        reason=clean_text(last.get("reason")),
-        origin=clean_text(last.get("queue")),
-        died_at=parse_time(last.get("last-time")) or parse_time(last.get("first-time")),
-        attempts=_count_attempts(entries),
-        route=_describe_route(last),
-    )
-
-
 def _parse_spring(fields: HeaderFields) -> Failure:
     stack = fields.get_text("x-exception-stacktrace", max_length=MAX_STACK_LENGTH)
     name, message = parse_cause(stack)
@@ -107,7 +95,7 @@ FAMILIES = (
         _parse_spring,
         identifying_names=("x-original-exchange", "x-original-routingkey"),
     ),
-    Family("AMQP 1.0", ("x-opt-deaths",), _parse_amqp_1_0),
+    Family("AMQP 1.0", ("x-opt-deaths",), _parse_rabbitmq),
     Family(
         "RabbitMQ",
         (*FAILURE_HEADERS, *COUNTS, "x-stream-offset", "amqp:expiration", "amqp:user_id"),

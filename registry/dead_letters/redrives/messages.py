@@ -51,7 +51,10 @@ def find_origin(source: DeadLetterSource, payload: PlainPayload) -> Origin:
         for row in source.allowed_destinations
     ]
     consumer = failure_headers.parse(headers).consumer if others or not source.topic else ""
-    return choose_destination(read_hops(headers, kind, source.origin_header), consumer, default, others)
+    hops = read_hops(headers, kind, source.origin_header)
+    origin = choose_destination(hops, consumer, default, others)
+    # Without a destination, its partition is still known for the one that a retry proposes.
+    return replace(origin, partition=hops[0].partition) if origin.conflict and hops else origin
 
 
 def get_destination_name(source: DeadLetterSource, origin: Origin) -> str:

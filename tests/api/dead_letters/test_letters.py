@@ -167,7 +167,7 @@ def test_redrive_accepts_every_letter_list_filter(
     now = timezone.now()
     letters.create_letter(served, died_at=now - timedelta(days=8), wire_id="old")
     attributes: dict[str, Any] = {"error_class": "E", "event_type": "order.placed", "facts": {"tenant": "nl"}}
-    attributes["origin"] = "orders.events"
+    attributes |= {"origin": "orders.events", "consumer": "billing"}
     target = letters.create_letter(
         served, message="Bank closed", wire_id="evt-x", key=b"k", assignee=oncall, **attributes
     )

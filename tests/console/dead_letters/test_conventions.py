@@ -101,6 +101,12 @@ def build_outgoing(source, message, by):
     return messages.build_outgoing(payloads.decrypt(letter), attempt, Origin(), deliveries=0)
 
 
+def test_the_partition_is_known_before_there_is_a_destination(source):
+    headers = (("__connect.errors.topic", b"stock"), ("__connect.errors.partition", b"2"))
+    [letter] = letters.collect(source, BrokerMessage("1", b"{}", headers, key=b"k"))
+    assert (letter.origin_conflict, letter.differences) == ("stock", [])
+
+
 def test_own_headers_and_known_counters_are_not_sent_again(source, cora, oncall):
     sources.change_conventions(source, error_class_header="X-Kind", removed_headers=["x-tries"], by=cora)
     counters = (("retry-count", 3), ("deserialization-failure-data", b"x"))

@@ -421,3 +421,13 @@ def test_letter_page_names_partition_and_offset_and_folds_a_stack(source: DeadLe
     page = by_ann.get(reverse("letter", args=[letter.pk]))
     assert "Position partition 2, offset 1635" in text(page)
     assert "<summary>java.lang.IllegalStateException: closed</summary>" in page.content.decode()
+
+
+def test_large_counts_come_from_the_last_consistency_check(
+    source: DeadLetterSource, ann: Person, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("console.dead_letters.letters.MAX_COUNT", 1)
+    for state in ("open", "open", "open", "parked"):
+        letters.create_letter(source, state=state)
+    ledger.check()
+    assert "Collected: 4 Open about 4" in text(browse(ann).get(reverse("source", args=[source.pk])))
