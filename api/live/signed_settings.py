@@ -112,7 +112,7 @@ def _respond(request: HttpRequest, grant: Grant, body: bytes, headers: dict[str,
         # Without this header, Django would add Content-Length: 0. In a 304 response, HTTP only allows the length of the
         # full body.
         length = {"Content-Length": str(len(body))}
-        return respond_not_modified(grant, {**wire.build_not_modified_headers(etag), **length})
+        return respond_not_modified(grant, {**wire.build_headers(etag), **length})
     return full_response(request, grant, body, "application/json", headers)
 
 

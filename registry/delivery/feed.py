@@ -130,7 +130,9 @@ class Feed(threading.Thread):
         release_loading.require_same_history(database, before, release_loading.read_marks(database))
         new_state = release_loading.read_all(database, before)
         changed_releases = {
-            (release.environment, release.number): release for release in _find_changed(before, new_state)
+            (release.environment, release.number): release
+            for key, release in new_state.releases.items()
+            if before.releases.get(key) != release
         }
         if self._continues_state(new_state.marks):
             # Clients that follow changes also receive releases that were already replaced by newer ones.
@@ -217,10 +219,6 @@ def get_numbers(marks: Marks) -> dict[str, int]:
 
 def _prepare_all(releases: Iterable[Release]) -> tuple[tuple[Release, PreparedResponse], ...]:
     return tuple((release, prepare_release(release)) for release in releases)
-
-
-def _find_changed(before: FeedState, after: FeedState) -> Iterator[Release]:
-    yield from (release for key, release in after.releases.items() if before.releases.get(key) != release)
 
 
 def _describe_error(error: Exception) -> str:

@@ -30,7 +30,7 @@ Allotments = dict[str, dict[str, Share]]
 _FIND_PLACES = """
     SELECT place.system, place.environment, place.integration, system.id, environment.id, integration.id,
         running.id, running.number, running.content_hash
-    FROM json_to_recordset(%(rows)s::json) AS place (system text, environment text, integration text)
+    FROM unnest(%s::text[], %s::text[], %s::text[]) AS place (system, environment, integration)
     JOIN registry_system system ON system.slug = place.system
     JOIN registry_environment environment ON environment.slug = place.environment
     LEFT JOIN LATERAL (SELECT id FROM registry_integration WHERE slug = place.integration LIMIT 1) integration ON true
@@ -200,8 +200,7 @@ def _find_places(cursor: Any, reports: Sequence[Report]) -> Places:
     keys: set[tuple[str, str, str]] = set()
     for report in reports:
         keys.update((report.system, report.environment, slug) for slug in ("", *report.integrations))
-    rows = [dict(zip(("system", "environment", "integration"), key, strict=True)) for key in keys]
-    cursor.execute(_FIND_PLACES, {"rows": _encode(rows)})
+    cursor.execute(_FIND_PLACES, list(map(list, zip(*keys, strict=True))))
     places = {row[:3]: Place(*row[3:]) for row in cursor.fetchall() if row[5] or not row[2]}
     if missing_keys := keys - places.keys():
         raise LookupError(min(missing_keys))

@@ -13,13 +13,10 @@ LimitKey = tuple[int, int, int, str]
 """The IDs of the system, the environment and the integration, and the name of the contract."""
 
 _LEDGER = TypeAdapter(Ledger)
-_KEY_COLUMNS = ("system_id", "environment_id", "integration_id", "contract")
 _LOCK = """
     INSERT INTO registry_sharedlimit AS stored
         (system_id, environment_id, integration_id, contract, holders, hourly_calls, updated_at)
-    SELECT system_id, environment_id, integration_id, contract, '{}', '{}', %(now)s
-    FROM json_to_recordset(%(rows)s::json)
-        AS claimed (system_id bigint, environment_id bigint, integration_id bigint, contract text)
+    SELECT *, '{}', '{}', %s FROM unnest(%s::bigint[], %s::bigint[], %s::bigint[], %s::text[])
     ON CONFLICT (system_id, environment_id, integration_id, contract) DO UPDATE SET updated_at = stored.updated_at
     RETURNING id, holders::text, hourly_calls::text, recent::text, updated_at,
         system_id, environment_id, integration_id, contract
@@ -38,8 +35,8 @@ def divide_limits(
     """Return what each instance may use. Ledgers are always locked in the same order."""
     if not claims:
         return {}
-    keys = [dict(zip(_KEY_COLUMNS, key, strict=True)) for key in sorted(claims)]
-    cursor.execute(_LOCK, {"now": now, "rows": json.dumps(keys)})
+    key_columns = map(list, zip(*sorted(claims), strict=True))
+    cursor.execute(_LOCK, [now, *key_columns])
     allotments = {}
     rows = []
     for ledger_id, holders, hourly_calls, recent, updated_at, *key in cursor.fetchall():

@@ -1,7 +1,7 @@
 """Compares the settings an instance reports with those that are served. Pure functions."""
 
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import timedelta
 from typing import Literal
 
 State = Literal["on", "behind", "refused", "differs", "silent", "unknown"]
@@ -46,8 +46,3 @@ def classify(served: ServedRelease | None, report: LastReport) -> State:
     if report.content_hash and report.content_hash not in served.hashes:
         return "differs"
     return "on"
-
-
-def is_late(since: datetime, now: datetime) -> bool:
-    """Whether an instance that is behind since this time should have updated by now."""
-    return now - since > GRACE_PERIOD

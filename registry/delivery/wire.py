@@ -82,21 +82,16 @@ def compute_document_etag(newest: int, body: bytes) -> str:
 
 
 def build_headers(etag: str, *, key_id: str = "", signature: str = "") -> dict[str, str]:
-    """Return the headers of a full response. The signature covers the body's bytes, if they were signed as a whole."""
+    """Return the headers of a response. The signature covers the body's bytes, if they were signed as a whole."""
     signature_headers = {"X-Settings-Key-Id": key_id, "X-Settings-Signature": signature} if signature else {}
     return {"ETag": etag, **CACHING, **signature_headers}
-
-
-def build_not_modified_headers(etag: str) -> dict[str, str]:
-    """Return the headers of a "304 Not Modified" response."""
-    return {"ETag": etag, **CACHING}
 
 
 def _prepare(
     path: str, number: int, etag: str, headers: Mapping[str, str], body: bytes, event: bytes
 ) -> PreparedResponse:
     head = encode_headers({"Content-Type": "application/json", "Content-Length": str(len(body)), **headers}) + b"\r\n"
-    unchanged = encode_headers(build_not_modified_headers(etag)) + b"\r\n"
+    unchanged = encode_headers(build_headers(etag)) + b"\r\n"
     return PreparedResponse(path.encode(), number, etag.encode(), head + body, head, unchanged, event)
 
 

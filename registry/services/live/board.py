@@ -115,14 +115,10 @@ class Traffic:
     contract: str
     minutes: tuple[dict[str, int], ...]
 
-    def sum_counter(self, key: str) -> int:
-        """Return the sum of one counter."""
-        return sum(minute[key] for minute in self.minutes)
-
     @property
     def sums(self) -> list[tuple[int, str]]:
         """The sums of all counters, each with its name."""
-        return [(self.sum_counter(key), key.capitalize()) for key in COUNTERS]
+        return [(sum(minute[key] for minute in self.minutes), key.capitalize()) for key in COUNTERS]
 
 
 def to_served(release: Release | None) -> ServedRelease | None:
@@ -236,7 +232,7 @@ def _build_instance_status(
     since = None
     if report.release_number is not None and state in ("behind", "refused"):
         since = next((at for number, at in numbers if number > report.release_number), None)
-    is_late = state == "behind" and since is not None and uptake.is_late(since, now)
+    is_late = state == "behind" and since is not None and now - since > uptake.GRACE_PERIOD
     ignored_settings = features.list_ignored(settings, report.instance.system.slug, report.instance.features)
     return InstanceStatus(report, state, since, is_late, ignored_settings)
 

@@ -131,7 +131,7 @@ def list_lags(*, limit: int) -> list[Lag]:
 def _is_lagging(instances: board.Uptake, release: Release, now: datetime) -> bool:
     if instances.counts.get("refused") or instances.counts.get("differs") or instances.counts.get("unknown"):
         return True
-    return bool(instances.counts.get("behind")) and uptake.is_late(release.released_at, now)
+    return bool(instances.counts.get("behind")) and now - release.released_at > uptake.GRACE_PERIOD
 
 
 def list_silent_places(*, limit: int) -> list[Any]:
