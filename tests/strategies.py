@@ -18,6 +18,7 @@ from registry.design.record.base import (
     Prose,
     Slug,
     Status,
+    TimeZone,
     Url,
     YesNo,
 )
@@ -73,6 +74,7 @@ CODES = (
     "type Query { a: Int }",
 )
 _TEXTS: list[tuple[Any, st.SearchStrategy[str]]] = [
+    (TimeZone, st.sampled_from(("UTC", "America/Los_Angeles", "Etc/GMT+5"))),
     (Slug, st.sampled_from(NAMES)),
     (
         Line,
