@@ -33,7 +33,7 @@ class SlugChoiceField(forms.ModelChoiceField):  # type: ignore[type-arg]  # gene
         return super().to_python(value.strip().lower() if isinstance(value, str) else value)
 
 
-def add_form_errors(form: forms.Form, error: DomainError) -> None:
+def add_form_errors(form: forms.BaseForm, error: DomainError) -> None:
     """Show the error of a service on a form, next to the fields that it is about."""
     if not isinstance(error, Invalid):
         form.add_error(None, f"{error.message.rstrip('.')}. {error.fix}")

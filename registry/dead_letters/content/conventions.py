@@ -58,10 +58,11 @@ def find_field(fields: Any, path: str) -> Any:
     return fields
 
 
-def parse_dramatiq_task(body: bytes) -> dict[str, Any] | None:
+def parse_dramatiq_task(body: bytes) -> Any:
+    """Return the fields of the body, or None if it isn't such a task."""
     match _parse_fields(body) if b'"actor_name"' in body else None:
         case {"queue_name": str(), "actor_name": str(), "message_id": str(), "options": dict()} as task:
-            return dict(task)
+            return task
     return None
 
 

@@ -24,7 +24,9 @@ _JAVA_OR_DOTNET_FRAME = re.compile(
     r"(?:^[ \t]{1,40}(?:[^\s.(]{1,12} ){1,3}|^at |\A\w{1,9} )(?:[\w.@-]{0,100}/){0,2}([\w$.<>`+|\[\],]{1,300})\(",
     re.MULTILINE,
 )
-_NODE_FRAME = re.compile(r"^\s*at (?:async )?(?:(.{1,200}?) \()?([^\s()]{1,500}):\d+:\d+\)?(?: \{|,)?$", re.MULTILINE)
+_NODE_FRAME = re.compile(
+    r"^[ \t]*at (?:async )?(?:(.{1,200}?) \()?([^\s()]{1,500}):\d+:\d+\)?(?: \{|,)?$", re.MULTILINE
+)
 _NODE_FIRST_MEMBER = re.compile(r"\[errors\]: \[\n( +)(.*?)(?=,\n\1\S|\Z)", re.DOTALL)
 _GO_FRAME = re.compile(r"^(\S{1,300}?)(?:\([^()\n]{0,500}\))?\n\t(\S{1,500}\.go):\d+", re.MULTILINE)
 _PYTHON_FRAME = re.compile(r'File "([^"\n]{1,500})", line \d+, in (\S{1,200})')

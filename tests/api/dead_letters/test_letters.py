@@ -189,9 +189,9 @@ def test_redrive_accepts_every_letter_list_filter(
     for number, (name, value) in enumerate(filters.items()):
         drafted = post(client, address, **{name: value}, reason="Mended", idempotency_key=str(number))
         assert (drafted.status_code, drafted.json()["plan"]["total"]) == (201, 2 if name in ("since", "until") else 1)
-    again = post(client, address, age="under-1d", reason="Mended", idempotency_key="10")
-    assert (again.status_code, again.json()["id"]) == (201, RedriveJob.objects.get(idempotency_key="10").pk)
-    other = post(client, address, age="under-7d", reason="Mended", idempotency_key="10")
+    again = post(client, address, age="under-1d", reason="Mended", idempotency_key="11")
+    assert (again.status_code, again.json()["id"]) == (201, RedriveJob.objects.get(idempotency_key="11").pk)
+    other = post(client, address, age="under-7d", reason="Mended", idempotency_key="11")
     assert (other.status_code, "another redrive" in other.json()["detail"]) == (409, True)
 
 

@@ -333,7 +333,8 @@ def test_each_event_of_an_avro_union_is_read_and_edited_as_its_own_type(is_inlin
     money = {"type": "record", "name": "acme.Money", "fields": [{"name": "cents", "type": "int"}]}
     fields = [{"name": "id", "type": "string"}, {"name": "total", "type": "acme.Money"}]
     events = [{"type": "record", "name": name, "fields": fields} for name in ("acme.Created", "acme.Cancelled")]
-    references = [(schema["name"], json.dumps(schema)) for schema in ([money] if is_inline else [money, *events])]
+    references = [("money", json.dumps(money))]
+    references += [] if is_inline else [(str(event["name"]), json.dumps(event)) for event in events]
     schemas = Registered(json.dumps(events if is_inline else ["acme.Created", "acme.Cancelled"]), *references)
     payload = decode(b"\0\0\0\0\x01\x02\x06A-1\x0a", schemas=schemas)
     assert (json.loads(payload.body), payload.type_name) == ({"id": "A-1", "total": {"cents": 5}}, "acme.Cancelled")

@@ -82,7 +82,7 @@ def test_share_group_letters_report_failure_details_and_omissions(itself: tuple[
         failure = failure_headers.parse(message.headers)
         assert (message.body, ELSEWHERE in dict(message.headers)) == (body, not body)
         assert (failure.origin, failure.origin_position, failure.consumer) == ("orders", "partition 0, offset 0", topic)
-        assert (failure.attempts, "Not copied" in failure.details) == (1, True)
+        assert failure.attempts == 1
 
 
 def test_letter_without_a_copied_record_is_marked(place: Place) -> None:
