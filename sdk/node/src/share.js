@@ -69,7 +69,10 @@ class Share {
     if (waitMs && (!isGranted || limit.action === "wait")) return { limit, waitMs };
     const burst = limits.find(({ name }) => name === "burst_per_second");
     const allowedCalls = Math.max(1, this.#callsPerSecond, (burst?.calls ?? 0) * this.#getPart());
-    return burst && callsInSecond >= allowedCalls ? { limit: burst, waitMs: 1_000 / allowedCalls } : undefined;
+    if (!burst || callsInSecond < allowedCalls) return undefined;
+    // While the fleet has room, a small share is about to grow.
+    this.#isAsking = this.#callsPerSecond > 0 && allowedCalls < burst.calls / 2;
+    return { limit: burst, waitMs: 1_000 / allowedCalls, isAsking: this.#isAsking };
   }
 
   take() {

@@ -57,7 +57,9 @@ class Fleet:
 
     def repeat(self, per_second: float, action: Callable[[], object]) -> None:
         """Do something at random times."""
-        self.after(self.random.expovariate(per_second), lambda: [action(), self.repeat(per_second, action)])
+        seconds = self.random.expovariate(per_second)
+        self.after(seconds, action)
+        self.after(seconds, lambda: self.repeat(per_second, action))
 
     def run(self, seconds: float) -> None:
         ends_at = self.now + seconds
@@ -116,12 +118,14 @@ class Fleet:
             return
         request = self._build_request(process)
         process.is_reporting = True
-        self.after(self.random.uniform(0.01, ANSWER_S), lambda: process.has_ended or self._store(process, request))
+        self.after(self.random.uniform(0.01, ANSWER_S), lambda: self._store(process, request))
 
     def _build_request(self, process: Process, *, is_last: bool = False) -> ShareRequest:
         return ShareRequest(**process.limiter.share.report(self.limits), is_last=is_last)
 
     def _store(self, process: Process, request: ShareRequest) -> None:
+        if process.has_ended:
+            return
         elapsed_s = 0 if process.reported_at is None else self.now - process.reported_at
         new_demand, new_calls = request.demand - process.previous.demand, request.sent - process.previous.sent
         claim = Claim(request, new_demand, new_calls, elapsed_s, process.obeys_grants)

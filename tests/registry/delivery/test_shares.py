@@ -58,6 +58,17 @@ def test_job_may_use_half_of_the_limit_at_once(idle_workers: int, calls: int, ga
     assert (len(fleet.sent_at), fleet.rejections) == (idle_workers + calls, [])
 
 
+@pytest.mark.parametrize(("calls", "gap_s"), [(50, 0.001), (280, 0.02)])
+def test_job_beside_idle_workers_may_use_half_of_the_limit_per_second(calls: int, gap_s: float) -> None:
+    fleet = Fleet(MINUTE, replace(SECOND, calls=200))
+    for _ in range(15):
+        fleet.call(fleet.start())
+    fleet.run(70)
+    fleet.run_job(calls, gap_s)
+    fleet.run(15)
+    assert (len(fleet.sent_at), fleet.rejections) == (15 + calls, [])
+
+
 def test_workers_that_start_together_are_not_rejected() -> None:
     fleet = Fleet(MINUTE)
     for _ in range(16):

@@ -76,6 +76,13 @@ def it_asks_for_more_instead_of_rejecting(bench: Bench) -> None:
 
 
 @case("shares", "grants")
+def far_below_the_limit_per_second_it_waits_instead_of_rejecting(bench: Bench) -> None:
+    _start(bench, _grant(50, calls_per_second=3), burst_per_second=200)
+    assert [bench.call().get("status") for _ in range(5)] == [200] * 5
+    assert bench.provider.seen[-1].at - bench.provider.seen[0].at > 0.5
+
+
+@case("shares", "grants")
 def a_spent_quota_gives_a_new_process_nothing(bench: Bench) -> None:
     _answer_with(bench, _grant(0, daily_calls=0, quota_returns_in_s=3_600))
     limits = {"requests_per_minute": 600, "daily_quota": 100, "daily_action": "wait"}

@@ -73,10 +73,16 @@ class Share:
         wait_s = self._compute_pace_s(limit, now)
         if wait_s and (not is_granted or limit.action == "wait"):
             return Full(limit, wait_s)
-        if burst := _find(limits, "burst_per_second"):
-            allowed_calls = max(1, self._calls_per_second, burst.calls * self._get_part())
-            return Full(burst, 1 / allowed_calls) if calls_in_second >= allowed_calls else None
-        return None
+        burst = _find(limits, "burst_per_second")
+        return burst and self._check_second(burst, calls_in_second)
+
+    def _check_second(self, burst: Limit, calls_in_second: int) -> Full | None:
+        allowed_calls = max(1, self._calls_per_second, burst.calls * self._get_part())
+        if calls_in_second < allowed_calls:
+            return None
+        # While the fleet has room, a small share is about to grow.
+        self._is_asking = self._calls_per_second > 0 and allowed_calls < burst.calls / 2
+        return Full(replace(burst, action="wait") if self._is_asking else burst, 1 / allowed_calls)
 
     def take(self) -> None:
         self._sent += 1

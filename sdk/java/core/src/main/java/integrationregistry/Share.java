@@ -91,7 +91,12 @@ final class Share {
     }
     Limit burst = find(limits, "burst_per_second");
     double allowedCalls = burst == null ? NEVER : Math.max(Math.max(1, callsPerSecond), burst.calls() * getPart());
-    return callsInSecond < allowedCalls ? null : new Shortage(burst, 1 / allowedCalls, false);
+    if (callsInSecond < allowedCalls) {
+      return null;
+    }
+    // While the fleet has room, a small share is about to grow.
+    isAsking = callsPerSecond > 0 && allowedCalls < burst.calls() / 2.0;
+    return new Shortage(burst, 1 / allowedCalls, isAsking);
   }
 
   void take() {
