@@ -137,7 +137,7 @@ class AxiosCall {
       ...this.#config,
       url,
       baseURL: undefined,
-      method: init.method,
+      method: init.method.toLowerCase(),
       headers: this.#buildHeaders(init.headers),
       data: init.body,
       signal: init.signal,

@@ -115,7 +115,7 @@ const CALLS = {
   },
   "an adapter by name": async (client) => (await client.get("zipped", { adapter: "http" })).data,
   "a mock as the adapter": async (client, received) => {
-    client.defaults.adapter = async (config) => ({ status: 201, data: { path: config.url, body: config.data } });
+    client.defaults.adapter = async (config) => ({ status: 201, data: [config.method, config.url, config.data] });
     return [(await client.post("/a", { id: 7 })).data, received.length];
   },
   "headers and parameters": async (client, received) => {
