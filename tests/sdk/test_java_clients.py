@@ -214,10 +214,12 @@ def test_grpc_obeys_the_policy_of_its_operation(service: Service) -> None:
     assert service.call_grpc("hang") == ("SERVING", 2)
 
 
-def test_grpc_keeps_the_shorter_deadline_of_its_caller(service: Service) -> None:
+def test_grpc_keeps_the_shorter_deadline_of_its_caller_and_opens_no_breaker(service: Service) -> None:
+    service.apply(contract=GRPC_CONTRACT, circuit_breaker={"consecutive_failures": 1, "open_seconds": 60})
     outcome, attempts = service.call_grpc("hang", command="grpc-deadline")
     assert outcome.startswith("DEADLINE_EXCEEDED")
     assert attempts <= 1
+    assert service.call_grpc() == ("SERVING", 1)
 
 
 def test_cancelled_grpc_call_frees_its_place_and_is_not_counted(service: Service) -> None:
