@@ -151,6 +151,7 @@ def test_room_goes_to_the_call_that_has_waited_longest():
         return isinstance(line.enter(contract, ticket, is_first=True), Wait)
 
     assert [must_wait(ticket) for ticket in (sent, cancelled, waiting)] == [False, True, True]
+    assert waiting.turn is not None
     now = 2.0
     assert must_wait(late) and not waiting.turn.done()
     line.give_up(cancelled)

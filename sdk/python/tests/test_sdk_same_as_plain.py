@@ -275,7 +275,8 @@ def test_aiohttp(recorder, closed_url, name):
         async def note_event(session, context, details):
             events.append(type(details))
 
-        events, hooks = [], aiohttp.TraceConfig()
+        events: list[type] = []
+        hooks = aiohttp.TraceConfig()
         for signal in (hooks.on_request_start, hooks.on_connection_create_end, hooks.on_request_redirect):
             signal.append(note_event)
         send = AIOHTTP_CALLS.get(name, lambda session, _: session.get(closed_url))
@@ -319,7 +320,8 @@ def call_with_call(method):
 
 
 def call_future(method, request):
-    future, ended = method.future(request, compression=grpc.Compression.Gzip), []
+    ended: list[object] = []
+    future = method.future(request, compression=grpc.Compression.Gzip)
     error = future.exception()
     future.add_done_callback(ended.append)
     return type(error), error or future.result(), describe_call(future), ended == [future], future.cancel()

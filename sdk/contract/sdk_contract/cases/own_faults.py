@@ -1,14 +1,16 @@
 """What the client does to itself: its timeouts, its queue and its own retries are no faults of the provider."""
 
+from typing import Any
+
 from ..bench import PATIENCE_S, Bench, case, case_per_variant
 from ..provider import Reply
 
 NO_RETRIES = {"max_retries": 0}
 TOUCHY = {"failure_percent": None, "minimum_calls": 1, "consecutive_failures": 1, "open_seconds": 60}
 ONE_PER_SECOND = {"burst_per_second": 1, "burst_action": "wait"}
-REJECTIONS = {
+REJECTIONS: dict[str, dict[str, Any]] = {
     "an open breaker": {"circuit_breaker": {"forced": "open"}},
-    "a full limit": {"rate_limit": {"requests_per_minute": 1}},
+    "a reached limit": {"rate_limit": {"requests_per_minute": 1}},
     "too long a wait": {"rate_limit": {"requests_per_minute": 1, "requests_per_minute_action": "wait"}},
 }
 RETRY_HEADERS = {

@@ -53,7 +53,7 @@ def open_session(
     get_base_url = (lambda: str(base_url)) if base_url else outlet.endpoint
     middleware = partial(_apply_policy, Policy(outlet, credentials), get_base_url)
     middlewares = (*options.pop("middlewares", ()), middleware)
-    request_class = _Request
+    request_class: type = _Request
     if own_class := options.pop("request_class", None):
         request_class = type(own_class.__name__, (_Request, own_class), {})
     first_url = _parse_base_url(get_base_url())
@@ -90,7 +90,7 @@ async def _apply_policy(
     except BaseException as error:
         exchange.discard()
         if type(error) in _OWN_ERRORS:
-            raise _OWN_ERRORS[type(error)](*error.__reduce__()[1]) from None  # type: ignore[index]
+            raise _OWN_ERRORS[type(error)](*error.__reduce__()[1]) from None
         if isinstance(error, errors.OutOfTime):
             raise aiohttp.ServerTimeoutError(str(error)) from error
         raise

@@ -129,7 +129,7 @@ class _PolicyAdapter(BaseAdapter):
             exchange.discard()
             if type(error) not in _OWN_ERRORS:
                 raise
-            rejection = _OWN_ERRORS[type(error)](*error.__reduce__()[1])  # type: ignore[index]
+            rejection = _OWN_ERRORS[type(error)](*error.__reduce__()[1])
             rejection.request = request
             raise rejection from None
         finally:
@@ -168,7 +168,7 @@ class _Exchange(Exchange):
         is_in_memory = _is_in_memory(request.body)
         self._body_position = None if is_in_memory else _find_position(request.body)
         if self._body_position is None and not is_in_memory:
-            self._request.body = list(_iter_parts(request.body))  # type: ignore[assignment]
+            self._request.body = list(_iter_parts(request.body))
 
     def copy_for_credentials(self) -> httpx.Request:
         request = super().copy_for_credentials()

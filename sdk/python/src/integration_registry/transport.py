@@ -18,7 +18,7 @@ from .wire import ENDS_AT, ending_at
 VERDICT = "integration_registry"
 """The key of the verdict in a response's `extensions`."""
 
-_TIMEOUT_NAMES = {
+_TIMEOUT_NAMES: dict[type, str] = {
     httpx.ConnectTimeout: "connect",
     httpx.ReadTimeout: "read",
     httpx.WriteTimeout: "write",

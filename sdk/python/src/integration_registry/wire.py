@@ -134,5 +134,5 @@ class DeadlineTransport(httpx.HTTPTransport, forks.ForkAware):
         super().close()
         self._opened.close()
 
-    def __exit__(self, *_: object) -> None:  # type: ignore[override]
+    def __exit__(self, *_: object) -> None:
         self.close()
