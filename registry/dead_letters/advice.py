@@ -25,7 +25,7 @@ def advise(*, open_count: int, quiet_for: timedelta, clause: Clause | None, fail
     if not open_count:
         return Advice("nothing", "Nothing to do", "No message of this cause is open.")
     if clause and clause.action == "skip_as_duplicate":
-        return Advice("archive", "Archive them", "The design says that such messages were processed already.")
+        return Advice("archive", "Set them aside", "The design says that such messages were processed already.")
     if quiet_for < STILL_FAILING:
         return Advice(
             "wait",
@@ -42,6 +42,6 @@ def advise(*, open_count: int, quiet_for: timedelta, clause: Clause | None, fail
         )
     return Advice(
         "redrive",
-        "Redrive them if the cause is fixed",
+        "Retry them if the cause is fixed",
         "None failed in the last ten minutes. One message is sent first, then ten.",
     )

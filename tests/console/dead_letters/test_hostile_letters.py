@@ -134,7 +134,7 @@ FIELDS_BY_PAGE = {
         "body",
         "tenant",
     ],
-    "redrive-new": ["error_class", "ordering_key"],
+    "redrive-new": ["error_class"],
     "redrives": ["paused_because"],
     "redrive": ["error_class", "ordering_key", "item.note", "paused_because", "job.trouble"],
     "integration-dead-letters": ["source.trouble"],

@@ -153,9 +153,9 @@ def test_filtered_list_query_counts(
 ) -> None:
     address = reverse("letters", args=[source.pk])
     with django_assert_num_queries(8):
-        by_ann.get(address, {"ordering_key": "order-1", "assignee": "ann", "state": "open"})
+        by_ann.get(address, {"ordering_key": "order-1", "assignee": "ann"})
     # These run two queries, in a transaction with its own time limit.
-    for params in ({"q": "bank"}, {"error_class": "HolidayError", "event_type": "order.placed"}):
+    for params in ({"q": "bank"}, {"state": "open"}, {"error_class": "HolidayError", "event_type": "order.placed"}):
         with django_assert_num_queries(13):
             by_ann.get(address, params)
     with django_assert_num_queries(14):

@@ -12,8 +12,8 @@ from registry.dead_letters import designs, guarantees, sources
 from registry.dead_letters.collection import reading_modes
 from registry.dead_letters.content import payloads, remasking
 from registry.dead_letters.content.masking import HIDDEN
-from registry.dead_letters.redrives.plan import explain_second_person
 from registry.dead_letters.redrives.route import Route, load_route
+from registry.dead_letters.second_person import explain_for_redrive
 from registry.dead_letters.sources import Mode
 from registry.models import Broker, DeadLetterGroup, DeadLetterSource, Environment, Event, Integration, Person
 from registry.support.errors import Invalid, NotAllowed
@@ -153,7 +153,7 @@ def test_broker_kind_determines_modes_and_guarantee(
     source = letters.create_source(approved, letters.create_broker(production, kind=kind), place_kind=place_kind)
     assert reading_modes.list_modes(source) == modes
     source.mode = modes[-1]
-    assert guarantees.get_collection_guarantee(source).name == taken_in
+    assert ("since classic queues" in guarantees.describe_collection(source)) == (taken_in == "at least once")
     assert reading_modes.describe_risk(source, source.mode)
 
 
@@ -291,7 +291,7 @@ def test_guarantee_follows_the_design_served_in_the_sources_environment(
         ("resend", "once within window"),
     )
     second = "the design does not state that processing a message twice is safe"
-    assert [explain_second_person(load_route(source), 1, 0, by=ann) for source in (in_production, in_staging)] == [
+    assert [explain_for_redrive([load_route(source)], 1, 0, by=ann) for source in (in_production, in_staging)] == [
         second,
         "",
     ]

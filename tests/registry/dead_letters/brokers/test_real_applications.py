@@ -11,7 +11,6 @@ from urllib.parse import urlsplit
 import pytest
 from django.urls import reverse
 
-from registry import tasks
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import sending
 from registry.models import DeadLetterSource, RedriveJob, Team
@@ -71,8 +70,6 @@ class Incident:
     def allow(self, **fields: str) -> None:
         url = reverse("source-destinations", args=[self.source.pk])
         assert self.lead.post(url, fields).status_code == 302
-        self.on_call.post(url, {"confirm": self.source.destinations.get(topic=fields["topic"]).pk})
-        tasks.count_depths()
 
     def find(self, order: str, failure: str):
         """Search for the order, open its messages, and return the one with this failure and its page."""
@@ -87,7 +84,9 @@ class Incident:
         return self.on_call.get(reverse("redrive-new", args=[self.source.pk], query={"group": letter.group_id}))
 
     def redrive(self, plan) -> RedriveJob:
-        self.on_call.post(plan.wsgi_request.get_full_path(), form(plan) | {"act": "send", "reason": "Rates are back"})
+        self.on_call.post(
+            plan.wsgi_request.get_full_path(), form(plan, "retry") | {"act": "send", "reason": "Rates are back"}
+        )
         job = RedriveJob.objects.get()
         sending.drive()
         assert self.approver.post(reverse("redrive", args=[job.pk]), {"act": "approve"}).status_code == 302
@@ -129,14 +128,13 @@ def test_spring_kafka_orders_are_redriven_to_the_group_that_failed(incident, url
 
         letter, page = incident.find("A-1042", "No exchange rate for order A-1042")
         assert '"currency": "CHF"' in page and "customer1042@" not in page
-        assert "have no destination yet" in text(incident.get_plan(letter))
+        assert "is not a destination yet" in text(incident.get_plan(letter))
 
         incident.allow(topic="orders")
-        assert "Who else gets them shipping gets 3 messages again" in text(incident.get_plan(letter))
+        assert "3 to orders shipping gets 3 messages again" in text(incident.get_plan(letter))
         incident.allow(origin="orders", consumer="billing", topic="orders-billing-retry")
         plan = incident.get_plan(letter)
-        assert "Redrive 3 messages From orders-dlt back to orders-billing-retry" in text(plan)
-        assert "Who else gets them No one" in text(plan)
+        assert "3 to orders-billing-retry No one else gets them" in text(plan)
 
         (tmp_path / "repaired").touch()
         incident.redrive(plan)
@@ -175,8 +173,7 @@ def test_celery_tasks_are_redriven_to_the_queue_that_failed(incident, urls, monk
         for name in ("billing", "shipping"):
             incident.allow(topic=f"{prefix}.{name}", topic_kind="classic")
         plan = incident.get_plan(letter)
-        assert f"Redrive 3 messages From {prefix}.dead back to {prefix}.billing" in text(plan)
-        assert "Who else gets them No one" in text(plan)
+        assert f"3 to {prefix}.billing Only the consumer of this queue" in text(plan)
 
         (tmp_path / "repaired").touch()
         incident.redrive(plan)
