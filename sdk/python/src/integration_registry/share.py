@@ -74,7 +74,7 @@ class Share:
         if wait_s and (not is_granted or limit.action == "wait"):
             return Full(limit, wait_s)
         burst = _find(limits, "burst_per_second")
-        return burst and self._check_second(burst, calls_in_second)
+        return self._check_second(burst, calls_in_second) if burst else None
 
     def _check_second(self, burst: Limit, calls_in_second: int) -> Full | None:
         allowed_calls = max(1, self._calls_per_second, burst.calls * self._get_part())
