@@ -18,7 +18,7 @@ from console.forms import add_form_errors
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.dead_letters import designs, failure_headers, guarantees
+from registry.dead_letters import designs, guarantees
 from registry.dead_letters import sources as keeping
 from registry.dead_letters.collection import reading_modes
 from registry.dead_letters.designs import SourceProposal
@@ -75,7 +75,6 @@ def new(request: PageRequest, slug: str) -> HttpResponse:
     record = integration.in_force.record if integration.in_force else None
     topics = [topic.name for topic in record.topics if topic.name] if record else []
     initial = {name: request.GET.get(name, "") for name in ("topic", "place", "broker")}
-    initial["topic"] = initial["topic"] or failure_headers.guess_topic(initial["place"], topics)
     form = SourceForm(
         request.POST or None, topics=topics, initial=initial | {"broker": parse_number(initial["broker"])}
     )

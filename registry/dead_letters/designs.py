@@ -1,9 +1,7 @@
 """Finds what a design says about a source: the version in force, its topics, and undefined dead letter queues."""
 
-from collections.abc import Sequence
 from dataclasses import dataclass
 
-from registry.dead_letters import failure_headers
 from registry.design.record import DesignRecord
 from registry.design.record.topics import Topic
 from registry.models import Broker, DeadLetterSource, Environment, Integration
@@ -20,8 +18,6 @@ class SourceProposal:
     """The broker's name in the design; "" if there is none."""
     broker: Broker | None
     """The broker of that name in the environment."""
-    is_guess: bool = False
-    """Whether the topic was guessed from the name of the place."""
 
 
 def get_served_design(source: DeadLetterSource) -> DesignRecord | None:
@@ -34,7 +30,7 @@ def get_served_design(source: DeadLetterSource) -> DesignRecord | None:
 
 
 def propose_sources(integration: Integration, environment: Environment) -> list[SourceProposal]:
-    """Suggest a source for each dead letter queue that the approved design names, or that is named like one."""
+    """Suggest a source for each dead letter queue that the approved design names."""
     if integration.in_force is None:
         return []
     defined = set(
@@ -43,23 +39,11 @@ def propose_sources(integration: Integration, environment: Environment) -> list[
         )
     )
     brokers = {broker.slug: broker for broker in Broker.objects.filter(environment=environment, is_active=True)}
-    topics = integration.in_force.record.topics
-    guessed_places = _guess_places([topic.name for topic in topics if topic.name])
-    proposals = []
-    for topic in topics:
-        if not topic.name or topic.name in defined:
-            continue
-        if place := topic.dead_letter or guessed_places.get(topic.name):
-            broker = brokers.get(to_broker_slug(topic.broker))
-            proposals.append(
-                SourceProposal(topic.name, place, topic.broker or "", broker, is_guess=not topic.dead_letter)
-            )
-    return proposals
-
-
-def _guess_places(names: Sequence[str]) -> dict[str, str]:
-    """Map each topic to the first place whose name says that it holds the topic's dead letters."""
-    return {topic: place for place in reversed(names) if (topic := failure_headers.guess_topic(place, names))}
+    return [
+        SourceProposal(topic.name, topic.dead_letter, topic.broker or "", brokers.get(to_broker_slug(topic.broker)))
+        for topic in integration.in_force.record.topics
+        if topic.name and topic.dead_letter and topic.name not in defined
+    ]
 
 
 def to_broker_slug(name: str | None) -> str:

@@ -17,7 +17,6 @@ from .base import MAX_STACK_LENGTH, Failure, Family, HeaderFields, build_name_se
 from .fingerprints import compute_group_key, normalize
 from .meanings import explain_reason
 from .stacks import find_root_error
-from .topic_guessing import guess_topic
 
 FAMILIES: list[Family] = [
     *kafka.FAMILIES,

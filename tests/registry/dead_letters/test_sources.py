@@ -315,15 +315,3 @@ def test_design_proposes_sources_that_are_not_yet_defined(
     assert proposal == designs.SourceProposal("orders.events", "orders.dlq", "Kafka main", kafka)
     define()
     assert designs.propose_sources(approved, production) == []
-
-
-def test_source_proposed_by_topic_name_is_marked_as_a_guess(
-    approved: Integration, production: Environment, kafka: Broker
-) -> None:
-    assert approved.in_force is not None
-    record = approved.in_force.record
-    topic = record.topics[0].model_copy(update={"dead_letter": None})
-    topics = [topic, topic.model_copy(update={"name": "orders.events-dlt"}), topic.model_copy(update={"name": "other"})]
-    vars(approved.in_force)["record"] = record.model_copy(update={"topics": tuple(topics)})
-    [guess] = designs.propose_sources(approved, production)
-    assert guess == designs.SourceProposal("orders.events", "orders.events-dlt", "Kafka main", kafka, is_guess=True)

@@ -7,7 +7,7 @@ import pytest
 
 from registry.brokers.base import Headers, Value
 from registry.dead_letters import failure_headers
-from registry.dead_letters.failure_headers import explain_reason, guess_topic
+from registry.dead_letters.failure_headers import explain_reason
 from tests.registry.dead_letters.failure_headers import samples
 from tests.registry.dead_letters.failure_headers.record import serialize_failure
 
@@ -139,24 +139,3 @@ def test_broker_reason_has_a_plain_explanation(reason: str) -> None:
 
 def test_only_broker_reasons_are_explained() -> None:
     assert explain_reason("") == explain_reason("the card was refused") == ""
-
-
-TOPICS = ["orders", "orders.placed", "payments"]
-
-
-@pytest.mark.parametrize(
-    ("place", "topic"),
-    [
-        *(("orders-dlt", "orders"), ("orders.DLT", "orders"), ("orders.placed-retry", "orders.placed")),
-        *(("orders-retry-1000", "orders"), ("payments_error", "payments"), ("payments_skipped", "payments")),
-        *(("orders/$DeadLetterQueue", "orders"), ("dead-letter-topic-orders.placed", "orders.placed")),
-        *(("orders-billing-DLQ", "orders"), ("orders-billing-RETRY", "orders"), ("orders-DLQ", "orders")),
-        *(("orders", ""), ("orders-dead", ""), ("returns-dlt", ""), ("-dlt", ""), ("", ""), ("orders.placed", "")),
-    ],
-)
-def test_topic_is_derived_from_the_dead_letter_queue_name(place: str, topic: str) -> None:
-    assert guess_topic(place, TOPICS) == topic
-
-
-def test_ambiguous_queue_name_matches_no_topic() -> None:
-    assert guess_topic("orders-billing-eu-DLQ", ["orders", "orders-billing"]) == ""
