@@ -1,5 +1,7 @@
 """Refuses what a user may not do. Each refusal says who may, and whom to ask."""
 
+from collections.abc import Callable
+
 from registry.models import (
     DeadLetter,
     Integration,
@@ -17,35 +19,109 @@ from registry.support.errors import NotAllowed
 
 from . import rights, signing
 
+ASK_ADMINISTRATOR = "Ask an administrator."
+ASK_ARCHITECT = "Ask an architect, or ask an administrator to make you one."
+ASK_ON_CALL = "Ask the person on call."
 
-def require_changer(by: Person) -> None:
-    if not rights.may_change(by):
-        raise NotAllowed("Auditors can read everything, but can't change anything.", "Ask the team that owns it.")
+
+def _require(has_right: Callable[[Person], bool], message: str, fix: str) -> Callable[[Person], None]:
+    """Return a check for a right that only depends on the user."""
+
+    def check(by: Person) -> None:
+        if not has_right(by):
+            raise NotAllowed(message, fix)
+
+    return check
+
+
+require_system_adder = _require(
+    rights.may_add_system, "Only architects and administrators can add systems.", "Ask one of them."
+)
+require_changer = _require(
+    rights.may_change, "Auditors can read everything, but can't change anything.", "Ask the team that owns it."
+)
+require_commenter = _require(
+    rights.may_comment, "Only team members, architects and approvers can comment here.", "Ask one of them."
+)
+require_creator = _require(rights.may_edit, "Only architects can create integrations.", ASK_ARCHITECT)
+require_importer = _require(rights.may_edit, "Only architects can import files.", ASK_ARCHITECT)
+require_labeler = _require(rights.may_edit, "Only architects can change tags and owners.", ASK_ARCHITECT)
+require_observation_editor = _require(
+    rights.may_edit_observations,
+    "Only internal architects and administrators can decide about observed calls.",
+    "Ask one of them.",
+)
+require_override_ender = _require(
+    rights.may_end_override, "Only people on call and approvers can end an override.", ASK_ON_CALL
+)
+require_landscape_importer = _require(
+    rights.may_import_landscape,
+    "Only internal architects and administrators can import a landscape.",
+    "Ask one of them.",
+)
+require_token_reader = _require(
+    rights.may_issue_tokens, "Only administrators can list the tokens of services and machines.", ASK_ADMINISTRATOR
+)
+require_approval_rule_editor = _require(
+    rights.may_manage_approval_rules, "Only administrators can change approval rules.", ASK_ADMINISTRATOR
+)
+require_review_restarter = _require(
+    rights.may_manage_approval_rules, "Only administrators can restart a review.", ASK_ADMINISTRATOR
+)
+require_access_editor = _require(
+    rights.may_manage_catalog, "Only administrators can change the access mode.", ASK_ADMINISTRATOR
+)
+require_organisation_editor = _require(
+    rights.may_manage_catalog, "Only administrators can change the organisation.", ASK_ADMINISTRATOR
+)
+require_people_manager = _require(
+    rights.may_manage_catalog, "Only administrators can manage people.", ASK_ADMINISTRATOR
+)
+require_house_rule_editor = _require(
+    rights.may_manage_catalog, "Only administrators can change house rules.", ASK_ADMINISTRATOR
+)
+require_broker_editor = _require(
+    rights.may_manage_catalog, "Only administrators can add and change brokers.", ASK_ADMINISTRATOR
+)
+require_telemetry_editor = _require(
+    rights.may_manage_catalog, "Only administrators can connect telemetry.", ASK_ADMINISTRATOR
+)
+require_catalog_editor = _require(
+    rights.may_manage_catalog, "Only administrators can change teams, systems and environments.", ASK_ADMINISTRATOR
+)
+require_webhook_editor = _require(
+    rights.may_manage_catalog, "Only administrators can change webhooks.", ASK_ADMINISTRATOR
+)
+require_overrider = _require(rights.may_override, "Only people on call can override live settings.", ASK_ON_CALL)
+require_log_reader = _require(
+    rights.may_read_audit_log, "External users can't read the audit log.", "See the history of an integration instead."
+)
+require_broker_reader = _require(rights.may_read_brokers, "External users can't see brokers.", ASK_ADMINISTRATOR)
+require_people_reader = _require(
+    rights.may_read_people, "Only administrators and auditors can list people.", ASK_ADMINISTRATOR
+)
+require_letter_editor = _require(rights.may_redrive, "Only people on call can change dead letters.", ASK_ON_CALL)
+require_redriver = _require(rights.may_redrive, "Only people on call can redrive dead letters.", ASK_ON_CALL)
+require_redrive_controller = _require(
+    rights.may_redrive, "Only people on call can pause and resume redrives.", ASK_ON_CALL
+)
+require_releaser = _require(rights.may_release, "Only approvers can publish releases.", "Ask an approver.")
+require_schedule_canceller = _require(
+    rights.may_release, "Only approvers can cancel a scheduled release.", "Ask an approver."
+)
+require_restore_confirmer = _require(rights.may_release, "Only an approver can confirm that.", "Ask an approver.")
+require_alert_reporter = _require(
+    rights.may_report_alerts, "Only administrators and people on call can report alerts.", "Use a token of one of them."
+)
+require_revealer = _require(rights.may_reveal, "You don't have permission to see hidden values.", ASK_ON_CALL)
+require_rollout_stopper = _require(
+    rights.may_stop_rollout, "Only people on call and approvers can roll back a rollout.", ASK_ON_CALL
+)
 
 
 def require_writing_token(token: Token) -> None:
     if token.is_read_only:
         raise NotAllowed("This token can only read.", "Issue a token that can read and write on your account page.")
-
-
-def require_access_editor(by: Person) -> None:
-    if not rights.may_manage_catalog(by):
-        raise NotAllowed("Only administrators can change the access mode.", "Ask an administrator.")
-
-
-def require_organisation_editor(by: Person) -> None:
-    if not rights.may_manage_catalog(by):
-        raise NotAllowed("Only administrators can change the organisation.", "Ask an administrator.")
-
-
-def require_log_reader(by: Person) -> None:
-    if not rights.may_read_audit_log(by):
-        raise NotAllowed("External users can't read the audit log.", "See the history of an integration instead.")
-
-
-def require_broker_reader(by: Person) -> None:
-    if not rights.may_read_brokers(by):
-        raise NotAllowed("External users can't see brokers.", "Ask an administrator.")
 
 
 def _refuse_other_architect(by: Person) -> None:
@@ -59,45 +135,7 @@ def _refuse_other_architect(by: Person) -> None:
 def require_writer(by: Person, integration: Integration) -> None:
     if not rights.may_edit(by, integration):
         _refuse_other_architect(by)
-        raise NotAllowed(
-            "Only architects can edit design records.", "Ask an architect, or ask an administrator to make you one."
-        )
-
-
-def require_creator(by: Person) -> None:
-    if not rights.may_edit(by):
-        raise NotAllowed(
-            "Only architects can create integrations.", "Ask an architect, or ask an administrator to make you one."
-        )
-
-
-def require_people_reader(by: Person) -> None:
-    if not rights.may_read_people(by):
-        raise NotAllowed("Only administrators and auditors can list people.", "Ask an administrator.")
-
-
-def require_people_manager(by: Person) -> None:
-    if not rights.may_manage_catalog(by):
-        raise NotAllowed("Only administrators can manage people.", "Ask an administrator.")
-
-
-def require_importer(by: Person) -> None:
-    if not rights.may_edit(by):
-        raise NotAllowed(
-            "Only architects can import files.", "Ask an architect, or ask an administrator to make you one."
-        )
-
-
-def require_landscape_importer(by: Person) -> None:
-    if not rights.may_import_landscape(by):
-        raise NotAllowed("Only internal architects and administrators can import a landscape.", "Ask one of them.")
-
-
-def require_labeler(by: Person) -> None:
-    if not rights.may_edit(by):
-        raise NotAllowed(
-            "Only architects can change tags and owners.", "Ask an architect, or ask an administrator to make you one."
-        )
+        raise NotAllowed("Only architects can edit design records.", ASK_ARCHITECT)
 
 
 def require_state_changer(by: Person, integration: Integration) -> None:
@@ -110,11 +148,6 @@ def require_proposal_answerer(by: Person, integration: Integration) -> None:
     if not rights.may_edit(by, integration):
         _refuse_other_architect(by)
         raise NotAllowed("Only architects can accept or decline a proposed value.", "Ask the author.")
-
-
-def require_commenter(by: Person) -> None:
-    if not rights.may_comment(by):
-        raise NotAllowed("Only team members, architects and approvers can comment here.", "Ask one of them.")
 
 
 def require_change_requester(by: Person, review: Review) -> None:
@@ -132,54 +165,14 @@ def require_review_editor(by: Person, review: Review) -> None:
         raise NotAllowed("Only the submitter or an architect can change a version under review.", "Propose a value.")
 
 
-def require_approval_rule_editor(by: Person) -> None:
-    if not rights.may_manage_approval_rules(by):
-        raise NotAllowed("Only administrators can change approval rules.", "Ask an administrator.")
-
-
-def require_house_rule_editor(by: Person) -> None:
-    if not rights.may_manage_catalog(by):
-        raise NotAllowed("Only administrators can change house rules.", "Ask an administrator.")
-
-
 def require_file_applier(by: Person) -> None:
     if not (rights.may_edit(by) or rights.may_manage_catalog(by)):
         raise NotAllowed("Only architects and administrators can apply files.", "Use a token of one of them.")
 
 
-def require_review_restarter(by: Person) -> None:
-    if not rights.may_manage_approval_rules(by):
-        raise NotAllowed("Only administrators can restart a review.", "Ask an administrator.")
-
-
 def require_retirement_approver(by: Person, integration: Integration) -> None:
     if not rights.may_agree_to_retire(by, integration):
         raise NotAllowed("Only an approver who did not request it can approve it.", "Ask another approver.")
-
-
-def require_releaser(by: Person) -> None:
-    if not rights.may_release(by):
-        raise NotAllowed("Only approvers can publish releases.", "Ask an approver.")
-
-
-def require_schedule_canceller(by: Person) -> None:
-    if not rights.may_release(by):
-        raise NotAllowed("Only approvers can cancel a scheduled release.", "Ask an approver.")
-
-
-def require_overrider(by: Person) -> None:
-    if not rights.may_override(by):
-        raise NotAllowed("Only people on call can override live settings.", "Ask the person on call.")
-
-
-def require_rollout_stopper(by: Person) -> None:
-    if not rights.may_stop_rollout(by):
-        raise NotAllowed("Only people on call and approvers can roll back a rollout.", "Ask the person on call.")
-
-
-def require_override_ender(by: Person) -> None:
-    if not rights.may_end_override(by):
-        raise NotAllowed("Only people on call and approvers can end an override.", "Ask the person on call.")
 
 
 def require_override_reviewer(by: Person, override: Override) -> None:
@@ -189,31 +182,11 @@ def require_override_reviewer(by: Person, override: Override) -> None:
 
 def require_message_reader(by: Person, letter: DeadLetter) -> None:
     if not rights.may_read(by):
-        raise NotAllowed("Your account is disabled.", "Ask an administrator.")
+        raise NotAllowed("Your account is disabled.", ASK_ADMINISTRATOR)
     if getattr(letter, "checked_reader_id", None) == by.pk:
         return
     if not rights.may_read_messages(by, letter.source_id):
         raise NotAllowed("Only this integration's teams and people on call can read its messages.", "Ask one of them.")
-
-
-def require_letter_editor(by: Person) -> None:
-    if not rights.may_redrive(by):
-        raise NotAllowed("Only people on call can change dead letters.", "Ask the person on call.")
-
-
-def require_revealer(by: Person) -> None:
-    if not rights.may_reveal(by):
-        raise NotAllowed("You don't have permission to see hidden values.", "Ask the person on call.")
-
-
-def require_redriver(by: Person) -> None:
-    if not rights.may_redrive(by):
-        raise NotAllowed("Only people on call can redrive dead letters.", "Ask the person on call.")
-
-
-def require_redrive_controller(by: Person) -> None:
-    if not rights.may_redrive(by):
-        raise NotAllowed("Only people on call can pause and resume redrives.", "Ask the person on call.")
 
 
 def require_redrive_approver(by: Person, job: RedriveJob) -> None:
@@ -223,69 +196,22 @@ def require_redrive_approver(by: Person, job: RedriveJob) -> None:
         )
 
 
-def require_restore_confirmer(by: Person) -> None:
-    if not rights.may_release(by):
-        raise NotAllowed("Only an approver can confirm that.", "Ask an approver.")
-
-
-def require_broker_editor(by: Person) -> None:
-    if not rights.may_manage_catalog(by):
-        raise NotAllowed("Only administrators can add and change brokers.", "Ask an administrator.")
-
-
-def require_telemetry_editor(by: Person) -> None:
-    if not rights.may_manage_catalog(by):
-        raise NotAllowed("Only administrators can connect telemetry.", "Ask an administrator.")
-
-
-def require_observation_editor(by: Person) -> None:
-    if not rights.may_edit_observations(by):
-        raise NotAllowed(
-            "Only internal architects and administrators can decide about observed calls.", "Ask one of them."
-        )
-
-
-def require_catalog_editor(by: Person) -> None:
-    if not rights.may_manage_catalog(by):
-        raise NotAllowed("Only administrators can change teams, systems and environments.", "Ask an administrator.")
-
-
-def require_system_adder(by: Person) -> None:
-    if not rights.may_add_system(by):
-        raise NotAllowed("Only architects and administrators can add systems.", "Ask one of them.")
-
-
-def require_webhook_editor(by: Person) -> None:
-    if not rights.may_manage_catalog(by):
-        raise NotAllowed("Only administrators can change webhooks.", "Ask an administrator.")
-
-
 def require_token_issuer(by: Person) -> None:
     require_changer(by)
     if not rights.may_issue_tokens(by):
-        raise NotAllowed("Only administrators can issue service tokens.", "Ask an administrator.")
-
-
-def require_token_reader(by: Person) -> None:
-    if not rights.may_issue_tokens(by):
-        raise NotAllowed("Only administrators can list the tokens of services and machines.", "Ask an administrator.")
+        raise NotAllowed("Only administrators can issue service tokens.", ASK_ADMINISTRATOR)
 
 
 def require_token_revoker(by: Person, token: Token) -> None:
     if token.person_id != by.pk:
         require_changer(by)
     if not rights.may_revoke(by, token):
-        raise NotAllowed("Only the owner or an administrator can revoke a token.", "Ask an administrator.")
-
-
-def require_alert_reporter(by: Person) -> None:
-    if not rights.may_report_alerts(by):
-        raise NotAllowed("Only administrators and people on call can report alerts.", "Use a token of one of them.")
+        raise NotAllowed("Only the owner or an administrator can revoke a token.", ASK_ADMINISTRATOR)
 
 
 def require_redrive_canceller(by: Person, job: RedriveJob) -> None:
     if not (rights.may_redrive(by) or rights.may_approve_redrive(by, job)):
-        raise NotAllowed("Only people on call and approvers can cancel a redrive.", "Ask the person on call.")
+        raise NotAllowed("Only people on call and approvers can cancel a redrive.", ASK_ON_CALL)
 
 
 def require_thread_resolver(by: Person, thread: Thread) -> None:
