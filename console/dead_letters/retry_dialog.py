@@ -47,7 +47,7 @@ def retry(request: PageRequest, source: int) -> HttpResponse:
     _answer(questions, posted, may_accept=may_accept)
     choices = proposals.preview(letter_source, questions, by=by)
     rate = parse_number(posted.get("rate_per_minute", "").strip())
-    options = {"sends_forbidden": bool(_read_text(posted, "override_reason")), "rate_per_minute": rate}
+    options: dict[str, Any] = {"sends_forbidden": bool(_read_text(posted, "override_reason")), "rate_per_minute": rate}
     plans = make_plans(letter_source, selector, by=by, choices=choices, asks_broker=True, **options)
     ready_plans = [plan for plan in plans if plan.is_ready]
     sending = sum(plan.sending for plan in ready_plans)

@@ -106,7 +106,7 @@ def test_every_page_of_dead_letters_and_redrives_is_accessible_and_fits(
         letters.create_letter(source, key=b"7"),
         letters.create_letter(source, message="HTTP 400 VALIDATION_ERROR"),
     )
-    DeadLetterSource.objects.update(masked=["email"])
+    DeadLetterSource.objects.update(masked=["email"], read_through_at=timezone.now())
     fixed = letters.create_letter(source, body=b'{"email": "x", "order": 1}', headers=[("tenant", "a\u202eb")])
     edits.edit(fixed, body='{"email": "y", "order": 2}', headers=[("tenant", "c\u200b")], reason="Wrong", by=ada)
     letters_by_family = {

@@ -23,7 +23,7 @@ from registry.dead_letters.redrives.claiming import Claim, claim
 from registry.dead_letters.redrives.gathering import gather
 from registry.dead_letters.redrives.leases import Lease, LostLease, RateShare, take
 from registry.dead_letters.redrives.recovery import expire_attempts, presume_resolved
-from registry.dead_letters.redrives.route import Route, find_refusal, is_few, load_routes
+from registry.dead_letters.redrives.route import Route, find_refusal, load_routes
 from registry.dead_letters.redrives.settling import AttemptOutcome, SendResult, settle_with_retries
 from registry.dead_letters.redrives.watching import check_destinations
 from registry.dead_letters.redrives.waves import (
@@ -151,7 +151,7 @@ def _find_wait_reason(job: RedriveJob, routes: list[Route]) -> str:
     for route in routes:
         if breaker := route.describe_open_breaker():
             return f"Waiting for the circuit breaker. {breaker}"
-    if job.state != JobState.RUNNING or is_few(job.total):
+    if job.state != JobState.RUNNING:
         return ""
     return describe_stalled_consumer(job) if was_read(job, timezone.now() - MAX_UNREAD) else WAITING_FOR_READ
 

@@ -1,6 +1,5 @@
 """The common behaviour of all broker modules, tested with real brokers."""
 
-import time
 from collections.abc import Iterator
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
@@ -444,7 +443,7 @@ def test_any_header_is_either_sent_or_reported_unsendable(world: World, place: P
 
 
 @pytest.mark.parametrize("world", ["nats"], indirect=True)
-def test_nats_duplicate_is_confirmed_only_for_the_same_letter(world: World, place: Place, opened: list[Broker]) -> None:
+def test_nats_stores_each_letter_once_whatever_its_id(world: World, place: Place, opened: list[Broker]) -> None:
     broker = open_broker(world, place, opened)
     ours = ("x-registry-root", "1")
     first, again, other = (
@@ -454,10 +453,7 @@ def test_nats_duplicate_is_confirmed_only_for_the_same_letter(world: World, plac
     assert [broker.send(message).sent for message in (first, again)] == [SendStatus.CONFIRMED] * 2
     assert broker.measure_depth().messages == 1
     outcome = broker.send(other)
-    assert (outcome.sent, broker.measure_depth().messages) == (SendStatus.REFUSED, 1)
-    assert "discarded it as a duplicate" in outcome.reason
-    # Wait for the end of the deduplication window of the test streams.
-    time.sleep(2.2)
+    assert (outcome.sent, broker.measure_depth().messages) == (SendStatus.CONFIRMED, 2)
     assert (broker.send(other).sent, broker.measure_depth().messages) == (SendStatus.CONFIRMED, 2)
 
 

@@ -109,8 +109,8 @@ def test_duplicate_detection_handles_headers_with_umlauts(place: Place, opened: 
         for attempt, reason in (("1", "Größe"), ("2", "Größe"), ("3", "Grösse"))
     )
     assert [opened.send(message).sent for message in (first, again)] == [SendStatus.CONFIRMED] * 2
-    assert opened.send(other).sent == SendStatus.REFUSED
-    assert opened.measure_depth().messages == 1
+    assert [opened.send(other).reason for _ in range(2)] == [nats.NEW_ID_NOTE] * 2
+    assert opened.measure_depth().messages == 2
 
 
 def test_umlaut_in_a_header_does_not_block_collection(

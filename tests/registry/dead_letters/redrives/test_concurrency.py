@@ -3,7 +3,7 @@
 import functools
 import threading
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from typing import Any
@@ -174,8 +174,8 @@ def test_send_is_recorded_after_losing_the_database_connection(
     job = start_redrive()
     send = sending._send_all
 
-    def send_and_disconnect(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
-        outcomes = send(broker, claims, lease)
+    def send_and_disconnect(brokers: Mapping[str, Broker], claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
+        outcomes = send(brokers, claims, lease)
         with connection.cursor() as cursor:
             cursor.execute("SELECT pg_backend_pid()")
             [number] = cursor.fetchone()

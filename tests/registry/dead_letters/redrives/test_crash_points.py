@@ -2,7 +2,7 @@
 balanced.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import timedelta
 
 import pytest
@@ -134,8 +134,10 @@ def test_late_confirmation_overrides_a_manual_not_arrived_decision(
     job = start_redrive()
     send = sending._send_all
 
-    def send_and_settle_manually(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
-        outcomes = send(broker, claims, lease)
+    def send_and_settle_manually(
+        brokers: Mapping[str, Broker], claims: Sequence[Claim], lease: Lease
+    ) -> list[SendResult]:
+        outcomes = send(brokers, claims, lease)
         release_lease(job)
         actions.settle_uncertain(letter, arrived=False, reason="I did not see it", by=ops_on_call)
         return outcomes
@@ -192,8 +194,8 @@ def test_confirmation_from_a_worker_with_an_expired_lease_counts(
     job = start_redrive()
     send = sending._send_all
 
-    def send_and_lose_lease(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
-        outcomes = send(broker, claims, lease)
+    def send_and_lose_lease(brokers: Mapping[str, Broker], claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
+        outcomes = send(brokers, claims, lease)
         monkeypatch.setattr(sending, "_send_all", send)
         drive(release_lease(job), limit=1)
         return outcomes
