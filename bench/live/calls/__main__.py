@@ -17,7 +17,8 @@ from server.demo.runtimes import build_java_classpath
 from server.places import PROJECT
 
 HERE = Path(__file__).parent
-LIBRARIES = {"java": "Java, HttpClient", "node": "Node.js, fetch", "python": "Python, httpx"}
+LANGUAGES = {"java": "Java", "node": "Node.js", "python": "Python"}
+GOAL = 1.25
 CONTRACT = {
     "idempotency_header": "Idempotency-Key",
     "retry": {"max_retries": 2, "retry_on_statuses": [500, 502, 503]},
@@ -28,7 +29,7 @@ CONTRACT = {
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m bench.live.calls", description=__doc__)
-    parser.add_argument("--languages", nargs="+", choices=list(LIBRARIES), default=list(LIBRARIES))
+    parser.add_argument("--languages", nargs="+", choices=list(LANGUAGES), default=list(LANGUAGES))
     parser.add_argument("--rounds", type=int, default=15, help="measured rounds, after as many to warm up")
     parser.add_argument("--write", action="store_true", help="write the results to bench/results.md")
     options = parser.parse_args()
@@ -55,33 +56,36 @@ def build_command(language: str) -> list[str]:
     return ["node", str(HERE / "calls.mjs")] if language == "node" else [sys.executable, str(HERE / "calls.py")]
 
 
-def measure(language: str, provider: str, rounds: int, endpoint: str) -> tuple[float, float]:
-    """Return the microseconds of a bare call, and what the SDK adds. The programs print both times for each round."""
+def measure(language: str, rounds: int, endpoint: str) -> dict[str, list[tuple[float, float]]]:
+    """Return the microseconds of a plain call and of a wrapped one, for each library and round."""
     settings = json.dumps({"contracts": {"api": CONTRACT | {"endpoint": endpoint}}})
-    arguments = [settings, endpoint, reads.ADDRESS, provider, str(2 * rounds)]
+    arguments = [settings, endpoint, reads.ADDRESS, str(2 * rounds)]
     environment = os.environ | {"PYTHONPATH": str(PROJECT / "sdk" / "python" / "src")}
-    lines = subprocess.check_output([*build_command(language), *arguments], env=environment, text=True).splitlines()
-    times = [tuple(map(float, line.split())) for line in lines[rounds:]]
-    return statistics.median(bare for bare, _ in times), statistics.median(wrapped - bare for bare, wrapped in times)
+    output = subprocess.check_output([*build_command(language), *arguments], env=environment, text=True)
+    times: dict[str, list[tuple[float, float]]] = {}
+    for line in output.splitlines():
+        library, plain, wrapped = line.rsplit(maxsplit=2)
+        times.setdefault(library, []).append((float(plain), float(wrapped)))
+    return {library: all_rounds[rounds:] for library, all_rounds in times.items()}
 
 
 def report(languages: list[str], rounds: int, endpoint: str) -> Iterator[str]:
     yield "## Calls through the SDKs"
     yield f"\n`python -m bench.live.calls`, {datetime.now(UTC):%Y-%m-%d}, on {machine.describe()}."
-    yield "Processor time per POST, with retries, a circuit breaker, two rate limits, timeouts, an idempotency key and"
-    yield f"tracing, beside the bare library without any of them; in turns, medians of {rounds} rounds. *In memory*,"
-    yield "the transport responds at once, so the network is left out. *Over loopback* to nginx, the library"
-    yield "also sends three more headers and handles the timeout. Python is measured without OpenTelemetry,"
-    yield "and its figure is net of the work that the SDK saves httpx on plain paths and responses without cookies."
-    yield "Node.js's figure is net too: the SDK reads the body with fewer copies than fetch does."
+    yield "The client's processor time per POST over loopback to nginx, or per call to a gRPC server. With the SDK,"
+    yield "a call has retries, a circuit breaker, two rate limits, timeouts, an idempotency key and two tracing"
+    yield f"headers; the plain library has its defaults. They take turns; medians of {rounds} rounds."
+    yield f"The goal is {GOAL} times."
+    yield "No OpenTelemetry is set up. The figures are net: the SDK saves httpx work on plain paths and on responses"
+    yield "without cookies, and reads a body with fewer copies than fetch does."
     yield f"Java's time excludes the compiler and garbage collector. The load was {os.getloadavg()[0]:.1f}.\n"
-    yield "| SDK | in memory: bare | added | over loopback: bare | added |"
-    yield "|---|---|---|---|---|"
+    yield "| client | plain | with the SDK | times |"
+    yield "|---|---|---|---|"
     for language in languages:
-        bare, added = measure(language, "memory", rounds, endpoint)
-        in_memory = f"{bare:.1f} µs | {added:.1f} µs"
-        bare, added = measure(language, "loopback", rounds, endpoint)
-        yield f"| {LIBRARIES[language]} | {in_memory} | {bare:.0f} µs | {added:.0f} µs |"
+        for library, times in measure(language, rounds, endpoint).items():
+            plain_us = statistics.median(plain for plain, _ in times)
+            ratio = statistics.median(wrapped / plain for plain, wrapped in times)
+            yield f"| {LANGUAGES[language]}, {library} | {plain_us:.0f} µs | {plain_us * ratio:.0f} µs | {ratio:.2f} |"
 
 
 if __name__ == "__main__":

@@ -1,31 +1,93 @@
-"""Prints the microseconds of a bare call and of a wrapped one, for each round."""
+"""Prints the microseconds of a plain call and of a wrapped one, for each library and round."""
 
+import asyncio
+import inspect
 import json
+import subprocess
 import sys
 import time
+from collections.abc import Callable
+from contextlib import AsyncExitStack
+from functools import partial
+from typing import Any
 
+import aiohttp
+import grpc
 import httpx
-from integration_registry import OfflineRegistry, spans
+import requests
+from integration_registry import Integration, OfflineRegistry, for_aiohttp, for_grpc
+from integration_registry.for_requests import LiveSession
 
-CALLS = 500
+CALLS = 100
+HEADERS = {"Content-Type": "application/json"}
+METHOD = "/bench.Orders/Create"
+GRPC_SERVER = """
+import sys
+from concurrent.futures import ThreadPoolExecutor
+import grpc
+
+server = grpc.server(ThreadPoolExecutor(1))
+handlers = {"Create": grpc.unary_unary_rpc_method_handler(lambda request, context: request)}
+server.add_generic_rpc_handlers([grpc.method_handlers_generic_handler("bench.Orders", handlers)])
+port = server.add_insecure_port("127.0.0.1:0")
+server.start()
+print(f"127.0.0.1:{port}", flush=True)
+sys.stdin.read()
+"""
 
 
-def measure_microseconds(client: httpx.Client, path: str) -> float:
+async def measure_microseconds(send: Callable[[], Any]) -> float:
     before = time.process_time()
     for _ in range(CALLS):
-        client.post(path, content=b"{}", headers={"Content-Type": "application/json"}).raise_for_status()
+        if inspect.isawaitable(answer := send()):
+            await answer
     return (time.process_time() - before) * 1e6 / CALLS
 
 
-def main(settings: str, endpoint: str, path: str, provider: str, rounds: str) -> None:
-    spans.IS_INSTALLED = False
-    in_memory = httpx.MockTransport(lambda _: httpx.Response(200, stream=httpx.ByteStream(b"{}")))
-    transport = in_memory if provider == "memory" else None
-    bare = httpx.Client(base_url=endpoint, transport=transport, trust_env=False)
-    wrapped = OfflineRegistry({"orders": json.loads(settings)}).integration("orders").http("api", transport=transport)
-    for _ in range(int(rounds)):
-        print(measure_microseconds(bare, path), measure_microseconds(wrapped, path))
+async def post_with_aiohttp(session: aiohttp.ClientSession, path: str) -> None:
+    async with session.post(path, data=b"{}", headers=HEADERS) as response:
+        await response.read()
+
+
+async def open_libraries(
+    stack: AsyncExitStack, integration: Integration, endpoint: str, path: str, grpc_address: str
+) -> dict[str, list[Callable[[], Any]]]:
+    """Return the plain and the wrapped way to make a call, for each library."""
+    clients = [httpx.Client(base_url=endpoint, trust_env=False), integration.http("api")]
+    async_clients = [httpx.AsyncClient(base_url=endpoint, trust_env=False), integration.async_http("api")]
+    sessions = [requests.Session(), LiveSession(integration, "api")]
+    for session in sessions:
+        session.trust_env = False  # reading the environment would hide the SDK's share
+    aiohttp_sessions = [aiohttp.ClientSession(endpoint), for_aiohttp.open_session(integration, "api")]
+    channel = grpc.insecure_channel(grpc_address)
+    channels = [channel, for_grpc.intercept(channel, integration, "api")]
+    interceptors = for_grpc.async_interceptors(integration, "api")
+    aio_channels = [grpc.aio.insecure_channel(grpc_address, interceptors=chain) for chain in (None, interceptors)]
+    for client in (*async_clients, *aiohttp_sessions, *aio_channels):
+        await stack.enter_async_context(client)
+    return {
+        "httpx": [partial(client.post, path, content=b"{}", headers=HEADERS) for client in clients],
+        "httpx, async": [partial(client.post, path, content=b"{}", headers=HEADERS) for client in async_clients],
+        "requests": [partial(session.post, endpoint + path, data=b"{}", headers=HEADERS) for session in sessions],
+        "aiohttp": [partial(post_with_aiohttp, session, path) for session in aiohttp_sessions],
+        "gRPC": [partial(channel.unary_unary(METHOD), b"{}") for channel in channels],
+        "grpc.aio": [partial(channel.unary_unary(METHOD), b"{}") for channel in aio_channels],
+    }
+
+
+async def main(settings: str, endpoint: str, path: str, rounds: str) -> None:
+    integration = OfflineRegistry({"orders": json.loads(settings)}).integration("orders")
+    async with AsyncExitStack() as stack:
+        command = [sys.executable, "-c", GRPC_SERVER]
+        server = stack.enter_context(
+            subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        )
+        assert server.stdout is not None
+        libraries = await open_libraries(stack, integration, endpoint, path, server.stdout.readline().strip())
+        for library, (plain, wrapped) in libraries.items():
+            for _ in range(int(rounds)):
+                print(library, await measure_microseconds(plain), await measure_microseconds(wrapped))
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    asyncio.run(main(*sys.argv[1:]))
