@@ -50,7 +50,7 @@ def open_session(
 ) -> aiohttp.ClientSession:
     """Return a session. `options` are those of aiohttp. Raises NoSettings if there is no endpoint and no `base_url`."""
     outlet = integration.outlet(contract)
-    get_base_url = (lambda: str(base_url)) if base_url else outlet.endpoint
+    get_base_url: Callable[[], str] = (lambda: str(base_url)) if base_url else outlet.endpoint
     middleware = partial(_apply_policy, Policy(outlet, credentials), get_base_url)
     middlewares = (*options.pop("middlewares", ()), middleware)
     request_class: type = _Request

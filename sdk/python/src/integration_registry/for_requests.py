@@ -3,7 +3,7 @@
 import copy
 import re
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 from functools import partial
 from typing import Any
@@ -66,7 +66,7 @@ class LiveSession(requests.Session, forks.ForkAware):
         super().__init__()
         outlet = integration.outlet(contract)
         self._policy = Policy(outlet, credentials)
-        self._get_base_url = lambda: base_url or outlet.endpoint()
+        self._get_base_url: Callable[[], str] = lambda: base_url or outlet.endpoint()
         forks.watch(self)
 
     def __setstate__(self, state: dict[str, Any]) -> None:
