@@ -12,6 +12,7 @@ from django.urls import reverse
 
 from console.current_user import get_user
 from console.listings import INTEGRATIONS, ListQuery
+from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions, scoping
 from registry.design.record.findings import Problem
@@ -80,7 +81,7 @@ def _select_keys(params: QueryDict, list_query: ListQuery, by: Person) -> list[i
     At most `MAX_AT_ONCE + 1` keys are returned; the extra key means that there are too many.
     """
     if listed_keys := params.get("keys", ""):
-        return [int(key) for key in listed_keys.split(",") if key.isascii() and key.isdigit() and len(key) < 18]
+        return [int(key) for key in listed_keys.split(",") if parse_number(key)]
     if "all" in params:
         integrations = Integration.objects.listing(**list_query.to_arguments(by))
     else:

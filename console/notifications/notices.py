@@ -13,6 +13,7 @@ from django.views.decorators.http import require_POST, require_safe
 from console.action_rows import NEWS, ActionRow
 from console.current_user import get_user
 from console.listings import MAX_CURSOR_LENGTH, clean_param
+from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.models import Notice, Person, paginate
 from registry.services.accounts import preferences
@@ -47,7 +48,7 @@ def notices(request: PageRequest) -> HttpResponse:
     """Mark some or all notices as read. They are listed in the inbox."""
     if request.method != "POST":
         return redirect(reverse("home", query={"show": "earlier"}))
-    keys = [int(key) for key in request.POST.getlist("notice") if _is_key(key)]
+    keys = [int(key) for key in request.POST.getlist("notice") if parse_number(key)]
     notice_service.mark_read(get_user(request), keys or None)
     return redirect("home")
 
@@ -89,7 +90,3 @@ def _count_unread(request: PageRequest) -> int:
     """Count the pages with unread notices, because the inbox has one row for each."""
     unread = Notice.objects.filter(person=get_user(request), read_at__isnull=True)
     return unread.order_by().values(page=notice_service.PAGE).distinct()[: MAX_COUNT + 1].count()
-
-
-def _is_key(text: str) -> bool:
-    return text.isascii() and text.isdigit() and len(text) < 19

@@ -12,6 +12,7 @@ from console import subject
 from console.accounts import single_sign_on
 from console.comparison import build_comparison
 from console.current_user import get_user
+from console.numbers import parse_number
 from console.requests import PageRequest
 from console.review.review import describe_last_signature, judge_review, select_rounds
 from registry.access import permissions
@@ -74,9 +75,7 @@ def _handle(request: PageRequest, slug: str, role: str, *, carried: bool) -> Htt
 def _find_review(integration: Integration, key: str) -> Review | None:
     """Return the review that the form was opened for, or else the newest. A later round can have the same text."""
     rounds = select_rounds(integration)
-    review: Review | None = (
-        rounds.filter(pk=int(key)).first() if key.isascii() and key.isdigit() and len(key) < 19 else rounds.first()
-    )
+    review: Review | None = rounds.first() if parse_number(key) is None else rounds.filter(pk=key).first()
     return review
 
 

@@ -20,6 +20,7 @@ from console.authoring.importing.import_preview import Answers, FileLines, Previ
 from console.comparison import build_comparison
 from console.current_user import get_user
 from console.form_pages import Link
+from console.numbers import parse_number
 from console.requests import PageRequest
 from console.uploads import read_upload
 from registry.access import permissions
@@ -357,15 +358,7 @@ def source(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
     lines = FileLines(bytes(stored_upload.content)).get(file)
     if not lines:
         raise Http404("The import has no such file.")
-    line_number = (
-        min(
-            int(requested_line)
-            if requested_line.isascii() and requested_line.isdigit() and len(requested_line) < 9
-            else 1,
-            len(lines),
-        )
-        or 1
-    )
+    line_number = min(parse_number(requested_line) or 1, len(lines))
     first, last = max(line_number - LINES_BEFORE, 1), min(line_number + LINES_AFTER, len(lines))
     context = {
         "upload": stored_upload,
