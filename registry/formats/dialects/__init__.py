@@ -30,5 +30,4 @@ DIALECTS = (
 
 
 def find(name: str) -> Dialect | None:
-    """Return the dialect with this name."""
     return next((dialect for dialect in DIALECTS if dialect.name == name), None)

@@ -5,10 +5,7 @@ from typing import Any
 
 from registry.design.record.findings import Severity
 
-from .base import (
-    Contract,
-    Dialect,
-)
+from .base import Contract, Dialect
 from .parts import take_token_bucket
 from .shared_settings import Target, make_proxy_writer
 
@@ -70,7 +67,6 @@ AWS_API_GATEWAY = Dialect(
     "aws-api-gateway",
     "Amazon API Gateway",
     ".json",
-    "application/json",
     "live",
     "aws cloudformation deploy. Callers sign their requests with IAM, so that the provider isn't open to everyone.",
     make_proxy_writer(LIBRARY, _render),

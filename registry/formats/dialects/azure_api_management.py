@@ -4,12 +4,7 @@ from xml.etree.ElementTree import Element, SubElement, tostring
 
 from registry.design.record.findings import Severity
 
-from .base import (
-    ONLY_SAFE,
-    SAFE_METHODS,
-    Contract,
-    Dialect,
-)
+from .base import ONLY_SAFE, SAFE_METHODS, Contract, Dialect
 from .nginx import get_idle_timeout
 from .parts import take_breaker, take_limit
 from .shared_settings import Target, make_proxy_writer
@@ -133,7 +128,6 @@ AZURE_API_MANAGEMENT = Dialect(
     "azure-api-management",
     "Azure API Management",
     ".bicep",
-    "text/plain",
     "live",
     "az deployment group create. Include the fragments in the inbound and backend sections of your API's policy.",
     make_proxy_writer("API Management", _render),

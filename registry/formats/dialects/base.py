@@ -1,6 +1,6 @@
 """The base of all dialects: reads the settings of a contract, and records what a library cannot express."""
 
-from collections.abc import Callable, Container, Iterator, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from ipaddress import ip_address
 from typing import Any, Literal
@@ -24,12 +24,14 @@ NOT_FOR_LIBRARIES = {
 """Settings for users and alerting, which no library has to support."""
 TRIGGERS = ("failure_percent", "consecutive_failures", "slow_calls_percent", "slow_call_threshold_ms")
 """The settings that open a circuit breaker."""
+HTTP_AND_GRPC = (*HTTP, "grpc")
 SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
 ONLY_SAFE = "Retries GET, HEAD and OPTIONS only."
 CA_BUNDLE = "/etc/ssl/certs/ca-certificates.crt"
 """The system's certificate authorities on Debian, Ubuntu and Alpine, and in the official images of the proxies."""
 ORDER = [f"{part}.{name}" for part, kind in LIVE_PARTS.items() for name in kind.model_fields]
 SEVERITY_ORDER = list(Severity)
+MEDIA_TYPES = {".json": "application/json", ".yaml": "application/yaml", ".yml": "application/yaml"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,8 +67,6 @@ class Loss:
 
 @dataclass(frozen=True, slots=True)
 class Rendering:
-    """The settings in the configuration format of a library."""
-
     text: str
     losses: tuple[Loss, ...]
 
@@ -83,7 +83,6 @@ class Dialect:
     name: str
     label: str
     ending: str
-    media_type: str
     applies: Literal["live", "restart"]
     """Whether changes apply immediately or after a restart."""
     how: str
@@ -91,6 +90,10 @@ class Dialect:
     write: "Callable[[Settings], Rendering]"
     is_supported: bool = False
     """Whether it is kept up with new settings. The others report those as losses."""
+
+    @property
+    def media_type(self) -> str:
+        return MEDIA_TYPES.get(self.ending, "text/plain")
 
 
 @dataclass(slots=True)
@@ -112,10 +115,6 @@ class Contract:
     def protocol(self) -> str:
         return str(self.settings.get("protocol", "rest"))
 
-    @property
-    def speaks_http(self) -> bool:
-        return self.protocol in HTTP
-
     def peek(self, path: str) -> Any:
         """Return a value without marking it as used, or None if it is not stated."""
         part, _, name = path.partition(".")
@@ -134,7 +133,7 @@ class Contract:
         if value is None or value == []:
             return
         if path.endswith("retry.delays_ms"):
-            designed = designed or self.describe_waits()
+            designed = designed or f"Waits: {', '.join(f'{wait:,}' for wait in self.waits) or 'none'} ms"
         description = designed or (
             f"{labels.format_field(path.rpartition('.')[2])}: {labels.format_setting(path.rpartition('.')[2], value)}"
         )
@@ -144,12 +143,10 @@ class Contract:
         self.losses.append(Loss(pointer, description, instead, severity))
 
     def is_lost(self, path: str) -> bool:
-        """Whether there is a loss for this value."""
         return any(loss.path == f"{self.pointer}.{path}" for loss in self.losses)
 
-    def assume(self, path: str, instead: str, designed: str = "") -> None:
+    def assume(self, path: str, instead: str, designed: str) -> None:
         """Record a value that the library assumes because the settings do not state one."""
-        designed = designed or f"{labels.format_field(path.rpartition('.')[2])}: not stated"
         self.losses.append(Loss(f"{self.pointer}.{path}", designed, instead, Severity.WARNING))
 
     def note_default(self, path: str, instead: str, severity: Severity = Severity.WARNING) -> None:
@@ -264,10 +261,6 @@ class Contract:
         if not is_retried:
             self.handled.add("retry.attempt_timeout_ms")
         return min((limit for limit in (total, None if is_retried else attempt) if limit), default=None)
-
-    def describe_waits(self) -> str:
-        waits = ", ".join(f"{wait:,}" for wait in self.waits) or "none"
-        return f"Waits: {waits} ms"
 
     def finish(self, library: str) -> list[Loss]:
         """Return all losses in the order of the document. Settings that the dialect has not used are included."""
@@ -406,30 +399,41 @@ def list_contracts(settings: Settings) -> list[Contract]:
 
 
 def split_supported(
-    settings: Settings, library: str, is_supported: Callable[[Contract], bool]
+    settings: Settings, library: str, protocols: Container[str] | None = HTTP
 ) -> tuple[list[Contract], list[Loss]]:
-    """Return the contracts that a library supports, and a loss for each of the others."""
+    """Return the contracts with one of these protocols, and a loss for each of the others."""
     contracts = list_contracts(settings)
+    if protocols is None:
+        return contracts, []
     losses = [
         Loss(contract.pointer, labels.format_choice(contract.protocol), f"{library} doesn't send it.", Severity.WARNING)
         for contract in contracts
-        if not is_supported(contract)
+        if contract.protocol not in protocols
     ]
-    return [contract for contract in contracts if is_supported(contract)], losses
+    return [contract for contract in contracts if contract.protocol in protocols], losses
 
 
-def list_non_contract_losses(settings: Settings) -> list[Loss]:
-    """Return losses for settings outside the contracts, which these libraries do not support."""
-    losses = []
+def build_rendering(
+    text: str, settings: Settings, library: str, contracts: Iterable[Contract], skipped: Iterable[Loss] = ()
+) -> Rendering:
+    """Return the text with its losses, the most severe first. No library supports settings outside the contracts."""
+    losses = [loss for contract in contracts for loss in contract.finish(library)]
+    losses += skipped
     if topics := settings.get("topics"):
         description = f"{len(topics)} topic{'s' if len(topics) > 1 else ''}"
         losses.append(Loss("topics", description, "Your code reads them from the settings.", Severity.HINT))
     if settings.get("tracing"):
         losses.append(Loss("tracing", "Headers and sampling", "Configure them in your tracer.", Severity.HINT))
-    return losses
+    return Rendering(text, tuple(sorted(losses, key=lambda loss: SEVERITY_ORDER.index(loss.severity))))
 
 
-def build_rendering(text: str, *losses: list[Loss]) -> Rendering:
-    """Return the rendered text with its losses, the most severe first."""
-    all_losses = [loss for group in losses for loss in group]
-    return Rendering(text, tuple(sorted(all_losses, key=lambda loss: SEVERITY_ORDER.index(loss.severity))))
+def make_writer(
+    library: str, render: Callable[[list[Contract]], str], protocols: Container[str] | None = HTTP
+) -> Callable[[Settings], Rendering]:
+    """Return the `write` of a library that sends these protocols. None stands for all."""
+
+    def write(settings: Settings) -> Rendering:
+        contracts, skipped = split_supported(settings, library, protocols)
+        return build_rendering(render(contracts), settings, library, contracts, skipped)
+
+    return write

@@ -7,22 +7,13 @@ import yaml
 from registry.design.record.findings import Severity
 
 from . import units
-from .base import (
-    Contract,
-    Dialect,
-    Loss,
-    Rendering,
-    Settings,
-    build_rendering,
-    list_non_contract_losses,
-    split_supported,
-)
+from .base import Contract, Dialect, Loss, Rendering, Settings, build_rendering, split_supported
 from .parts import take_breaker
 from .waits import take_jitter
 
 
 def write(settings: Settings) -> Rendering:
-    contracts, skipped = split_supported(settings, "Dapr", lambda contract: contract.speaks_http)
+    contracts, skipped = split_supported(settings, "Dapr")
     by_apps: dict[tuple[str | None, str], Contract] = {}
     for contract in contracts:
         first_contract = by_apps.setdefault(
@@ -34,8 +25,7 @@ def write(settings: Settings) -> Rendering:
     text = yaml.safe_dump_all(
         (_build_resource(contract, *apps) for apps, contract in by_apps.items()), sort_keys=False, width=120
     )
-    losses = [loss for contract in by_apps.values() for loss in contract.finish("Dapr")]
-    return build_rendering(text or "# No contract over HTTP.\n", losses, skipped, list_non_contract_losses(settings))
+    return build_rendering(text or "# No contract over HTTP.\n", settings, "Dapr", by_apps.values(), skipped)
 
 
 def _build_resource(contract: Contract, consumer: str | None, provider: str) -> dict[str, Any]:
@@ -98,7 +88,6 @@ DAPR = Dialect(
     "dapr",
     "Dapr",
     ".yaml",
-    "application/yaml",
     "restart",
     "kubectl apply, or put it into the resources folder. App IDs must be the names of the systems.",
     write,

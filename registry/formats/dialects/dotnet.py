@@ -8,7 +8,7 @@ from typing import Any
 from registry.design.record.findings import Severity
 from registry.design.record.policy import DAY_MS
 
-from .base import Contract, Dialect, Rendering, Settings, build_rendering, list_non_contract_losses, split_supported
+from .base import HTTP_AND_GRPC, Contract, Dialect, make_writer
 from .operations import describe_operations, take_operations
 from .units import format_timespan
 from .waits import fit_curve, take_jitter
@@ -20,21 +20,14 @@ DEFAULT_TOTAL_MS = 30_000
 DEFAULT_SAMPLING_MS = 30_000
 
 
-def write(settings: Settings) -> Rendering:
-    """Write the settings as sections of appsettings.json."""
-    contracts, skipped = split_supported(
-        settings, LIBRARY, lambda contract: contract.speaks_http or contract.protocol == "grpc"
-    )
+def _render(contracts: list[Contract]) -> str:
     sections = {contract.name: _build_section(contract) for contract in contracts}
     for contract in contracts:
         for operation in take_operations(contract, lambda path: True):
             sections.setdefault(operation.contract.name, _build_section(operation.contract))
         instead = f"Bind {contract.name}-<operation> to a client of its own, which has its own breaker and limiter."
         contract.lose("operations", instead, designed=describe_operations(contract))
-    losses = [loss for contract in contracts for loss in contract.finish(LIBRARY)]
-    return build_rendering(
-        json.dumps({"Resilience": sections}, indent=2) + "\n", losses, skipped, list_non_contract_losses(settings)
-    )
+    return json.dumps({"Resilience": sections}, indent=2) + "\n"
 
 
 def _build_section(contract: Contract) -> dict[str, Any]:
@@ -51,8 +44,8 @@ def _build_section(contract: Contract) -> dict[str, Any]:
     contract.lose_part("rate_limit", instead, but="max_concurrent_calls")
     contract.lose("timeouts.connect_ms", "Set ConnectTimeout of SocketsHttpHandler in code.")
     contract.lose("timeouts.read_ms", "No separate timeout for the first byte.")
-    if contract.retries and not contract.peek("idempotent"):
-        contract.assume("idempotent", "Retries POST too: call DisableForUnsafeHttpMethods.", "Not marked as idempotent")
+    if contract.retries:
+        contract.is_idempotent(otherwise="Retries POST too: call DisableForUnsafeHttpMethods.")
     return {name: part for name, part in section.items() if part}
 
 
@@ -139,10 +132,9 @@ DOTNET = Dialect(
     "dotnet",
     ".NET (Http.Resilience)",
     ".json",
-    "application/json",
     "live",
     'Bind its section, "Resilience:<contract>", in AddStandardResilienceHandler: reloads apply immediately. With a '
     "value out of range, a service doesn't start; a running one keeps its old settings and ignores later reloads.",
-    write,
+    make_writer(LIBRARY, _render, HTTP_AND_GRPC),
     is_supported=True,
 )

@@ -10,13 +10,12 @@ from registry.design.record.findings import Severity
 
 from .base import (
     CA_BUNDLE,
+    HTTP_AND_GRPC,
     Address,
     Contract,
     Dialect,
-    Rendering,
     Settings,
-    build_rendering,
-    list_non_contract_losses,
+    make_writer,
     parse_address,
     split_supported,
 )
@@ -30,6 +29,7 @@ TYPES = "type.googleapis.com/envoy"
 CLUSTER = f"{TYPES}.config.cluster.v3.Cluster"
 ROUTES = f"{TYPES}.config.route.v3.RouteConfiguration"
 URI_TEMPLATE = f"{TYPES}.extensions.path.match.uri_template.v3.UriTemplateMatchConfig"
+PROTOCOLS = (*HTTP_AND_GRPC, "websocket")
 ROUTE_NAME = "registry"
 LISTENER_PORT = 15_001
 THRESHOLDS = ("max_connections", "max_pending_requests", "max_requests", "max_retries")
@@ -38,22 +38,14 @@ DEFAULT_IDLE_MS = 300_000
 FILLS_PER_MINUTE = 1_200
 
 
-def write(settings: Settings) -> Rendering:
-    """Write the settings as a bootstrap file, with a listener on the local machine and the clusters behind it."""
-    contracts, skipped = split_supported(settings, "Envoy", is_supported)
+def _render(contracts: list[Contract]) -> str:
+    """Return a bootstrap file, with a listener on the local machine and the clusters behind it."""
     hosts = [build_virtual_host(contract, contract.name, [contract.name]) for contract in contracts]
     static = {
         "listeners": [_build_listener(build_route_configuration(hosts))],
         "clusters": [build_cluster(contract, contract.name) for contract in contracts],
     }
-    losses = [loss for contract in contracts for loss in contract.finish("Envoy")]
-    text = yaml.safe_dump({"static_resources": static}, sort_keys=False, width=120)
-    return build_rendering(text, losses, skipped, list_non_contract_losses(settings))
-
-
-def is_supported(contract: Contract) -> bool:
-    """Whether Envoy supports the protocol of this contract."""
-    return contract.speaks_http or contract.protocol in ("grpc", "websocket")
+    return yaml.safe_dump({"static_resources": static}, sort_keys=False, width=120)
 
 
 def build_resources(
@@ -66,7 +58,7 @@ def build_resources(
     pairs = [
         (contract, settings["integration"])
         for settings in documents
-        for contract in split_supported(settings, "Envoy", is_supported)[0]
+        for contract in split_supported(settings, "Envoy", PROTOCOLS)[0]
     ]
     name_counts = Counter(contract.name for contract, _ in pairs)
     entries = [(contract, f"{integration}/{contract.name}", integration) for contract, integration in pairs]
@@ -257,17 +249,15 @@ def _build_call_timeout(contract: Contract) -> dict[str, Any]:
 
 
 def _build_retry_policy(contract: Contract) -> dict[str, Any]:
-    statuses = contract.take("retry.retry_on_statuses") or []
-    on_errors = contract.take("retry.retry_on_network_errors")
+    statuses = contract.statuses
     attempt = contract.take("retry.attempt_timeout_ms")
     read = contract.peek("timeouts.read_ms")
     idle_timeout = {"per_try_idle_timeout": format_seconds(read)} if read else {}
     contract.lose("timeouts.read_ms", "Applies to any pause, not only to the first byte.", Severity.HINT)
-    if not contract.is_retried():
-        contract.handled |= {"retry.jitter", "retry.delays_ms"}
+    if not contract.take_retries():
         return {"num_retries": 0, **idle_timeout} if read else {}
     reasons = ["retriable-status-codes"] * bool(statuses)
-    reasons += ["connect-failure", "refused-stream", "reset"] * bool(on_errors)
+    reasons += ["connect-failure", "refused-stream", "reset"] * contract.on_network_errors
     if contract.protocol == "grpc":
         reasons += list_envoy_reasons(contract)
     config: dict[str, Any] = {"retry_on": ",".join(reasons), "num_retries": contract.retries}
@@ -276,8 +266,7 @@ def _build_retry_policy(contract: Contract) -> dict[str, Any]:
     config |= idle_timeout
     if statuses:
         config["retriable_status_codes"] = statuses
-    if not contract.peek("idempotent"):
-        contract.assume("idempotent", "Retries POST as well.", "Not marked as idempotent")
+    contract.is_idempotent(otherwise="Retries POST as well.")
     contract.note_default("retry.delays_ms", "Starts with up to 25 ms and increases.", Severity.HINT)
     if backoff := fit_curve(contract, factor=2.0):
         take_jitter(contract, "Envoy", "uses a random delay between 0 and the full value", exact=("full",))
@@ -368,10 +357,9 @@ ENVOY = Dialect(
     "envoy",
     "Envoy",
     ".yaml",
-    "application/yaml",
     "restart",
     "A file is read when Envoy starts; by xDS it follows every release. Call 127.0.0.1:15001 with the contract's name "
     f"as Host. Providers are verified with {CA_BUNDLE}: change the path if yours is different.",
-    write,
+    make_writer("Envoy", _render, PROTOCOLS),
     is_supported=True,
 )

@@ -7,30 +7,15 @@ import yaml
 from registry.design.record.findings import Severity
 
 from . import units
-from .base import (
-    Contract,
-    Dialect,
-    Rendering,
-    Settings,
-    build_rendering,
-    list_non_contract_losses,
-    split_supported,
-)
+from .base import Contract, Dialect, make_writer
 from .parts import lose_daily_quota, take_breaker, take_limit
 from .waits import fit_curve, take_jitter
 
 LIBRARY = "Envoy Gateway"
 
 
-def write(settings: Settings) -> Rendering:
-    contracts, skipped = split_supported(settings, LIBRARY, lambda contract: contract.speaks_http)
-    text = yaml.safe_dump_all(map(_build_policy, contracts), sort_keys=False) or "# No contract over HTTP.\n"
-    return build_rendering(
-        text,
-        [loss for contract in contracts for loss in contract.finish(LIBRARY)],
-        skipped,
-        list_non_contract_losses(settings),
-    )
+def _render(contracts: list[Contract]) -> str:
+    return yaml.safe_dump_all(map(_build_policy, contracts), sort_keys=False) or "# No contract over HTTP.\n"
 
 
 def _build_policy(contract: Contract) -> dict[str, Any]:
@@ -109,8 +94,7 @@ ENVOY_GATEWAY = Dialect(
     "envoy-gateway",
     LIBRARY,
     ".yaml",
-    "application/yaml",
     "live",
     "kubectl apply, beside an HTTPRoute with the contract's name. Retries and timeouts of that route take precedence.",
-    write,
+    make_writer(LIBRARY, _render),
 )

@@ -6,16 +6,7 @@ import yaml
 
 from registry.design.record.findings import Severity
 
-from .base import (
-    Address,
-    Contract,
-    Dialect,
-    Rendering,
-    Settings,
-    build_rendering,
-    list_non_contract_losses,
-    split_supported,
-)
+from .base import Address, Contract, Dialect, Rendering, Settings, build_rendering, split_supported
 from .operations import Operation, describe_operations, take_operations
 from .parts import DEFAULT_MINIMUM_RETRIES
 from .shared_settings import Target, split_by_address
@@ -29,13 +20,12 @@ MAX_RULES = 16
 
 def write(settings: Settings) -> Rendering:
     """Write the settings as HTTPRoutes, with the policies for verifying the providers' certificates."""
-    contracts, skipped = split_supported(settings, LIBRARY, lambda contract: contract.speaks_http)
+    contracts, skipped = split_supported(settings, LIBRARY)
     targets, shadowed = split_by_address(contracts, by_port=False)
     objects = [_build_route(contract, address) for contract, address in targets] + _build_tls_policies(targets)
     objects += _build_budget_policies(targets)
-    losses = [loss for contract, _ in targets for loss in contract.finish(LIBRARY)]
     text = yaml.safe_dump_all(objects, sort_keys=False, width=120) if objects else "# No contract over HTTP.\n"
-    return build_rendering(text, losses, shadowed, skipped, list_non_contract_losses(settings))
+    return build_rendering(text, settings, LIBRARY, [contract for contract, _ in targets], shadowed + skipped)
 
 
 def _build_route(contract: Contract, address: Address) -> dict[str, Any]:
@@ -105,7 +95,6 @@ def _build_object(kind: str, name: str, spec: dict[str, Any]) -> dict[str, Any]:
 
 
 def _get_service_name(contract: Contract) -> str:
-    """Return the Kubernetes Service for the provider."""
     return contract.peek("provider") or contract.name
 
 
@@ -147,15 +136,13 @@ def _pick_timeouts(contract: Contract) -> dict[str, int | None]:
 
 
 def _build_retry(contract: Contract) -> dict[str, Any]:
-    statuses = contract.take("retry.retry_on_statuses") or []
+    statuses = contract.statuses
     if contract.take("retry.retry_on_network_errors") is False:
         contract.lose("retry.retry_on_network_errors", "The gateway decides whether to retry failed connections.")
-    if not contract.is_retried():
-        contract.handled |= {"retry.jitter", "retry.delays_ms"}
+    if not contract.take_retries():
         contract.note_default("retry.max_retries", "The gateway decides what to retry.", Severity.HINT)
         return {}
-    if not contract.peek("idempotent"):
-        contract.assume("idempotent", "The gateway decides whether to retry POST.", "Not marked as idempotent")
+    contract.is_idempotent(otherwise="The gateway decides whether to retry POST.")
     config: dict[str, Any] = {"attempts": contract.retries}
     codes = [status for status in dict.fromkeys(statuses) if status >= MIN_STATUS]
     if codes:
@@ -174,7 +161,6 @@ GATEWAY_API = Dialect(
     "gateway-api",
     "Kubernetes Gateway API",
     ".yaml",
-    "application/yaml",
     "live",
     "kubectl apply, with your parentRefs added. Retries and their budget are in the experimental channel, "
     "BackendTLSPolicy in version 1.4 and later.",

@@ -6,7 +6,7 @@ from typing import Any
 
 from registry.design.record.findings import Severity
 
-from .base import Contract, Dialect, Rendering, Settings, build_rendering, list_non_contract_losses, split_supported
+from .base import Contract, Dialect, make_writer
 from .codes import list_codes, record_codes
 from .operations import take_operations
 from .parts import DEFAULT_MINIMUM_RETRIES
@@ -18,13 +18,11 @@ MAX_TOKENS = 1_000
 METHOD_PATH = re.compile(r"/([\w.]+)/(\w+)", re.ASCII)
 
 
-def write(settings: Settings) -> Rendering:
-    """Write one service config, or for several contracts one for each by name, because a channel accepts only one."""
-    contracts, skipped = split_supported(settings, "gRPC", lambda contract: contract.protocol == "grpc")
+def _render(contracts: list[Contract]) -> str:
+    """Return one service config, or for several contracts one for each by name, because a channel accepts only one."""
     configs = {contract.name: _build_config(contract) for contract in contracts}
     document: Any = next(iter(configs.values())) if len(configs) == 1 else configs
-    losses = [loss for contract in contracts for loss in contract.finish("gRPC")]
-    return build_rendering(json.dumps(document, indent=2) + "\n", losses, skipped, list_non_contract_losses(settings))
+    return json.dumps(document, indent=2) + "\n"
 
 
 def _build_config(contract: Contract) -> dict[str, Any]:
@@ -53,8 +51,7 @@ def _build_method(contract: Contract, selector: dict[str, str]) -> dict[str, Any
         method["retryPolicy"] = policy
     for name in ("connect_ms", "read_ms"):
         contract.lose(f"timeouts.{name}", "Only the whole call has a timeout.")
-    contract.lose_part("circuit_breaker", "Has no breaker.")
-    contract.lose_part("rate_limit", "Has no rate limit.")
+    contract.lose_breaker_and_limits()
     return method
 
 
@@ -69,8 +66,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
     record_codes(contract, retry_codes)
     if on_errors is False and "UNAVAILABLE" in retry_codes:
         contract.lose("retry.retry_on_network_errors", "Retries them: they are UNAVAILABLE too.")
-    if not contract.peek("idempotent"):
-        contract.assume("idempotent", "Retries every method.", "Not marked as idempotent")
+    contract.is_idempotent(otherwise="Retries every method.")
     if not retry_codes:
         contract.lose("retry.max_retries", "Nothing is retried without a status code.")
         contract.handled |= {"retry.jitter"}
@@ -93,10 +89,9 @@ GRPC = Dialect(
     "grpc-service-config",
     "gRPC service config",
     ".json",
-    "application/json",
     "restart",
     "Pass it when creating a channel (grpc.service_config), or use the name resolver. Existing channels keep their "
     "configuration.",
-    write,
+    make_writer("gRPC", _render, ("grpc",)),
     is_supported=True,
 )

@@ -3,14 +3,7 @@
 from registry.design.record.findings import Severity
 
 from . import units
-from .base import (
-    CA_BUNDLE,
-    ONLY_SAFE,
-    SAFE_METHODS,
-    Address,
-    Contract,
-    Dialect,
-)
+from .base import CA_BUNDLE, ONLY_SAFE, SAFE_METHODS, Address, Contract, Dialect
 from .nginx import get_idle_timeout, require_host_name
 from .parts import take_limit
 from .shared_settings import Target, make_proxy_writer
@@ -88,7 +81,6 @@ HAPROXY = Dialect(
     "haproxy",
     "HAProxy",
     ".cfg",
-    "text/plain",
     "live",
     "Add it with -f and reload. Services call 127.0.0.1:8080 with the contract's name as host.",
     make_proxy_writer("HAProxy", _render),

@@ -3,6 +3,7 @@
 import copy
 import math
 from collections.abc import Iterator
+from itertools import groupby
 from typing import Any
 
 import yaml
@@ -10,20 +11,11 @@ import yaml
 from registry.design.record.findings import Severity
 
 from . import units
-from .base import (
-    Address,
-    Contract,
-    Dialect,
-    Rendering,
-    Settings,
-    build_rendering,
-    list_non_contract_losses,
-    split_supported,
-)
+from .base import HTTP_AND_GRPC, Address, Contract, Dialect, Rendering, Settings, build_rendering, split_supported
 from .codes import list_envoy_reasons
 from .operations import take_operations, use_common_connections
 from .parts import take_concurrent_budget
-from .shared_settings import Target, group_by_host, split_by_address
+from .shared_settings import Target, split_by_address
 from .waits import Curve, take_jitter
 
 API = "networking.istio.io/v1"
@@ -35,15 +27,12 @@ MAX_GROWTH = 10
 
 
 def write(settings: Settings) -> Rendering:
-    """Write the settings as Kubernetes objects."""
-    contracts, skipped = split_supported(
-        settings, "Istio", lambda contract: contract.speaks_http or contract.protocol == "grpc"
-    )
+    contracts, skipped = split_supported(settings, "Istio", HTTP_AND_GRPC)
     targets, shadowed = split_by_address(contracts, by_port=True)
-    objects = [resource for host, group in group_by_host(targets) for resource in _build_objects(host, group)]
-    losses = [loss for contract, _ in targets for loss in contract.finish("Istio")]
+    by_host = groupby(targets, key=lambda target: target[1].host)
+    objects = [resource for host, group in by_host for resource in _build_objects(host, list(group))]
     text = yaml.safe_dump_all(objects, sort_keys=False, width=120) if objects else "# No contract over HTTP or gRPC.\n"
-    return build_rendering(text, losses, shadowed, skipped, list_non_contract_losses(settings))
+    return build_rendering(text, settings, "Istio", [contract for contract, _ in targets], shadowed + skipped)
 
 
 def _build_objects(host: str, group: list[Target]) -> Iterator[dict[str, Any]]:
@@ -208,22 +197,18 @@ def _build_outlier_detection(contract: Contract) -> dict[str, Any]:
 
 
 def _build_retries(contract: Contract) -> dict[str, Any]:
-    is_retried = contract.is_retried()
-    statuses = contract.take("retry.retry_on_statuses") or []
-    reasons = ["connect-failure", "refused-stream", "reset"] if contract.take("retry.retry_on_network_errors") else []
-    if is_retried and contract.protocol == "grpc":
-        reasons += list_envoy_reasons(contract)
-    reasons += [str(status) for status in statuses]
-    if not is_retried:
+    if not contract.take_retries():
         # Without a number of attempts or a retry condition, Istio would use its defaults.
-        contract.handled |= {"retry.jitter", "retry.delays_ms"}
         contract.note_default("retry.max_retries", "The file says 0: by default Istio retries twice.")
         return {"attempts": 0}
+    reasons = ["connect-failure", "refused-stream", "reset"] if contract.on_network_errors else []
+    if contract.protocol == "grpc":
+        reasons += list_envoy_reasons(contract)
+    reasons += map(str, contract.statuses)
     config: dict[str, Any] = {"attempts": contract.retries, "retryOn": ",".join(reasons)}
     if attempt := contract.take("retry.attempt_timeout_ms"):
         config["perTryTimeout"] = units.format_seconds(attempt)
-    if not contract.peek("idempotent"):
-        contract.assume("idempotent", "Retries POST as well.", "Not marked as idempotent")
+    contract.is_idempotent(otherwise="Retries POST as well.")
     contract.take("retry.delays_ms")
     if waits := contract.waits:
         first = max(waits[0], 1)
@@ -240,7 +225,6 @@ ISTIO = Dialect(
     "istio",
     "Istio",
     ".yaml",
-    "application/yaml",
     "live",
     "kubectl apply, in the namespace of the service: sidecars apply it within seconds. Istio accepts one "
     "VirtualService per host: if two integrations call the same host, combine their routes.",

@@ -6,39 +6,21 @@ import yaml
 
 from registry.design.record.findings import Severity
 
-from .base import (
-    Address,
-    Contract,
-    Dialect,
-    Rendering,
-    Settings,
-    build_rendering,
-    list_non_contract_losses,
-    parse_address,
-    split_supported,
-)
+from .base import Address, Contract, Dialect, make_writer, parse_address
 from .nginx import VERIFY_DEPTH, get_idle_timeout, require_host_name
 
 MAX_SECONDS = 65_535
 """The maximum interval between two health checks, in seconds."""
 
 
-def write(settings: Settings) -> Rendering:
-    """Write the settings as kong.yml."""
-    contracts, skipped = split_supported(settings, "Kong", lambda contract: contract.speaks_http)
-    services = []
-    upstreams = []
-    for contract in contracts:
-        service, upstream = _build_service(contract)
-        services.append(service)
-        upstreams += upstream
-    losses = [loss for contract in contracts for loss in contract.finish("Kong")]
+def _render(contracts: list[Contract]) -> str:
+    pairs = [_build_service(contract) for contract in contracts]
+    services, upstreams = [service for service, _ in pairs], [upstream for _, upstream in pairs]
     document = {"_format_version": "3.0", "services": services, "upstreams": upstreams}
-    text = yaml.safe_dump(document, sort_keys=False, width=120)
-    return build_rendering(text, losses, skipped, list_non_contract_losses(settings))
+    return yaml.safe_dump(document, sort_keys=False, width=120)
 
 
-def _build_service(contract: Contract) -> tuple[dict[str, Any], list[dict[str, Any]]]:
+def _build_service(contract: Contract) -> tuple[dict[str, Any], dict[str, Any]]:
     provider = parse_address(contract)
     service: dict[str, Any] = {"name": contract.name, "host": contract.name, "port": 80, "protocol": "http"}
     if provider:
@@ -61,7 +43,7 @@ def _build_service(contract: Contract) -> tuple[dict[str, Any], list[dict[str, A
     upstream: dict[str, Any] = {"name": contract.name, "targets": [{"target": target}] if target else []}
     if checks := _build_health_checks(contract):
         upstream["healthchecks"] = checks
-    return service, [upstream]
+    return service, upstream
 
 
 def _build_retries(contract: Contract) -> dict[str, Any]:
@@ -106,7 +88,6 @@ def _build_health_checks(contract: Contract) -> dict[str, Any]:
     percent = contract.peek("circuit_breaker.failure_percent")
     minimum = contract.peek("circuit_breaker.minimum_calls")
     if contract.peek("circuit_breaker.forced") == "closed":
-        contract.take("circuit_breaker.forced")
         contract.leave("circuit_breaker")
         return {}
     if not percent:
@@ -152,9 +133,8 @@ KONG = Dialect(
     "kong",
     "Kong",
     ".yaml",
-    "application/yaml",
     "live",
     "deck gateway sync, or POST /config in DB-less mode: Kong applies it immediately. Call it with the contract's name "
     "as Host.",
-    write,
+    make_writer("Kong", _render),
 )

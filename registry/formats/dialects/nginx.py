@@ -5,19 +5,9 @@ from urllib.parse import quote
 from registry.design.record.findings import Severity
 
 from . import units
-from .base import (
-    CA_BUNDLE,
-    Address,
-    Contract,
-    Dialect,
-    Rendering,
-    Settings,
-    build_rendering,
-    list_non_contract_losses,
-    parse_address,
-    split_supported,
-)
+from .base import CA_BUNDLE, Address, Contract, Dialect, make_writer, parse_address
 from .operations import take_operations
+from .parts import lose_daily_quota
 
 MAX_CONNECTIONS = 65_535
 SUPPORTED_STATUSES = (403, 404, 429, 500, 502, 503, 504)
@@ -26,13 +16,8 @@ VERIFY_DEPTH = 4
 """The maximum length of the provider's certificate chain. The default of nginx is 1."""
 
 
-def write(settings: Settings) -> Rendering:
-    """Write the settings as a file for conf.d/."""
-    contracts, skipped = split_supported(settings, "nginx", lambda contract: contract.speaks_http)
-    blocks = [block for contract in contracts if (block := _render_contract(contract))]
-    losses = [loss for contract in contracts for loss in contract.finish("nginx")]
-    text = "\n".join(blocks) or "# No contract over HTTP with an endpoint.\n"
-    return build_rendering(text, losses, skipped, list_non_contract_losses(settings))
+def _render(contracts: list[Contract]) -> str:
+    return "\n".join(filter(None, map(_render_contract, contracts))) or "# No contract over HTTP with an endpoint.\n"
 
 
 def _render_contract(contract: Contract) -> str:
@@ -122,7 +107,7 @@ def _render_server(contract: Contract, provider: Address) -> str:
 
 def _render_retries(contract: Contract) -> list[str]:
     retries = contract.retries
-    statuses = contract.take("retry.retry_on_statuses") or []
+    contract.take("retry.retry_on_statuses")
     on_errors = contract.take("retry.retry_on_network_errors")
     total = contract.peek("timeouts.total_ms")
     contract.lose("timeouts.total_ms", "Only connecting and pauses have a timeout.")
@@ -134,10 +119,8 @@ def _render_retries(contract: Contract) -> list[str]:
         return ["proxy_next_upstream off;"]
     contract.lose("retry.jitter", "Retries immediately.", Severity.HINT)
     contract.lose("retry.max_retries", "Tries the next server of the group; a single server is not retried.")
-    if len(supported := [status for status in statuses if status in SUPPORTED_STATUSES]) < len(statuses):
-        unsupported = ", ".join(str(status) for status in statuses if status not in SUPPORTED_STATUSES)
-        contract.lose("retry.retry_on_statuses", f"Can't retry on {unsupported}.")
-    reasons = (["error", "timeout"] if on_errors else []) + [f"http_{status}" for status in dict.fromkeys(supported)]
+    statuses = contract.take_statuses(SUPPORTED_STATUSES)
+    reasons = (["error", "timeout"] if on_errors else []) + [f"http_{status}" for status in statuses]
     if not reasons:
         return ["proxy_next_upstream off;"]
     reasons += ["non_idempotent"] if contract.peek("idempotent") else []
@@ -178,8 +161,7 @@ def _render_limits(contract: Contract) -> tuple[list[str], list[str]]:
     for name in ("requests_per_minute_action", "burst_action"):
         if contract.take(f"rate_limit.{name}") not in (None, "wait", "reject_immediately"):
             contract.lose(f"rate_limit.{name}", "Responds with 429, without Retry-After.", Severity.HINT)
-    contract.lose("rate_limit.daily_quota", "Has no limit per day.")
-    contract.handled |= {"rate_limit.daily_action"}
+    lose_daily_quota(contract)
     if not rpm and not burst:
         return [], []
     capacity = min(burst or rpm, rpm or burst)
@@ -200,10 +182,9 @@ NGINX = Dialect(
     "nginx",
     "nginx",
     ".conf",
-    "text/plain",
     "live",
     "Put it into conf.d/ and run nginx -s reload: it applies to new requests. Providers "
     f"are verified by {CA_BUNDLE}: change the path if yours is different.",
-    write,
+    make_writer("nginx", _render),
     is_supported=True,
 )

@@ -5,7 +5,7 @@ from typing import Any
 
 from registry.design.record.findings import Severity
 
-from .base import Contract, Dialect, Rendering, Settings, build_rendering, list_contracts, list_non_contract_losses
+from .base import Contract, Dialect, make_writer
 
 THRESHOLD_MARGIN = 0.001
 """opossum opens above the configured percentage, so 100 % would never open it. Subtracting this opens it at the
@@ -13,12 +13,9 @@ design's value.
 """
 
 
-def write(settings: Settings) -> Rendering:
-    """Write the settings as JSON: for each contract, the second argument of `new CircuitBreaker`."""
-    all_contracts = list_contracts(settings)
-    options = {contract.name: _build_options(contract) for contract in all_contracts}
-    losses = [loss for contract in all_contracts for loss in contract.finish("opossum")]
-    return build_rendering(json.dumps(options, indent=2) + "\n", losses, list_non_contract_losses(settings))
+def _render(contracts: list[Contract]) -> str:
+    """Return for each contract the second argument of `new CircuitBreaker`."""
+    return json.dumps({contract.name: _build_options(contract) for contract in contracts}, indent=2) + "\n"
 
 
 def _build_options(contract: Contract) -> dict[str, Any]:
@@ -73,8 +70,7 @@ OPOSSUM = Dialect(
     "opossum",
     "opossum (Node.js)",
     ".json",
-    "application/json",
     "restart",
     "new CircuitBreaker(call, options); create a new circuit breaker to change it.",
-    write,
+    make_writer("opossum", _render, protocols=None),
 )

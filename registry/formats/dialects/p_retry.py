@@ -5,26 +5,12 @@ from typing import Any
 
 from registry.design.record.findings import Severity
 
-from .base import (
-    Contract,
-    Dialect,
-    Rendering,
-    Settings,
-    build_rendering,
-    list_contracts,
-    list_non_contract_losses,
-)
+from .base import Contract, Dialect, make_writer
 from .waits import fit_curve, take_jitter
 
 
-def write(settings: Settings) -> Rendering:
-    all_contracts = list_contracts(settings)
-    text = json.dumps({contract.name: _build_options(contract) for contract in all_contracts}, indent=2) + "\n"
-    return build_rendering(
-        text,
-        [loss for contract in all_contracts for loss in contract.finish("p-retry")],
-        list_non_contract_losses(settings),
-    )
+def _render(contracts: list[Contract]) -> str:
+    return json.dumps({contract.name: _build_options(contract) for contract in contracts}, indent=2) + "\n"
 
 
 def _build_options(contract: Contract) -> dict[str, Any]:
@@ -53,5 +39,10 @@ def _build_options(contract: Contract) -> dict[str, Any]:
 
 
 P_RETRY = Dialect(
-    "p-retry", "p-retry (Node.js)", ".json", "application/json", "restart", "pRetry(call, options[contract]).", write
+    "p-retry",
+    "p-retry (Node.js)",
+    ".json",
+    "restart",
+    "pRetry(call, options[contract]).",
+    make_writer("p-retry", _render, protocols=None),
 )

@@ -4,10 +4,11 @@ from typing import Any
 
 import yaml
 
+from registry.design.record.contracts import HTTP
 from registry.design.record.findings import Severity
 
 from . import units
-from .base import Contract, Dialect, Rendering, Settings, build_rendering, list_contracts, list_non_contract_losses
+from .base import Contract, Dialect, Rendering, Settings, build_rendering, list_contracts
 from .operations import describe_operations, take_operations, use_common_connections
 from .waits import fit_curve, take_jitter
 
@@ -16,10 +17,8 @@ SLOW_CALLS = ("slow_calls_percent", "slow_call_threshold_ms")
 
 
 def write(settings: Settings) -> Rendering:
-    """Write the settings as YAML for Spring Boot."""
     tree, contracts = build_configuration(settings)
-    losses = [loss for contract in contracts for loss in contract.finish("resilience4j")]
-    return build_rendering(yaml.safe_dump(tree, sort_keys=False, width=120), losses, list_non_contract_losses(settings))
+    return build_rendering(yaml.safe_dump(tree, sort_keys=False, width=120), settings, "resilience4j", contracts)
 
 
 def build_configuration(settings: Settings) -> tuple[dict[str, Any], list[Contract]]:
@@ -189,7 +188,7 @@ def _build_time_limiter(contract: Contract) -> dict[str, Any]:
 
 def _build_client_timeouts(contract: Contract) -> dict[str, Any]:
     """Return the connect and read timeouts. They belong to the HTTP client, which is Feign if that is used."""
-    if not contract.speaks_http:
+    if contract.protocol not in HTTP:
         return {}
     timeouts = {
         "connect-timeout": contract.take("timeouts.connect_ms"),
@@ -204,7 +203,6 @@ RESILIENCE4J = Dialect(
     "resilience4j",
     "resilience4j (Spring Boot)",
     ".yml",
-    "application/yaml",
     "restart",
     "Import it in application.yml, or use Spring Cloud Config. A refresh changes the properties, not existing circuit "
     "breakers and retries: on Spring Boot 3, restart, or rebuild them on RefreshScopeRefreshedEvent.",

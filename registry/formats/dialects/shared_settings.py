@@ -1,22 +1,11 @@
 """Contracts with their addresses. If providers share a host, meshes and gateways distinguish them by port and path."""
 
-from collections.abc import Callable, Iterable, Iterator
-from itertools import groupby
+from collections.abc import Callable, Iterable
 from typing import TypeAlias
 
 from registry.design.record.findings import Severity
 
-from .base import (
-    Address,
-    Contract,
-    Loss,
-    Rendering,
-    Settings,
-    build_rendering,
-    list_non_contract_losses,
-    parse_address,
-    split_supported,
-)
+from .base import Address, Contract, Loss, Rendering, Settings, build_rendering, parse_address, split_supported
 
 Target: TypeAlias = tuple[Contract, Address]
 
@@ -44,24 +33,12 @@ def make_proxy_writer(library: str, render: Callable[[list[Target]], str]) -> Ca
     """Return the `write` of a proxy that has a route for each HTTP contract with an endpoint."""
 
     def write(settings: Settings) -> Rendering:
-        contracts, skipped = split_supported(settings, library, lambda contract: contract.speaks_http)
+        contracts, skipped = split_supported(settings, library)
         targets = [(contract, provider) for contract in contracts if (provider := parse_address(contract))]
         skipped += [loss for contract in contracts for loss in contract.losses]
-        text = render(targets)
-        return build_rendering(
-            text,
-            [loss for contract, _ in targets for loss in contract.finish(library)],
-            skipped,
-            list_non_contract_losses(settings),
-        )
+        return build_rendering(render(targets), settings, library, [contract for contract, _ in targets], skipped)
 
     return write
-
-
-def group_by_host(targets: Iterable[Target]) -> Iterator[tuple[str, list[Target]]]:
-    """Group the contracts by host."""
-    for host, group in groupby(targets, key=lambda target: target[1].host):
-        yield host, list(group)
 
 
 def _order_longest_path_first(target: Target) -> tuple[str, int, str]:

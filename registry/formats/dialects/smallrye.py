@@ -5,20 +5,17 @@ from typing import Any
 
 from registry.design.record.findings import Severity
 
-from .base import Contract, Dialect, Rendering, Settings, build_rendering, list_contracts, list_non_contract_losses
+from .base import Contract, Dialect, make_writer
 from .waits import Curve, fit_curve
 
 
-def write(settings: Settings) -> Rendering:
-    """Write the settings as properties."""
-    all_contracts = list_contracts(settings)
+def _render(contracts: list[Contract]) -> str:
     lines = [
         f'smallrye.faulttolerance."{contract.name}".{name}={_format_value(value)}'
-        for contract in all_contracts
+        for contract in contracts
         for name, value in _list_properties(contract)
     ]
-    losses = [loss for contract in all_contracts for loss in contract.finish("SmallRye")]
-    return build_rendering("\n".join(lines) + "\n", losses, list_non_contract_losses(settings))
+    return "\n".join(lines) + "\n"
 
 
 def _format_value(value: Any) -> str:
@@ -129,19 +126,16 @@ def _list_breaker_properties(contract: Contract) -> Iterator[tuple[str, Any]]:
 def _list_limit_properties(contract: Contract) -> Iterator[tuple[str, Any]]:
     limit = contract.take("rate_limit.requests_per_minute")
     burst = contract.peek("rate_limit.burst_per_second")
-    if limit:
-        yield "rate-limit.value", limit
-        yield "rate-limit.window", 60
+    if limit or burst:
+        yield "rate-limit.value", limit or burst
+        yield "rate-limit.window", 60 if limit else 1
         yield "rate-limit.window-unit", "seconds"
         yield "rate-limit.type", "rolling"
+    if limit:
         contract.lose("rate_limit.requests_per_minute", "Each process counts separately.", Severity.HINT)
         contract.lose("rate_limit.burst_per_second", "Omitted: a guard has only one limit.")
     elif burst:
         contract.take("rate_limit.burst_per_second")
-        yield "rate-limit.value", burst
-        yield "rate-limit.window", 1
-        yield "rate-limit.window-unit", "seconds"
-        yield "rate-limit.type", "rolling"
     contract.lose("rate_limit.daily_quota", "Omitted: a guard has only one limit.")
     for name in ("requests_per_minute_action", "burst_action", "daily_action"):
         if contract.take(f"rate_limit.{name}") == "wait":
@@ -152,9 +146,8 @@ SMALLRYE = Dialect(
     "smallrye",
     "SmallRye (Quarkus, MicroProfile)",
     ".properties",
-    "text/plain",
     "restart",
     'Add it to application.properties and use @ApplyGuard("<contract>"). Create the guard with each strategy named '
     "here, and its retry with exponential backoff: others are ignored. It reads its configuration only once.",
-    write,
+    make_writer("SmallRye", _render, protocols=None),
 )

@@ -9,14 +9,7 @@ from registry.design.record.findings import Severity
 from registry.design.record.policy import DAY_MS
 
 from . import units
-from .base import (
-    ONLY_SAFE,
-    SAFE_METHODS,
-    TRIGGERS,
-    Address,
-    Contract,
-    Dialect,
-)
+from .base import ONLY_SAFE, SAFE_METHODS, TRIGGERS, Address, Contract, Dialect
 from .nginx import get_idle_timeout
 from .operations import describe_operations, take_operations
 from .resilience4j import build_breaker_properties, format_property_key
@@ -115,7 +108,6 @@ SPRING_CLOUD_GATEWAY = Dialect(
     "spring-cloud-gateway",
     "Spring Cloud Gateway",
     ".yml",
-    "application/yaml",
     "restart",
     "Import it in application.yml of version 4.3 or later, with the reactive resilience4j starter. Services use the "
     "contract's name as host.",

@@ -7,10 +7,7 @@ import yaml
 from registry.design.record.findings import Severity
 
 from . import units
-from .base import (
-    Contract,
-    Dialect,
-)
+from .base import Contract, Dialect
 from .nginx import get_idle_timeout
 from .parts import take_token_bucket
 from .shared_settings import Target, make_proxy_writer
@@ -98,7 +95,6 @@ TRAEFIK = Dialect(
     "traefik",
     "Traefik",
     ".yaml",
-    "application/yaml",
     "live",
     "For the file provider of version 3.7 or later. Services call an internal entry point named providers, with the "
     "contract's name as host.",

@@ -5,7 +5,7 @@ from typing import Any
 
 from registry.design.record.findings import Severity
 
-from .base import Contract, Dialect, Rendering, Settings, build_rendering, list_non_contract_losses, split_supported
+from .base import Contract, Dialect, make_writer
 from .waits import Curve
 
 RETRY_AFTER_STATUSES = frozenset({413, 429, 503})
@@ -13,12 +13,9 @@ RETRY_AFTER_STATUSES = frozenset({413, 429, 503})
 COMMON_STATUSES = frozenset({429, 503})
 
 
-def write(settings: Settings) -> Rendering:
-    """Write the settings as JSON, for `Retry(**arguments["retry"])` and `Timeout(**arguments["timeout"])`."""
-    contracts, skipped = split_supported(settings, "urllib3", lambda contract: contract.speaks_http)
-    document = {contract.name: _build_arguments(contract) for contract in contracts}
-    losses = [loss for contract in contracts for loss in contract.finish("urllib3")]
-    return build_rendering(json.dumps(document, indent=2) + "\n", losses, skipped, list_non_contract_losses(settings))
+def _render(contracts: list[Contract]) -> str:
+    """Return JSON for `Retry(**arguments["retry"])` and `Timeout(**arguments["timeout"])`."""
+    return json.dumps({contract.name: _build_arguments(contract) for contract in contracts}, indent=2) + "\n"
 
 
 def _build_arguments(contract: Contract) -> dict[str, Any]:
@@ -43,12 +40,8 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
     arguments["status_forcelist"] = statuses
     arguments["respect_retry_after_header"] = _heeds_retry_after(contract, statuses)
     # null allows all methods. Without this argument, POST is never retried.
-    if contract.peek("idempotent"):
+    if contract.is_idempotent(otherwise="Retries GET, HEAD, PUT, DELETE, OPTIONS and TRACE only."):
         arguments["allowed_methods"] = None
-    else:
-        contract.assume(
-            "idempotent", "Retries GET, HEAD, PUT, DELETE, OPTIONS and TRACE only.", "Not marked as idempotent"
-        )
     arguments |= _build_backoff(contract)
     return arguments | {"raise_on_status": False}
 
@@ -117,8 +110,7 @@ URLLIB3 = Dialect(
     "urllib3",
     "urllib3 and requests (Python)",
     ".json",
-    "application/json",
     "restart",
     "Retry(**…) and Timeout(**…) are passed to each request or adapter: create new ones to change them.",
-    write,
+    make_writer("urllib3", _render),
 )

@@ -6,25 +6,18 @@ from pathlib import Path
 
 from registry.design.record.findings import Severity
 
-from ..base import Contract, Dialect, Rendering, Settings, build_rendering, list_non_contract_losses, split_supported
+from ..base import Contract, Dialect, make_writer
 from . import values
 from .values import Values
 
 
 def _make_dialect(name: str, label: str, ending: str, read: Callable[[Contract], Values], how: str) -> Dialect:
-    def write(settings: Settings) -> Rendering:
-        contracts, skipped = split_supported(settings, name, lambda contract: contract.speaks_http)
+    def render(contracts: list[Contract]) -> str:
         # The table only contains slugs, numbers and booleans, so it can't end the literal around it.
         table = json.dumps({contract.name: read(contract) for contract in contracts}, indent=2)
-        source = Path(__file__).with_name(f"{name}{ending}.txt").read_text().replace("TABLE", table)
-        return build_rendering(
-            source,
-            [loss for contract in contracts for loss in contract.finish(name)],
-            skipped,
-            list_non_contract_losses(settings),
-        )
+        return Path(__file__).with_name(f"{name}{ending}.txt").read_text().replace("TABLE", table)
 
-    return Dialect(name, label, ending, "text/plain", "restart", how, write)
+    return Dialect(name, label, ending, "restart", how, make_writer(name, render))
 
 
 def _read_for_got(contract: Contract) -> Values:
@@ -42,12 +35,7 @@ def _read_for_axios(contract: Contract) -> Values:
 
 
 def _read_for_cockatiel(contract: Contract) -> Values:
-    contract.lose_part("rate_limit", "Has no rate limit.")
-    options = (
-        values.read_retries(contract)
-        | values.read_timeouts(contract, "attemptMs", "totalMs")
-        | values.read_breaker(contract)
-    )
+    options = _read_without_limits(contract)
     if "failurePercent" in options:
         contract.lose("circuit_breaker.window_seconds", "The window only moves on with calls.", Severity.HINT)
     if options.pop("halfOpenCalls", 1) != 1:
@@ -66,7 +54,7 @@ def _read_for_failsafe(contract: Contract) -> Values:
     return options | values.read_breaker(contract) | values.read_limits(contract)
 
 
-def _read_for_gobreaker(contract: Contract) -> Values:
+def _read_without_limits(contract: Contract) -> Values:
     contract.lose_part("rate_limit", "Has no rate limit.")
     return (
         values.read_retries(contract)
@@ -100,4 +88,4 @@ TENACITY = _make_dialect(
     "response.",
 )
 FAILSAFE_GO = _make_dialect("failsafe-go", "failsafe-go (Go)", ".go", _read_for_failsafe, GO_CALL)
-GOBREAKER = _make_dialect("gobreaker", "gobreaker and backoff (Go)", ".go", _read_for_gobreaker, GO_CALL)
+GOBREAKER = _make_dialect("gobreaker", "gobreaker and backoff (Go)", ".go", _read_without_limits, GO_CALL)
