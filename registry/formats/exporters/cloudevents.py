@@ -21,7 +21,6 @@ def write_batch(record: DesignRecord, cover: Cover) -> str:
 
 
 def build_envelope_schema(event: Event, data: dict[str, str] | None) -> dict[str, Any]:
-    """Return the JSON Schema of the whole event."""
     return {
         "type": "object",
         "required": ["specversion", "id", "source", "type"],

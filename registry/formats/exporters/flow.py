@@ -80,7 +80,6 @@ class Channel:
     dead_letter: str | None
 
     def list_links(self, side: Side) -> list[Link]:
-        """Return the links on one side."""
         return [link for link in self.links if link.service.side == side]
 
 
@@ -98,7 +97,6 @@ class Flow:
     """By slug. A system that isn't among them is shown by its slug."""
 
     def list_services(self, side: Side) -> list[Service]:
-        """Return the services on one side, in order."""
         return [service for service in self.services if service.side == side]
 
 
@@ -200,14 +198,10 @@ class _FlowBuilder:
 
     def build_channels(self, topics: list[Topic], amqp_topics: dict[str | None, Topic | None]) -> list[Channel]:
         topology = self.record.topology
-        channels = [self.build_channel(topic, topics, amqp_topics) for topic in topics]
-        if not channels and topology.queue:
-            channels = [
-                self.build_channel(
-                    Topic(name=topology.queue, dead_letter=topology.dead_letter_queue), topics, amqp_topics
-                )
-            ]
-        return channels
+        if not topics and topology.queue:
+            queue = Topic(name=topology.queue, dead_letter=topology.dead_letter_queue)
+            return [self.build_channel(queue, topics, amqp_topics)]
+        return [self.build_channel(topic, topics, amqp_topics) for topic in topics]
 
     def build_channel(self, topic: Topic, topics: list[Topic], amqp_topics: dict[str | None, Topic | None]) -> Channel:
         events = _list_topic_events(topic, self.record.events, topics)

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Literal
 
-from .svg_text import Text, escape_xml, format_coord
+from .svg_text import Text, escape_xml, format_coord, format_coords, render_path, render_rect
 
 Shape = Literal["box", "store", "queue", "files", "pill"]
 Point = tuple[float, float]
@@ -21,6 +21,7 @@ HEADER = 40.0
 MARGIN = 2.0
 ROW_HEIGHT = 62.0
 TRACK = 9.0
+CORNER_RADIUS = 6.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +42,6 @@ class Node:
 
     @property
     def preferred_width(self) -> float:
-        """The preferred width."""
         extra = 18.0 if self.shape in ("queue", "files") else 0.0
         return max(text.width for text in self.texts) + 2 * PAD + extra
 
@@ -85,12 +85,9 @@ class Box:
     def _render_shape(self) -> str:
         x, y, w, h = self.x, self.y, self.width, self.height
         if self.node.shape == "store":
-            curve = f"a{format_coord(w / 2)} 7 0 0 0 {format_coord(w)} 0"
-            body = (
-                f"M{format_coord(x)} {format_coord(y + 7)}{curve}v{format_coord(h - 14)}a{format_coord(w / 2)} 7 "
-                f"0 0 1 {format_coord(-w)} 0z"
-            )
-            top = f"M{format_coord(x)} {format_coord(y + 7)}a{format_coord(w / 2)} 7 0 0 1 {format_coord(w)} 0"
+            start, arc = f"M{format_coords(x, y + 7)}", f"a{format_coord(w / 2)} 7 0 0"
+            body = f"{start}{arc} 0 {format_coord(w)} 0v{format_coord(h - 14)}{arc} 1 {format_coord(-w)} 0z"
+            top = f"{start}{arc} 1 {format_coord(w)} 0"
             return render_path(body, "topo-shape") + render_path(top, "topo-shape")
         if self.node.shape == "queue":
             tall = f"{format_coord(h / 2)}"
@@ -101,31 +98,10 @@ class Box:
             end = f"M{format_coord(self.right - 7)} {format_coord(y)}a7 {tall} 0 0 0 0 {format_coord(h)}"
             return render_path(body, "topo-shape") + render_path(end, "topo-line")
         if self.node.shape == "files":
-            body = (
-                f"M{format_coord(x)} {format_coord(y)}h{format_coord(w - 14)}l14 "
-                f"14v{format_coord(h - 14)}h{format_coord(-w)}z"
-            )
+            body = f"M{format_coords(x, y)}h{format_coord(w - 14)}l14 14v{format_coord(h - 14)}h{format_coord(-w)}z"
             fold = f"M{format_coord(self.right - 14)} {format_coord(y)}v14h14"
             return render_path(body, "topo-shape") + render_path(fold, "topo-line")
-        radius = format_coord(h / 2 if self.node.shape == "pill" else 8)
-        size = (
-            f'x="{format_coord(x)}" y="{format_coord(y)}" width="{format_coord(w)}" height="{format_coord(h)}" '
-            f'rx="{radius}"'
-        )
-        return f'<rect class="topo-shape" {size} fill="none" stroke="currentColor"/>'
-
-
-def render_svg(css: str, size: Point, title: str, description: str, body: str) -> str:
-    """Return a complete SVG with a title and a description."""
-    width, height = format_coord(size[0]), format_coord(size[1])
-    place = f'viewBox="0 0 {width} {height}" width="{width}" height="{height}"'
-    start = f'<svg xmlns="http://www.w3.org/2000/svg" class="{css}" role="img" {place} fill="currentColor">'
-    return f"{start}<title>{escape_xml(title)}</title><desc>{escape_xml(description)}</desc>{body}</svg>"
-
-
-def render_path(data: str, css: str) -> str:
-    """Return an SVG path, which has the color of the text if there is no stylesheet."""
-    return f'<path class="{css}" d="{data}" fill="none" stroke="currentColor"/>'
+        return render_rect("topo-shape", x, y, w, h, radius=h / 2 if self.node.shape == "pill" else 8)
 
 
 @dataclass(frozen=True, slots=True)
@@ -147,19 +123,16 @@ class Edge:
         return f'<g class="{f"topo-edge {self.css}".strip()}">{line}{arrow}</g>'
 
 
-def build_rounded_path(points: list[Point], radius: float = 6.0) -> str:
+def build_rounded_path(points: list[Point]) -> str:
     """Return an SVG path through right-angled `points` with rounded corners."""
-    parts = [f"M{format_coord(points[0][0])} {format_coord(points[0][1])}"]
+    parts = [f"M{format_coords(*points[0])}"]
     for before, (x, y), after in zip(points, points[1:], points[2:], strict=False):
-        r_in = min(radius, (abs(x - before[0]) + abs(y - before[1])) / 2)
-        r_out = min(radius, (abs(after[0] - x) + abs(after[1] - y)) / 2)
+        r_in = min(CORNER_RADIUS, (abs(x - before[0]) + abs(y - before[1])) / 2)
+        r_out = min(CORNER_RADIUS, (abs(after[0] - x) + abs(after[1] - y)) / 2)
         r = min(r_in, r_out)
         near, far = _step_towards((x, y), before, r), _step_towards((x, y), after, r)
-        parts.append(
-            f"L{format_coord(near[0])} {format_coord(near[1])}Q{format_coord(x)} {format_coord(y)} "
-            f"{format_coord(far[0])} {format_coord(far[1])}"
-        )
-    parts.append(f"L{format_coord(points[-1][0])} {format_coord(points[-1][1])}")
+        parts.append(f"L{format_coords(*near)}Q{format_coords(x, y, *far)}")
+    parts.append(f"L{format_coords(*points[-1])}")
     return "".join(parts)
 
 
@@ -187,7 +160,6 @@ class Column:
             rows.append(row)
 
     def is_occupied(self, row: int) -> bool:
-        """Whether a box covers `row`."""
         return any(first <= row <= last for first, last in (self.run(key) for key in self.nodes))
 
     def run(self, key: str) -> tuple[int, int]:
@@ -218,7 +190,6 @@ class Grid:
         self.columns = columns
         self.zones = zones
         self.heights: list[float] = []
-        self.gaps: dict[str, float] = {}
         self.boxes: dict[str, Box] = {}
         self.zone_bounds: dict[str, tuple[float, float]] = {}
 
@@ -228,7 +199,6 @@ class Grid:
         return len(self.heights) - 1
 
     def get_top(self, row: int) -> float:
-        """Return the upper edge of `row`."""
         return MARGIN + HEADER + sum(self.heights[:row]) + ROW_GAP * row
 
     def get_middle(self, row: int) -> float:

@@ -6,7 +6,6 @@ from collections.abc import Mapping
 from functools import cache
 from pathlib import Path
 
-from markdown_it import MarkdownIt
 from markdown_it.token import Token
 
 from registry.design.attached_files import DOWNLOAD, detect_media_type
@@ -14,7 +13,7 @@ from registry.design.record import DesignRecord
 from registry.design.record.documents import hash_content
 
 from .markdown import Cover, write_markdown
-from .note_html import render_note
+from .note_html import get_parser, render_note
 from .saga import render_saga_svg
 from .svg_text import escape_xml
 from .topology import render_topology_svg
@@ -30,10 +29,11 @@ def write_html(record: DesignRecord, cover: Cover) -> str:
     title = f"{cover.name} {cover.version}"
     # The text of notes isn't escaped, so it only enters the page through the sanitiser.
     without_texts = tuple(note.model_copy(update={"text": None}) for note in record.notes)
-    tokens = _get_parser().parse(write_markdown(record.model_copy(update={"notes": without_texts}), cover))
+    # The exporter escapes everything except its own <br> elements, so text cannot become markup. Tests verify this.
+    tokens = get_parser().parse(write_markdown(record.model_copy(update={"notes": without_texts}), cover))
     outline = _build_outline(tokens)
-    _insert_diagrams(tokens, _render_diagrams(record))
-    body = str(_get_parser().renderer.render(tokens, _get_parser().options, {}))
+    _insert_diagrams(tokens, {"2": render_topology_svg(record), "5.2": render_saga_svg(record)})
+    body = str(get_parser().renderer.render(tokens, get_parser().options, {}))
     body = body.replace("<table>", '<div class="table" tabindex="0"><table>').replace("</table>", "</table></div>")
     body = _insert_notes(body, record, cover.load_material(record).files) if record.notes else body
     first = body.index("<h2")
@@ -63,11 +63,6 @@ def _insert_notes(body: str, record: DesignRecord, files: Mapping[str, bytes]) -
     return _END_OF_NOTE.sub(render, body)
 
 
-def _render_diagrams(record: DesignRecord) -> dict[str, str]:
-    """Return the SVG diagrams by the number of their section."""
-    return {"2": render_topology_svg(record), "5.2": render_saga_svg(record)}
-
-
 def build_page_css(name: str, version: str, record_hash: str) -> str:
     """Return CSS for the margins of printed pages, with the name, the version, the hash and the page number."""
     return (
@@ -93,12 +88,6 @@ def _load_style() -> str:
     return (CSS / "paper.css").read_text() + (CSS / "diagrams.css").read_text()
 
 
-@cache
-def _get_parser() -> MarkdownIt:
-    # The exporter escapes everything except its own <br> elements, so text cannot become markup. Tests verify this.
-    return MarkdownIt("commonmark", {"html": True}).enable(["table", "strikethrough"])
-
-
 def _build_outline(tokens: list[Token]) -> str:
     """Return a list of the headings down to the third level, and give each heading an ID for links."""
     items: list[str] = []
@@ -120,7 +109,7 @@ def _build_outline(tokens: list[Token]) -> str:
 
 
 def _insert_diagrams(tokens: list[Token], pictures: dict[str, str]) -> None:
-    """Replace the Mermaid text in the document with SVG diagrams, and keep captions together with their content."""
+    """Replace Mermaid text with the SVG for its section's number, and keep captions together with their content."""
     number = ""
     for index, token in enumerate(tokens):
         if token.type == "heading_open":

@@ -24,7 +24,6 @@ class Mermaid:
         return key in self.ids
 
     def write_node(self, key: str, *lines: str, shape: tuple[str, str] = ("[", "]")) -> str:
-        """Return a node with its lines of text."""
         text = "<br/>".join(self.escape_text(line) for line in lines)
         return f'{self.get_id(key)}{shape[0]}"{text}"{shape[1]}'
 
@@ -42,12 +41,10 @@ _SPECIAL_CHARACTERS = re.compile(
 
 
 def write_flowchart(flow: Flow) -> Iterator[str]:
-    """Yield the lines of the flowchart."""
     chart = Mermaid()
     yield "flowchart LR"
     for side in SIDES:
-        systems = [service for service in flow.services if service.side == side]
-        names = ", ".join(service.key for service in systems if service.kind == "service")
+        names = ", ".join(service.key for service in flow.list_services(side) if service.kind == "service")
         nodes = list(_write_side(flow, side, chart))
         if nodes:
             yield f'    subgraph {side.capitalize()}Side["{chart.escape_text(side.capitalize() + " — " + names)}"]'
@@ -62,10 +59,8 @@ def write_flowchart(flow: Flow) -> Iterator[str]:
 def _write_side(flow: Flow, side: Side, chart: Mermaid) -> Iterator[str]:
     for service in flow.list_services(side):
         yield f"        {chart.write_node('service ' + service.key, service.title)}"
-    for call in _iter_contract_sides(flow):
-        if call[1] == side:
-            name = call[0]
-            contract = call[2]
+    for name, policy_side, contract in _iter_contract_sides(flow):
+        if policy_side == side:
             if facts := summarize_breaker(contract.policy.circuit_breaker):
                 yield f"        {chart.write_node('breaker ' + name, 'Circuit Breaker', *facts)}"
             if facts := summarize_retry(contract.policy.retry):
@@ -113,7 +108,7 @@ def _write_edges(flow: Flow, chart: Mermaid) -> Iterator[str]:
 
 def _write_call(call: Call, chart: Mermaid) -> Iterator[str]:
     label = f'|"{chart.escape_text(call.name + " " + call.protocol)}"|'
-    chain = ["service " + call.caller.key, *_list_policy_nodes(call.name, call.contract, chart)]
+    chain = ["service " + call.caller.key, *filter(chart.knows, (f"breaker {call.name}", f"retry {call.name}"))]
     ids = [chart.get_id(key) for key in chain]
     yield from (f"    {a} --> {b}" for a, b in itertools.pairwise(ids))
     callee = chart.get_id("service " + call.callee.key)
@@ -124,10 +119,6 @@ def _write_call(call: Call, chart: Mermaid) -> Iterator[str]:
     first, second = (middle, ids[-1]) if call.contract.protocol == "amqp" else (ids[-1], middle)
     yield f"    {first} -->{label} {second}"
     yield f"    {callee} -->|Write| {middle}" if call.is_handed_over else f"    {middle} --> {callee}"
-
-
-def _list_policy_nodes(name: str, contract: Contract, chart: Mermaid) -> list[str]:
-    return [key for key in (f"breaker {name}", f"retry {name}") if chart.knows(key)]
 
 
 def _write_channel(channel: Channel, chart: Mermaid, alert: str | None) -> Iterator[str]:

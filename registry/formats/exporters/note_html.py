@@ -31,12 +31,12 @@ _HEADING = re.compile(r"<(/?)h([1-6])>")
 
 def render_note(text: str, addresses: Mapping[str, str], *, heading_level: int) -> str:
     """Return the HTML, with headings from `heading_level` on. `addresses` has the URL of each attachment by name."""
-    tokens = _get_parser().parse(text)
+    tokens = get_parser().parse(text)
     for token in tokens:
         for part in (token, *(token.children or ())):
             _prepare(part, addresses)
     safe_html = nh3.clean(
-        _get_parser().renderer.render(tokens, _get_parser().options, {}),
+        get_parser().renderer.render(tokens, get_parser().options, {}),
         tags=TAGS,
         attributes=ATTRIBUTES,
         allowed_classes={"code": {MERMAID_CLASS}},
@@ -51,7 +51,7 @@ def render_note(text: str, addresses: Mapping[str, str], *, heading_level: int) 
 
 
 @cache
-def _get_parser() -> MarkdownIt:
+def get_parser() -> MarkdownIt:
     return MarkdownIt("commonmark", {"html": True}).enable(["table", "strikethrough"])
 
 

@@ -8,7 +8,7 @@ from typing import Any
 
 from registry.design.definitions import paths
 from registry.design.record import DesignRecord
-from registry.design.record.contracts import Operation, Response
+from registry.design.record.contracts import Operation
 from registry.design.record.events import Event
 from registry.design.record.testing import Pact
 
@@ -90,18 +90,14 @@ def _build_http_interaction(operation: Operation) -> dict[str, Any] | None:
         rule = {"combine": "AND", "matchers": [{"match": "regex", "regex": f"^{paths.to_regex(path)}$"}]}
         request["matchingRules"] = {"path": rule}
     if (body := _load_json(operation.request_example)) is not None:
-        request |= _build_body(body, JSON)
+        request |= _build_body(body)
+    response_body = {} if example is None else _build_body(example) | {"matchingRules": {"body": BY_TYPE}}
     return {
         "type": "Synchronous/HTTP",
         "description": f"{operation.name or operation.path}: {operation.summary or response.status}",
         "request": request,
-        "response": _build_response(response, example),
+        "response": {"status": response.status, **response_body},
     }
-
-
-def _build_response(response: Response, example: Any) -> dict[str, Any]:
-    body = {} if example is None else _build_body(example, JSON) | {"matchingRules": {"body": BY_TYPE}}
-    return {"status": response.status, **body}
 
 
 def _build_message_interaction(event: Event) -> dict[str, Any] | None:
@@ -117,11 +113,8 @@ def _build_message_interaction(event: Event) -> dict[str, Any] | None:
     }
 
 
-def _build_body(content: Any, media_type: str) -> dict[str, Any]:
-    return {
-        "headers": {"Content-Type": [media_type]},
-        "body": {"content": content, "contentType": media_type, "encoded": False},
-    }
+def _build_body(content: Any) -> dict[str, Any]:
+    return {"headers": {"Content-Type": [JSON]}, "body": {"content": content, "contentType": JSON, "encoded": False}}
 
 
 def _fill_path(path: str, example: Any) -> str:

@@ -8,9 +8,9 @@ from typing import Literal
 from registry.design.record import DesignRecord
 from registry.design.record.saga import Saga, SagaStep
 
-from .grid import Edge, Point, render_svg
+from .grid import Edge, Point
 from .mermaid import Mermaid
-from .svg_text import Text, format_coord
+from .svg_text import Text, format_attributes, render_rect, render_svg
 
 MARGIN = 8.0
 HEAD = 38.0
@@ -35,12 +35,10 @@ class Message:
 
     @property
     def height(self) -> float:
-        """The height of the message with its text."""
         return {"done": 28.0, "failed": 28.0, "note": 50.0}.get(self.kind, 54.0 if self.detail else 40.0)
 
     @property
     def preferred_width(self) -> float:
-        """The preferred width of the text along the arrow."""
         return max(Text(f"10. {self.text}", "", 12, bold=True).width, Text(self.detail, "", 11).width)
 
 
@@ -102,7 +100,9 @@ def _render_svg(saga: Saga) -> str:
         svg for name, text in zip(names, heads, strict=True) for svg in _render_lifeline(places[name], text, height)
     ]
     y = top
-    for count, message in _number_messages(messages):
+    count = 0
+    for message in messages:
+        count += message.kind in ("step", "undo")
         parts += _render_message(message, count, y, places, (left, right))
         y += message.height
     return render_svg("saga", (width, height + MARGIN), f"Saga led by {names[0]}", _describe_saga(saga), "".join(parts))
@@ -113,7 +113,6 @@ def _build_head(name: str) -> Text:
 
 
 def _measure_half_width(head: Text) -> float:
-    """Return half the width of a participant's box."""
     return min(head.width, MAX_NAME_WIDTH) / 2 + 14
 
 
@@ -135,23 +134,10 @@ def _place_lifelines(names: list[str], messages: list[Message]) -> dict[str, flo
 
 def _render_lifeline(x: float, name: Text, height: float) -> Iterator[str]:
     half = _measure_half_width(name)
-    box = (
-        f'x="{format_coord(x - half)}" y="{format_coord(MARGIN)}" width="{format_coord(half * 2)}" '
-        f'height="{format_coord(HEAD)}" rx="8"'
-    )
-    line = (
-        f'x1="{format_coord(x)}" y1="{format_coord(MARGIN + HEAD)}" x2="{format_coord(x)}" y2="{format_coord(height)}"'
-    )
+    line = format_attributes(x1=x, y1=MARGIN + HEAD, x2=x, y2=height)
     yield f'<line class="saga-life" {line} stroke="currentColor"/>'
-    yield f'<g class="topo-node is-service"><rect class="topo-shape" {box} fill="none" stroke="currentColor"/>'
+    yield '<g class="topo-node is-service">' + render_rect("topo-shape", x - half, MARGIN, half * 2, HEAD, radius=8)
     yield name.render_at(x, MARGIN + HEAD / 2 + 4.5, MAX_NAME_WIDTH) + "</g>"
-
-
-def _number_messages(messages: list[Message]) -> Iterator[tuple[int, Message]]:
-    count = 0
-    for message in messages:
-        count += message.kind in ("step", "undo")
-        yield count, message
 
 
 def _render_message(message: Message, count: int, y: float, places: dict[str, float], ends: Point) -> Iterator[str]:
@@ -197,11 +183,7 @@ def _render_note(message: Message, y: float, ends: Point) -> Iterator[str]:
     text = Text(message.text, "topo-label", 12, bold=True)
     x = ends[0] - 30
     width = max(ends[1] - ends[0] + 60, text.width + 24)
-    box = (
-        f'x="{format_coord(x)}" y="{format_coord(y + 12)}" width="{format_coord(width)}" '
-        f'height="{format_coord(NOTE)}" rx="6"'
-    )
-    yield f'<rect class="saga-note" {box} fill="none" stroke="currentColor"/>'
+    yield render_rect("saga-note", x, y + 12, width, NOTE, radius=6)
     yield text.render_at(x + width / 2, y + 12 + NOTE / 2 + 4)
 
 
@@ -217,9 +199,9 @@ def _write_mermaid(saga: Saga) -> Iterator[str]:
     chart = Mermaid()
     yield "sequenceDiagram"
     yield "    autonumber"
-    for number_, name in enumerate(_list_participants(saga)):
-        yield f"    participant {_format_participant_id(number_)} as {chart.escape_text(name)}"
-    ids = {name: _format_participant_id(index) for index, name in enumerate(_list_participants(saga))}
+    ids = {name: f"S{index}" if index else "O" for index, name in enumerate(_list_participants(saga))}
+    for name, participant_id in ids.items():
+        yield f"    participant {participant_id} as {chart.escape_text(name)}"
     yield ""
     for message in _iter_messages(saga):
         if message.kind == "note":
@@ -228,7 +210,3 @@ def _write_mermaid(saga: Saga) -> Iterator[str]:
         arrow = "-->>" if message.kind in ("done", "failed") else "->>"
         label = ": ".join(chart.escape_text(text) for text in (message.text, message.detail) if text)
         yield f"    {ids[message.sender]}{arrow}{ids[message.receiver]}: {label}"
-
-
-def _format_participant_id(index: int) -> str:
-    return f"S{index}" if index else "O"

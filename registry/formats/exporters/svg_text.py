@@ -1,4 +1,4 @@
-"""Estimates the width of text without a font, which is sufficient to lay out diagrams on the server."""
+"""Writes SVG. The width of text is estimated without a font, which is sufficient to lay out diagrams on the server."""
 
 import functools
 from dataclasses import dataclass
@@ -41,7 +41,6 @@ class Text:
 
     @property
     def width(self) -> float:
-        """The width in pixels."""
         return measure_width(self.text, self.size, bold=self.bold)
 
     def render_at(self, x: float, y: float, max_width: float = float("inf"), anchor: str = "middle") -> str:
@@ -49,17 +48,40 @@ class Text:
         label = truncate_to_width(self.text, max_width, self.size, bold=self.bold)
         title = f"<title>{escape_xml(self.text)}</title>" if label != self.text else ""
         weight = ' font-weight="600"' if self.bold else ""
-        place = (
-            f'x="{format_coord(x)}" y="{format_coord(y)}" text-anchor="{anchor}" font-size="{format_coord(self.size)}"'
-        )
+        place = f'{format_attributes(x=x, y=y)} text-anchor="{anchor}" font-size="{format_coord(self.size)}"'
         return f'<text class="{self.css}" {place}{weight}>{title}{escape_xml(label)}</text>'
 
 
 def escape_xml(text: str) -> str:
-    """Escape text for XML elements and attributes."""
     return escape(text, {'"': "&quot;"})
 
 
 def format_coord(value: float) -> str:
     """Format a coordinate without unnecessary digits."""
     return f"{value:.1f}".rstrip("0").rstrip(".")
+
+
+def format_coords(*values: float) -> str:
+    return " ".join(map(format_coord, values))
+
+
+def format_attributes(**values: float) -> str:
+    return " ".join(f'{name}="{format_coord(value)}"' for name, value in values.items())
+
+
+def render_svg(css: str, size: tuple[float, float], title: str, description: str, body: str) -> str:
+    """Return a complete SVG with a title and a description."""
+    width, height = format_coord(size[0]), format_coord(size[1])
+    place = f'viewBox="0 0 {width} {height}" width="{width}" height="{height}"'
+    start = f'<svg xmlns="http://www.w3.org/2000/svg" class="{css}" role="img" {place} fill="currentColor">'
+    return f"{start}<title>{escape_xml(title)}</title><desc>{escape_xml(description)}</desc>{body}</svg>"
+
+
+def render_rect(css: str, x: float, y: float, width: float, height: float, *, radius: float) -> str:
+    place = format_attributes(x=x, y=y, width=width, height=height, rx=radius)
+    return f'<rect class="{css}" {place} fill="none" stroke="currentColor"/>'
+
+
+def render_path(data: str, css: str) -> str:
+    """Return an SVG path, which has the color of the text if there is no stylesheet."""
+    return f'<path class="{css}" d="{data}" fill="none" stroke="currentColor"/>'

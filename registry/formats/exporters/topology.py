@@ -21,9 +21,9 @@ from .flow import (
     summarize_breaker,
     summarize_retry,
 )
-from .grid import LABEL, LINE, MARGIN, TITLE, TRACK, ZONE_PAD, Box, Column, Edge, Grid, Node, Point, Shape, render_svg
+from .grid import LABEL, LINE, MARGIN, TITLE, TRACK, ZONE_PAD, Box, Column, Edge, Grid, Node, Point, Shape
 from .mermaid import write_flowchart
-from .svg_text import Text, format_coord
+from .svg_text import Text, render_rect, render_svg
 
 ZONES = {
     "consumer": ("consumer", "consumer breaker", "consumer retry"),
@@ -61,12 +61,6 @@ def render_topology_svg(
     return _Drawing(build_flow(record, system_names), live_state).svg()
 
 
-def list_topology_boxes(record: DesignRecord) -> list[Box]:
-    """Return the boxes of the diagram with their positions."""
-    drawing = _Drawing(build_flow(record))
-    return [*drawing.boxes.values(), *([drawing.alert] if drawing.alert else [])]
-
-
 def write_topology_mermaid(record: DesignRecord) -> str:
     """Return the diagram as a Mermaid flowchart in the template's format."""
     return "\n".join(write_flowchart(build_flow(record))) + "\n"
@@ -87,7 +81,7 @@ class _Strand:
 class _Drawing:
     """Builds one diagram: first the rows, then the positions, then the lines."""
 
-    def __init__(self, flow: Flow, live_state: LiveState = NO_LIVE_STATE) -> None:
+    def __init__(self, flow: Flow, live_state: LiveState) -> None:
         self.live_state = live_state
         self.flow = flow
         names = [name for zone in ZONES.values() for name in zone]
@@ -319,12 +313,8 @@ class _Drawing:
     def _render_zones(self) -> Iterator[str]:
         for zone, (left, right) in self.grid.zone_bounds.items():
             width, height = right - left, self.grid.bottom - MARGIN
-            place = (
-                f'x="{format_coord(left)}" y="{format_coord(MARGIN)}" width="{format_coord(width)}" '
-                f'height="{format_coord(height)}" rx="12"'
-            )
             title = self._build_zone_title(zone).render_at(left + 14, MARGIN + 22, width - 28, "start")
-            frame = f'<rect class="topo-frame" {place} fill="none" stroke="currentColor"/>'
+            frame = render_rect("topo-frame", left, MARGIN, width, height, radius=12)
             yield f'<g class="topo-zone is-{zone}">{frame}{title}</g>'
 
     def _render_strand(self, strand: _Strand) -> Iterator[str]:

@@ -57,8 +57,6 @@ class Agreement:
 
 @dataclass(frozen=True, slots=True)
 class System:
-    """A system in the catalog."""
-
     slug: str
     name: str
     team: str = ""
@@ -119,7 +117,6 @@ class Link:
 
     @property
     def criticality(self) -> str:
-        """The highest criticality of the integrations."""
         return max_criticality(agreement.criticality for agreement in self.agreements)
 
     @property
@@ -145,7 +142,6 @@ class Graph:
 
 
 def max_criticality(levels: Iterable[str]) -> str:
-    """Return the highest criticality."""
     return max(levels, key=lambda level: LEVELS.index(level) if level in LEVELS else -1, default="")
 
 

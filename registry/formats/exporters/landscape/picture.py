@@ -7,7 +7,7 @@ from typing import Literal
 
 from ..grid import LINE, Box, Node, Point, Shape
 from ..mermaid import Mermaid
-from ..svg_text import Text, escape_xml, format_coord
+from ..svg_text import Text, escape_xml, format_attributes, format_coord, format_coords
 from .graph import LEVELS, Graph, Link, Place
 from .graphviz import Layout
 
@@ -28,8 +28,6 @@ Address = Callable[[Place | Link], str]
 
 @dataclass(frozen=True, slots=True)
 class LineStatus:
-    """The live state of a line."""
-
     level: Literal["good", "warn", "bad", "unknown"]
     text: str
 
@@ -77,7 +75,7 @@ def render_landscape_svg(
         else:
             role = "is-dim"
         body.append(_render_box(graph, place, layout.nodes[f"n{index}"], address(place), role))
-    size = f'viewBox="{format_coord(-MARGIN)} {format_coord(-MARGIN)} {format_coord(width)} {format_coord(height)}"'
+    size = f'viewBox="{format_coords(-MARGIN, -MARGIN, width, height)}"'
     start = (
         f'<svg xmlns="http://www.w3.org/2000/svg" class="map" role="group" aria-labelledby="map-title" {size} '
         f'width="{format_coord(width)}" height="{format_coord(height)}" fill="currentColor">'
@@ -164,8 +162,7 @@ def _render_bars(level: str, box: Box) -> str:
     x = box.center[0] - box.node.texts[-1].width / 2 - 20
     bottom = box.center[1] + LINE + 4.5
     bars = (
-        f'<rect x="{format_coord(x + index * 4)}" y="{format_coord(bottom - height)}" width="3" '
-        f'height="{format_coord(height)}" '
+        f"<rect {format_attributes(x=x + index * 4, y=bottom - height, width=3, height=height)} "
         f'fill="currentColor" opacity="{1 if index <= LEVELS.index(level) else 0.25}"/>'
         for index, height in enumerate((2.5, 4.5, 6.5, 8.5))
     )
@@ -176,7 +173,7 @@ def _render_line(
     link: Link, curve: list[Point], label: str, status: LineStatus | None, address: str, *, is_highlighted: bool
 ) -> str:
     *points, tip = curve
-    first, *rest = (f"{format_coord(x)} {format_coord(y)}" for x, y in points)
+    first, *rest = (format_coords(x, y) for x, y in points)
     names = ", ".join(agreement.name for agreement in link.agreements)
     title = ": ".join(filter(None, (_describe_line(link), names, status.text if status else "")))
     svg = f"<title>{escape_xml(title)}</title>"

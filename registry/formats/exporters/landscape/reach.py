@@ -54,5 +54,4 @@ def _build_reach(place: Place, previous: Reach, link: Link) -> Reach:
 
 
 def filter_systems(reached: Mapping[str, Reach]) -> list[Reach]:
-    """Return only the systems, without topics."""
     return [reach for reach in reached.values() if reach.place.kind == "system"]

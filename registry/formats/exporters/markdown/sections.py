@@ -32,6 +32,7 @@ from .cells import (
 SIGNS = {"above": ">", "below": "<", "equals": "=="}
 SIDES = {"consumer": "Consumer (caller)", "provider": "Provider (server)"}
 KINDS = {"happy": "Happy path", "error": "Error scenarios", None: "Other scenarios"}
+GUARANTEES = {"strict": "Strict order", "best_effort": "Best-effort", "none": "No ordering"}
 STEPS = """For each consumed event:
 
 1. In one transaction with the effect, insert its ID and consumer group into the table of processed events, under a \
@@ -109,7 +110,7 @@ def write_events(record: DesignRecord) -> Iterator[str]:
     )
     yield write_heading(3, "4.3 Ordering Guarantees")
     order = [
-        (ordering.topic, _format_guarantee(ordering.guarantee), ordering.scope, ordering.notes)
+        (ordering.topic, GUARANTEES.get(ordering.guarantee or ""), ordering.scope, ordering.notes)
         for ordering in record.ordering
     ]
     yield write_table(("Integration", "Ordering", "Scope", "Notes"), order)
@@ -122,10 +123,6 @@ def write_events(record: DesignRecord) -> Iterator[str]:
         ("Store", deduplication.store),
         ("Notes", deduplication.notes),
     )
-
-
-def _format_guarantee(guarantee: str | None) -> str | None:
-    return {"strict": "Strict order", "best_effort": "Best-effort", "none": "No ordering"}.get(guarantee or "")
 
 
 def _write_event(event: Event) -> Iterator[str]:

@@ -10,9 +10,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from registry.design.record import documents
+from registry.formats.exporters.flow import build_flow
 from registry.formats.exporters.grid import Box
 from registry.formats.exporters.saga import render_saga_svg
-from registry.formats.exporters.topology import list_topology_boxes, render_topology_svg, write_topology_mermaid
+from registry.formats.exporters.topology import NO_LIVE_STATE, _Drawing, render_topology_svg, write_topology_mermaid
 
 SVG = "{http://www.w3.org/2000/svg}"
 SNAPSHOT = Path(__file__).with_name("topology.svg")
@@ -106,7 +107,8 @@ def overlap(box: Box, other: Box) -> bool:
 @given(records)
 def test_no_two_boxes_overlap_and_all_lie_in_the_picture(document: dict[str, Any]) -> None:
     record = documents.parse(document)
-    boxes = list_topology_boxes(record)
+    drawing = _Drawing(build_flow(record), NO_LIVE_STATE)
+    boxes = [*drawing.boxes.values(), *filter(None, [drawing.alert])]
     assert [(box.node.key, other.node.key) for box, other in combinations(boxes, 2) if overlap(box, other)] == []
     root = ElementTree.fromstring(render_topology_svg(record))
     width, height = float(root.get("width", 0)), float(root.get("height", 0))
