@@ -9,28 +9,9 @@ from typing import Any, get_args
 from pydantic import TypeAdapter, ValidationError
 
 from registry.design import quantities
-from registry.design.quantities import format_iso
 from registry.design.record import contracts
 from registry.design.record.base import Url
 from registry.support.names import transliterate
-
-__all__ = [
-    "as_dict",
-    "as_list",
-    "as_text",
-    "format_iso",
-    "make_unique",
-    "pick_value",
-    "to_choice",
-    "to_duration",
-    "to_json_text",
-    "to_kebab_case",
-    "to_line",
-    "to_prose",
-    "to_slug",
-    "to_system_name",
-    "to_url",
-]
 
 MAX_CODE_LENGTH = 200_000
 _URL = TypeAdapter(Url)
@@ -97,7 +78,6 @@ def to_prose(value: Any) -> str | None:
 
 
 def to_url(value: Any) -> str | None:
-    """Return a valid web address, or None."""
     try:
         return _URL.validate_python(as_text(value).strip())
     except ValidationError:

@@ -3,9 +3,9 @@
 from typing import Any
 
 from registry.design.record import SECTIONS
-from registry.design.record.findings import InvalidRecord, Problem
 
 from .base import Importer, ImportOptions, ImportResult, accept_nothing
+from .reading.files import refuse
 from .reading.source import read_source
 from .report import ImportReport
 
@@ -24,7 +24,7 @@ def read(text: str, options: ImportOptions) -> ImportResult:
             report.note_left_out((name,), f"{name[:100]} is not a section of a design record.")
     if not document:
         fix = f"Write sections such as {', '.join(SECTIONS[:3])}."
-        raise InvalidRecord([Problem("", "line 1, column 1: contains no section of a design record", fix)])
+        refuse("line 1, column 1: contains no section of a design record", fix)
     return report.finish("record", document)
 
 

@@ -8,7 +8,6 @@ from dataclasses import replace
 from registry.design.definitions import schemas
 from registry.design.definitions.bodies import WITH_JSON, get_body, validate_example
 from registry.design.record import characters, documents, pointers
-from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.rules.base import iter_places
 
 from .base import Importer, ImportOptions, ImportResult, Note
@@ -55,7 +54,6 @@ def read(
 
 
 def get_label(name: str) -> str:
-    """Return the display name of a format."""
     return next((importer.label for importer in IMPORTERS if importer.name == name), name)
 
 
@@ -81,7 +79,7 @@ def _ensure_readable(text: str) -> str:
             f"line {line_number}, column {column}: contains a character that cannot be displayed "
             f"(U+{ord(match[0]):04X})"
         )
-        raise InvalidRecord([Problem("", message, "Remove it.")])
+        refuse(message, "Remove it.")
     return text.removeprefix("\ufeff")
 
 

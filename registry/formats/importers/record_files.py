@@ -7,6 +7,7 @@ from registry.design.record import DesignRecord, documents, pointers
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.rules import house
 
+from .reading.files import refuse
 from .reading.source import Source, read_source
 
 
@@ -30,7 +31,7 @@ def read_record(text: str) -> RecordFile:
     """Raises InvalidRecord, whose problems have their lines."""
     source = read_source(text, is_one_of_many=True)
     if not isinstance(source.value, dict):
-        raise InvalidRecord([Problem("", "is not a design record", "Write sections such as overview and parties.")])
+        refuse("is not a design record", "Write sections such as overview and parties.")
     document = {key: value for key, value in source.value.items() if key != "$schema"}
     name = document.pop("name", "")
     reasons = document.pop("justifications", None) or {}
@@ -52,7 +53,7 @@ def read_house_rules(text: str) -> list[house.HouseRule]:
         return house.parse(source.value)
     except InvalidRecord as error:
         first = _add_lines(error, source).problems[0]
-        raise InvalidRecord([Problem("", f"line {first.line}: {first.path}: {first.message}", first.fix)]) from None
+        refuse(f"line {first.line}: {first.path}: {first.message}", first.fix)
 
 
 def _add_lines(error: InvalidRecord, source: Source) -> InvalidRecord:

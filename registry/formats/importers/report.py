@@ -58,7 +58,6 @@ class ImportReport:
         reference: Callable[[], Iterable[Entry]] | None = None,
         build_api: Callable[[], DescribedApi] | None = None,
     ) -> ImportResult:
-        """Finish the import and return its result."""
         valid_document = drop_invalid_values(document, self.note_left_out)
         understood, left_out = tuple(_sort_notes(self.understood)), tuple(_sort_notes(self.left_out))
         return ImportResult(

@@ -9,7 +9,6 @@ from typing import Any
 
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.contracts import ExchangeType
-from registry.design.record.findings import InvalidRecord, Problem
 
 from ..base import DescribedApi, Group, Importer, ImportOptions, ImportResult, Path, Role, accept_nothing
 from ..coercion import (
@@ -24,7 +23,7 @@ from ..coercion import (
     to_system_name,
     to_url,
 )
-from ..reading.files import MAX_FILE_SIZE
+from ..reading.files import MAX_FILE_SIZE, refuse
 from ..reading.linking import read_linked_source
 from ..reading.source import Source
 from ..reference.asyncapi import iter_entries
@@ -58,6 +57,9 @@ class Channel:
     path: Path
     uses: list[Use] = field(default_factory=list)
 
+    def list_messages(self) -> list[tuple[Any, Path]]:
+        return [(raw, (*self.path, "messages", key)) for key, raw in as_dict(self.value.get("messages")).items()]
+
 
 def read(text: str, options: ImportOptions) -> ImportResult:
     """Read an AsyncAPI 2 or 3 document. Raises InvalidRecord for anything else."""
@@ -66,7 +68,7 @@ def read(text: str, options: ImportOptions) -> ImportResult:
     if version[:2] not in ("2.", "3."):
         line_number = source.get_line(("asyncapi",)) or 1
         message = f"line {line_number}, column 1: names no AsyncAPI version 2 or 3"
-        raise InvalidRecord([Problem("", message, "Write asyncapi: 3.0.0; convert version 1 first.")])
+        refuse(message, "Write asyncapi: 3.0.0; convert version 1 first.")
     return _AsyncApiReader(source, options, is_v2=version[0] == "2").read()
 
 
@@ -127,10 +129,7 @@ class _AsyncApiReader:
     def build_api(self, channels: list[Channel], selected: set[Path]) -> DescribedApi:
         builder = MessageApiBuilder(self.source, self.messages)
         for channel in channels:
-            messages = [
-                (raw, (*channel.path, "messages", key)) for key, raw in as_dict(channel.value.get("messages")).items()
-            ]
-            for use in channel.uses or [Use(True, {}, channel.path, messages)]:
+            for use in channel.uses or [Use(True, {}, channel.path, channel.list_messages())]:
                 servers = list(self.get_channel_servers(channel).values())
                 builder.add(channel.address, channel.value, use, servers, is_socket=self.is_socket(channel))
         return builder.finish({channel.address for channel in channels if channel.path in selected})
@@ -218,12 +217,8 @@ class _AsyncApiReader:
             operation, path = self.schemas.follow(channel.value.get(verb), (*channel.path, verb))
             if isinstance(operation, dict):
                 message, message_path = self.schemas.follow(operation.get("message"), (*path, "message"))
-                choices = as_dict(message).get("oneOf")
-                messages = (
-                    [(choice, (*message_path, "oneOf", i)) for i, choice in enumerate(choices)]
-                    if isinstance(choices, list)
-                    else []
-                )
+                choices = as_list(as_dict(message).get("oneOf"))
+                messages = [(choice, (*message_path, "oneOf", i)) for i, choice in enumerate(choices)]
                 if not messages and isinstance(message, dict):
                     messages = [(message, message_path)]
                 channel.uses.append(Use(sends, operation, path, messages))
@@ -255,10 +250,7 @@ class _AsyncApiReader:
         if isinstance(message_refs, list):
             messages = [(message, (*path, "messages", index)) for index, message in enumerate(message_refs)]
         else:
-            messages = [
-                (message, (*channel_path, "messages", name))
-                for name, message in as_dict(channel.value.get("messages")).items()
-            ]
+            messages = channel.list_messages()
         channel.uses.append(Use(sends, operation, path, messages))
 
     def get_servers(self) -> dict[str, dict[str, Any]]:
@@ -392,10 +384,7 @@ class _AsyncApiReader:
         self.report.note_taken(path, f"contracts[{self.app}].definition.frames[{name}]", f"Frame {name[:100]}")
 
     def read_socket_contract(self) -> Iterator[dict[str, Any]]:
-        servers = {
-            name: as_dict(self.schemas.follow(raw, ("servers", name))[0])
-            for name, raw in as_dict(self.value.get("servers")).items()
-        }
+        servers = self.get_servers()
         used = {name: server for name, server in servers.items() if as_text(server.get("protocol")) in SOCKET_PROTOCOLS}
         if not self.frames:
             return

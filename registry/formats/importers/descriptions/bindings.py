@@ -5,7 +5,9 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from ..coercion import as_dict, format_iso, pick_value, to_duration, to_line
+from registry.design.quantities import format_iso
+
+from ..coercion import as_dict, pick_value, to_duration, to_line
 
 QUEUES = ("amqp", "amqp1", "sqs", "jms", "ibmmq", "anypointmq")
 IGNORED_KEYS = ("bindingVersion",)
@@ -29,7 +31,7 @@ def read_channel_facts(bindings: dict[str, Any], channel: dict[str, Any]) -> Ite
             place = ("bindings", protocol)
             for fact in READERS[protocol](settings):
                 yield Fact((*place, *fact.place), fact.field, fact.value)
-            if protocol in QUEUES and not _is_topic(settings):
+            if protocol in QUEUES and settings.get("destinationType") != "topic":
                 yield Fact(place, "kind", "queue")
             yield from _read_extensions(settings, place)
         elif protocol not in ("ws", "http"):
@@ -38,7 +40,6 @@ def read_channel_facts(bindings: dict[str, Any], channel: dict[str, Any]) -> Ite
 
 
 def get_consumer_group(bindings: dict[str, Any]) -> str | None:
-    """Return the consumer group of an operation."""
     kafka, nats, pulsar = (as_dict(bindings.get(protocol)) for protocol in ("kafka", "nats", "pulsar"))
     return pick_value(kafka.get("groupId")) or to_line(nats.get("queue")) or to_line(pulsar.get("subscription"))
 
@@ -123,10 +124,6 @@ READERS: dict[str, Callable[[dict[str, Any]], Iterator[Fact]]] = {
     "mqtt": _read_nothing,
     "nats": _read_nothing,
 }
-
-
-def _is_topic(settings: dict[str, Any]) -> bool:
-    return settings.get("destinationType") == "topic"
 
 
 _EXTENSION_FIELDS = {

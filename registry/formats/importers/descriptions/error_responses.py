@@ -40,7 +40,6 @@ class ErrorResponses:
         self.default_path: Path = ()
 
     def add(self, status: str, response: dict[str, Any], path: Path) -> None:
-        """Add an error response."""
         self.paths.setdefault(status, path)
         self.failures[status, to_line(response.get("description")) or ""] += 1
         if any(as_text(header).lower() == "retry-after" for header in as_dict(response.get("headers"))):

@@ -8,10 +8,10 @@ from weakref import WeakKeyDictionary
 from registry.design.compatibility.messages import Payload
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.characters import remove_hidden
-from registry.design.record.findings import InvalidRecord, Problem
 
 from ..base import Importer, ImportOptions, ImportResult, Path, Role, accept_nothing
 from ..coercion import as_list, as_text, make_unique, to_line, to_slug
+from ..reading.files import refuse
 from ..reading.folders import Folder, get_stem, in_file
 from ..reading.linking import read_linked_source
 from ..reading.source import Source, read_source
@@ -55,9 +55,8 @@ class _EventReader:
         elif isinstance(value, dict) and "fields" not in value and any(name in value for name in SCHEMA_NAMES):
             events = [self.read_json_schema(value)]
         else:
-            raise _build_error(
-                "is not an Avro record, JSON Schema or CloudEvent", "Choose a file that holds one of these."
-            )
+            message = "line 1, column 1: is not an Avro record, JSON Schema or CloudEvent"
+            refuse(message, "Choose a file that holds one of these.")
         role: Role = self.options.sides.described or "provider"
         self.report.note_guessed((), "overview.type", "An event is sent without waiting for an answer: asynchronous.")
         document = {
@@ -88,8 +87,8 @@ class _EventReader:
 
         converted = [(value, to_json_schema(value, find_type)) for value in values[:MAX_LIST_LENGTH]]
         if not any(schema for _, schema in converted):
-            message = "is an Avro record that names a type which is not declared in it"
-            raise _build_error(message, "Import it together with the .avsc file that declares the type.")
+            message = "line 1, column 1: is an Avro record that names a type which is not declared in it"
+            refuse(message, "Import it together with the .avsc file that declares the type.")
         names: set[str] = set()
         for index, (value, schema) in enumerate(converted):
             if schema is None:
@@ -216,10 +215,6 @@ def _split_source(source: str) -> list[str]:
     """Return the parts of a CloudEvents source that may name a system, taken from its host or its path."""
     match = re.match(r"(?:[a-z][a-z0-9+.-]*:)?//([^/:?#]+)", source, re.IGNORECASE)
     return match[1].split(".")[:-2] if match and match[1].count(".") > 1 else re.split("[/:]", source)[:5]
-
-
-def _build_error(message: str, fix: str) -> InvalidRecord:
-    return InvalidRecord([Problem("", f"line 1, column 1: {message}", fix)])
 
 
 EVENT = Importer(

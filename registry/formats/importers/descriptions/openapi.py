@@ -7,7 +7,6 @@ from typing import Any, get_args
 
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.contracts import ParameterLocation, ParameterType
-from registry.design.record.findings import InvalidRecord, Problem
 
 from ..base import Importer, ImportOptions, ImportResult, Path, Role, accept_nothing
 from ..coercion import (
@@ -22,7 +21,7 @@ from ..coercion import (
     to_system_name,
     to_url,
 )
-from ..reading.files import MAX_FILE_SIZE
+from ..reading.files import MAX_FILE_SIZE, refuse
 from ..reading.linking import read_linked_source
 from ..reading.source import Source
 from ..reference.openapi import iter_entries
@@ -49,38 +48,29 @@ def read(text: str, options: ImportOptions) -> ImportResult:
     _check(source)
     if "swagger" in source.value:
         swagger.upgrade(source)
-    return read_parsed(source, options, source.create_report())
-
-
-def read_parsed(source: Source, options: ImportOptions, report: ImportReport) -> ImportResult:
-    """Read data that has the structure of OpenAPI 3."""
-    return _OpenApiReader(source, options, report).read()
+    return OpenApiReader(source, options, source.create_report()).read()
 
 
 def _check(source: Source) -> None:
     value = source.value
     if not isinstance(value, dict):
-        raise InvalidRecord(
-            [Problem("", "line 1, column 1: is not OpenAPI: no named fields", "Begin with openapi: 3.1.0.")]
-        )
+        refuse("line 1, column 1: is not OpenAPI: no named fields", "Begin with openapi: 3.1.0.")
     if "swagger" in value and as_text(value["swagger"]).partition(".")[0] != "2":
         line_number = source.get_line(("swagger",))
         message = f"line {line_number}, column 1: is Swagger {as_text(value['swagger'])[:10]}, which is not supported"
-        raise InvalidRecord([Problem("", message, "Convert it to Swagger 2.0 or OpenAPI 3.")])
+        refuse(message, "Convert it to Swagger 2.0 or OpenAPI 3.")
     version = as_text(value.get("openapi"))
     if "swagger" not in value and not version.startswith("3."):
         line_number = source.get_line(("openapi",)) or 1
-        raise InvalidRecord(
-            [Problem("", f"line {line_number}, column 1: names no OpenAPI version 3", "Write openapi: 3.1.0.")]
-        )
+        refuse(f"line {line_number}, column 1: names no OpenAPI version 3", "Write openapi: 3.1.0.")
     if not isinstance(value.get("paths", value.get("webhooks", {})), dict):
         line_number = source.get_line(("paths",)) or 1
-        raise InvalidRecord(
-            [Problem("", f"line {line_number}, column 1: paths is not a group of fields", "Write one path below it.")]
-        )
+        refuse(f"line {line_number}, column 1: paths is not a group of fields", "Write one path below it.")
 
 
-class _OpenApiReader:
+class OpenApiReader:
+    """Reads data that has the structure of OpenAPI 3."""
+
     def __init__(self, source: Source, options: ImportOptions, report: ImportReport) -> None:
         self.source = source
         self.options = options
@@ -167,8 +157,7 @@ class _OpenApiReader:
         return {"type": kind, "purpose": purpose}
 
     def iter_parties(self) -> Iterator[dict[str, Any]]:
-        contact = self.info.get("contact")
-        contact = contact if isinstance(contact, dict) else {}
+        contact = as_dict(self.info.get("contact"))
         contact_text = to_line(contact.get("email")) or to_line(contact.get("url")) or to_line(contact.get("name"))
         role: Role = "consumer" if self.calls else "provider"
         note = f"{self.system} {'calls' if self.calls else 'answers'}: it is the {role}."
@@ -181,7 +170,7 @@ class _ContractReader:
 
     def __init__(
         self,
-        reader: _OpenApiReader,
+        reader: OpenApiReader,
         name: str,
         offered: list[Operation],
         selected: list[Operation],
@@ -220,11 +209,8 @@ class _ContractReader:
         components = as_dict(self.source.value.get("components"))
         schemes = as_dict(components.get("securitySchemes"))
         required_schemes = self._find_required_schemes()
-        schemes = (
-            schemes
-            if self.root
-            else {name: definition for name, definition in schemes.items() if name in required_schemes}
-        )
+        if not self.root:
+            schemes = {name: definition for name, definition in schemes.items() if name in required_schemes}
         candidates = [name for name in required_schemes if name in schemes] or list(schemes)
         # A key in the query ends up in logs, so another way is preferred.
         scheme_name = min(candidates, key=lambda name: as_dict(schemes[name]).get("in") == "query", default=None)
@@ -348,7 +334,6 @@ class _ContractReader:
             )
 
     def _note_header(self, name: str, path: Path) -> None:
-        """Handle headers with a special meaning."""
         parameters_path = (*path, "parameters")
         if IDEMPOTENCY.fullmatch(name) and self.idempotency is None:
             self.idempotency = name
@@ -446,9 +431,7 @@ class _ContractReader:
             value = as_dict(self.schemas.follow(raw, (*path, "examples", name))[0])
             examples += [(value["value"], (*path, "examples", name))] if "value" in value else []
         for value, example_path in examples[:1]:
-            text = self.schemas.dump_value(
-                self.source.follow_with_path(value, example_path)[0], example_path, "example"
-            )
+            text = self.schemas.dump_value(self.source.follow(value), example_path, "example")
             mismatch = find_example_problem(schema, text) if text else ""
             if not mismatch:
                 return text

@@ -44,12 +44,12 @@ class Operation:
 
     def list_parameters(self, source: Source) -> list[dict[str, Any]]:
         """Return the parameters of the path and the operation. Those of the operation take precedence."""
-        operation_params = source.follow_with_path(self.value.get("parameters"), ())[0]
+        operation_params = source.follow(self.value.get("parameters"))
         raw_params = [
             *self.shared,
             *([operation_params] if isinstance(operation_params, dict) else as_list(operation_params)),
         ]
-        params = [as_dict(source.follow_with_path(raw, ())[0]) for raw in raw_params]
+        params = [as_dict(source.follow(raw)) for raw in raw_params]
         return list({str([param.get(key) for key in ("in", "name", "$ref")]): param for param in params}.values())
 
 

@@ -14,7 +14,7 @@ from ..base import Importer, ImportOptions, ImportResult, Path, accept_nothing
 from ..coercion import as_dict, as_list, as_text, to_line
 from ..reading.files import MAX_FILE_SIZE, refuse
 from ..reading.source import Source, read_source, strip_comments
-from .openapi import read_parsed
+from .openapi import OpenApiReader
 
 _VARIABLE = re.compile(r"\{\{([^{}]{1,100})\}\}")
 _ADDRESS = re.compile(r"((?:[\w{}]+://)?[^/?#]*)([^?#]*)\??([^#]*)")
@@ -44,7 +44,7 @@ def read(text: str, options: ImportOptions) -> ImportResult:
     if secret:
         note = "This looks like a credential, so the file is not kept with the contract. Use an environment variable."
         converter.report.note_left_out(secret, note)
-    imported = read_parsed(source, options, converter.report)
+    imported = OpenApiReader(source, options, converter.report).read()
     return replace(imported, format="postman", reference=None if secret else imported.reference)
 
 

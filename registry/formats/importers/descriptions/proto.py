@@ -8,10 +8,10 @@ from registry.design.compatibility.protobuf import ProtoApi
 from registry.design.definitions import proto
 from registry.design.definitions.proto import Method, Service
 from registry.design.record.base import MAX_LIST_LENGTH
-from registry.design.record.findings import InvalidRecord, Problem
 
 from ..base import DescribedApi, Importer, ImportOptions, ImportResult, Note
 from ..coercion import MAX_CODE_LENGTH, make_unique, to_kebab_case, to_line, to_slug
+from ..reading.files import refuse
 from ..reference.proto import iter_entries
 from ..report import ImportReport
 from .proto_imports import ProtoSource, join_sources, read_with_imports
@@ -23,9 +23,7 @@ def read(text: str, options: ImportOptions) -> ImportResult:
     files = read_with_imports(text, options.file)
     parsed = files[0].parsed
     if not parsed.services and not parsed.messages:
-        raise InvalidRecord(
-            [Problem("", "line 1, column 1: declares no service and no message", "Choose the .proto with them.")]
-        )
+        refuse("line 1, column 1: declares no service and no message", "Choose the .proto with them.")
     report = ImportReport.by_line()
     return _ProtoReader(files, report).read(options)
 
@@ -75,11 +73,13 @@ class _ProtoReader:
         ]
         limit = min(MAX_LIST_LENGTH, MAX_TOTAL_LENGTH // len(source))
         for message in messages[limit:]:
-            self.report.note_left_out((message.line, message.name), "The events of this file are too large together.")
+            self.report.note_left_out(
+                (message.at.line, message.name), "The events of this file are too large together."
+            )
         events = []
         for message in messages[:limit]:
             note = "The file has no service, so this message is read as an event."
-            self.report.note_guessed((message.line, message.name), f"events[{message.name}]", note)
+            self.report.note_guessed((message.at.line, message.name), f"events[{message.name}]", note)
             event = {"name": message.name, "envelope": "none", "proto_schema": source, "proto_message": message.name}
             consumers = [sides.consumer] if sides.consumer else []
             events.append(event | {"published_by": sides.provider, "consumed_by": consumers})
@@ -126,7 +126,9 @@ class _ProtoReader:
                 qualified = f"{self.parsed.package}.{service.name}" if self.parsed.package else service.name
                 path = f"/{qualified}/{method.name}"
                 self.report.note_taken(
-                    (method.line, service.name, method.name), f"{pointer}.operations[{name}]", format_signature(method)
+                    (method.at.line, service.name, method.name),
+                    f"{pointer}.operations[{name}]",
+                    format_signature(method),
                 )
                 self._check_types(method, service)
                 summary = to_line(method.doc) or format_signature(method)
@@ -136,7 +138,7 @@ class _ProtoReader:
         for name in (method.request, method.response):
             if "." not in name and not any(file.parsed.find_message(name) for file in self.files):
                 self.report.note_left_out(
-                    (method.line, service.name, method.name), f"{name[:100]} is not declared in this file."
+                    (method.at.line, service.name, method.name), f"{name[:100]} is not declared in this file."
                 )
 
 

@@ -10,7 +10,7 @@ from registry.design.definitions import schemas
 from registry.design.rules.privacy import SECRET
 
 from ..base import Path
-from ..coercion import make_unique, to_json_text
+from ..coercion import as_dict, make_unique, to_json_text
 from ..reading.source import Source, format_reference
 from ..report import ImportReport
 
@@ -27,8 +27,6 @@ DROPPED = ("xml", "discriminator", "externalDocs", "nullable", "x-nullable", "x-
 
 
 class Schemas:
-    """Extracts schemas from one source."""
-
     def __init__(self, source: Source, report: ImportReport) -> None:
         self._source = source
         self._report = report
@@ -156,7 +154,7 @@ class _Inliner:
 
     def _convert_field(self, name: str, value: Any, chain: tuple[str, ...], depth: int) -> Any:
         if name in ("example", "examples", "default", "enum", "const"):
-            return self._source.follow_with_path(value, ())[0]
+            return self._source.follow(value)
         if name in ("properties", "patternProperties", "$defs", "definitions") and isinstance(value, dict):
             if isinstance(value.get("$ref"), str):
                 return self._include_properties(value, chain, depth)
@@ -166,7 +164,7 @@ class _Inliner:
     def _include_properties(self, value: dict[str, Any], chain: tuple[str, ...], depth: int) -> dict[str, Any]:
         """Read `properties: {$ref: …}`, which bundlers accept."""
         reference = value["$ref"]
-        properties = self._source.follow_with_path(value, ())[0]
+        properties = self._source.follow(value)
         if not isinstance(properties, dict) or "$ref" in properties or reference in chain or self.nodes > MAX_NODES:
             self._report.note_left_out(
                 self._path, f"The properties in {format_reference(reference)[:200]} could not be included."
@@ -199,17 +197,13 @@ class _Inliner:
 
 def _apply_discriminator(schema: dict[str, Any], converted: dict[str, Any]) -> None:
     """Express a discriminator in JSON Schema: each alternative allows only its own names in that property."""
-    discriminator = schema.get("discriminator")
-    name = discriminator.get("propertyName") if isinstance(discriminator, dict) else None
+    discriminator = as_dict(schema.get("discriminator"))
+    name, mapping = discriminator.get("propertyName"), as_dict(discriminator.get("mapping"))
     for choices in ("oneOf", "anyOf"):
         # Beyond the maximum depth, the converted value is not a list.
         if isinstance(name, str) and isinstance(schema.get(choices), list) and isinstance(converted[choices], list):
-            mapping = discriminator.get("mapping") if isinstance(discriminator, dict) else None
             pairs = zip(schema[choices], converted[choices], strict=True)
-            converted[choices] = [
-                _restrict_discriminator(choice, raw, name, mapping if isinstance(mapping, dict) else {})
-                for raw, choice in pairs
-            ]
+            converted[choices] = [_restrict_discriminator(choice, raw, name, mapping) for raw, choice in pairs]
 
 
 def _restrict_discriminator(choice: Any, raw: Any, name: str, mapping: dict[str, Any]) -> Any:
@@ -218,10 +212,9 @@ def _restrict_discriminator(choice: Any, raw: Any, name: str, mapping: dict[str,
         return choice
     short = reference.rpartition("/")[2]
     names = [key for key, target in mapping.items() if target in (reference, short)] or [short]
-    properties = choice.get("properties")
-    declared_schema = properties.get(name) if isinstance(properties, dict) else None
-    restricted = {**(declared_schema if isinstance(declared_schema, dict) else {}), "enum": names}
-    return {**choice, "properties": {**(properties if isinstance(properties, dict) else {}), name: restricted}}
+    properties = as_dict(choice.get("properties"))
+    restricted = as_dict(properties.get(name)) | {"enum": names}
+    return choice | {"properties": properties | {name: restricted}}
 
 
 def _upgrade_keywords(schema: dict[str, Any], *, nullable: bool) -> dict[str, Any]:

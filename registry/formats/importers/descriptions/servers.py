@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from ..base import Path
-from ..coercion import as_list, as_text, make_unique, to_line, to_url
+from ..coercion import as_dict, as_list, as_text, make_unique, to_line, to_url
 from ..report import ImportReport
 from .environments import guess_environment
 from .paths import Operation
@@ -66,11 +66,7 @@ def _read_servers(servers: Servers, pointer: str, report: ImportReport) -> Itera
 
 def _expand_url(server: Any) -> str:
     """Return a server's address with the default values of its variables."""
-    if not isinstance(server, dict):
-        return ""
-    address = as_text(server.get("url"))
-    variables = server.get("variables")
-    for name, variable in variables.items() if isinstance(variables, dict) else ():
-        default = variable.get("default") if isinstance(variable, dict) else None
-        address = address.replace("{" + name + "}", as_text(default))[:4_000]
+    address = as_text(as_dict(server).get("url"))
+    for name, variable in as_dict(as_dict(server).get("variables")).items():
+        address = address.replace("{" + name + "}", as_text(as_dict(variable).get("default")))[:4_000]
     return address

@@ -54,7 +54,7 @@ def upgrade_operation(operation: Operation, source: Source) -> Operation:
         }
     for body in (parameter for parameter in parameters if parameter.get("in") == "body"):
         value["requestBody"] = body | {"content": _build_content(consumes, body)}
-    responses = as_dict(source.follow_with_path(value.get("responses"), ())[0])
+    responses = as_dict(source.follow(value.get("responses")))
     value["responses"] = {
         status: _convert_response(response, produces, source) for status, response in responses.items()
     }
@@ -62,7 +62,7 @@ def upgrade_operation(operation: Operation, source: Source) -> Operation:
 
 
 def _convert_response(raw: Any, media_types: list[Any], source: Source) -> Any:
-    response = source.follow_with_path(raw, ())[0]
+    response = source.follow(raw)
     if isinstance(response, dict) and ("schema" in response or "examples" in response):
         return response | {"content": _build_content(media_types, response)}
     return response

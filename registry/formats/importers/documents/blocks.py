@@ -88,7 +88,6 @@ BlockFinder = Callable[[list[str], int], tuple[list[Block], int] | None]
 
 
 def split_blocks(text: str, find_extra: BlockFinder = lambda lines, index: None) -> Iterator[Block]:
-    """Yield the blocks of `text` in order."""
     lines = text.split("\n")
     index = 0
     front_matter_end = _find_front_matter_end(lines)

@@ -5,8 +5,6 @@ import re
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from registry.design.record.findings import InvalidRecord, Problem
-
 from ..base import Importer, ImportOptions, ImportResult
 from ..reading.files import MAX_FILE_SIZE, refuse
 from . import chapters, leftovers, pictures
@@ -40,7 +38,7 @@ def read(source: str, options: ImportOptions) -> ImportResult:
     text, embedded = pictures.take_embedded_pictures(re.sub("\r\n?", "\n", source))
     if len(text) > MAX_LENGTH or text.count("\n") > MAX_LINES:
         message = f"line 1, column 1: is longer than {MAX_LENGTH:,} characters or {MAX_LINES:,} lines"
-        raise InvalidRecord([Problem("", message, "Import the document of one integration.")])
+        refuse(message, "Import the document of one integration.")
     if not text.strip():
         refuse("contains no text", "Choose a document with content.")
     lines = text.split("\n")
@@ -73,7 +71,7 @@ def _split(lines: Sequence[str]) -> list[Block]:
     blocks = list(itertools.islice(split_blocks("\n".join(lines), find_copied_blocks), MAX_BLOCKS + 1))
     if len(blocks) > MAX_BLOCKS:
         message = f"line {blocks[-1].line}, column 1: more than {MAX_BLOCKS:,} headings, values and paragraphs"
-        raise InvalidRecord([Problem("", message, "Import the document of one integration.")])
+        refuse(message, "Import the document of one integration.")
     return blocks
 
 

@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from registry.design.quantities import UnclearQuantity, get_quantity, parse_duration
+from registry.design.quantities import Quantity, UnclearQuantity, get_quantity, parse_duration
 from registry.design.quantities.numbers import DIGITS, format_number, parse_amount, parse_number
 from registry.design.quantities.times import get_unit_seconds, parse_lengths
 from registry.design.record.base import Part
@@ -20,23 +20,17 @@ ValueParser = Callable[[str], dict[str, Any] | None]
 _TEMPLATE_REMARK = re.compile(r"\s*\(keep processed_events for this duration\)$", re.IGNORECASE)
 
 
-def build_quantity_parser(part: type[Part], field: str) -> Callable[[str], Any]:
-    """Return a parser for the value of a field with a quantity."""
-    field_quantity = get_quantity(field, part.model_fields[field])
-    if field_quantity is None:
+def require_quantity(part: type[Part], field: str) -> Quantity:
+    quantity = get_quantity(field, part.model_fields[field])
+    if quantity is None:
         raise TypeError(f"{field} measures nothing")
-    return field_quantity.read
+    return quantity
 
 
 def build_field_parser(part: type[Part], field: str) -> ValueParser:
     """Return a reader for one field with its unit."""
-    read = build_quantity_parser(part, field)
-
-    def parse(raw: str) -> dict[str, Any] | None:
-        value = read(_TEMPLATE_REMARK.sub("", to_short_text(raw)))
-        return None if value is None else {field: value}
-
-    return FieldParser(field, parse)
+    quantity = require_quantity(part, field)
+    return FieldParser(field, lambda raw: quantity.read(_TEMPLATE_REMARK.sub("", to_short_text(raw))))
 
 
 def append_unit(raw: str, others: Iterable[str]) -> str:
@@ -63,9 +57,7 @@ def build_window_parser(parser: ValueParser, field_seconds: int, window: str) ->
 
 def build_delays_parser(field: str) -> ValueParser:
     """Return a reader for `[200ms, 400ms, 1s]`."""
-    field_quantity = get_quantity("delays_ms", Retry.model_fields["delays_ms"])
-    assert field_quantity is not None
-    read = field_quantity.read_list
+    read = require_quantity(Retry, "delays_ms").read_list
 
     def parse(raw: str) -> dict[str, Any] | None:
         values = read(to_short_text(raw))
@@ -99,7 +91,7 @@ def parse_breaker_threshold(raw: str) -> dict[str, Any] | None:
     values = {}
     for field, text in (("failure_percent", match["percent"]), ("window_seconds", match["window"])):
         if text and not text.startswith("—"):
-            values[field] = build_quantity_parser(CircuitBreaker, field)(text)
+            values[field] = require_quantity(CircuitBreaker, field).read(text)
     return None if None in values.values() else values
 
 
@@ -167,7 +159,7 @@ def _parse_threshold(raw: str, unit: str) -> str | None:
 def parse_rotation(raw: str) -> dict[str, Any]:
     """Read `Every 90 days (P90D) — how it is done`."""
     match = re.match(r"every\s+([^—(,]*(?:\(P\w+\))?)\s*(?:[—,]\s*)?", raw[:200], re.IGNORECASE)
-    period = build_quantity_parser(Authentication, "rotation_period")(match[1]) if match else None
+    period = require_quantity(Authentication, "rotation_period").read(match[1]) if match else None
     if not match or not period:
         return {"rotation_process": strip_markdown(raw)}
     return {"rotation_period": period, "rotation_process": strip_markdown(raw[match.end() :])}
@@ -179,7 +171,7 @@ def parse_sampling(raw: str) -> dict[str, Any] | None:
     for entry in re.split(r",(?![0-9])|;", raw):
         share, _, rest = entry.strip().partition("%")
         match = re.fullmatch(r"\s+in\s+(\S.*)", rest)
-        percent = None if share.strip() == "—" else build_quantity_parser(Sampling, "percent")(share)
+        percent = None if share.strip() == "—" else require_quantity(Sampling, "percent").read(share)
         if not match or parse_identifier(rest) is None or (percent is None and share.strip() != "—"):
             return None
         rows.append(ExplicitItem({"percent": percent, "environment": parse_name(strip_markdown(match[1]))}))

@@ -20,11 +20,11 @@ class ExplicitItem(dict[str, Any]):
 
 @dataclass(frozen=True, slots=True)
 class FieldParser:
-    """A parser for one field. It returns None for text that it does not understand."""
+    """A parser for one field. `read` returns the value, or None for text that it does not understand."""
 
     field: str
-    read: Callable[[str], dict[str, Any] | None]
+    read: Callable[[str], Any]
 
     def __call__(self, raw: str) -> dict[str, Any] | None:
-        """Return the field and its value."""
-        return self.read(raw)
+        value = self.read(raw)
+        return None if value is None else {self.field: value}

@@ -59,7 +59,6 @@ def format_label(field: str) -> str:
 
 
 def parse_token(text: str) -> str | None:
-    """Return the text unchanged."""
     return text or None
 
 
@@ -78,7 +77,6 @@ def parse_name(text: str | None) -> str | None:
 
 
 def find_exact_choice(kind: Any, text: str) -> str | None:
-    """Return the choice with exactly this text."""
     normalized = re.sub(r"\s+", " ", text).strip().lower()
     return next(
         (
@@ -105,7 +103,6 @@ def _normalize(text: str) -> str:
 
 
 def parse_flag(text: str) -> bool | None:
-    """Parse yes or no."""
     return {"yes": True, "no": False, "true": True, "false": False}.get(text.lower())
 
 

@@ -3,9 +3,10 @@
 import re
 from typing import Any
 
-from registry.design.quantities import UnclearQuantity, get_quantity
+from registry.design.quantities import UnclearQuantity
 from registry.design.record.policy import Retry
 
+from .measures import require_quantity
 from .parsed_values import AnnotatedValues
 
 RETRYABLE_STATUSES = (408, 425, 429, 500, 502, 503, 504)
@@ -29,7 +30,7 @@ _COUNT_AND_REST = re.compile(
     re.IGNORECASE | re.DOTALL,
 )
 _TOTAL_ATTEMPTS = re.compile(r"([0-9]+)\s*(?:attempts?|tries|calls?|requests?)", re.IGNORECASE)
-_COUNT = get_quantity("max_retries", Retry.model_fields["max_retries"])
+_COUNT = require_quantity(Retry, "max_retries")
 
 
 def _expand(text: str) -> range:
@@ -90,7 +91,6 @@ def parse_max_retries(text: str) -> AnnotatedValues | None:
 
 
 def _read_count(text: str) -> Any:
-    assert _COUNT is not None
     if (calls := _TOTAL_ATTEMPTS.fullmatch(text.strip())) and int(calls[1]):
         raise UnclearQuantity.from_readings(
             [f"{calls[1]} retries", f"{int(calls[1]) - 1} retries after the first call"]

@@ -79,7 +79,6 @@ def to_template_label(label: str) -> str:
 
 
 def to_template_columns(place: str, head: Iterable[str]) -> Iterator[str]:
-    """Yield the columns of a table as in the template."""
     for heading in head:
         normalized = normalize_label(heading)
         yield COLUMNS.get(place, {}).get(normalized, normalized)

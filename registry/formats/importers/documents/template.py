@@ -47,30 +47,18 @@ ValueParser = Callable[[str], Values | None]
 
 def single_parser(field: str, read: Callable[[str], Any] = parse_token) -> ValueParser:
     """Return a reader for one field. The text is parsed without Markdown."""
-
-    def parse(raw: str) -> Values | None:
-        value = read(strip_markdown(raw))
-        return None if value is None else {field: value}
-
-    return FieldParser(field, parse)
+    return FieldParser(field, lambda raw: read(strip_markdown(raw)))
 
 
 def build_choice_parser(field: str, kind: Any) -> ValueParser:
     """Return a reader for a choice, which can stand alone or be marked among the options of the template."""
-
-    def parse(raw: str) -> Values | None:
-        value = find_choice(get_args(kind), strip_markdown(find_selected(raw)))
-        return None if value is None else {field: value}
-
-    return FieldParser(field, parse)
+    return FieldParser(field, lambda raw: find_choice(get_args(kind), strip_markdown(find_selected(raw))))
 
 
 def list_parser(field: str, read: Callable[[str], Any] = parse_identifier) -> ValueParser:
-    """Return a reader for a field with a list."""
-
-    def parse(raw: str) -> Values | None:
+    def parse(raw: str) -> list[Any] | None:
         values = [read(entry) if entry else entry for entry in split_list(raw)]
-        return None if None in values else {field: values}
+        return None if None in values else values
 
     return FieldParser(field, parse)
 

@@ -82,7 +82,6 @@ class Source:
         """Where values are written that were converted, or inserted from another file."""
 
     def create_report(self) -> ImportReport:
-        """Return a report for locations in this source."""
         return ImportReport(self.get_line, lambda path: to_json_pointer(self._locate_original(path)[1]), self.get_file)
 
     def get_file(self, path: Path) -> str:

@@ -40,4 +40,4 @@ def _build_entry(kind: str, name: str, value: dict[str, Any], tables: dict[str, 
 
 def _extract_schema(payload: Any, source: Source) -> Any:
     schema = payload.get("schema") if "schemaFormat" in as_dict(payload) else payload
-    return to_json_schema(source.follow_with_path(schema, ())[0]) or schema
+    return to_json_schema(source.follow(schema)) or schema

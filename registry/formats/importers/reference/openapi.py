@@ -29,9 +29,7 @@ def _build_operation_entry(operation: Operation, schemas: SchemaTables) -> Entry
         "Parameters": [_build_parameter_row(parameter, schemas) for parameter in operation.list_parameters(source)],
         "Request body": _build_body_rows(value.get("requestBody"), schemas),
     }
-    for status, response in list(as_dict(source.follow_with_path(value.get("responses"), ())[0]).items())[
-        :MAX_RESPONSES
-    ]:
+    for status, response in list(as_dict(source.follow(value.get("responses"))).items())[:MAX_RESPONSES]:
         tables[f"Response {status}"] = _build_body_rows(response, schemas)
     tables["Security"] = [
         Row(name, text=", ".join(map(as_text, as_list(scopes))))
@@ -42,7 +40,7 @@ def _build_operation_entry(operation: Operation, schemas: SchemaTables) -> Entry
         "Webhook" if operation.name else "Operation",
         _format_name(operation),
         to_line(value.get("summary")) or to_line(value.get("operationId")) or "",
-        to_prose(source.follow_with_path(value.get("description"), ())[0]) or "",
+        to_prose(source.follow(value.get("description"))) or "",
         tables,
         (*sorted(get_tags(operation)), *(["deprecated"] if value.get("deprecated") is True else [])),
     )
@@ -60,16 +58,14 @@ def _build_body_rows(raw: Any, schemas: SchemaTables) -> list[Row]:
     """Return the rows of a request or response. Of several media types, the fields of JSON are listed."""
     if raw is None:
         return []
-    body = as_dict(schemas.source.follow_with_path(raw, ())[0])
+    body = as_dict(schemas.source.follow(raw))
     content = as_dict(body.get("content"))
     kinds = sorted(content, key=lambda kind: "json" not in kind)
     first, *fields = schemas.list_rows(
         as_dict(content[kinds[0]]).get("schema") if kinds else {}, ", ".join(kinds) or "no body"
     )
     headers = [
-        _build_parameter_row(
-            as_dict(schemas.source.follow_with_path(header, ())[0]) | {"name": name, "in": "header"}, schemas
-        )
+        _build_parameter_row(as_dict(schemas.source.follow(header)) | {"name": name, "in": "header"}, schemas)
         for name, header in as_dict(body.get("headers")).items()
     ]
     text = to_line(body.get("description"), 2_000) or first.text

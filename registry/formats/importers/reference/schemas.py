@@ -18,8 +18,6 @@ CHOICES = {"allOf": "all of", "oneOf": "one of", "anyOf": "any of"}
 
 
 class SchemaTables:
-    """The schemas of one source."""
-
     def __init__(self, source: Source) -> None:
         self.source = source
         self._names: dict[Path, str] = {}
@@ -85,7 +83,7 @@ class SchemaTables:
         if depth > MAX_DEPTH:
             return
         required = set(map(as_text, as_list(schema.get("required"))))
-        properties = as_dict(self.source.follow_with_path(schema.get("properties"), ())[0])
+        properties = as_dict(self.source.follow(schema.get("properties")))
         others = {"*": extra} if (extra := as_dict(schema.get("additionalProperties"))) else {}
         for name, subschema in itertools.chain(properties.items(), others.items()):
             yield self.build_row(f"{prefix}{name}", subschema, is_required=name in required)
@@ -102,11 +100,9 @@ def build_overview_entry(source: Source) -> Entry:
     """Return the introduction of OpenAPI or AsyncAPI, with its servers and security schemes."""
     info = as_dict(source.value.get("info"))
     servers = source.value.get("servers")
-    server_values = [
-        as_dict(source.follow_with_path(server, ())[0]) for server in (*as_list(servers), *as_dict(servers).values())
-    ]
+    server_values = [as_dict(source.follow(server)) for server in (*as_list(servers), *as_dict(servers).values())]
     raw_schemes = as_dict(as_dict(source.value.get("components")).get("securitySchemes"))
-    schemes = {name: as_dict(source.follow_with_path(scheme, ())[0]) for name, scheme in raw_schemes.items()}
+    schemes = {name: as_dict(source.follow(scheme)) for name, scheme in raw_schemes.items()}
     tables = {
         "Servers": [
             _build_fact_row(as_text(server.get("url") or server.get("host")), server, "protocol")
