@@ -28,8 +28,6 @@ _LINK = re.compile(r"https?://[^\s<>\"]+")
 
 @dataclass(frozen=True, slots=True)
 class Definition:
-    """A custom field."""
-
     slug: str
     name: str
     kind: str

@@ -1,5 +1,6 @@
 """Merges two sets of changes to the same design record, field by field. Pure functions."""
 
+import operator
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal
@@ -110,7 +111,7 @@ def match(old: Sequence[Part], new: Sequence[Part]) -> dict[int, int]:
     """
     matches = _match_by_name(dict(enumerate(old)), dict(enumerate(new)))
     free = [place for place in range(len(new)) if place not in set(matches.values())]
-    for is_same in (_is_equal, _is_alike):
+    for is_same in (operator.eq, _is_alike):
         for old_place, before in enumerate(old):
             if (
                 old_place not in matches
@@ -130,10 +131,6 @@ def _match_by_name(old: Mapping[int, Part], new: Mapping[int, Part]) -> dict[int
         places.setdefault(part.item_key, place)
     places.pop(None, None)
     return {old_place: places.pop(part.item_key) for old_place, part in old.items() if part.item_key in places}
-
-
-def _is_equal(old: Part, new: Part) -> bool:
-    return bool(old == new)
 
 
 def _is_alike(old: Part, new: Part) -> bool:

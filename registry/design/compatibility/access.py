@@ -2,12 +2,14 @@
 
 import itertools
 from collections.abc import Iterator
+from operator import attrgetter
 from typing import Any, NamedTuple
 
 from .documents import as_array, as_object
 from .effects import Effect, format_list
 
 MAX_ADDRESSES = 200
+_get_name = attrgetter("name")
 _SCHEME_FIELDS = ("type", "scheme", "in", "name", "openIdConnectUrl")
 
 
@@ -82,10 +84,6 @@ def _explain_refusal(way: list[Credential], accepted: Security) -> str:
             return next(f"{old.name} {gap}" for old, new in pairs if (gap := _find_gap(old, new)))
     needed = " or ".join(map(_format_way, accepted))
     return f"{needed} is now needed" + (f" instead of {_format_way(way)}" if way else "")
-
-
-def _get_name(credential: Credential) -> str:
-    return credential.name
 
 
 def _list_names(way: list[Credential]) -> list[str]:

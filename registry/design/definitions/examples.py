@@ -38,7 +38,8 @@ def generate(part: Part) -> str | None:
     body = get_body(part)
     if body.schema is None or read(body.schema).problem or is_too_large(body.schema) or find_problem(body.schema):
         return None
-    value = _ExampleBuilder(read(body.schema).value).build()
+    schema = read(body.schema).value
+    value = _ExampleBuilder(schema).build_value(schema, 0)
     return json.dumps(_build_envelope(part, value) if isinstance(part, Event) else value, indent=2, ensure_ascii=False)
 
 
@@ -57,12 +58,8 @@ def _build_envelope(event: Event, data: Any) -> dict[str, Any]:
 
 class _ExampleBuilder:
     def __init__(self, schema: Any) -> None:
-        self.schema = schema
         self.definitions = Definitions(schema)
         self.steps = 0
-
-    def build(self) -> Any:
-        return self.build_value(self.schema, 0)
 
     def build_value(self, schema: Any, depth: int) -> Any:
         self.steps += 1

@@ -42,8 +42,6 @@ _WRAPPER_EXTENSIONS = ("gz", "zip", "bz2", "xz", "zst", "pgp", "gpg", "asc")
 
 @dataclass(frozen=True, slots=True)
 class FilePattern:
-    """A parsed pattern for file names."""
-
     parts: tuple[tuple[str, str], ...] = ()
     """The kind and the text of each part."""
     problems: tuple[tuple[str, str], ...] = ()
@@ -57,7 +55,6 @@ class FilePattern:
 
 @lru_cache(maxsize=256)
 def read(pattern: str) -> FilePattern:
-    """Parse a pattern and find its problems."""
     parts: list[tuple[str, str]] = []
     problems: list[tuple[str, str]] = []
     for match in _PARTS.finditer(pattern):
@@ -160,7 +157,6 @@ def get_extension(pattern: str) -> str:
 
 
 def has_matching_extension(definition: Definition) -> bool:
-    """Whether the extension in the name matches the file format."""
     if definition.file_pattern is None or definition.file_format is None:
         return True
     extension = get_extension(definition.file_pattern)

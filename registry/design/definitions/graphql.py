@@ -30,6 +30,7 @@ from graphql.language import (
     TypeDefinitionNode,
     TypeNode,
     UnionTypeDefinitionNode,
+    VariableDefinitionNode,
     print_ast,
     visit,
 )
@@ -105,14 +106,11 @@ class Argument:
 
     @property
     def is_required(self) -> bool:
-        """Whether the argument is required."""
         return self.type.endswith("!") and not self.default
 
 
 @dataclass(frozen=True, slots=True)
 class Field:
-    """A field of a type."""
-
     name: str
     type: str
     arguments: tuple[Argument, ...] = ()
@@ -363,15 +361,8 @@ def iter_operations(document: DocumentNode) -> Iterator[Operation]:
         )
     for node in document.definitions:
         if isinstance(node, OperationDefinitionNode):
-            arguments = tuple(
-                Argument(
-                    f"${variable.variable.name.value}",
-                    print_ast(variable.type),
-                    print_ast(variable.default_value) if variable.default_value else "",
-                    _get_doc(variable),
-                )
-                for variable in node.variable_definitions or ()
-            )
+            variables = node.variable_definitions or ()
+            arguments = tuple(_build_argument(f"${variable.variable.name.value}", variable) for variable in variables)
             field_names = [
                 selection.name.value for selection in node.selection_set.selections if isinstance(selection, FieldNode)
             ]
@@ -436,15 +427,12 @@ def _list_values(node: TypeDefinitionNode) -> tuple[str, ...]:
 
 
 def _build_arguments(nodes: Iterable[InputValueDefinitionNode]) -> tuple[Argument, ...]:
-    return tuple(
-        Argument(
-            node.name.value,
-            print_ast(node.type),
-            print_ast(node.default_value) if node.default_value else "",
-            _get_doc(node),
-        )
-        for node in nodes
-    )
+    return tuple(_build_argument(node.name.value, node) for node in nodes)
+
+
+def _build_argument(name: str, node: InputValueDefinitionNode | VariableDefinitionNode) -> Argument:
+    default = print_ast(node.default_value) if node.default_value else ""
+    return Argument(name, print_ast(node.type), default, _get_doc(node))
 
 
 def _get_doc(node: Node) -> str:

@@ -13,8 +13,6 @@ MIN_FIELDS = 2
 
 
 class Node(NamedTuple):
-    """A field with the fields in it."""
-
     row: Row
     children: tuple["Node", ...]
 

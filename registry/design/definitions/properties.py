@@ -91,13 +91,9 @@ class _TableBuilder:
         schema, chain = self.definitions.follow(self.schema)
         child_rows = self.iter_nested_rows(schema, 0, chain)
         first = next(child_rows, None)
-        if first is None and isinstance(schema, dict) and self.describe_type(schema):
-            yield Row("(the whole)", self.describe_type(schema), range=_describe_range(schema), doc=_get_doc(schema))
-        elif first is not None:
-            if _is_list(schema):
-                yield Row(
-                    "(the whole)", self.describe_type(schema), range=_describe_range(schema), doc=_get_doc(schema)
-                )
+        if (first is None or _is_list(schema)) and (type_ := self.describe_type(schema)):
+            yield Row("(the whole)", type_, range=_describe_range(schema), doc=_get_doc(schema))
+        if first is not None:
             yield first
             yield from child_rows
 
@@ -149,11 +145,7 @@ class _TableBuilder:
             if not any(_has_children(subschema) for subschema, _ in alternatives):
                 continue
             for number, (subschema, refs) in enumerate(alternatives, start=1):
-                name = (
-                    (_get_text(subschema, "title") if isinstance(subschema, dict) else "")
-                    or _get_reference_name(refs)
-                    or f"form {number}"
-                )
+                name = _get_text(subschema, "title") or _get_reference_name(refs) or f"form {number}"
                 yield Row(
                     f"{label}: {name}",
                     self.describe_type(subschema) or "anything",
@@ -205,14 +197,12 @@ def _is_list(schema: Any) -> bool:
     return isinstance(schema, dict) and schema.get("type") == "array"
 
 
-def _get_text(schema: dict[str, Any], name: str) -> str:
-    value = schema.get(name)
+def _get_text(schema: Any, name: str) -> str:
+    value = schema.get(name) if isinstance(schema, dict) else None
     return value if isinstance(value, str) else ""
 
 
 def _get_doc(schema: Any) -> str:
-    if not isinstance(schema, dict):
-        return ""
     return _get_text(schema, "description") or _get_text(schema, "title")
 
 
@@ -231,7 +221,6 @@ def _get_json_type(value: Any) -> str:
 
 
 def _describe_range(schema: dict[str, Any]) -> str:
-    """Describe the allowed values."""
     phrases: list[str] = []
     values = get_list(schema, "enum")
     if values:

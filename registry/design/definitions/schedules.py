@@ -3,6 +3,7 @@
 import heapq
 import itertools
 import re
+from calendar import monthrange
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
@@ -282,14 +283,9 @@ def _build_interval_times(start: datetime, length: str, times: int | None) -> Ne
 
 def _add_months(start: datetime, months: int) -> datetime:
     """Return the same day a number of months later, or the last day of a shorter month."""
-    years, month = divmod(start.month - 1 + months, 12)
-    for day in range(start.day, start.day - 4, -1):
-        try:
-            return start.replace(year=start.year + years, month=month + 1, day=day)
-        except ValueError:
-            if day < 28:
-                raise
-    raise ValueError("no such month")
+    year, month = divmod(start.year * 12 + start.month - 1 + months, 12)
+    _, last_day = monthrange(year, month + 1)
+    return start.replace(year=year, month=month + 1, day=min(start.day, last_day))
 
 
 # --- words ------------------------------------------------------------------------------------------------------------

@@ -18,7 +18,6 @@ def list_remote_references(schema: Any) -> list[str]:
 
 
 def iter_patterns(schema: Any) -> Iterator[str]:
-    """Yield every regular expression in a schema."""
     for subschema in iter_subschemas(schema):
         if isinstance(subschema.get("pattern"), str):
             yield subschema["pattern"]

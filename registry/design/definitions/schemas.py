@@ -65,8 +65,6 @@ def limit_validation(nodes: int = MAX_TOTAL_NODES, steps: int = MAX_TOTAL_STEPS)
 
 @dataclass(frozen=True, slots=True)
 class ParseResult:
-    """Parsed JSON: its value, or the problem."""
-
     value: Any = None
     problem: str = ""
     fix: str = ""
@@ -133,7 +131,6 @@ def _describe_other_draft(schema: Any) -> str:
 
 
 def is_too_large(text: str) -> bool:
-    """Whether a schema or example is too large to be validated."""
     return len(text) > MAX_SIZE or _measure_depth(read(text).value) > MAX_DEPTH
 
 
@@ -315,16 +312,9 @@ def _check_pattern_properties(
 
 def _check_unique_items(validator: Any, must_be_unique: bool, instance: Any, schema: Any) -> Iterator[ValidationError]:
     """Compare items by their text, because the library compares all pairs if they cannot be sorted."""
-    if (
-        must_be_unique
-        and isinstance(instance, list)
-        and len({_to_json(element) for element in instance}) < len(instance)
-    ):
-        yield ValidationError("has an item twice")
-
-
-def _to_json(value: Any) -> str:
-    return json.dumps(value, sort_keys=True)
+    if must_be_unique and isinstance(instance, list):
+        if len({json.dumps(element, sort_keys=True) for element in instance}) < len(instance):
+            yield ValidationError("has an item twice")
 
 
 def _check_additional_properties(

@@ -19,8 +19,6 @@ START = Position()
 
 @dataclass(frozen=True, slots=True, order=True)
 class SyntaxProblem:
-    """One problem, with its position and its fix."""
-
     at: Position
     message: str
     fix: str
@@ -43,7 +41,6 @@ def refuse(position: Position, message: str, fix: str) -> NoReturn:
 
 
 def locate(text: str, offset: int) -> Position:
-    """Return the line and column of a position in `text`."""
     return Position(text.count("\n", 0, offset) + 1, offset - text.rfind("\n", 0, offset))
 
 

@@ -4,4 +4,3 @@ from .changes import Change, Kind, compare
 from .consequence import Consequence
 from .consequences import assess, describe_consequences
 from .verdicts import Verdict, judge_records
-from .worst_cases import WorstCase, compute_worst_case

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
+from operator import attrgetter
 
 from ..record.contracts import Contract
 from ..record.operation_policies import list_ordinary_operations, narrow_to_operation
@@ -34,12 +35,11 @@ class Measure:
     works_out: Calculation | None = None
     """Computes the number from several fields. By default it is the value of the field."""
 
-    def compute(self, contract: Contract, policy: Policy) -> float | None:
-        """Return the number for a policy, or None if too little is stated."""
+    def compute(self, side: "Side") -> float | None:
+        """Return the number for a side's policy, or None if too little is stated."""
         if self.works_out:
-            return self.works_out(contract, policy)
-        part, _, name = self.at.partition(".")
-        value: int | None = getattr(getattr(policy, part), name)
+            return self.works_out(side.contract, side.policy)
+        value: int | None = attrgetter(self.at)(side.policy)
         return value
 
 
@@ -55,10 +55,6 @@ def _compute_peak_load(policy: Policy) -> int | None:
     allowed = policy.rate_limit.requests_per_minute
     attempts = policy.retry.attempts
     return None if allowed is None or attempts is None else allowed * attempts
-
-
-def _compute_opens_after_ms(contract: Contract, policy: Policy) -> float | None:
-    return compute_opens_after_ms(policy, contract.expected_requests_per_minute)
 
 
 KEY_MEASURES = (
@@ -84,7 +80,7 @@ MEASURES = (
         "circuit_breaker",
         format_ms,
         "neutral",
-        _compute_opens_after_ms,
+        lambda contract, policy: compute_opens_after_ms(policy, contract.expected_requests_per_minute),
     ),
     Measure("failures in a row that open the breaker", "circuit_breaker.consecutive_failures", format_integer),
     Measure("a call is slow after", "circuit_breaker.slow_call_threshold_ms", format_ms),
@@ -131,9 +127,6 @@ class Side:
         contract = narrow_to_operation(self.contract, self.get_operation_policy(name))
         return replace(self, contract=contract, policy=contract.policy)
 
-    def get_number(self, measure: Measure) -> float | None:
-        return measure.compute(self.contract, self.policy)
-
     @property
     def retries_unsafely(self) -> bool:
         """Whether a write is retried that may have succeeded, and the provider can't detect the duplicate."""
@@ -163,7 +156,7 @@ UNSAFE = "retries now include writes without an idempotency key"
 def assess_new_contract(side: Side, name: str, path: str) -> Iterator[Consequence]:
     """Yield the most important properties of a new contract."""
     for measure in KEY_MEASURES:
-        value = side.get_number(measure)
+        value = measure.compute(side)
         if value is not None:
             yield Consequence(name, measure.what, after=measure.show(value), path=f"{path}.policy.{measure.at}")
     if side.retries_unsafely:
@@ -178,7 +171,7 @@ def assess_policy(old: Side, new: Side, name: str, path: str) -> Iterator[Conseq
     }
     for measure in MEASURES:
         values = {
-            environment: (before.get_number(measure), after.get_number(measure))
+            environment: (measure.compute(before), measure.compute(after))
             for environment, (before, after) in sides.items()
         }
         yield from _assess_measure(measure, values, name, f"{path}.policy.{measure.at}")
@@ -196,8 +189,8 @@ def _assess_operation(old: Side, new: Side, operation: str, about: str, path: st
     """Yield the effects on one operation that differ from those on its contract."""
     before, after = old.for_operation(operation), new.for_operation(operation)
     for measure in MEASURES:
-        values = (before.get_number(measure), after.get_number(measure))
-        if values != (old.get_number(measure), new.get_number(measure)):
+        values = (measure.compute(before), measure.compute(after))
+        if values != (measure.compute(old), measure.compute(new)):
             yield from compare_quantity(
                 about, measure.what, *values, formatter=measure.show, path=path, if_higher=measure.more_is
             )

@@ -39,7 +39,6 @@ class Change:
 
     @property
     def section(self) -> str:
-        """The section of the change."""
         return self.path.split(".")[0].split("[")[0]
 
 
@@ -85,7 +84,6 @@ class FieldFacts:
 
 @functools.cache
 def list_fields(part: type[Part]) -> tuple[FieldFacts, ...]:
-    """Return the fields of a part, in order."""
     fields = []
     for name, info in part.model_fields.items():
         extra = info.json_schema_extra if isinstance(info.json_schema_extra, dict) else {}

@@ -83,7 +83,6 @@ def compare_duration(
     if_longer: Verdict = "neutral",
     note: str = "",
 ) -> Iterator[Consequence]:
-    """Compare two ISO 8601 durations."""
     lengths = (None if duration is None else base.to_seconds(duration) for duration in (old, new))
     return compare_quantity(about, what, *lengths, formatter=_format_seconds, path=path, if_higher=if_longer, note=note)
 
@@ -91,7 +90,6 @@ def compare_duration(
 def compare_text(
     about: str, what: str, old: str | None, new: str | None, *, path: str, note: str = ""
 ) -> Iterator[Consequence]:
-    """Compare two texts or names."""
     if old != new:
         yield Consequence(about, what, old or NOT_STATED, new or NOT_STATED, note=note, path=path)
 
@@ -99,7 +97,6 @@ def compare_text(
 def compare_choice(
     about: str, what: str, old: str | bool | None, new: str | bool | None, *, path: str
 ) -> Iterator[Consequence]:
-    """Compare two choices or booleans."""
     return compare_text(
         about, what, *(None if value is None else format_choice(value) for value in (old, new)), path=path
     )
@@ -113,6 +110,13 @@ def compare_lists(
         yield Consequence(about, f"{added_label} {format_names(added)}", path=path)
     if removed := [str(entry) for entry in before if entry not in after]:
         yield Consequence(about, f"{removed_label} {format_names(removed)}", path=path)
+
+
+def judge_protection(old: str | None, new: str | None) -> Verdict:
+    """Rate a change of authentication or deduplication: having none is always worse."""
+    if new == "none":
+        return "worse"
+    return "better" if old == "none" else "neutral"
 
 
 def format_number(value: float | None, formatter: Callable[[float], str]) -> str:
@@ -138,7 +142,6 @@ def compare_problem(
 
 
 def format_ms(ms: float) -> str:
-    """Format milliseconds for display."""
     if ms < 1_000:
         return f"{ms:g} ms"
     return f"{ms / 1_000:g} s" if ms < 120_000 else base.format_duration(f"PT{round(ms / 1_000)}S")
@@ -158,7 +161,6 @@ def format_names(names: Iterable[str]) -> str:
 
 
 def format_choice(value: str | bool) -> str:
-    """Format a choice or boolean for display."""
     if isinstance(value, bool):
         return "yes" if value else "no"
     return labels.format_choice(value)

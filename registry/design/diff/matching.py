@@ -147,7 +147,6 @@ def find_moved(pairs: Mapping[int, int]) -> set[int]:
 
 
 def find_longest_increasing(numbers: Sequence[int]) -> list[int]:
-    """Return the positions of a longest increasing subsequence of `numbers`."""
     ends: list[int] = []
     end_positions: list[int] = []
     predecessors: list[int] = []

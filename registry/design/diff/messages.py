@@ -18,9 +18,15 @@ from .consequence import (
     compare_text,
     format_integer,
     format_names,
+    judge_protection,
 )
 from .matching import partition
 
+_EVENT_LABELS = {
+    "type": "published with the type",
+    "source": "published with the source",
+    "published_by": "published by",
+}
 _GUARANTEE_RANKS = ("none", "best_effort", "strict")
 _CONSISTENCY_RANKS = ("eventual", "causal", "strong")
 
@@ -53,11 +59,8 @@ def _assess_events(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence
     for before, after, step in matched:
         about = after.name or "An unnamed event"
         path = f"events{step}"
-        for field, what in (("type", "published with the type"), ("source", "published with the source")):
+        for field, what in _EVENT_LABELS.items():
             yield from compare_text(about, what, getattr(before, field), getattr(after, field), path=f"{path}.{field}")
-        yield from compare_text(
-            about, "published by", before.published_by, after.published_by, path=f"{path}.published_by"
-        )
         yield from compare_lists(
             about, "now read by", "no longer read by", before.consumed_by, after.consumed_by, path=f"{path}.consumed_by"
         )
@@ -142,13 +145,6 @@ def _assess_ordering(old: DesignRecord, new: DesignRecord) -> Iterator[Consequen
         )
 
 
-def _judge_strategy(old: str | None, new: str | None) -> Verdict:
-    """Rate a change of the deduplication strategy: having none is always worse."""
-    if new == "none":
-        return "worse"
-    return "better" if old == "none" else "neutral"
-
-
 def _judge_by_rank(ranks: tuple[str, ...], old: str, new: str) -> Verdict:
     """Rate a change as better if the new value guarantees more."""
     before, after = ranks.index(old), ranks.index(new)
@@ -162,7 +158,7 @@ def _assess_deduplication(old: Deduplication, new: Deduplication) -> Iterator[Co
     for consequence in compare_text(
         about, "duplicates are recognized by", old.strategy, new.strategy, path="deduplication.strategy"
     ):
-        yield replace(consequence, verdict=_judge_strategy(old.strategy, new.strategy))
+        yield replace(consequence, verdict=judge_protection(old.strategy, new.strategy))
     note = (
         f"a duplicate that comes later than {base.format_duration(new.window)} takes effect again" if new.window else ""
     )

@@ -8,12 +8,12 @@ from ..record.contracts import Authentication, Contract, ErrorRow, Operation
 from .consequence import (
     MAX_NAMED,
     Consequence,
-    Verdict,
     compare_choice,
     compare_duration,
     compare_lists,
     compare_text,
     format_names,
+    judge_protection,
 )
 from .matching import partition
 
@@ -44,20 +44,13 @@ def assess_terms(old: Contract, new: Contract, name: str, path: str) -> Iterator
 
 def _assess_authentication(old: Authentication, new: Authentication, name: str, path: str) -> Iterator[Consequence]:
     for consequence in compare_choice(name, "authentication by", old.type, new.type, path=f"{path}.type"):
-        yield replace(consequence, verdict=_judge_authentication(old, new))
+        yield replace(consequence, verdict=judge_protection(old.type, new.type))
     for field, what in _AUTHENTICATION_LABELS.items():
         yield from compare_text(name, what, getattr(old, field), getattr(new, field), path=f"{path}.{field}")
     added_label, removed_label = "the credential must now allow", "the credential need no longer allow"
     yield from compare_lists(name, added_label, removed_label, old.scopes, new.scopes, path=f"{path}.scopes")
     for field, what in _DURATION_LABELS.items():
         yield from compare_duration(name, what, getattr(old, field), getattr(new, field), path=f"{path}.{field}")
-
-
-def _judge_authentication(old: Authentication, new: Authentication) -> Verdict:
-    """Rate the change of the authentication: having none is always worse."""
-    if new.type == "none":
-        return "worse"
-    return "better" if old.type == "none" else "neutral"
 
 
 def _assess_base_urls(old: Contract, new: Contract, name: str, path: str) -> Iterator[Consequence]:

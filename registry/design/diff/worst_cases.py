@@ -1,24 +1,7 @@
 """Computes the worst case of a call, in which every attempt fails."""
 
-from dataclasses import dataclass
-
-from ..record.contracts import Contract
 from ..record.policy import CircuitBreaker, Policy
 from .consequence import NEVER
-
-
-@dataclass(frozen=True, slots=True)
-class WorstCase:
-    """The worst case of a call: the number of calls to the provider, and the duration in ms (None: unlimited)."""
-
-    calls: int | None
-    longest_ms: int | None
-
-
-def compute_worst_case(contract: Contract, environment: str = "") -> WorstCase:
-    """Return the worst case of one call, limited by the total timeout if there is one."""
-    policy = contract.policy.for_environment(environment)
-    return WorstCase(policy.retry.attempts, compute_longest_ms(policy))
 
 
 def compute_longest_ms(policy: Policy) -> int | None:

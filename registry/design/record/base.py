@@ -90,17 +90,13 @@ def optional_field(
     )
 
 
-def list_field(
-    example: Any = None, *, title: str | None = None, widget: str | None = None, protocol: str | None = None
-) -> Any:
-    """Declare an optional list."""
-    extra = {"widget": widget, "protocol": protocol}
+def list_field(example: Any = None, *, title: str | None = None, protocol: str | None = None) -> Any:
     return Field(
         default=(),
         max_length=MAX_LIST_LENGTH,
         examples=None if example is None else [example],
         title=title,
-        json_schema_extra={name: value for name, value in extra.items() if value is not None},
+        json_schema_extra={} if protocol is None else {"protocol": protocol},
     )
 
 

@@ -52,7 +52,6 @@ def reveal_hidden(text: str) -> str:
 
 
 def remove_hidden(text: str) -> str:
-    """Remove hidden characters."""
     return text if is_plain(text) else _HIDDEN_PATTERN.sub("", text)
 
 

@@ -15,7 +15,6 @@ _STEP = re.compile(r"\.?([a-z_][a-z0-9_]*)|\[((?:\\.|[^\]\\])*)\]")
 
 
 def format_key_step(key: str) -> str:
-    """Return the step for the list item with this key."""
     escaped = key.replace("\\", "\\\\").replace("]", "\\]")
     return f"[\\{escaped}]" if escaped.startswith("#") else f"[{escaped}]"
 
@@ -26,7 +25,6 @@ def format_index_step(index: int) -> str:
 
 
 def join(pointer: str, name: str) -> str:
-    """Return the pointer of the field `name` in the part at `pointer`."""
     return f"{pointer}.{name}" if pointer else name
 
 
@@ -112,8 +110,6 @@ def to_location(part: Part, pointer: str) -> tuple[int | str, ...]:
             location.append(step)
             node = resolve(node, step) if isinstance(node, Part) else _get_item(None, step, pointer)
         else:
-            location.append(
-                list_item_steps(node).index(step) if isinstance(node, tuple) and step in list_item_steps(node) else -1
-            )
-            node = _get_item(node, step, pointer)
+            items, node = node, _get_item(node, step, pointer)
+            location.append(list_item_steps(items).index(step))
     return tuple(location)

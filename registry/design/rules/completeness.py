@@ -71,10 +71,6 @@ def _is_call(place: Place[Part]) -> bool:
     return place.contract.protocol in CALL_PROTOCOLS
 
 
-def _is_http(place: Place[Part]) -> bool:
-    return place.contract.protocol in HTTP
-
-
 def _has_token_endpoint(place: Place[Part]) -> bool:
     """contracts with OAuth 2 client credentials"""
     return place.contract.authentication.type == "oauth2_client_credentials"
@@ -92,7 +88,7 @@ def _is_retried(place: Place[Part]) -> bool:
 
 def _is_retried_over_http(place: Place[Part]) -> bool:
     """calls over HTTP that are retried"""
-    return _is_retried(place) and _is_http(place)
+    return _is_retried(place) and place.contract.protocol in HTTP
 
 
 def _build_protocol_filter(*protocols: str) -> Callable[[Place[Part]], bool]:

@@ -41,9 +41,7 @@ def check_chain_retries(landscape: Landscape, facts: Facts) -> Iterator[Remark]:
     Chains are followed through REST, gRPC and GraphQL contracts of other integrations, up to six calls. The registry
     can't know whether these operations really call each other, so check that first.
     """
-    for call in facts.calls:
-        if not call.is_call:
-            continue
+    for call in facts.sync_calls:
         candidates = []
         for network in landscape.networks:
             if network.count_attempts(call) <= 1:
@@ -83,9 +81,7 @@ def check_chain_budget(landscape: Landscape, facts: Facts) -> Iterator[Remark]:
 
     Raise the total timeout, agree on shorter calls further down, or respond first and send the result as an event.
     """
-    for call in facts.calls:
-        if not call.is_call:
-            continue
+    for call in facts.sync_calls:
         overruns = [overrun for network in landscape.networks if (overrun := _find_overrun(network, call))]
         if overruns:
             environment, timeout_ms, duration_ms, chain = max(
@@ -122,9 +118,7 @@ def check_chain_impatient(landscape: Landscape, facts: Facts) -> Iterator[Remark
 
     Shorten this call, or agree on a longer timeout with the integration named.
     """
-    for call in facts.calls:
-        if not call.is_call:
-            continue
+    for call in facts.sync_calls:
         candidates = []
         for network in landscape.networks:
             duration_ms = network.numbers[call].ends_ms
@@ -162,8 +156,8 @@ def check_chain_circle(landscape: Landscape, facts: Facts) -> Iterator[Remark]:
     """
     network = landscape.networks[0]
     reported = set[frozenset[Call]]()
-    for call in facts.calls:
-        circle = network.find_circle(call) if call.is_call else None
+    for call in facts.sync_calls:
+        circle = network.find_circle(call)
         if circle is None or frozenset(circle) in reported:
             continue
         reported.add(frozenset(circle))
@@ -234,8 +228,8 @@ def _find_widest_gap(landscape: Landscape, facts: Facts, *, ahead: bool) -> Chai
     criticality = facts.owner.criticality
     max_gap = _measure_gap(criticality, CRITICALITIES[-1]) if ahead else _measure_gap(CRITICALITIES[0], criticality)
     best, widest_gap = None, 1
-    for call in facts.calls:
-        if not call.is_call or widest_gap >= max_gap:
+    for call in facts.sync_calls:
+        if widest_gap >= max_gap:
             continue
         for chain in landscape.networks[0].iter_chains(call, ahead=ahead):
             end = chain[-1 if ahead else 0].owner.criticality
@@ -272,9 +266,7 @@ def check_provider_oversubscribed(landscape: Landscape, facts: Facts) -> Iterato
     Agree on shares, or on a higher limit. If each consumer has the provider's limit for itself, state “provider limit
     is shared: no” in the contract. Until a record states that the limit is shared, this is only a suggestion.
     """
-    for call in facts.calls:
-        if not call.is_call:
-            continue
+    for call in facts.sync_calls:
         limits = [network.get_limit(call.provider) for network in landscape.networks]
         exceeded = [limit for limit in limits if limit.is_exceeded and call in limit.sharing]
         if exceeded:

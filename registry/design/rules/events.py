@@ -6,7 +6,7 @@ from datetime import datetime
 from typing import Any
 
 from ..definitions import schema_traversal, schemas
-from ..definitions.bodies import WITH_JSON, Body, get_body, validate_example
+from ..definitions.bodies import WITH_JSON, get_body, validate_example
 from ..record.base import Part
 from ..record.events import Event
 from ..record.findings import Severity
@@ -41,16 +41,9 @@ def check_json(place: Place[Part]) -> MergedResults:
         return
     if problem := schemas.find_problem(body.schema):
         yield "schema-invalid", body.schema_field, f"Is not a JSON Schema (2020-12): {problem}", "Fix the schema there."
-    for reference in schema_traversal.list_remote_references(_read_schema(body)):
+    for reference in schema_traversal.list_remote_references(schemas.read(body.schema).value):
         fix = "Copy that definition under $defs and refer to it there."
         yield "schema-remote", body.schema_field, f"Refers to {reference[:200]}.", fix
-
-
-def _read_schema(body: Body) -> Any:
-    """The schema where it is readable JSON; None else."""
-    return (
-        schemas.read(body.schema).value if body.schema is not None and not schemas.read(body.schema).problem else None
-    )
 
 
 @rule("schema-pattern-risky", Severity.WARNING, "Slow pattern", on=WITH_JSON)
@@ -63,7 +56,7 @@ def check_schema_pattern_risky(place: Place[Part]) -> RuleResults:
     Write the pattern without nested repetition. Examples are not checked against such patterns here.
     """
     body = get_body(place.part)
-    for pattern in dict.fromkeys(schema_traversal.iter_patterns(_read_schema(body))):
+    for pattern in dict.fromkeys(schema_traversal.iter_patterns(_read_json(body.schema))):
         if schemas.is_risky(pattern):
             yield (
                 body.schema_field,
@@ -118,7 +111,7 @@ def check_event_envelope(place: Place[Event]) -> RuleResults:
 
     Write the complete envelope. The data that your schema describes belongs under “data”.
     """
-    example = _read_example(place.part)
+    example = _read_json(place.part.example)
     if place.part.example is None or schemas.read(place.part.example).problem:
         return
     if not isinstance(example, dict):
@@ -128,8 +121,9 @@ def check_event_envelope(place: Place[Event]) -> RuleResults:
         yield "example", message, fix
 
 
-def _read_example(event: Event) -> Any:
-    return schemas.read(event.example).value if event.example is not None else None
+def _read_json(text: str | None) -> Any:
+    """Return None unless the text is readable JSON."""
+    return schemas.read(text).value if text is not None else None
 
 
 def _find_envelope_problems(example: dict[str, Any]) -> Iterator[tuple[str, str]]:
@@ -169,7 +163,7 @@ def check_event_example(place: Place[Event]) -> MergedResults:
 
     Correct the example or the event. If the event has a schema, add data to the example.
     """
-    example = _read_example(place.part)
+    example = _read_json(place.part.example)
     if not isinstance(example, dict):
         return
     for name, declared in (("type", place.part.type), ("source", place.part.source)):

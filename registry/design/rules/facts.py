@@ -7,7 +7,6 @@ from typing import Any
 from ..definitions.schemas import hash_schema
 from ..record import DesignRecord, pointers
 from ..record.base import to_seconds
-from ..record.contracts import Contract
 from ..record.findings import RelatedPlace
 from ..record.policy import Policy
 from .completeness import CALL_PROTOCOLS
@@ -78,7 +77,6 @@ class Call:
         )
 
     def get_numbers(self, environment: str) -> Numbers:
-        """The numbers in one environment."""
         overrides = self.environments.get(environment)
         return replace(self.numbers, **overrides) if overrides else self.numbers
 
@@ -93,8 +91,6 @@ class Call:
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Topic:
-    """A topic or queue."""
-
     owner: Owner
     path: str
     name: str
@@ -107,8 +103,6 @@ class Topic:
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Event:
-    """An event and the hash of its schema."""
-
     owner: Owner
     path: str
     type: str
@@ -126,6 +120,10 @@ class Facts:
     calls: tuple[Call, ...] = ()
     topics: tuple[Topic, ...] = ()
     events: tuple[Event, ...] = ()
+
+    @property
+    def sync_calls(self) -> list[Call]:
+        return [call for call in self.calls if call.is_call]
 
 
 def collect_facts(record: DesignRecord, owner: Owner) -> Facts:
@@ -170,19 +168,15 @@ def _diff_numbers(common: Numbers, specific: Numbers) -> dict[str, Any]:
 
 def _iter_calls(record: DesignRecord, owner: Owner) -> Iterator[Call]:
     for step, contract in zip(pointers.list_item_steps(record.contracts), record.contracts, strict=True):
-        yield _build_call(contract, owner, f"contracts{step}")
-
-
-def _build_call(contract: Contract, owner: Owner, path: str) -> Call:
-    return Call(
-        replace(owner, criticality=contract.criticality or owner.criticality),
-        path,
-        contract.consumer or "",
-        contract.provider or "",
-        contract.protocol or "",
-        compute_numbers(contract.policy),
-        compute_overrides(contract.policy),
-    )
+        yield Call(
+            replace(owner, criticality=contract.criticality or owner.criticality),
+            f"contracts{step}",
+            contract.consumer or "",
+            contract.provider or "",
+            contract.protocol or "",
+            compute_numbers(contract.policy),
+            compute_overrides(contract.policy),
+        )
 
 
 def _iter_topics(record: DesignRecord, owner: Owner) -> Iterator[Topic]:

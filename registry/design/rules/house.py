@@ -15,8 +15,6 @@ from ..record.findings import Finding, InvalidRecord, Problem, Severity
 from ..record.overview import Overview
 from ..record.parties import Party
 
-__all__ = ["HouseRule", "check", "parse", "parse_rule"]
-
 MAX_RULES = 200
 CUSTOM_FIELDS = "custom_fields"
 """Of the overview or of a party's system. It is followed by the short name of a field."""

@@ -26,7 +26,7 @@ class Impact:
 
 def assess_impact(before: Facts, after: Facts, elsewhere: Facts, *, is_complete: bool = True) -> list[Impact]:
     """What others will notice once `after` is in force instead of `before`; `elsewhere` is what they say now."""
-    old_landscape, new_landscape = (_build_landscape(facts, elsewhere) for facts in (before, after))
+    old_landscape, new_landscape = (Landscape([*side.calls, *elsewhere.calls], [], []) for side in (before, after))
     qualifier = "" if is_complete else "at least "
     impacts: list[Impact] = []
     for old, new in _list_changed_calls(before.calls, after.calls)[:MAX_CALLS]:
@@ -41,10 +41,6 @@ def assess_impact(before: Facts, after: Facts, elsewhere: Facts, *, is_complete:
     impacts += _assess_topics(before.topics, after.topics, elsewhere.topics)
     impacts += _assess_events(before.events, after.events, elsewhere.events)
     return list({entry.text: entry for entry in impacts}.values())
-
-
-def _build_landscape(facts: Facts, elsewhere: Facts) -> Landscape:
-    return Landscape([*facts.calls, *elsewhere.calls], [], [])
 
 
 def _get_network(landscape: Landscape, environment: str) -> Network:
@@ -94,18 +90,14 @@ def _assess_chains(
     old_count, new_count = (worst.product if worst is not None else 1 for worst in (before, after))
     if old_count == new_count and len(routes) == 1:
         return
+    previous = f"{old_count:,}" if old_count > 1 else "one"
     last, first = chain.calls[-1].provider, chain.calls[0].consumer
     yield Impact(
-        f"One call that {first} makes can become {qualifier}{new_count:,} of {last}{suffix}, "
-        f"{_format_previous_count(old_count)}: "
+        f"One call that {first} makes can become {qualifier}{new_count:,} of {last}{suffix}, {previous} before: "
         f"{format_route(chain.calls)}.",
         _judge(old_count, new_count),
         _list_related_places(chain.calls, (old, new)),
     )
-
-
-def _format_previous_count(count: int) -> str:
-    return f"{count:,} before" if count > 1 else "one before"
 
 
 def _find_worst_chain(network: Network, call: Call | None) -> WorstChain | None:

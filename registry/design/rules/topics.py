@@ -24,12 +24,10 @@ _TOPIC_REFERENCES: dict[type[Part], tuple[str, ...]] = {
 
 
 def find_topic(record: DesignRecord, name: str | None) -> Topic | None:
-    """The record's topic of that name."""
     return next((topic for topic in record.topics if name is not None and topic.name == name), None)
 
 
 def get_dead_letter_names(record: DesignRecord) -> set[str]:
-    """The names that dead letters are sent to."""
     return {
         name for name in (*(topic.dead_letter for topic in record.topics), record.topology.dead_letter_queue) if name
     }

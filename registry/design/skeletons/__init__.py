@@ -13,8 +13,6 @@ import yaml
 from ..record import DesignRecord, documents, pointers
 from ..record.base import MAX_LIST_LENGTH
 
-__all__ = ["TEMPLATES", "Template", "apply_defaults", "find_template"]
-
 HERE = Path(__file__).parent
 Environments = Mapping[str, bool]
 """The slugs of environments, each with whether it is production."""

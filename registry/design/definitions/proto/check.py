@@ -4,7 +4,7 @@ import bisect
 import itertools
 import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from ..syntax_problems import START, Position, SyntaxProblem, quote_short
 from . import options, wellknown
@@ -27,7 +27,6 @@ class _FileChecker:
         self.file = file
         self.symbols = Symbols(file)
         self.is_edition = file.syntax in EDITIONS
-        self.has_presence = file.syntax == "proto2" or self.is_edition
         self.json = _get_feature(file.options, "json_format") or ("LEGACY" if file.syntax == "proto2" else "ALLOW")
         self.default_enum_type = _get_feature(file.options, "enum_type") or (
             "CLOSED" if file.syntax == "proto2" else "OPEN"
@@ -240,7 +239,6 @@ class _FileChecker:
             "lazy": not is_message and field.label != "map",
             "unverified_lazy": not is_message and field.label != "map",
             "jstype": field.type not in _LONG,
-            "ctype": False,
         }
         for name, is_forbidden in forbidden.items():
             option = field.find_option(name)
@@ -459,9 +457,7 @@ def _check_number(field: Field) -> Iterator[SyntaxProblem]:
         yield SyntaxProblem(field.number_at, message, "Choose a number outside 19,000 to 19,999.")
 
 
-def _check_duplicates(
-    names: Iterator[tuple[str, Position]] | Sequence[tuple[str, Position]], message: str
-) -> Iterator[SyntaxProblem]:
+def _check_duplicates(names: Iterable[tuple[str, Position]], message: str) -> Iterator[SyntaxProblem]:
     seen: set[str] = set()
     for name, position in names:
         if name in seen:

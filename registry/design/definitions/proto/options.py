@@ -44,7 +44,6 @@ class _OptionChecker:
         self.is_edition = is_edition
 
     def normalize_step(self, step: str) -> str:
-        """Return one step of an option's name in a normalized form."""
         symbol = self.symbols.find(step[1:-1], self.scope) if step.startswith("(") else None
         return symbol.name if symbol is not None else step
 
@@ -174,11 +173,7 @@ def check_scalar(option: Option, scalar: str) -> tuple[str, str] | None:
         is_valid = option.kind in ("integer", "float") or (option.kind == "name" and option.value in ("inf", "nan"))
         return None if is_valid else (message, "Write a number.")
     low, high = _INTEGERS[scalar]
-    if option.kind == "integer" and low <= parse_signed_integer(option.value) <= high:
+    sign = -1 if option.value.startswith("-") else 1
+    if option.kind == "integer" and low <= sign * parse_integer(option.value.removeprefix("-")) <= high:
         return None
     return message, f"Write a whole number from {low:,} to {high:,}."
-
-
-def parse_signed_integer(text: str) -> int:
-    """Return the value of an integer option."""
-    return -parse_integer(text[1:]) if text.startswith("-") else parse_integer(text)

@@ -39,8 +39,6 @@ def parse(text: str) -> ProtoFile:
 
 
 class _TokenCursor:
-    """A cursor over the tokens of a source."""
-
     def __init__(self, tokens: list[Token]) -> None:
         self.tokens = tokens
         self.next = 0
@@ -267,7 +265,6 @@ class _Parser(_TokenCursor):
         return position, name, streams
 
     def parse_message_type(self) -> tuple[Position, str]:
-        """Read the name of a message."""
         position = self.token.at
         if self.token.text in SCALARS:
             refuse(position, f"{format_token(self.token)} is not a message", "Name a message.")
@@ -544,5 +541,4 @@ class _Parser(_TokenCursor):
 
 
 def format_token(token: Token) -> str:
-    """Return a token as it is shown in messages."""
     return token.text if token.kind == "end" else quote_short(token.text, 40)

@@ -3,7 +3,7 @@
 import re
 from dataclasses import dataclass
 
-from ..syntax_problems import ParseError, Position, SyntaxProblem, quote_short
+from ..syntax_problems import Position, quote_short, refuse
 
 _TOKENS = re.compile(
     r"""(?P<space>[ \t\r\f\v]+)|(?P<line>\n)|(?P<comment>//[^\n]*|/\*)
@@ -59,14 +59,7 @@ class _Scanner:
         match = _TOKENS.match(self.text, self.position)
         if match is None:
             sign = self.text[self.position]
-            message = (
-                "this text has no closing quotation mark"
-                if sign in "\"'"
-                else f"{quote_short(sign)} is not part of a .proto file"
-            )
-            raise ParseError(
-                SyntaxProblem(self.at, message, "Close it with a quotation mark." if sign in "\"'" else DEFAULT_FIX)
-            )
+            refuse(self.at, f"{quote_short(sign)} is not part of a .proto file", DEFAULT_FIX)
         kind = match.lastgroup or ""
         word = match[0]
         match kind:
@@ -90,12 +83,8 @@ class _Scanner:
 
     def _add_token(self, kind: str, word: str) -> None:
         if kind == "sign" and word in "\"'":
-            raise ParseError(
-                SyntaxProblem(
-                    self.at,
-                    "this text has no closing quotation mark",
-                    "Close it with a quotation mark on the same line.",
-                )
+            refuse(
+                self.at, "this text has no closing quotation mark", "Close it with a quotation mark on the same line."
             )
         self.tokens.append(Token(kind, word, self.at, "\n".join(self.comment).strip()))
         self.comment = []
@@ -117,12 +106,10 @@ class _Scanner:
     def _read_block_comment(self) -> str:
         end = self.text.find("*/", self.position + 2)
         if end < 0:
-            raise ParseError(SyntaxProblem(self.at, "this comment is not closed", "Close it with */."))
+            refuse(self.at, "this comment is not closed", "Close it with */.")
         inside = self.text[self.position + 2 : end]
         if "/*" in inside:
-            raise ParseError(
-                SyntaxProblem(self.at, "a comment begins inside this comment", "Close the first one with */ before it.")
-            )
+            refuse(self.at, "a comment begins inside this comment", "Close the first one with */ before it.")
         self.position = end + 2
         if breaks := inside.count("\n"):
             self.line += breaks
@@ -133,21 +120,13 @@ class _Scanner:
         """Refuse invalid tokens, such as incomplete numbers and unknown escapes."""
         after = self.text[self.position + len(word) : self.position + len(word) + 1]
         if kind in ("integer", "float") and (after.isascii() and (after.isalnum() or after == "_" or after == ".")):
-            raise ParseError(
-                SyntaxProblem(self.at, f"{quote_short(word + after)} is not a number", "Put a space behind the number.")
-            )
+            refuse(self.at, f"{quote_short(word + after)} is not a number", "Put a space behind the number.")
         if kind == "name" and len(word) > MAX_NAME_LENGTH:
-            raise ParseError(
-                SyntaxProblem(
-                    self.at, f"{quote_short(word)} is longer than {MAX_NAME_LENGTH} characters", "Shorten the name."
-                )
-            )
+            refuse(self.at, f"{quote_short(word)} is longer than {MAX_NAME_LENGTH} characters", "Shorten the name.")
         if kind == "integer" and re.fullmatch(r"0[0-9]+", word) and not re.fullmatch(r"0[0-7]+", word):
-            raise ParseError(SyntaxProblem(self.at, f"{quote_short(word)} is not a number", "Remove the leading zero."))
+            refuse(self.at, f"{quote_short(word)} is not a number", "Remove the leading zero.")
         if kind == "string" and "\\" in _ESCAPES.sub("", word):
-            raise ParseError(
-                SyntaxProblem(self.at, "the text contains an unknown escape", "Write \\\\ for a backslash.")
-            )
+            refuse(self.at, "the text contains an unknown escape", "Write \\\\ for a backslash.")
 
 
 def parse_integer(text: str) -> int:

@@ -41,7 +41,6 @@ class Option:
 
     @property
     def full_name(self) -> str:
-        """The name as written."""
         return ".".join(self.name)
 
 
@@ -81,38 +80,27 @@ class Field:
     number_at: Position = field(default=START, compare=False)
 
     @property
-    def line(self) -> int:
-        """The line of the declaration."""
-        return self.at.line
-
-    @property
     def labeled_type(self) -> str:
-        """The type, including the label."""
         if self.label == "map":
             return f"map<{self.key}, {self.type}>"
         return f"{self.label} {self.type}" if self.label == "repeated" else self.type
 
     def find_option(self, name: str) -> Option | None:
-        """Return the option with this plain name."""
         return next((option for option in self.options if option.name == (name,)), None)
 
     @property
     def is_deprecated(self) -> bool:
-        """Whether the field is marked as deprecated."""
         option = self.find_option("deprecated")
         return option is not None and option.value == "true"
 
     @property
     def json_name(self) -> str:
-        """The name of the field in JSON."""
         option = self.find_option("json_name")
         return option.value if option is not None else to_camel_case(self.name)
 
 
 @dataclass(frozen=True, slots=True)
 class Value:
-    """A value of an enum."""
-
     name: str
     number: int
     doc: str = field(default="", compare=False)
@@ -168,11 +156,6 @@ class Message:
     options: Options = field(default=(), compare=False)
     at: Position = field(default=START, compare=False)
 
-    @property
-    def line(self) -> int:
-        """The line of the declaration."""
-        return self.at.line
-
     def walk(self) -> Iterator["Message"]:
         """Yield this message and all messages nested in it."""
         yield self
@@ -182,8 +165,6 @@ class Message:
 
 @dataclass(frozen=True, slots=True)
 class Method:
-    """One rpc of a service."""
-
     name: str
     request: str
     response: str
@@ -194,11 +175,6 @@ class Method:
     at: Position = field(default=START, compare=False)
     request_at: Position = field(default=START, compare=False)
     response_at: Position = field(default=START, compare=False)
-
-    @property
-    def line(self) -> int:
-        """The line of the declaration."""
-        return self.at.line
 
     @property
     def kind(self) -> str:
@@ -214,24 +190,15 @@ class Method:
 
 @dataclass(frozen=True, slots=True)
 class Service:
-    """A service with its methods."""
-
     name: str
     methods: tuple[Method, ...] = ()
     doc: str = field(default="", compare=False)
     options: Options = field(default=(), compare=False)
     at: Position = field(default=START, compare=False)
 
-    @property
-    def line(self) -> int:
-        """The line of the declaration."""
-        return self.at.line
-
 
 @dataclass(frozen=True, slots=True)
 class Import:
-    """An import of another file."""
-
     name: str
     at: Position = START
 

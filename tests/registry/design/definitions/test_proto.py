@@ -126,13 +126,13 @@ def test_well_known_files_match_those_of_protoc() -> None:
 
 def test_services_and_streams_are_parsed() -> None:
     [service] = proto.parse(read_sample("stock.proto")).services
-    assert (service.name, service.line, service.doc) == ("Stock", 10, "Reads and\nwatches stock.")
+    assert (service.name, service.at.line, service.doc) == ("Stock", 10, "Reads and\nwatches stock.")
     assert service.methods == (
         Method("GetItem", "ItemRequest", "Item"),
         Method("WatchItems", "ItemRequest", "Item", request_streams=True, response_streams=True),
         Method("Price", "ItemRequest", "Money"),
     )
-    assert [(method.line, method.doc, method.kind) for method in service.methods] == [
+    assert [(method.at.line, method.doc, method.kind) for method in service.methods] == [
         (13, "Look one item up.", "one answer"),
         (14, "", "both stream"),
         (15, "", "one answer"),
