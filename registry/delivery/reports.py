@@ -125,7 +125,8 @@ def is_late(reported: IntegrationReport, counters: Mapping[str, Any], shares: Ma
 def merge_totals(counters: Counters, stored: Mapping[str, Any]) -> dict[str, Any]:
     """Return the totals to store. SDKs leave optional ones out after an error, and they must not be added again."""
     totals: dict[str, Any] = {key: max(getattr(counters, key), _read_total(stored, key)) for key in TOTALS}
-    totals |= {key: max(totals[key], totals[fallback]) for key, fallback in ATTEMPT_COUNTERS.items()}
+    if not counters.attempts:
+        totals |= {key: max(totals[key], totals[fallback]) for key, fallback in ATTEMPT_COUNTERS.items()}
     latency = list(map(max, zip_longest(counters.latency, stored.get("latency", ()), fillvalue=0)))
     return totals | {"latency": latency} if latency else totals
 

@@ -52,6 +52,8 @@ class AxiosCall {
   #otherAdapter;
   /** @type {any} the answer to the last attempt, whose data is a stream */
   #response;
+  /** @type {any} the last request, by which handlers tell that a call was sent */
+  #request;
   #body = EMPTY_BODY;
 
   /**
@@ -150,9 +152,11 @@ class AxiosCall {
     if (this.#otherAdapter) Object.assign(attemptConfig, this.#buildOtherOptions(url));
     const adapter = this.#axios.getAdapter(this.#otherAdapter ?? (this.#fetchEnv ? "fetch" : "http"), attemptConfig);
     const response = await adapter(attemptConfig).catch((/** @type {any} */ error) => {
+      this.#request = error.request;
       throw error.code?.startsWith("ERR_FR_") ? new RedirectError(error.message, { cause: error }) : error;
     });
     this.#response = response;
+    this.#request = response.request;
     const headers = readHeaders(this.#axios.AxiosHeaders.from(response.headers));
     const { status } = response;
     if (this.#otherAdapter) return { status, headers, body: init.stream ? response.data : null };
@@ -217,7 +221,8 @@ class AxiosCall {
       });
     } catch (/** @type {any} */ error) {
       if (this.#axios.isAxiosError(error)) throw error;
-      throw AxiosError.from(error, error.code === "ECONNRESET" ? AxiosError.ERR_BAD_RESPONSE : null, null, request);
+      const code = error.code === "ECONNRESET" ? AxiosError.ERR_BAD_RESPONSE : null;
+      throw AxiosError.from(error, code, null, request, { ...this.#response, config: this.#config });
     }
     return (this.#body = Buffer.concat(chunks));
   }
@@ -238,10 +243,11 @@ class AxiosCall {
   #convertError(error) {
     const { AxiosError, isAxiosError } = this.#axios;
     const config = this.#config;
+    if (config.signal?.aborted) return new this.#axios.CanceledError(undefined, config, this.#request);
     const axiosError = [error, error?.cause].find((candidate) => isAxiosError(candidate));
     if (axiosError) return Object.assign(axiosError, { config });
     const timeoutCode = config.transitional?.clarifyTimeoutError ? AxiosError.ETIMEDOUT : AxiosError.ECONNABORTED;
-    return AxiosError.from(error, error instanceof TimeoutError ? timeoutCode : error?.code, config);
+    return AxiosError.from(error, error instanceof TimeoutError ? timeoutCode : error?.code, config, this.#request);
   }
 }
 

@@ -30,7 +30,8 @@ class LimitReachedError extends Error {
 
   /** @param {string} contract @param {string} limit @param {number} retryInMs */
   constructor(contract, limit, retryInMs) {
-    const advice = `try again in ${Math.ceil(retryInMs)} ms`;
+    const wait = retryInMs > 60_000 ? `about ${Math.ceil(retryInMs / 60_000)} min` : `${Math.ceil(retryInMs)} ms`;
+    const advice = `try again in ${wait}`;
     super(`${contract}: the limit ${limit} is reached; ${advice}; the request was not sent`);
     this.contract = contract;
     this.limit = limit;

@@ -129,7 +129,8 @@ const CALLS = {
 
 function describeError(error) {
   const { status, data, headers } = error.response ?? {};
-  return [axios.isAxiosError(error), error.code, error.message, status, data, headers?.["set-cookie"]];
+  const wasSent = Boolean(error.request);
+  return [axios.isAxiosError(error), error.code, error.message, wasSent, status, data, headers?.["set-cookie"]];
 }
 
 for (const [name, call] of Object.entries(CALLS)) {

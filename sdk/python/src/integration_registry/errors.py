@@ -1,5 +1,7 @@
 """Errors raised by the client itself. All but NoSettings are httpx errors, so that existing handlers catch them."""
 
+import math
+
 import httpx
 
 
@@ -28,6 +30,8 @@ class LimitReached(PolicyError):
             "reject_with_retry_after": f"there is room in {retry_in_s:.1f} s",
             "wait": "there is no room within the total time",
         }.get(action, "call more slowly")
+        if limit == "daily_quota":
+            advice = f"it has room again in about {math.ceil(retry_in_s / 60):,} min"
         super().__init__(f"{contract}: the limit {limit} is reached; {advice}; the request was not sent")
         self.contract, self.limit, self.action = contract, limit, action
         self.retry_in_s = None if action == "reject_immediately" else retry_in_s

@@ -224,6 +224,11 @@ def test_without_reported_attempts_each_call_is_one_attempt(report: Any) -> None
     assert (total.calls, total.failures, total.attempts, total.failed_attempts) == (11, 1, 11, 1)
 
 
+def test_a_call_that_ends_at_the_callers_timeout_is_no_failed_attempt(report: Any) -> None:
+    total = report_counters(report, Counters(calls=16, failures=16, attempts=16, failed_attempts=0))
+    assert (total.failures, total.failed_attempts) == (16, 0)
+
+
 def test_a_report_without_the_optional_counters_does_not_make_them_count_twice(report: Any) -> None:
     slower = [0] * len(LATENCY_BUCKETS_MS)
     total = report_counters(
