@@ -16,6 +16,7 @@ from urllib.parse import parse_qs
 
 from django.utils import timezone
 
+from registry.formats.monitoring.telemetry import DISCOVERY
 from registry.models import Environment, Observation, Person, TelemetryServer
 from registry.services.observations import comparing, reading, servers
 from server.launching.processes import find_free_port
@@ -29,11 +30,14 @@ SLOW = {"1": 0.9, "2": 0.96, "2.5": 0.985, "5": 1, "+Inf": 1}
 
 
 @contextmanager
-def run_prometheus(home: Path, config: dict[str, Any] | None = None, *, past: Iterable[str] = ()) -> Iterator[str]:
+def run_prometheus(
+    home: Path, config: dict[str, Any] | None = None, *, past: Iterable[str] = (), flags: Iterable[str] = ()
+) -> Iterator[str]:
     """Yield its URL. `past` are samples in the OpenMetrics format."""
     if samples := "".join(f"{line}\n" for line in past):
         (home / "past.txt").write_text(samples + "# EOF\n")
         load = [find_program("promtool"), "tsdb", "create-blocks-from", "openmetrics", "past.txt", "data"]
+        load.insert(3, "--max-block-duration=240h")
         subprocess.run(load, cwd=home, check=True, capture_output=True)
     (home / "prometheus.yml").write_text(json.dumps(config or {}))
     address = f"127.0.0.1:{find_free_port()}"
@@ -43,6 +47,7 @@ def run_prometheus(home: Path, config: dict[str, Any] | None = None, *, past: It
         f"--storage.tsdb.path={home / 'data'}",
         f"--web.listen-address={address}",
         "--web.enable-lifecycle",
+        *flags,
     ]
     with run_server(command, home / "prometheus.log", is_ready=lambda: is_responding(f"http://{address}/-/ready")):
         yield f"http://{address}"
@@ -89,6 +94,10 @@ class Calls:
 
 def answer_with(*pairs: Calls) -> Answer:
     def list_series(query: str) -> Iterator[tuple[dict[str, str], float]]:
+        if query == DISCOVERY:
+            yield {"__name__": "http_client_request_duration_seconds_count"}, 1
+        if '"429"' in query or "error_type=~" in query:
+            return
         for pair in pairs if "rate(http_client_request_duration_seconds" in query else ():
             labels, rate = {"job": pair.client, "server_address": pair.server, "pod": pair.pod}, pair.per_minute / 60
             if "_bucket" in query:

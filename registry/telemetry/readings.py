@@ -1,11 +1,14 @@
 """Turns the answers of Prometheus into rates between pairs of names."""
 
 import math
+import re
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from .summary import Buckets
+from registry.support.metric_labels import PORT_LABELS, SHARED_JOBS
+
+from .summary import Buckets, Summary
 
 Series = tuple[Mapping[str, str], float]
 Names = tuple[str, str]
@@ -23,11 +26,20 @@ class PairReading:
     server_label: str
     calls: float = 0
     failed: float = 0
+    refused: float = 0
+    cut_off: float = 0
     busiest_instance: float = 0
     buckets: Buckets = field(default_factory=dict)
     is_unusable: bool = False
     """Whether a value isn't a rate, such as NaN."""
     has_new_series: bool = False
+
+    def summarize(self, seconds: float) -> Summary:
+        """Return what these rates amount to if they lasted so long."""
+        buckets = {limits: rate * seconds for limits, rate in self.buckets.items()}
+        load, instance_load = (float(f"{60 * rate:.2g}") for rate in (self.calls, self.busiest_instance))
+        parts = self.refused * seconds, self.cut_off * seconds
+        return Summary(self.calls * seconds, self.failed * seconds, buckets, {load: seconds}, instance_load, *parts)
 
 
 class SourceReading:
@@ -44,11 +56,12 @@ class SourceReading:
             pair.is_unusable |= not _is_rate(rate)
             pair.calls += rate if _is_rate(rate) else 0
 
-    def add_errors(self, series: Iterable[Series]) -> None:
+    def add_part(self, name: str, series: Iterable[Series]) -> None:
+        """Add the calls that failed, were refused or were cut off."""
         for labels, rate in series:
             if pair := self.pairs.get(self.find_names(labels)):
                 pair.is_unusable |= not _is_rate(rate)
-                pair.failed = min(pair.failed + rate, pair.calls) if _is_rate(rate) else 0
+                setattr(pair, name, min(getattr(pair, name) + rate, pair.calls) if _is_rate(rate) else 0)
 
     def add_busiest_instances(self, series: Iterable[Series]) -> None:
         for labels, rate in series:
@@ -74,7 +87,8 @@ class SourceReading:
         """Say what could not be used."""
         named = [pair for names, pair in self.pairs.items() if all(names)]
         counts = {
-            "Pairs that lack a usable name, and are left out": len(self.pairs) - len(named),
+            f"Pairs that lack a usable name in {self.client_labels[0]} or {self.server_labels[0]}": len(self.pairs)
+            - len(named),
             "Pairs with values such as NaN, which are left out": sum(pair.is_unusable for pair in named),
             "Pairs without a usable latency histogram": sum(bool(pair.calls) and not pair.buckets for pair in named),
         }
@@ -90,11 +104,13 @@ class SourceReading:
 def _find_name(labels: Mapping[str, str], candidates: Sequence[str]) -> tuple[str, str]:
     """Return the label that names one side, and the name. The name is empty if it can't be used."""
     for label in candidates:
-        if name := labels.get(label):
-            is_usable = (
-                len(name) <= MAX_NAME_LENGTH and name.isprintable() and name.partition(":")[0] not in PLACEHOLDERS
-            )
-            return label, name if is_usable else ""
+        name = labels.get(label, "")
+        if not name or (label == "job" and label != candidates[-1] and re.fullmatch(SHARED_JOBS, name)):
+            continue
+        port = labels.get(PORT_LABELS.get(label, ""), "")
+        name += f":{port}" if port.isdigit() and port not in ("80", "443") else ""
+        is_usable = len(name) <= MAX_NAME_LENGTH and name.isprintable() and name.partition(":")[0] not in PLACEHOLDERS
+        return label, name if is_usable else ""
     return candidates[0], ""
 
 

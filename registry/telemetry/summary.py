@@ -1,4 +1,4 @@
-"""What is stored about calls: counts, latency buckets, levels of load, and periods in which calls failed."""
+"""What is stored about calls: counts, latency buckets, and levels of load."""
 
 import math
 from collections.abc import Iterable, Mapping
@@ -8,18 +8,6 @@ from typing import Any, NamedTuple
 
 Buckets = dict[tuple[float, float], float]
 """The calls between two durations in ms. Both limits are stored, because services may change their buckets."""
-MIN_EPISODE_PERCENT = 5
-EPISODE_GAP_S = 150
-MAX_EPISODES = 200
-
-
-class Episode(NamedTuple):
-    """A period in which calls failed, with the error rate and the load at its worst reading."""
-
-    starts_s: float
-    ends_s: float
-    error_percent: float
-    per_minute: float
 
 
 class Range(NamedTuple):
@@ -39,15 +27,17 @@ class Summary:
     buckets: Buckets = field(default_factory=dict)
     seconds_by_load: dict[float, float] = field(default_factory=dict)
     """How long each level of calls per minute lasted. Times without calls are left out."""
-    episodes: list[Episode] = field(default_factory=list)
     instance_peak_per_minute: float = 0
     """0 if the source doesn't tell instances apart."""
+    refused: float = 0
+    cut_off: float = 0
+    """The calls that the provider refused as too many, and those that hit the client's timeout."""
 
     @classmethod
     def from_json(cls, stored: Mapping[str, Any]) -> "Summary":
         buckets = {(low, math.inf if high is None else high): calls for low, high, calls in stored["buckets"]}
-        episodes = [Episode(*episode) for episode in stored["episodes"]]
-        return cls(stored["calls"], stored["failed"], buckets, dict(stored["loads"]), episodes, stored["instance_peak"])
+        parts = stored.get("refused", 0), stored.get("cut_off", 0)
+        return cls(stored["calls"], stored["failed"], buckets, dict(stored["loads"]), stored["instance_peak"], *parts)
 
     def to_json(self) -> dict[str, Any]:
         return {
@@ -59,51 +49,22 @@ class Summary:
             ],
             "loads": [[load, round(seconds, 1)] for load, seconds in sorted(self.seconds_by_load.items())],
             "instance_peak": self.instance_peak_per_minute,
-            "episodes": [list(episode) for episode in self.episodes],
+            "refused": round(self.refused, 3),
+            "cut_off": round(self.cut_off, 3),
+            "episodes": [],  # Release 0.3.0 expects it, and may run during an upgrade.
         }
-
-    def add_reading(
-        self, calls_per_s: float, failed_per_s: float, rates: Buckets, *, seconds: float, at_s: float
-    ) -> None:
-        """Add rates that lasted for `seconds`, until the Unix time `at_s`."""
-        per_minute = float(f"{60 * calls_per_s:.2g}")
-        error_percent = round(100 * failed_per_s / calls_per_s, 1)
-        self.add(
-            Summary(
-                calls_per_s * seconds,
-                failed_per_s * seconds,
-                {limits: rate * seconds for limits, rate in rates.items()},
-                {per_minute: seconds},
-            )
-        )
-        if error_percent >= MIN_EPISODE_PERCENT:
-            self._add_episodes([Episode(round(at_s - seconds), round(at_s), error_percent, per_minute)])
-
-    def note_busiest_instance(self, calls_per_s: float) -> None:
-        self.instance_peak_per_minute = max(self.instance_peak_per_minute, float(f"{60 * calls_per_s:.2g}"))
 
     def add(self, other: "Summary") -> None:
         """Add the calls of another period."""
         self.calls += other.calls
         self.failed += other.failed
+        self.refused += other.refused
+        self.cut_off += other.cut_off
         self.instance_peak_per_minute = max(self.instance_peak_per_minute, other.instance_peak_per_minute)
         for limits, calls in other.buckets.items():
             self.buckets[limits] = self.buckets.get(limits, 0) + calls
         for load, seconds in other.seconds_by_load.items():
             self.seconds_by_load[load] = self.seconds_by_load.get(load, 0) + seconds
-        if other.episodes:
-            self._add_episodes(other.episodes)
-
-    def _add_episodes(self, episodes: Iterable[Episode]) -> None:
-        merged: list[Episode] = []
-        for episode in sorted([*self.episodes, *episodes]):
-            if merged and episode.starts_s - merged[-1].ends_s <= EPISODE_GAP_S:
-                last = merged[-1]
-                worst = max(last, episode, key=lambda candidate: candidate.error_percent)
-                merged[-1] = worst._replace(starts_s=last.starts_s, ends_s=max(last.ends_s, episode.ends_s))
-            else:
-                merged.append(episode)
-        self.episodes = merged[-MAX_EPISODES:]
 
     @property
     def error_percent(self) -> float:
@@ -168,10 +129,11 @@ class Summary:
         return self.estimate_share_slower(limit_ms).likely if self.timed_calls else 0
 
 
-def combine_simultaneous(summaries: list[Summary]) -> Summary:
-    """Add up calls that ran side by side under different names, such as two host names of one provider.
+def combine_simultaneous(summaries: list[Summary], *, are_concurrent: bool) -> Summary:
+    """Add up the calls under different names or protocols, such as two host names of one provider.
 
-    Whether their peaks coincided isn't stored, so the load and the failures in time are those of the busiest name.
+    Whether their peaks coincided isn't stored, so the load is that of the busiest name. It is scaled up to all calls
+    if the names ran side by side, and didn't replace each other.
     """
     busiest = max(summaries, key=lambda summary: summary.calls)
     if len(summaries) == 1:
@@ -179,6 +141,6 @@ def combine_simultaneous(summaries: list[Summary]) -> Summary:
     total = Summary()
     for summary in summaries:
         total.add(summary)
-    total.seconds_by_load = busiest.seconds_by_load
-    total.episodes = busiest.episodes
+    factor = total.calls / busiest.calls if busiest.calls and are_concurrent else 1
+    total.seconds_by_load = {load * factor: seconds for load, seconds in busiest.seconds_by_load.items()}
     return total

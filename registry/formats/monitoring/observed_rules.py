@@ -14,6 +14,8 @@ def list_observed_rules(subject: Subject) -> Iterator[dict[str, object]]:
     for number, observed in enumerate(subject.observed):
         labels = {"integration": subject.slug, "environment": observed.environment}
         labels["contract"] = observed.contract or f"pair-{number + 1}"
+        if observed.source.protocol == "grpc":
+            labels["protocol"] = "grpc"  # The contract may have calls over HTTP too.
         for name, expression in _list_expressions(observed):
             yield {"record": name, "expr": expression, "labels": labels}
 

@@ -4,10 +4,14 @@ from typing import Self
 
 from django.db import models
 from django.db.models import Exists, OuterRef, Q
+from django.utils import timezone
 
 from ..authoring.integrations import Integration
 from ..catalog import Environment
 from .telemetry import MAX_NAME_LENGTH
+
+DETOUR = "detour"
+"""The kind of entry for a contract whose calls may run where no source counts them."""
 
 
 class Measurement(models.Model):
@@ -22,7 +26,12 @@ class Measurement(models.Model):
     """Set if exactly one contract in force has."""
     source = models.CharField(max_length=30)
     selectors = models.JSONField()
-    """The client's label and name and the server's label and name, for each pair of the source that is included."""
+    """Of the main source. Only release 0.3.0 reads it, and it may run during an upgrade."""
+    parts = models.JSONField(default=dict, db_default={})
+    """By source, for each pair that is included: the client's label and name, and the server's label and name."""
+    counted_parts = models.JSONField(default=dict, db_default={})
+    """The same for the sources whose counts are exact. Charts, alerts and checks of releases only use these."""
+    protocol = models.CharField(max_length=20, blank=True, db_default="")
     summary = models.JSONField()
     """A `registry.telemetry.summary.Summary`."""
     settled_per_minute = models.PositiveBigIntegerField(null=True)
@@ -38,6 +47,9 @@ class Measurement(models.Model):
 class ObservationQuerySet(models.QuerySet["Observation"]):
     def current(self) -> Self:
         return self.filter(ended_at__isnull=True)
+
+    def unaccepted(self) -> Self:
+        return self.current().exclude(accepted_until__gt=timezone.now())
 
     def with_other_traffic(self) -> Self:
         """Add `has_other_traffic`: whether the integration had calls in production since the entry is listed."""
@@ -79,6 +91,10 @@ class Observation(models.Model):
     unknown_names = models.JSONField(default=dict)
     """The names that match no system, each with the slug of a similar one, or ""."""
     calls_per_minute = models.FloatField(default=0)
+    draft_slug = models.CharField(max_length=100, blank=True, db_default="")
+    """The integration whose draft describes calls that have no design in force."""
+    accepted_until = models.DateTimeField(null=True)
+    accepted_because = models.TextField(blank=True, db_default="")
     started_at = models.DateTimeField()
     ended_at = models.DateTimeField(null=True)
 
@@ -99,3 +115,12 @@ class Observation(models.Model):
                 name="observation_by_traffic",
             ),
         )
+
+    @property
+    def is_accepted(self) -> bool:
+        return self.accepted_until is not None and self.accepted_until > timezone.now()
+
+    @property
+    def query(self) -> dict[str, str | int]:
+        """Identifies its measurement in an address."""
+        return {"environment": self.environment_id, "consumer": self.consumer, "provider": self.provider}

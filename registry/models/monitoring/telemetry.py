@@ -40,6 +40,10 @@ class TelemetryServer(models.Model):
     """Why the last reading failed."""
     sources = models.JSONField(default=list)
     """What the last reading had of each source: {"name", "label", "pairs", "problem", "remarks"}."""
+    metrics = models.JSONField(default=list, db_default=[])
+    """The names under which the server has the sources' metrics."""
+    past = models.JSONField(default=dict, db_default={})
+    """How far the week before the connection is read; empty afterwards. See `observations.past`."""
 
     class Meta:
         ordering = ("environment__position", "id")
@@ -59,7 +63,7 @@ class TelemetryServer(models.Model):
             return "stale"
         if any(source["problem"] for source in self.sources):
             return "incomplete"
-        return "working" if self.sources else "empty"
+        return "working" if any(source["pairs"] for source in self.sources) else "empty"
 
 
 class ObservedPair(models.Model):
@@ -117,11 +121,12 @@ class ObservedTopic(models.Model):
 
 
 class NameRule(models.Model):
-    """What people decided about a name in telemetry: it is a system, or noise."""
+    """What people decided about a name in telemetry: it is a system, not the one it seems to be, or noise."""
 
     name = models.CharField(max_length=MAX_NAME_LENGTH)
     system = models.ForeignKey(System, on_delete=models.CASCADE, null=True, related_name="+")
-    """Null if the traffic is ignored."""
+    """Null if the traffic is ignored, or the name is separate."""
+    is_separate = models.BooleanField(default=False, db_default=False)
     callee = models.CharField(max_length=MAX_NAME_LENGTH, blank=True)
     """If set, only the calls from `name` to this name are ignored."""
 

@@ -91,13 +91,14 @@ def test_the_sources_are_found_with_their_calls_errors_and_units(prometheus, cat
     assert measured == {
         "graph": ("service_graph", 600, 150, [(0, 100), (100, 200)]),
         "mesh": ("istio", 600, 150, [(0, 100), (100, 200)]),
+        "nameless": ("micrometer", 600, 0, []),
         "restarted": ("micrometer", 600, 0, []),
     }
     assert ObservedPair.objects.get(client_name="rare").called_at is None
     server.refresh_from_db()
     assert server.state == "working"
     assert server.sources[0]["remarks"] == [
-        "Pairs that lack a usable name, and are left out: 1.",
+        "Pairs that lack a usable name in application or client_name: 1.",
         "Pairs with values such as NaN, which are left out: 1.",
         "Pairs without a usable latency histogram: 2.",
     ]
