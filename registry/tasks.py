@@ -30,7 +30,7 @@ from registry.services.monitoring import (
     synthetic_runs,
 )
 from registry.services.notifications import deliveries, token_expiry
-from registry.services.observations import comparing
+from registry.services.observations import comparing, past
 from registry.services.operations import clean_up
 from registry.services.review import reminders
 
@@ -126,6 +126,11 @@ def sample_health() -> None:
 @shared_task(name="registry.tasks.observe")  # type: ignore[untyped-decorator]
 def observe() -> None:
     comparing.run()
+
+
+@shared_task(name="registry.tasks.read_past_telemetry")  # type: ignore[untyped-decorator]
+def read_past_telemetry() -> None:
+    past.read_due()
 
 
 @shared_task(name="registry.tasks.read_topic_settings")  # type: ignore[untyped-decorator]

@@ -342,6 +342,7 @@ CELERY_BEAT_SCHEDULE = {
     "prune the results of test scenarios": schedule_every(60.0 * 60, "prune_scenario_results"),
     "prune alerts": schedule_every(60.0 * 60, "prune_alerts"),
     "compare designs with telemetry": schedule_every(60.0, "observe"),
+    "read the last week of new telemetry servers": schedule_every(20.0, "read_past_telemetry"),
     "ask brokers about designed topics": schedule_every(60.0, "read_topic_settings"),
     "sample the health for charts": schedule_every(30.0, "sample_health"),
     "take a snapshot of the traffic": schedule_every(60.0 * 10, "take_traffic_snapshot"),

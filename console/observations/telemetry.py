@@ -93,7 +93,7 @@ def connect(request: PageRequest, environment: str) -> HttpResponse:
         connection = servers.Connection(**{name: cleaned[name] for name in SETTINGS})
         secret = cleaned["secret"] or ("" if cleaned.get("removes_secret") else None)
         servers.connect(place, connection, secret=secret, by=by)
-        messages.success(request, "Saved. The server is read within a minute.")
+        messages.success(request, "Saved. The server is read within a minute, and then its last seven days.")
         return redirect("connections")
 
     template = "console/observations/connect.html"

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from django.conf import settings
 from django.urls import reverse
 
-from registry.models import Broker, Organisation, Person, ReviewMode, Token
+from registry.models import Broker, Organisation, Person, ReviewMode, TelemetryServer, Token
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,6 +44,12 @@ def list_steps(*, has_integrations: bool) -> list[Step]:
             "People sign in with your identity provider.",
             reverse("people") + "#single-sign-on",
             bool(settings.OIDC_ISSUER),
+        ),
+        Step(
+            "Connect telemetry",
+            "See what runs without a design, and what differs from one.",
+            reverse("connections") + "#telemetry",
+            TelemetryServer.objects.exists(),
         ),
         Step("Add a broker", "See and redrive its dead letters.", reverse("broker-new"), Broker.objects.exists()),
     ]

@@ -70,6 +70,9 @@ def connect(
         server.complete_since = None
     if server.pk and {"tenant", "label_filter"} & set(changed):
         server.pairs.all().delete()  # they may be another environment's
+        server.read_at, server.metrics = None, []
+    if server.read_at is None:
+        server.past = {"is_due": True}
     for name in changed:
         setattr(server, name, getattr(cleaned, name))
     server.changed_at = timezone.now()
