@@ -2,50 +2,79 @@
 
 import re
 from collections import defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import Container, Iterable
+from typing import NamedTuple
 
 from registry.support.names import slugify
 
 _PORT = re.compile(r":\d{1,5}$")
-_KUBERNETES_HOST = re.compile(r"([^.]+)\.[^.]+\.svc(?:\..+)?")
+_KUBERNETES_HOST = re.compile(r"([^.]+)\.([^.]+)\.svc(?:\..+)?")
+_NAMESPACED = re.compile(r"(?:dns:///|([\w.-]+)/(?=.))?(.*)", re.DOTALL)
+_IPV4 = re.compile(r"(\d+\.\d+)\.[\d*]+\.[\d*]+")
+_POD = re.compile(r"(.+)-(?:[bcdfghj-np-tv-xz24-9]{6,10}-[bcdfghj-np-tv-xz24-9]{5}|\*)")
+_POD_HOST = re.compile(r"(\d+)-(\d+)-\d+-\d+\..+")
 _ADDRESS = re.compile(r"[\d.]+|.*:.*")
+NO_NAME = "(no name)"
 _FILLER = re.compile(r"service|svc|api|app|server|www|prod|production|staging|internal|v\d+")
 
 
 class Matcher:
-    def __init__(self, systems: Iterable[tuple[str, str]], aliases: Mapping[str, str]) -> None:
-        """`systems` are slugs with their names, and `aliases` the confirmed names with their slugs."""
+    def __init__(self, systems: Iterable[tuple[str, str]]) -> None:
+        """`systems` are slugs with their names."""
         names_by_slug = dict(systems)
-        self.aliases = aliases
         by_title = _keep_unique((slugify(name), slug) for slug, name in names_by_slug.items())
         self.slugs = by_title | {slug: slug for slug in names_by_slug}
         self.slugs_by_stem = _keep_unique((_to_stem(slug), slug) for slug in names_by_slug)
 
     def find_system(self, name: str) -> str:
         """Return the slug of the system, or ""."""
-        if name in self.aliases:
-            return self.aliases[name]
-        plain = strip_decoration(name)
+        plain = parse_address(name).name
         return self.slugs.get(plain) or self.slugs.get(slugify(plain), "")
 
     def suggest_system(self, name: str) -> str:
         """Return the slug of the only system with a similar name, or ""."""
-        plain = strip_decoration(name)
+        plain = parse_address(name).name
         if _ADDRESS.fullmatch(plain):
             return ""
         stems = (_to_stem(part) for part in plain.split("."))
         return self.slugs_by_stem.get(next(filter(None, stems), ""), "")
 
 
-def to_host(name: str) -> str:
-    return _PORT.sub("", name.lower()) if name.count(":") == 1 else name.lower()
+class Address(NamedTuple):
+    """A name without its decoration, and the parts of that which tell providers of one name apart."""
+
+    name: str
+    namespace: str = ""
+    port: str = ""
+
+    def contradicts(self, other: "Address") -> bool:
+        return any(own and theirs and own != theirs for own, theirs in zip(self, other, strict=True))
 
 
-def strip_decoration(name: str) -> str:
-    """Remove a port, OpenTelemetry's `namespace/` and Kubernetes' `.namespace.svc.cluster.local`."""
-    host = to_host(name.rpartition("/")[2])
-    match = _KUBERNETES_HOST.fullmatch(host)
-    return match[1] if match else host
+def parse_address(text: str, namespaces: Container[str] = ()) -> Address:
+    """Read a port, OpenTelemetry's `namespace/` and Kubernetes' hosts. A short host needs a known namespace."""
+    namespace, host = _NAMESPACED.findall(text.lower())[0]
+    port = match[0][1:] if host.count(":") == 1 and (match := _PORT.search(host)) else ""
+    host = host.removesuffix(f":{port}")
+    if match := _KUBERNETES_HOST.fullmatch(host):
+        return Address(match[1], match[2], port)
+    name, _, suffix = host.partition(".")
+    return Address(name, suffix, port) if suffix in namespaces else Address(host, namespace, port)
+
+
+def find_pattern(name: str) -> str:
+    """Return the pattern of an IP address or of a pod's name, which change with each rollout. "" for other names."""
+    if match := _POD_HOST.fullmatch(name):
+        return f"{match[1]}.{match[2]}.*.*"
+    if match := _IPV4.fullmatch(name):
+        return f"{match[1]}.*.*"
+    return f"{match[1]}-*" if (match := _POD.fullmatch(name)) else ""
+
+
+def is_nameless(name: str) -> bool:
+    """Whether no system could be called so."""
+    plain = parse_address(name).name
+    return name == NO_NAME or plain == "localhost" or bool(find_pattern(plain) or _ADDRESS.fullmatch(plain))
 
 
 def _to_stem(name: str) -> str:

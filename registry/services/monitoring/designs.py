@@ -82,11 +82,12 @@ def _load_observed(slug: str, environment: str) -> dict[str, list[ObservedCalls]
     }
     measurements = Measurement.objects.filter(environment__slug__in=sources, integration__isnull=False)
     measurements = measurements.filter(integration__slug=slug) if slug else measurements
-    columns = ("integration__slug", "environment__slug", "contract", "source", "selectors")
+    columns = ("integration__slug", "environment__slug", "contract", "counted_parts")
     observed: dict[str, list[ObservedCalls]] = {}
-    for owner, place, contract, name, selectors in measurements.order_by(*columns).values_list(*columns):
-        if source := sources[place].get(name):
-            observed.setdefault(owner, []).append(ObservedCalls(place, contract, source, tuple(map(tuple, selectors))))
+    for owner, place, contract, parts in measurements.order_by(*columns).values_list(*columns):
+        for name in sorted(parts.keys() & sources[place].keys()):
+            selectors = tuple(map(tuple, parts[name]))
+            observed.setdefault(owner, []).append(ObservedCalls(place, contract, sources[place][name], selectors))
     return observed
 
 

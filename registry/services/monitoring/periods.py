@@ -6,6 +6,7 @@ from datetime import timedelta
 from django.db.models import Q
 from django.utils import timezone
 
+from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.models import HealthPoint, Integration, Release
 from registry.models.monitoring.health_points import RETENTION_BY_STEP
 from registry.services.monitoring.health_history import SDK, compute_traffic
@@ -40,6 +41,14 @@ class Period:
     @property
     def traffic(self) -> dict[str, float | None]:
         return compute_traffic(self.last, self.first)
+
+    @property
+    def latency_bounds(self) -> dict[str, int | None]:
+        """The upper ends of the percentiles' buckets. Telemetry has other buckets, so a value within one is a guess."""
+        percentiles = {name: ms for name in ("p50_ms", "p99_ms") if (ms := self.traffic.get(name)) is not None}
+        return {
+            name: next((limit for limit in LATENCY_BUCKETS_MS if limit >= ms), None) for name, ms in percentiles.items()
+        }
 
     @property
     def performance(self) -> Performance:

@@ -68,12 +68,11 @@ class Growth:
         reports = InstanceReport.objects.filter(integration=OuterRef("integration"), environment=environment_id)
         measurements = Measurement.objects.filter(environment=environment_id, integration__isnull=False)
         measurements = measurements.annotate(has_sdk=Exists(reports.counting_calls(now)))
-        for integration_id, source, selectors, has_sdk in measurements.values_list(
-            "integration", "source", "selectors", "has_sdk"
-        ):
+        for integration_id, parts, has_sdk in measurements.values_list("integration", "counted_parts", "has_sdk"):
             if has_sdk:
                 self.with_sdk.add(integration_id)
-            else:
+                continue
+            for source, selectors in parts.items():
                 self.integrations |= {(source, client, server): integration_id for _, client, _, server in selectors}
 
     @contextmanager

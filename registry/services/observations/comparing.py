@@ -13,7 +13,7 @@ from registry.models import TelemetryServer
 from registry.services.observations import entries, reading, topics
 from registry.services.observations.calls import CallComparison
 from registry.services.observations.designs import Designs
-from registry.services.observations.traffic import Names
+from registry.services.observations.naming import Names
 
 PAUSE_KEY = "observations:pause"
 PAUSE_FACTOR = 10

@@ -2,16 +2,15 @@
 
 import json
 from collections import defaultdict
-from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any
 from urllib.parse import urlsplit
 
 from django.db import connection
 
 from registry.design.record import DesignRecord
 from registry.design.record.upgrades import upgrade
+from registry.telemetry.names import Address, parse_address
 
 OTHER_THAN_HTTP = ("amqp", "database")
 """A contract with one of these doesn't explain direct calls between its systems."""
@@ -20,7 +19,7 @@ _CONTRACTS = """
     SELECT integration.id, integration.state, integration.updated_at,
         revision.id IS NOT DISTINCT FROM integration.in_force_id, revision.approved_at, revision.format,
         coalesce(revision.document -> 'sla', '{}')::text,
-        (contract - '{operations,definition,errors,authentication}'::text[])::text
+        (contract - '{operations,definition,errors,authentication}'::text[])::text, integration.slug
     FROM registry_integration integration
     JOIN registry_revision revision ON revision.id IN (integration.in_force_id, integration.current_id),
         jsonb_array_elements(revision.document -> 'contracts') contract
@@ -43,10 +42,15 @@ class Design:
     stored_format: int
     sla_json: str
     contract_json: str
+    slug: str
 
     @property
     def is_in_force(self) -> bool:
         return self.is_approved and self.state != "retired"
+
+    def list_urls(self, environment: str) -> list[str]:
+        base_urls = json.loads(self.contract_json).get("base_urls", ())
+        return [base_url.get("url", "") for base_url in base_urls if base_url.get("environment") == environment]
 
     def parse(self) -> DesignRecord:
         """Return a record with the service levels and this contract."""
@@ -57,29 +61,34 @@ class Design:
 class Designs:
     def __init__(self) -> None:
         self.by_pair: dict[tuple[str, str], list[Design]] = defaultdict(list)
-        self._providers: dict[tuple[str, str, str], set[str]] = defaultdict(set)
+        self._providers: dict[tuple[str, str], list[tuple[Address, str]]] = defaultdict(list)
         with connection.cursor() as cursor:
             cursor.execute(_CONTRACTS)
-            for *integration, stored_format, sla_json, contract_json in cursor.fetchall():
+            for *integration, stored_format, sla_json, contract_json, slug in cursor.fetchall():
                 contract = json.loads(contract_json)
                 design = Design(
-                    *integration, contract["name"], contract.get("protocol", ""), stored_format, sla_json, contract_json
+                    *integration,
+                    contract["name"],
+                    contract.get("protocol", ""),
+                    stored_format,
+                    sla_json,
+                    contract_json,
+                    slug,
                 )  # type: ignore[call-arg]
                 self.by_pair[contract["consumer"], contract["provider"]].append(design)
-                for environment, host in _list_hosts(contract) if design.is_approved else ():
-                    self._providers[environment, contract["consumer"], host].add(contract["provider"])
+                for base_url in contract.get("base_urls", ()) if design.is_approved else ():
+                    place = base_url.get("environment", ""), contract["consumer"]
+                    self._providers[place].append((parse_url(base_url.get("url", "")), contract["provider"]))
 
-    def find_provider(self, environment: str, consumer: str, host: str) -> str:
-        """Return the only provider that the consumer's approved designs have at this host, or ""."""
-        providers = self._providers.get((environment, consumer, host), set())
-        return next(iter(providers)) if len(providers) == 1 else ""
+    def list_addresses(self, environment: str, consumer: str) -> list[tuple[Address, str]]:
+        """Return the hosts in the consumer's approved designs, each with its provider."""
+        return self._providers.get((environment, consumer), [])
 
 
-def _list_hosts(contract: dict[str, Any]) -> Iterator[tuple[str, str]]:
-    for base_url in contract.get("base_urls", ()):
-        try:
-            host = urlsplit(base_url.get("url", "")).hostname
-        except ValueError:
-            continue
-        if host:
-            yield base_url.get("environment", ""), host
+def parse_url(url: str) -> Address:
+    try:
+        parts = urlsplit(url)
+        address = parse_address(parts.hostname or "")
+        return address._replace(port=str(parts.port or ""))
+    except ValueError:
+        return Address("")

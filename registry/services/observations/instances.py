@@ -40,10 +40,9 @@ def fetch_calls(
     )
     measurements = measurements.exclude(integration__in=reports.counting_calls(now).values("integration"))
     integrations: dict[str, dict[tuple[str, str], int]] = defaultdict(dict)
-    for source, selectors, integration_id in measurements.filter(source__in=sources).values_list(
-        "source", "selectors", "integration"
-    ):
-        integrations[source] |= {(selector[1], selector[3]): integration_id for selector in selectors}
+    for parts, integration_id in measurements.values_list("counted_parts", "integration"):
+        for name in parts.keys() & sources.keys():
+            integrations[name] |= {(selector[1], selector[3]): integration_id for selector in parts[name]}
     if not integrations:
         return []
     by_host: dict[tuple[int, str], list[InstanceCalls]] = defaultdict(list)

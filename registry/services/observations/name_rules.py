@@ -27,19 +27,27 @@ def ignore(name: str, callee: str = "", *, by: Person) -> None:
 
 
 @transaction.atomic
+def separate(name: str, *, by: Person) -> None:
+    """Say that a name is not the system that it was taken for."""
+    permissions.require_observation_editor(by)
+    _save(name, "", None, is_separate=True)
+    events.record("telemetry.name_separated", by=by, subject="telemetry", data={"name": name})
+
+
+@transaction.atomic
 def remove(rule: NameRule, *, by: Person) -> None:
     permissions.require_observation_editor(by)
     rule.delete()
     events.record("telemetry.rule_removed", by=by, subject="telemetry", data={"name": rule.name, "callee": rule.callee})
 
 
-def _save(name: str, callee: str, system: System | None) -> None:
+def _save(name: str, callee: str, system: System | None, *, is_separate: bool = False) -> None:
     validator = Validator()
     # Only checked: names are matched exactly, including the spaces around them.
     validator.clean_text("name", name, max_length=MAX_NAME_LENGTH)
     validator.clean_text("callee", callee, max_length=MAX_NAME_LENGTH, required=False)
     validator.raise_if_invalid()
-    NameRule.objects.update_or_create(name=name, callee=callee, defaults={"system": system})
+    NameRule.objects.update_or_create(name=name, callee=callee, defaults={"system": system, "is_separate": is_separate})
     is_affected = Q(consumer=name, provider=callee) if callee else Q(consumer=name) | Q(provider=name)
     undesigned = Observation.objects.current().filter(is_affected, state=Observation.State.UNDESIGNED)
     undesigned.update(ended_at=timezone.now())

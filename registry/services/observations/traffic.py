@@ -1,52 +1,59 @@
-"""The traffic of one environment between systems: names are matched, and each pair of systems gets one source."""
+"""The traffic of one environment between systems: names are matched, and each protocol of a pair gets one source."""
 
 from collections import defaultdict
-from collections.abc import Iterator
-from dataclasses import dataclass, field
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
-from functools import cache
 
-from registry.formats.monitoring.telemetry import LABELS, Selector
-from registry.models import NameRule, ObservedDay, ObservedPair, System, TelemetryServer
+from registry.formats.monitoring.telemetry import BY_NAME, OWN, Selector
+from registry.models import ObservedDay, ObservedPair, TelemetryServer
 from registry.services.observations.designs import Designs
-from registry.telemetry.names import Matcher, to_host
+from registry.services.observations.naming import Names, Resolver
 from registry.telemetry.summary import Summary, combine_simultaneous
 
 DAYS = 7
 SAME_TIME = timedelta(minutes=10)
-_RANKS = {name: rank for rank, name in enumerate(LABELS)}
-
-
-class Names:
-    """The systems, and what people decided about names."""
-
-    def __init__(self) -> None:
-        rules = list(NameRule.objects.values_list("name", "callee", "system__slug"))
-        matcher = Matcher(System.objects.values_list("slug", "name"), {name: slug for name, _, slug in rules if slug})
-        self.find_system = cache(matcher.find_system)
-        self.suggest_system = cache(matcher.suggest_system)
-        self._ignored = {(name, callee) for name, callee, slug in rules if not slug}
-
-    def is_ignored(self, consumer: str, provider: str) -> bool:
-        return not self._ignored.isdisjoint({(consumer, ""), (provider, ""), (consumer, provider)})
 
 
 @dataclass(slots=True)
 class Traffic:
-    """The calls between two systems. A name that matches none stands for itself, and a missing one is empty."""
+    """The calls between two systems. A name that matches none stands for itself."""
 
     consumer: str
     provider: str
     unknown_names: list[str]
     pairs: list[ObservedPair] = field(default_factory=list)
     """Those of all sources."""
-    source: str = ""
+    sources: list[str] = field(default_factory=list)
+    """Those that the calls are counted from, and then one that only adds the latency."""
     summary: Summary = field(default_factory=Summary)
+    by_protocol: dict[str, Summary] = field(default_factory=dict)
 
     @property
-    def selectors(self) -> list[Selector]:
-        pairs = (pair for pair in self.pairs if pair.source == self.source)
+    def parts(self) -> dict[str, list[Selector]]:
+        return {source: self._list_selectors(source) for source in self.sources}
+
+    @property
+    def is_sampled(self) -> bool:
+        return BY_NAME[self.sources[0]].is_sampled
+
+    @property
+    def exact_sources(self) -> list[str]:
+        """The sources whose counts may block a release or fire an alert."""
+        counting = (BY_NAME[name] for name in self.sources[: len(self.by_protocol)])
+        return [source.name for source in counting if not source.is_sampled and source.protocol != "tcp"]
+
+    def _list_selectors(self, source: str) -> list[Selector]:
+        pairs = (pair for pair in self.pairs if pair.source == source)
         return sorted((pair.client_label, pair.client_name, pair.server_label, pair.server_name) for pair in pairs)
+
+    def is_ignored(self, names: Names) -> bool:
+        """A rule may name the systems, or the names as the telemetry has them."""
+        is_raw_ignored = all(
+            names.is_ignored(pair.client_name, pair.server_name) or names.is_ignored(self.consumer, pair.server_name)
+            for pair in self.pairs
+        )
+        return is_raw_ignored or names.is_ignored(self.consumer, self.provider)
 
     @property
     def called_at(self) -> datetime | None:
@@ -73,28 +80,50 @@ def load_traffic(
     for pair_id, stored in days.values_list("pair_id", "summary").iterator():
         summaries[pair_id].add(Summary.from_json(stored))
     by_systems: dict[tuple[str, str], Traffic] = {}
-    for pair in server.pairs.all():
-        traffic = _match(pair, server.environment.slug, names, designs)
-        by_systems.setdefault((traffic.consumer, traffic.provider), traffic).pairs.append(pair)
+    pairs = list(server.pairs.all())
+    resolver = Resolver(names, pairs)
+    for pair in pairs:
+        consumer, is_consumer_known = resolver.resolve_consumer(pair.client_name)
+        designed = designs.list_addresses(server.environment.slug, consumer)
+        provider, is_provider_known = resolver.resolve_provider(pair, designed)
+        unknown = [
+            name for name, is_known in ((consumer, is_consumer_known), (provider, is_provider_known)) if not is_known
+        ]
+        by_systems.setdefault((consumer, provider), Traffic(consumer, provider, unknown)).pairs.append(pair)
     for traffic in by_systems.values():
-        _, traffic.source, traffic.summary = min(_rank_sources(traffic, summaries), key=lambda ranked: ranked[0])
+        _choose_sources(traffic, summaries)
     return by_systems
 
 
-def _match(pair: ObservedPair, environment: str, names: Names, designs: Designs) -> Traffic:
-    consumer, provider = names.find_system(pair.client_name), names.find_system(pair.server_name)
-    provider = provider or designs.find_provider(environment, consumer, to_host(pair.server_name))
-    unknown = [name for name, slug in ((pair.client_name, consumer), (pair.server_name, provider)) if not slug]
-    return Traffic(consumer or pair.client_name, provider or pair.server_name, unknown)
+def _choose_sources(traffic: Traffic, summaries: Mapping[int, Summary]) -> None:
+    """Sources of one protocol count the same calls, so only the best current one is used. Protocols are added up."""
+    pairs_by_source = {
+        name: pairs for name in BY_NAME if (pairs := [pair for pair in traffic.pairs if pair.source == name])
+    }
+    by_source = {
+        name: combine_simultaneous([summaries[pair.pk] for pair in pairs], are_concurrent=_are_concurrent(pairs))
+        for name, pairs in pairs_by_source.items()
+    }
+    # Samples of rare calls come late or not at all, so they don't make an exact source look outdated.
+    exact = [name for name in by_source if not BY_NAME[name].is_sampled and by_source[name].calls]
+    last_calls = {name: max(pair.called_at or pair.first_seen_at for pair in pairs_by_source[name]) for name in exact}
+    best_by_protocol: dict[str, str] = {}
+    for name in exact:
+        protocol = BY_NAME[name].protocol
+        newest = max(last_calls[other] for other in exact if BY_NAME[other].protocol in (protocol, "") or name == OWN)
+        if last_calls[name] > newest - SAME_TIME:
+            best_by_protocol.setdefault(protocol, name)
+    counting = [OWN] if "" in best_by_protocol else list(best_by_protocol.values())
+    traffic.sources = counting or [max(by_source, key=lambda name: by_source[name].calls)]
+    traffic.by_protocol = {BY_NAME[name].protocol: by_source[name] for name in traffic.sources}
+    traffic.summary = combine_simultaneous(list(traffic.by_protocol.values()), are_concurrent=True)
+    timed_source = next((name for name, summary in by_source.items() if summary.buckets), None)
+    if timed_source and not traffic.summary.buckets:
+        traffic.summary = replace(traffic.summary, buckets=by_source[timed_source].buckets)
+        traffic.sources.append(timed_source)
 
 
-def _rank_sources(
-    traffic: Traffic, summaries: dict[int, Summary]
-) -> Iterator[tuple[tuple[bool, bool, int], str, Summary]]:
-    """Sources count the same calls, so they are never added up. The best one is current and has latencies."""
-    called_at = traffic.called_at
-    for source in {pair.source for pair in traffic.pairs}:
-        pairs = [pair for pair in traffic.pairs if pair.source == source]
-        summary = combine_simultaneous([summaries[pair.pk] for pair in pairs])
-        is_current = any(called_at and pair.called_at and pair.called_at > called_at - SAME_TIME for pair in pairs)
-        yield (not is_current, not summary.buckets, _RANKS[source]), source, summary
+def _are_concurrent(pairs: list[ObservedPair]) -> bool:
+    """Whether all names that had calls were in use for the same time."""
+    spans = [(pair.first_seen_at, pair.called_at) for pair in pairs if pair.called_at]
+    return all(max(times) - min(times) < SAME_TIME for times in zip(*spans, strict=True))
