@@ -19,6 +19,7 @@ from .wording import format_p99, format_percent, format_rough
 LOAD_TOLERANCE = 1.2
 NEAR_LIMIT = 0.8
 MIN_FAILURES = 5
+FAILING_PERCENT = 5
 TIMEOUTS = {
     ("retry", "attempt_timeout_ms"): "attempt",
     ("timeouts", "read_ms"): "read",
@@ -71,14 +72,23 @@ def compare_policy(contract: Contract, environment: str, summary: Summary) -> It
         (peak, scope) = find_peak(limits, name, summary)
         if limit is None or peak < NEAR_LIMIT * limit:
             continue
-        fix = {locate_setting(contract, environment, "rate_limit", name): round_up(2 * peak, MAX_PER_MINUTE)}
-        yield Difference(
-            kind,
-            f"Load {'above' if peak > limit else 'near'} {label}",
-            f"{limit:,} a minute",
-            f"up to {format_rough(peak)} a minute {scope}",
-            fix if kind == "limit" else {},
+        title = f"Load {'above' if peak > limit else 'near'} {label}"
+        yield Difference(kind, title, f"{limit:,} a minute", f"up to {format_rough(peak)} a minute {scope}")
+    if _is_frequent(summary.cut_off, summary):
+        observed = f"{format_percent(summary.cut_off / summary.calls)} of calls hit the timeout"
+        yield Difference("cut_off", "Calls hit the timeout", "answers in time", observed)
+    if _is_frequent(summary.refused, summary):
+        designed = (
+            f"{limits.provider_requests_per_minute:,} a minute are accepted"
+            if limits.provider_requests_per_minute
+            else "no limit of the provider"
         )
+        observed = f"{format_percent(summary.refused / summary.calls)} of calls were refused as too many"
+        yield Difference("refused", "The provider refuses calls", designed, observed)
+
+
+def _is_frequent(count: float, summary: Summary) -> bool:
+    return count >= max(MIN_FAILURES, summary.calls / 100)
 
 
 def find_peak(limits: RateLimit, name: str, summary: Summary) -> tuple[float, str]:
@@ -118,7 +128,7 @@ def _compare_timeouts(contract: Contract, environment: str, summary: Summary) ->
     if not too_short:
         return
     fix = {}
-    if timeout_ms := proposals.propose_timeout_ms(summary):
+    if not _is_frequent(summary.cut_off, summary) and (timeout_ms := proposals.propose_timeout_ms(summary)):
         new_values = {setting: timeout_ms for setting, ms in stated.items() if ms < timeout_ms}
         total = ("timeouts", "total_ms")
         if total in stated:
@@ -139,9 +149,7 @@ def compare_promises(contract: Contract, sla: ServiceLevels, summary: Summary) -
         yield Difference("load", "Load above the expected", f"{expected:,} a minute", observed, fix)
     p99 = summary.estimate_p99_ms() if summary.timed_calls >= MIN_CALLS else None
     if p99 and sla.latency_p99_ms and summary.estimate_share_slower(sla.latency_p99_ms).low > 0.01:
-        latency_ms = proposals.propose_latency_ms(summary)
-        fix = {"sla.latency_p99_ms": latency_ms} if latency_ms else {}
-        yield Difference("latency", "Latency level missed", f"p99 {sla.latency_p99_ms:,} ms", format_p99(p99), fix)
+        yield Difference("latency", "Latency level missed", f"p99 {sla.latency_p99_ms:,} ms", format_p99(p99))
     yield from _compare_errors(sla, summary)
 
 
@@ -153,9 +161,12 @@ def _compare_errors(sla: ServiceLevels, summary: Summary) -> Iterator[Difference
         missed.append(f"at most {sla.error_rate_percent} % errors")
     if sla.availability_percent is not None and 100 - summary.error_percent < float(sla.availability_percent):
         missed.append(f"{sla.availability_percent} % available")
+    observed = f"{format_percent(summary.failed / summary.calls)} of calls failed"
+    has_level = sla.error_rate_percent is not None or sla.availability_percent is not None
     if missed:
-        observed = f"{format_percent(summary.failed / summary.calls)} of calls failed"
         yield Difference("errors", "Error level missed", ", ".join(missed), observed)
+    elif not has_level and summary.error_percent >= FAILING_PERCENT:
+        yield Difference("errors", "Calls fail", "no error level", observed)
 
 
 def explain_unknown_latency(contract: Contract, environment: str, sla: ServiceLevels, summary: Summary) -> str:

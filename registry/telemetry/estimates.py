@@ -1,18 +1,17 @@
-"""What a contract's settings would have done to the measured calls."""
+"""What was measured about a contract's settings, and what its timeouts would have done."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from registry.design.quantities.plurals import format_count
 from registry.design.record.contracts import Contract
-from registry.design.record.policy import CircuitBreaker
 
 from .differences import LIMITS, TIMEOUTS, find_peak, locate_contract, locate_setting
 from .proposals import MIN_CALLS
-from .summary import MIN_EPISODE_PERCENT, Summary
+from .summary import Summary
 from .wording import format_p99, format_percent, format_rough
 
 AVERAGED = "From 5-minute averages over all instances"
+BURSTS = "From 5-minute averages: bursts are missed."
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,6 +23,7 @@ class Estimate:
     effect: str = ""
     precision: str = ""
     has_effect: bool = False
+    span: str = ""
 
 
 def list_estimates(contract: Contract, environment: str, summary: Summary) -> Iterator[Estimate]:
@@ -43,16 +43,17 @@ def list_estimates(contract: Contract, environment: str, summary: Summary) -> It
         yield estimate
     for name, (_, label) in LIMITS.items():
         pointer = locate_setting(contract, environment, "rate_limit", name)
-        limit = getattr(policy.rate_limit, name)
-        yield _estimate_limit(
-            pointer,
-            label.removeprefix("the ").capitalize(),
-            limit,
-            summary,
-            *find_peak(policy.rate_limit, name, summary),
+        setting = _format_setting(getattr(policy.rate_limit, name), "a minute")
+        peak, scope = find_peak(policy.rate_limit, name, summary)
+        measured = (
+            f"At most {format_rough(peak)} a minute {scope}" if peak else "The load of one instance is not observed"
         )
+        yield Estimate(pointer, label.removeprefix("the ").capitalize(), setting, measured, precision=BURSTS)
     pointer = locate_setting(contract, environment, "circuit_breaker", "failure_percent")
-    yield _estimate_breaker(pointer, policy.circuit_breaker, summary)
+    setting = _format_setting(policy.circuit_breaker.failure_percent, "% failures")
+    yield Estimate(
+        pointer, "Circuit breaker", setting, f"{format_percent(summary.failed / summary.calls)} of calls failed"
+    )
 
 
 def _format_setting(number: int | None, unit: str) -> str:
@@ -70,50 +71,14 @@ def _estimate_timeout(pointer: str, label: str, timeout_ms: int | None, summary:
         return Estimate(pointer, label, setting, format_p99(p99))
     share = summary.estimate_share_slower(timeout_ms)
     if not share.high:
-        precision = "Calls that an earlier timeout ended count with that duration."
-        return Estimate(pointer, label, setting, format_p99(p99), "Would have cut off no calls.", precision)
+        hits = (
+            f"{format_percent(summary.cut_off / summary.calls)} of all calls hit the client's timeout."
+            if summary.cut_off
+            else ""
+        )
+        return Estimate(pointer, label, setting, format_p99(p99), "Would have cut off no calls.", hits)
     effect = f"Would have cut off about {format_percent(share.likely)} of calls."
     precision = f"The buckets allow {format_percent(share.low)} to {format_percent(share.high)}."
     if share.low == share.high:
         precision = "Counted per attempt."
     return Estimate(pointer, label, setting, format_p99(p99), effect, precision, share.likely >= 0.01)
-
-
-def _estimate_limit(pointer: str, label: str, limit: int | None, summary: Summary, peak: float, scope: str) -> Estimate:
-    setting = _format_setting(limit, "a minute")
-    measured = f"At most {format_rough(peak)} a minute {scope}"
-    if not peak:
-        return Estimate(pointer, label, setting, "The load of one instance is not observed")
-    if limit is None:
-        return Estimate(pointer, label, setting, measured)
-    # An instance is assumed to have the same share of the calls as at the peak.
-    share_of_load = peak / summary.peak_per_minute
-    levels = [(load * share_of_load, seconds) for load, seconds in summary.seconds_by_load.items()]
-    refused = sum(max(load - limit, 0) * seconds for load, seconds in levels)
-    effect = "Would have refused no calls."
-    if refused:
-        share = refused / sum(load * seconds for load, seconds in levels)
-        effect = f"Would have refused about {format_percent(share)} of calls."
-    return Estimate(
-        pointer, label, setting, measured, effect, "From 5-minute averages: bursts are missed.", bool(refused)
-    )
-
-
-def _estimate_breaker(pointer: str, breaker: CircuitBreaker, summary: Summary) -> Estimate:
-    label = "Circuit breaker"
-    setting = _format_setting(breaker.failure_percent, "% failures")
-    measured = f"{format_percent(summary.failed / summary.calls)} of calls failed"
-    if breaker.failure_percent is None or breaker.window_seconds is None:
-        return Estimate(pointer, label, setting, measured)
-    needed_per_minute = 60 * (breaker.minimum_calls or 0) / breaker.window_seconds
-    count = sum(
-        episode.error_percent >= breaker.failure_percent and episode.per_minute >= needed_per_minute
-        for episode in summary.episodes
-    )
-    effect = f"Would have opened {format_count(count, 'time')}." if count else "Would not have opened."
-    precision = f"{AVERAGED}: short outages are missed, and a long one counts once."
-    if breaker.consecutive_failures or breaker.slow_calls_percent:
-        precision += " Consecutive failures and slow calls aren't estimated."
-    if breaker.failure_percent < MIN_EPISODE_PERCENT:
-        precision += f" Periods with less than {MIN_EPISODE_PERCENT} % failures aren't stored."
-    return Estimate(pointer, label, setting, measured, effect, precision, bool(count))

@@ -76,7 +76,7 @@ def check_quota_below_load(place: Place[RateLimit]) -> RuleResults:
 @rule("limit-below-load", Severity.ERROR, "Ordinary traffic is refused", on=RateLimit)
 def check_limit_below_load(place: Place[RateLimit]) -> RuleResults:
     """The limit per minute must allow the traffic of a normal day. Otherwise calls are refused although nothing is
-    wrong.
+    wrong. It is only a warning for a limit that each instance has for itself, because several may share the load.
 
     Bad: 120 calls a minute expected, 100 allowed. Good: 120 expected, 300 allowed.
 
@@ -88,6 +88,7 @@ def check_limit_below_load(place: Place[RateLimit]) -> RuleResults:
             "requests_per_minute",
             f"{format_count(expected, 'call')} a minute are expected, but {allowed:,} allowed.",
             f"Allow more than {expected:,}, or correct the expected calls.",
+            Severity.ERROR if place.part.shared_by_instances else Severity.WARNING,
         )
     elif allowed is not None and (measured := place.measured_load) and allowed < measured:
         yield (

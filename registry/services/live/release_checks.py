@@ -18,12 +18,14 @@ from registry.models import (
     InstanceReport,
     Integration,
     Measurement,
+    Observation,
     Override,
     Review,
     Revision,
     ScenarioResult,
     SyntheticCheck,
 )
+from registry.models.monitoring.observations import DETOUR
 from registry.models.review.versions import Version
 from registry.services.live import board, releases
 from registry.support.errors import Conflict
@@ -158,7 +160,7 @@ def _check_observed_errors(integration: Integration, revision: Revision, environ
     totals = list(points.filter(starts_at__gte=now - RECENT).exclude(source="").order_by("starts_at"))
     calls = (totals[-1].calls or 0) - (totals[0].calls or 0) if totals else 0
     if not calls or totals[-1].sampled_at < now - RECENT / 2:
-        text = f"No calls in {environment.name} were read from telemetry lately."
+        text = f"No calls in {environment.name} were read from telemetry lately. Sampled traces don't count."
         return [Check("observed_errors", "not_checked", text)]
     failed = (totals[-1].failed or 0) - (totals[0].failed or 0)
     allowed_percent = float(revision.record.sla.error_rate_percent or DEFAULT_ERROR_PERCENT)
@@ -172,7 +174,9 @@ def _check_observed_use(integration: Integration) -> list[Check]:
     recent = Measurement.objects.filter(integration=integration, called_at__gte=timezone.now() - HOUR)
     measurement = recent.select_related("environment").first()
     if measurement is None:
-        return []
+        detours = Observation.objects.unaccepted().filter(integration=integration, kind=DETOUR)
+        fix = "Make sure that it is unused, and accept this entry on its overview."
+        return [Check("observed_calls", "failed", f"{entry.subject}: {entry.observed}", fix) for entry in detours[:1]]
     text = f"{LABELS[measurement.source]} has calls of the last hour in {measurement.environment.name}."
     return [Check("observed_calls", "failed", text, "Stop these calls first.")]
 

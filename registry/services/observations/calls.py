@@ -1,75 +1,33 @@
 """Compares the calls in one environment with the contracts."""
 
-from collections import defaultdict
-from collections.abc import Iterator, Mapping
+import re
+from collections.abc import Iterator
 from datetime import datetime, timedelta
 from functools import partial
 from typing import Any
 
 from registry.design.rules.completeness import CALL_PROTOCOLS
-from registry.formats.monitoring.telemetry import LABELS
+from registry.formats.monitoring.telemetry import describe_sources
 from registry.models import InstanceReport, Measurement, TelemetryServer
+from registry.models.monitoring.observations import DETOUR
 from registry.services.observations.designs import OTHER_THAN_HTTP, Design, Designs
 from registry.services.observations.entries import Entry, State
+from registry.services.observations.naming import Names
 from registry.services.observations.rows import upsert
-from registry.services.observations.traffic import SAME_TIME, Names, Traffic, load_traffic
+from registry.services.observations.silence import PROTOCOLS, Silence
+from registry.services.observations.traffic import SAME_TIME, Traffic, load_traffic
 from registry.telemetry import differences
+from registry.telemetry.names import NO_NAME
 from registry.telemetry.proposals import MIN_CALLS
+from registry.telemetry.summary import Summary
 from registry.telemetry.wording import describe_basis, format_p99, format_percent, format_period, format_rough
 
 SETTLED_AFTER_S = 3_600
 STILL_IN_USE = timedelta(days=1)
-SEEN_BY_ALL_SOURCES = ("rest", "graphql", "soap")
-MAX_NAMED = 3
-
-
-class Silence:
-    """Decides whether a contract without calls is silent, or only not observed."""
-
-    def __init__(
-        self, server: TelemetryServer, traffic_by_pair: Mapping[tuple[str, str], Traffic], names: Names, now: datetime
-    ) -> None:
-        self.server = server
-        self.traffic_by_pair = traffic_by_pair
-        self.cutoff = (server.read_at or now) - timedelta(minutes=server.silent_after_minutes)
-        self.reporting_since: dict[str, datetime] = {}
-        self.unknown_callees: dict[str, list[Traffic]] = defaultdict(list)
-        self.unknown_callers: dict[str, list[Traffic]] = defaultdict(list)
-        for (consumer, provider), traffic in traffic_by_pair.items():
-            if traffic.reported_at == server.read_at:
-                self.reporting_since[consumer] = min(traffic.first_seen_at, self.reporting_since.get(consumer, now))
-            if traffic.quiet_since <= self.cutoff or names.is_ignored(consumer, provider):
-                continue
-            if provider in traffic.unknown_names:
-                self.unknown_callees[consumer].append(traffic)
-            if consumer in traffic.unknown_names:
-                self.unknown_callers[provider].append(traffic)
-
-    def explain_doubt(self, consumer: str, provider: str, design: Design) -> str:
-        """Return why it can't be said that the contract had no calls for the set time. Empty if it can."""
-        traffic = self.traffic_by_pair.get((consumer, provider))
-        server = self.server
-        if server.state != "working" or server.complete_since is None:
-            return "The telemetry of this environment isn't read completely."
-        if consumer not in self.reporting_since:
-            return f"The telemetry has no calls from {consumer} to anything."
-        if traffic is None and design.protocol not in SEEN_BY_ALL_SOURCES:
-            return "The telemetry may not cover its protocol."
-        if names := self._list_possible_aliases(consumer, provider, traffic):
-            return f"Its calls may be among those of names that match no system: {', '.join(names[:MAX_NAMED])}."
-        since = (
-            traffic.quiet_since if traffic else max(self.reporting_since[consumer], design.approved_at or self.cutoff)
-        )
-        if max(since, server.complete_since) > self.cutoff:
-            return "No calls so far, but it hasn't been watched for the set time yet."
-        return ""
-
-    def _list_possible_aliases(self, consumer: str, provider: str, traffic: Traffic | None) -> list[str]:
-        candidates = [*self.unknown_callees.get(consumer, ()), *self.unknown_callers.get(provider, ())]
-        if traffic:
-            # A name that was already in use next to this one didn't replace it.
-            candidates = [other for other in candidates if other.first_seen_at > traffic.quiet_since - SAME_TIME]
-        return sorted({name or "(no name)" for other in candidates for name in other.unknown_names})
+_DATA_STORE = re.compile(
+    r"(?:.*[-_.])?(?:redis|valkey|memcached|postgres(?:ql)?|mysql|mariadb|mongo(?:db)?|cassandra|mssql)(?:[-_.:].*)?"
+)
+NO_NAME_HINT = "Its provider has no name. For a service graph, set virtual_node_peer_attributes."
 
 
 class CallComparison:
@@ -79,7 +37,7 @@ class CallComparison:
         self.designs = designs
         self.now = now
         self.traffic_by_pair = load_traffic(server, names, designs, now)
-        self.silence = Silence(server, self.traffic_by_pair, names, now)
+        self.silence = Silence(server, self.traffic_by_pair, now)
         self.silent_for = format_period(60 * server.silent_after_minutes)
         reports = InstanceReport.objects.filter(environment=self.environment).counting_calls(now)
         self.with_sdk = set(reports.values_list("integration", flat=True).distinct())
@@ -94,18 +52,22 @@ class CallComparison:
     def _build_measurement(self, traffic: Traffic) -> dict[str, Any] | None:
         contracts = self._list_calls_in_force(traffic.consumer, traffic.provider)
         summary = traffic.summary
-        if not (traffic.consumer and traffic.provider and (summary.calls or contracts)):
+        if traffic.consumer == NO_NAME or not (summary.calls or contracts):
             return None
         integration_ids = {design.integration_id for design in contracts}
-        is_settled = len(contracts) == 1 and summary.active_seconds >= SETTLED_AFTER_S
+        is_settled = len(contracts) == 1 and summary.active_seconds >= SETTLED_AFTER_S and not traffic.is_sampled
+        parts = traffic.parts
         return {
             "consumer": traffic.consumer,
             "provider": traffic.provider,
             "environment_id": self.environment.pk,
             "integration_id": contracts[0].integration_id if len(integration_ids) == 1 else None,
             "contract": contracts[0].name if len(contracts) == 1 else "",
-            "source": traffic.source,
-            "selectors": traffic.selectors,
+            "source": traffic.sources[0],
+            "selectors": parts[traffic.sources[0]],
+            "parts": parts,
+            "counted_parts": {name: parts[name] for name in traffic.exact_sources},
+            "protocol": _find_protocol(traffic),
             "summary": summary.to_json(),
             "settled_per_minute": max(round(summary.usual_per_minute), 1) if is_settled else None,
             "called_at": traffic.called_at,
@@ -117,25 +79,32 @@ class CallComparison:
 
     def list_entries(self) -> Iterator[Entry]:
         for pair, traffic in self.traffic_by_pair.items():
-            if traffic.summary.calls and all(pair) and pair[0] != pair[1]:
+            if traffic.summary.calls and pair[0] != NO_NAME and pair[0] != pair[1]:
                 yield from self._check_for_design(traffic)
         for pair in self.designs.by_pair:
             contracts = self._list_calls_in_force(*pair)
             for design in contracts:
-                yield from self._check_contract(*pair, design, is_alone=len(contracts) == 1)
+                yield from self._check_contract(*pair, design, contracts)
 
     def _check_for_design(self, traffic: Traffic) -> Iterator[Entry]:
         between = self.designs.by_pair.get((traffic.consumer, traffic.provider), ())
-        designs = [design for design in between if design.protocol not in OTHER_THAN_HTTP]
-        if any(design.state != "retired" for design in designs):
+        other_protocols = {*OTHER_THAN_HTTP} - {_find_protocol(traffic)}
+        designs = [design for design in between if design.protocol not in other_protocols]
+        if any(design.is_in_force for design in designs):
             return
+        draft_slug = next((design.slug for design in designs if design.state != "retired"), "")
         build_entry = self._prepare_entry(traffic.consumer, traffic.provider, traffic)
-        retired = max(designs, key=lambda design: design.changed_at, default=None)
-        if retired is None and not self.names.is_ignored(traffic.consumer, traffic.provider):
+        retired = None if draft_slug else max(designs, key=lambda design: design.changed_at, default=None)
+        if retired is None and not traffic.is_ignored(self.names):
             suggestions = {name: self.names.suggest_system(name) for name in traffic.unknown_names}
             observed = _describe_quality(traffic)
             yield build_entry(
-                State.UNDESIGNED, "calls", title="Runs without a design", observed=observed, unknown_names=suggestions
+                State.UNDESIGNED,
+                "calls",
+                title="Runs without a design",
+                observed=observed,
+                unknown_names=suggestions,
+                draft_slug=draft_slug,
             )
         elif retired and (traffic.called_at or retired.changed_at) > max(
             retired.changed_at + SAME_TIME, self.now - STILL_IN_USE
@@ -152,17 +121,20 @@ class CallComparison:
 
     def _prepare_entry(self, consumer: str, provider: str, traffic: Traffic | None, **columns: Any) -> partial[Entry]:
         if traffic and traffic.summary.calls:
-            columns["evidence"] = describe_basis(traffic.summary, LABELS[traffic.source])
+            columns["evidence"] = describe_basis(traffic.summary, describe_sources(traffic.sources))
             columns["calls_per_minute"] = traffic.summary.usual_per_minute
         return partial(Entry, environment_id=self.environment.pk, consumer=consumer, provider=provider, **columns)
 
-    def _check_contract(self, consumer: str, provider: str, design: Design, *, is_alone: bool) -> Iterator[Entry]:
+    def _check_contract(self, consumer: str, provider: str, design: Design, contracts: list[Design]) -> Iterator[Entry]:
         traffic = self.traffic_by_pair.get((consumer, provider))
         build_entry = self._prepare_entry(
             consumer, provider, traffic, integration_id=design.integration_id, subject=design.name
         )
         has_calls = traffic is not None and traffic.summary.calls > 0
-        doubt = self.silence.explain_doubt(consumer, provider, design)
+        detour = self.silence.explain_detour(consumer, provider, design)
+        if traffic and not has_calls and traffic.called_at and traffic.called_at > self.silence.cutoff:
+            detour = "It is in use, but the mesh only counts its connections."
+        doubt = detour or self.silence.explain_doubt(consumer, provider, design)
         if not doubt and design.integration_id in self.with_sdk:
             doubt = "An SDK reports calls of this integration, but the telemetry has none."
         if self.environment.is_production and not doubt:
@@ -173,20 +145,25 @@ class CallComparison:
             )
         elif traffic is None or not has_calls:
             if self.environment.is_production:
-                yield build_entry(State.NOT_OBSERVED, "calls", title="Calls", observed=doubt)
-        elif not is_alone:
+                yield build_entry(State.NOT_OBSERVED, DETOUR if detour else "calls", title="Calls", observed=doubt)
+        elif summary := _find_own_calls(traffic, design, contracts):
+            yield from self._compare(traffic, summary, design, build_entry)
+        else:
             reason = "Several contracts have this consumer and provider, and the telemetry can't tell them apart."
             yield build_entry(State.NOT_OBSERVED, "calls", title="Calls", observed=reason)
-        else:
-            yield from self._compare(traffic, design, build_entry)
 
-    def _compare(self, traffic: Traffic, design: Design, build_entry: partial[Entry]) -> Iterator[Entry]:
+    def _compare(
+        self, traffic: Traffic, summary: Summary, design: Design, build_entry: partial[Entry]
+    ) -> Iterator[Entry]:
         record = design.parse()
-        summary = traffic.summary
         [contract] = record.contracts
         contradictions = list(differences.compare_policy(contract, self.environment.slug, summary))
         if self.environment.is_production:
             contradictions += differences.compare_promises(contract, record.sla, summary)
+        if traffic.is_sampled:
+            contradictions = [difference for difference in contradictions if difference.kind in ("timeout", "latency")]
+            reason = "Only sampled traces have its calls, so load and errors aren't compared."
+            yield build_entry(State.NOT_OBSERVED, "sampled", title="Load and errors", observed=reason)
         for difference in contradictions:
             yield build_entry(
                 State.DIFFERENT,
@@ -209,9 +186,31 @@ class CallComparison:
             yield build_entry(State.NOT_OBSERVED, "calls", title="Calls", observed=reason)
 
 
+def _find_own_calls(traffic: Traffic, design: Design, contracts: list[Design]) -> Summary | None:
+    """Return the calls of one contract, if they can be told from those of the others between the same systems."""
+    if len(contracts) == 1:
+        return traffic.summary
+    protocol = PROTOCOLS.get(design.protocol, design.protocol)
+    is_unique = [PROTOCOLS.get(other.protocol, "http") for other in contracts].count(protocol) == 1
+    return traffic.by_protocol.get(protocol) if is_unique else None
+
+
+def _find_protocol(traffic: Traffic) -> str:
+    """Return the protocol of most calls as a contract names it, or "" if it isn't known."""
+    protocol = max(traffic.by_protocol, key=lambda name: traffic.by_protocol[name].calls)
+    if protocol in ("http", "grpc"):
+        return "grpc" if protocol == "grpc" else "rest"
+    return "database" if _DATA_STORE.fullmatch(traffic.provider) else ""
+
+
 def _describe_quality(traffic: Traffic) -> str:
     summary = traffic.summary
     p99 = summary.estimate_p99_ms() if summary.timed_calls >= MIN_CALLS else None
-    return (
-        f"{format_percent(summary.failed / summary.calls)} errors, {format_p99(p99) if p99 else 'latency not observed'}"
-    )
+    shares = {"errors": summary.failed, "refused": summary.refused, "hit the timeout": summary.cut_off}
+    facts = [
+        f"{format_percent(count / summary.calls)} {label}"
+        for label, count in shares.items()
+        if count or label == "errors"
+    ]
+    quality = ", ".join([*facts, format_p99(p99) if p99 else "latency not observed"])
+    return f"{quality}. {NO_NAME_HINT}" if traffic.provider == NO_NAME else quality

@@ -1,14 +1,14 @@
 """The measurements that stand beside the settings of a record in the editor and the review."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from registry.design.record import DesignRecord
 from registry.design.rules.completeness import CALL_PROTOCOLS
-from registry.formats.monitoring.telemetry import LABELS
+from registry.formats.monitoring.telemetry import describe_sources
 from registry.models import Measurement
 from registry.telemetry.estimates import Estimate, list_estimates
 from registry.telemetry.summary import Summary
-from registry.telemetry.wording import describe_basis
+from registry.telemetry.wording import describe_basis, format_period
 
 
 @dataclass(frozen=True, slots=True)
@@ -16,6 +16,7 @@ class ContractEstimates:
     contract: str
     basis: str
     estimates: list[Estimate]
+    measurement: Measurement
 
 
 def load_estimates(record: DesignRecord) -> list[ContractEstimates]:
@@ -33,10 +34,11 @@ def load_estimates(record: DesignRecord) -> list[ContractEstimates]:
         if measurement := by_pair.get((contract.consumer or "", contract.provider or "")):
             summary = Summary.from_json(measurement.summary)
             environment = measurement.environment
-            basis = (
-                f"All calls from {contract.consumer} to {contract.provider} in {environment.name} in the last 7 days"
-            )
-            basis += f". {describe_basis(summary, LABELS[measurement.source])}."
-            estimates = list(list_estimates(contract, environment.slug, summary))
-            measured.append(ContractEstimates(contract.name or "", basis, estimates))
+            span = f"In {format_period(summary.active_seconds)} of traffic"
+            sources = describe_sources(measurement.parts)
+            basis = f"All calls in {environment.name}. {describe_basis(summary, sources)}."
+            estimates = [
+                replace(estimate, span=span) for estimate in list_estimates(contract, environment.slug, summary)
+            ]
+            measured.append(ContractEstimates(contract.name or "", basis, estimates, measurement))
     return measured

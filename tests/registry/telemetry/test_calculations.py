@@ -7,7 +7,7 @@ import pytest
 from registry.design.record import documents
 from registry.telemetry.estimates import list_estimates
 from registry.telemetry.names import Matcher
-from registry.telemetry.readings import SourceReading
+from registry.telemetry.readings import PairReading, SourceReading
 from registry.telemetry.summary import Summary
 from tests import landscape
 
@@ -18,7 +18,6 @@ MATCHER = Matcher(
         ("stock-api", "Stock"),
         ("stock-app", "Shelf"),
     ],
-    {"10.0.0.7": "ledger"},
 )
 
 
@@ -28,7 +27,7 @@ MATCHER = Matcher(
         ("payment-service.shop.svc.cluster.local:8080", "payment-service", "payment-service"),
         ("shop/Payment_Service", "payment-service", "payment-service"),
         ("General Ledger", "ledger", ""),
-        ("10.0.0.7", "ledger", ""),
+        ("10.0.0.7", "", ""),
         ("api.payments.example.com", "", "payment-service"),
         ("ledger.partner.example", "", "ledger"),
         ("stock-v2", "", ""),
@@ -62,10 +61,8 @@ def test_estimates_say_what_settings_would_have_done_and_how_coarse_they_are():
     summary, buckets = Summary(), {(0.0, 1_000.0): 0.96, (1_000.0, 3_000.0): 0.04}
     for minute in range(100):
         rate = 20 if minute == 99 else 1
-        is_failing = minute in (10, 11, 12, 40, 70)
         rates = {limits: rate * share for limits, share in buckets.items()}
-        summary.add_reading(rate, 0.6 if is_failing else 0.1 * (minute == 85), rates, seconds=60, at_s=60 * minute)
-    summary.note_busiest_instance(20)
+        summary.add(PairReading("", "", calls=rate, busiest_instance=rate, buckets=rates).summarize(60))
     [contract] = documents.parse(landscape.build_document()).contracts
     estimates = {
         estimate.label: estimate
@@ -78,6 +75,5 @@ def test_estimates_say_what_settings_would_have_done_and_how_coarse_they_are():
         "The buckets allow 0 % to 4 %.",
     )
     assert estimates["Total timeout"].effect == "Would have cut off no calls."
-    assert estimates["Circuit breaker"].effect == "Would have opened 3 times."
-    assert estimates["Limit"].effect == "Would have refused about 8.4 % of calls."
+    assert estimates["Limit"].measured == "At most 1,200 a minute from one instance"
     assert estimates["Expected load"].measured == "Usually 60 a minute, at most 1,200"

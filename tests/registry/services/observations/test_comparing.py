@@ -12,7 +12,7 @@ from registry.models import Comment, NameRule, Notice, Observation, Release, Rev
 from registry.services.authoring import integrations, lifecycle, revisions
 from registry.services.live import instances, release_checks, rollouts
 from registry.services.monitoring import designs, health_history, periods
-from registry.services.observations import comparing, drafts, name_rules
+from registry.services.observations import adopting, comparing, drafts, name_rules
 from registry.support.errors import Conflict
 from tests import landscape, states
 from tests.registry.formats.monitoring import tools
@@ -20,6 +20,7 @@ from tests.registry.services.live.test_overrides import approve_next
 from tests.telemetry import SLOW, Calls, list_entries, observe
 
 pytestmark = pytest.mark.usefixtures("approved")
+ANSWERS = adopting.Answers(is_external=True, criticality="low")
 LONG_AGO = (130, 90, 45, 0)
 ALERT = {"type": "gauge", "condition": "above", "lasting": "PT5M", "severity": "high"}
 METRICS = [
@@ -47,7 +48,9 @@ def production(catalog):
 
 
 def test_calls_that_fit_the_design_are_in_no_list():
-    observe(Calls(server="payments.example.com"), Calls(server="payment-service.shop.svc"))
+    observe(
+        Calls(server="payments.example.com", per_minute=60), Calls(server="payment-service.shop.svc", per_minute=60)
+    )
     assert not Observation.objects.current().exists()
 
 
@@ -113,7 +116,7 @@ def test_a_contract_through_a_broker_does_not_explain_direct_calls(ann):
     integrations.create(name="Queue", slug="queue", document={"contracts": [contract]}, by=ann)
     observe(Calls("payment-service", "order-service"))
     assert (
-        drafts.start_design(Observation.objects.get(state="undesigned"), by=ann).slug
+        adopting.start_design(Observation.objects.get(state="undesigned"), ANSWERS, by=ann).slug
         == "payment-service-to-order-service"
     )
 
@@ -174,12 +177,12 @@ def test_aliases_and_ignored_calls_last_until_they_are_undone(catalog, ann):
 )
 def test_proposed_settings_break_no_rule_about_a_policy(calls, ann):
     observe(Calls("payment-service", "api.bank.example", calls.per_minute, shares=calls.shares))
-    draft = drafts.start_design(Observation.objects.get(state="undesigned"), by=ann).revisions.get()
-    assert [party.system for party in draft.record.parties] == ["payment-service", "api-bank-example"]
+    draft = adopting.start_design(Observation.objects.get(state="undesigned"), ANSWERS, by=ann).revisions.get()
+    assert [party.system for party in draft.record.parties] == ["payment-service", "api.bank.example"]
     errors = [finding for finding in revisions.list_findings(draft) if finding.severity == "error"]
     assert [finding.code for finding in errors if ".policy." in finding.path] == []
     comparing.compare()
-    assert list_entries("undesigned", "provider") == []
+    assert list_entries("undesigned", "draft_slug") == [draft.integration.slug]
     assert System.objects.filter(name="api.bank.example").exists()
 
 
@@ -190,8 +193,8 @@ def test_a_fix_is_a_draft_with_the_evidence_and_releases_nothing(approved, ann):
         draft = drafts.propose_fix(Observation.objects.get(kind=kind), by=ann)
     [contract] = draft.record.contracts
     assert (contract.expected_requests_per_minute, contract.policy.timeouts.read_ms) == (300, 10_000)
-    assert (draft.state, Release.objects.count(), Comment.objects.count()) == ("draft", release_count, 2)
-    assert "OpenTelemetry HTTP client: about 1,500 calls in 5 minutes" in Comment.objects.earliest("pk").text
+    assert (draft.state, Release.objects.count(), Comment.objects.count()) == ("draft", release_count, 0)
+    assert "OpenTelemetry HTTP client: about 1,500 calls in 5 minutes" in draft.change_note
     assert [finding.code for finding in revisions.list_findings(draft) if finding.severity == "error"] == []
     revisions.save(draft, landscape.build_document(contracts=[]), by=ann, if_match=draft.etag)
     with pytest.raises(Conflict, match="no longer has"):
@@ -232,6 +235,7 @@ def test_a_release_has_the_calls_before_and_after(approved, production):
     assert [period and period.traffic["error_percent"] for period in periods.load_around(release)] == pytest.approx(
         [20, 0], abs=1
     )
+    assert periods.load_around(release)[1].latency_bounds == {"p50_ms": 100, "p99_ms": 250}, "no value within a bucket"
 
 
 def test_rules_read_the_server_of_one_environment_and_pass_their_own_tests(tmp_path):
