@@ -59,6 +59,7 @@ from console.live import dialects, live, overrides, releases, rollouts
 from console.monitoring import synthetic_checks
 from console.notifications import delegations, notices, webhooks
 from console.observations import actions as observation_actions
+from console.observations import calls as observed_calls
 from console.observations import telemetry
 from console.problems import page as problems
 from console.review import approval_rules, quick_change, review, signing, submit, threads, verification
@@ -237,6 +238,8 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/exports/", exports.exports, "exports"),
     protected_path("integrations/<plain:slug>/exports/<str:name>/", exports.export, "export"),
     protected_path("observations/", problems.redirect_observations, "observations"),
+    protected_path("observations/calls/", observed_calls.calls, "observed-calls"),
+    protected_path("observations/<int:key>/accept/", observation_actions.accept, "observation-accept"),
     protected_path("observations/decide/", observation_actions.decide, "observations-decide"),
     protected_path("observations/names/", observation_actions.names, "observed-names"),
     protected_path("observations/<int:key>/fix/", observation_actions.propose_fix, "observation-fix"),

@@ -60,6 +60,10 @@ class ObservationEntry(Shape):
     """The usual load in the last 7 days."""
     fix: dict[str, Any]
     """The values that would make the design true, by their pointers in the record."""
+    accepted_until: datetime | None
+    """Until when someone accepted it, so that it isn't among the problems."""
+    accepted_because: str
+    """Who did, and why."""
     started_at: datetime
     """Since when it is listed."""
 

@@ -1,4 +1,6 @@
-"""What people do with the entries of the lists: draft a design, propose a fix, and decide about names."""
+"""What people do with the entries of the lists: adopt, fix or accept them, and decide about names."""
+
+from collections import defaultdict
 
 from django import forms
 from django.contrib import messages
@@ -8,15 +10,21 @@ from django.urls import reverse
 from django.views.decorators.http import require_POST
 
 from console.current_user import get_user
+from console.error_pages import describe_error
 from console.forms import SlugChoiceField
+from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.quantities.plurals import format_count
 from registry.models import NameRule, Observation, System, paginate
-from registry.services.observations import drafts, name_rules
-from registry.support.errors import Conflict
+from registry.services.observations import adopting, drafts, name_rules
+from registry.services.observations.entries import accept as accept_entry
+from registry.support.errors import Conflict, DomainError
 
 MAX_AT_ONCE = 50
+MAX_WARNINGS = 5
+MAX_ACCEPTED_DAYS = 3_650
+LABELS = {"consumer_team": "Team of the consumers", "provider_team": "Team of the providers"}
 NEXT_COMPARISON = "The lists follow with the next comparison, usually within a minute."
 
 
@@ -31,7 +39,11 @@ def decide(request: PageRequest) -> HttpResponse:
     """Draft or ignore one entry without a design, or all selected ones."""
     permissions.require_observation_editor(get_user(request))
     action = "ignore" if "ignore" in request.POST else "draft"
-    keys = [request.POST[action]] if request.POST.get(action) else request.POST.getlist("selected")
+    keys = (
+        [request.POST[action]]
+        if request.POST.get(action)
+        else request.POST.getlist("listed" if "all" in request.POST else "selected")
+    )
     if len(keys) > MAX_AT_ONCE:
         raise Conflict(f"At most {MAX_AT_ONCE} entries can be handled at once.", "Select fewer.")
     undesigned = Observation.objects.current().filter(state=Observation.State.UNDESIGNED)
@@ -50,19 +62,42 @@ def decide(request: PageRequest) -> HttpResponse:
 
 
 def _start_designs(request: PageRequest, entries: list[Observation]) -> HttpResponse:
-    created = []
+    by, posted = get_user(request), request.POST
+    texts = {
+        name: posted.get(name, "").strip()
+        for name in ("consumer_team", "provider_team", "criticality", "protocol", "purpose")
+    }
+    texts["provider_team"] = texts["provider_team"] or texts["consumer_team"]
+    answers = adopting.Answers(**texts, is_external="is_external" in posted)
+    adopted, names_by_problem = [], defaultdict(list)
     for entry in entries:
         try:
-            created.append(drafts.start_design(entry, by=get_user(request)))
-        except Conflict as error:
-            messages.warning(request, f"{error.message} {error.fix}")
-    if len(created) == len(entries) == 1:
-        messages.success(request, "The draft has the measured load, and what else could be measured. Add its purpose.")
-        return redirect("edit", created[0].slug, "overview")
-    if not created:
-        return _redirect_to_list()
-    messages.success(request, f"{format_count(len(created), 'draft')} created.")
-    return redirect(reverse("integrations", query={"state": "proposed"}))
+            integration = adopting.start_design(entry, answers, by=by)
+            if "submit" in posted:
+                adopting.submit(integration, by=by)
+            adopted.append(integration)
+        except DomainError as error:
+            names_by_problem[" ".join(describe_error(error, LABELS)[:2])].append(f"{entry.consumer} → {entry.provider}")
+    for problem, pairs in list(names_by_problem.items())[:MAX_WARNINGS]:
+        messages.warning(request, f"{pairs[0]}{f' and {len(pairs) - 1} more' if pairs[1:] else ''}: {problem}")
+    if len(adopted) == len(entries) == 1 and "submit" not in posted:
+        messages.success(request, "The draft has what was observed. Add what else you know.")
+        return redirect("edit", adopted[0].slug, "overview")
+    if adopted:
+        outcome = "in review. Sign them from your inbox" if "submit" in posted else "drafted"
+        messages.success(request, f"{len(adopted)} of {len(entries)} {outcome}.")
+    typed = {name: text for name, text in texts.items() if text} if names_by_problem else {}
+    return redirect(reverse("problems", query={"source": "undesigned", **typed}))
+
+
+@require_POST
+def accept(request: PageRequest, key: int) -> HttpResponse:
+    entry = get_object_or_404(Observation.objects.select_related("integration"), pk=key, integration__isnull=False)
+    days = min(parse_number(request.POST.get("days", "")) or 0, MAX_ACCEPTED_DAYS)
+    accept_entry(entry, days=days, reason=request.POST.get("reason", ""), by=get_user(request))
+    messages.success(request, "It is no longer among the problems." if days else "It is among the problems again.")
+    assert entry.integration is not None
+    return redirect(reverse("integration", args=[entry.integration.slug], fragment="observed"))
 
 
 @require_POST
@@ -70,7 +105,7 @@ def propose_fix(request: PageRequest, key: int) -> HttpResponse:
     entry = get_object_or_404(Observation.objects.select_related("integration", "environment"), pk=key)
     draft = drafts.propose_fix(entry, by=get_user(request))
     messages.success(
-        request, "The draft has the proposed value, and a comment with the evidence. Submit it to have it signed."
+        request, "The draft has the proposed value, and the evidence in its change note. Submit it to have it signed."
     )
     pointer = next(iter(entry.fix))
     section = pointer.partition(".")[0].partition("[")[0]

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, get_args
 
 from django.db.models import Count, Q, QuerySet
 from django.http import HttpResponse
@@ -18,13 +18,16 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.dead_letters import waiting_sources
 from registry.design.record.findings import Severity
+from registry.design.record.overview import Criticality
 from registry.design.rules import RULES
-from registry.models import Alert, Environment, Observation, Override, Page, SurveyFinding, System, paginate
+from registry.models import Alert, Environment, Observation, Override, Page, SurveyFinding, System, Team, paginate
 from registry.services.live import troubles
+from registry.telemetry.names import is_nameless
 
 MAX_OF_SOURCE = 10
 """How many rows of one source the list of all has."""
 PAGE_SIZE = 50
+MAX_TEAMS = 500
 State = Observation.State
 
 
@@ -85,7 +88,7 @@ class Sources:
         return self._page(select_alerts().ended(), "-started_at", lambda _: ())
 
     def select_observations(self, *states: str) -> Any:
-        entries = Observation.objects.current().filter(state__in=states).with_related()
+        entries = Observation.objects.unaccepted().filter(state__in=states).with_related()
         environment = self.filters["environment"]
         return entries.filter(environment__slug=environment) if environment else entries
 
@@ -163,6 +166,16 @@ def _build_source_context(request: PageRequest, source: str) -> dict[str, Any]:
         "is_filtered": any(sources.filters.values()),
         "may_decide": source == "undesigned" and permissions.may_edit_observations(sources.by),
         "may_edit": source == "undesigned" and permissions.may_edit(sources.by),
+        **(_build_adoption_menus(results.page.rows) if source == "undesigned" and results.page else {}),
+    }
+
+
+def _build_adoption_menus(entries: list[Observation]) -> dict[str, Any]:
+    return {
+        "nameless_keys": {entry.pk for entry in entries if any(map(is_nameless, entry.unknown_names))},
+        "teams": Team.objects.values_list("name", flat=True)[:MAX_TEAMS],
+        "criticalities": get_args(Criticality),
+        "protocols": ("rest", "grpc", "graphql", "soap", "database", "other"),
     }
 
 

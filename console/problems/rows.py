@@ -146,7 +146,9 @@ def describe_differences(entries: Iterable[Any], *, may_edit: bool) -> Iterator[
             f"{entry.title}: {entry.integration.name}",
             f"{entry.subject} in {entry.environment.name}",
             text,
-            reverse("integration", args=[slug], fragment="observed"),
+            reverse("observed-calls", query=entry.query)
+            if entry.consumer
+            else reverse("integration", args=[slug], fragment="observed"),
             **action,
         )
 

@@ -92,6 +92,8 @@ LABELS: dict[str, str] = {
     "telemetry.connected": "Telemetry server connected or changed",
     "telemetry.disconnected": "Telemetry server disconnected",
     "telemetry.alias_confirmed": "Name in telemetry matched to a system",
+    "observation.accepted": "Observed difference accepted",
+    "telemetry.name_separated": "Observed name separated from a system",
     "telemetry.ignored": "Observed calls ignored",
     "telemetry.rule_removed": "Decision about a name in telemetry undone",
     "system.added": "System added",

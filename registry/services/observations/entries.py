@@ -7,9 +7,17 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Any
 
-from registry.models import Integration, Observation
+from django.db import transaction
+from django.utils import timezone
+
+from registry.access import permissions
+from registry.models import Integration, Observation, Person
+from registry.services import locks
+from registry.services.audit import events
 from registry.services.notifications import notices
 from registry.services.observations.rows import upsert
+from registry.services.validation import MAX_REMARK_LENGTH, Validator
+from registry.support.errors import Conflict
 
 State = Observation.State
 RETENTION = timedelta(days=90)
@@ -34,6 +42,7 @@ class Entry:
     fix: dict[str, Any] = field(default_factory=dict)
     unknown_names: dict[str, str] = field(default_factory=dict)
     calls_per_minute: float = 0
+    draft_slug: str = ""
 
     @property
     def key(self) -> str:
@@ -59,8 +68,26 @@ def replace_all(entries: Iterable[Entry], now: datetime) -> None:
         for key, entry in by_key.items()
     ]
     upsert(Observation, rows, unique=("key",))
-    Observation.objects.filter(pk__in=[stored[key][0] for key in running.keys() - by_key.keys()]).update(ended_at=now)
+    ended_entries = Observation.objects.filter(pk__in=[stored[key][0] for key in running.keys() - by_key.keys()])
+    ended_entries.update(ended_at=now, accepted_until=None, accepted_because="")
     _announce(entry for key, entry in by_key.items() if key not in stored)
+
+
+@transaction.atomic
+def accept(observation: Observation, *, days: int, reason: str, by: Person) -> None:
+    """Keep an entry out of the problems for some days, or until it ends. With 0 days, it is a problem again."""
+    if observation.integration is None or observation.ended_at:
+        raise Conflict("This entry is no longer listed.", "Reload the page.")
+    permissions.require_writer(by, observation.integration)
+    validator = Validator()
+    reason = validator.clean_line("reason", reason, max_length=MAX_REMARK_LENGTH, required=bool(days))
+    validator.raise_if_invalid()
+    locks.lock_integration(observation.integration.pk)
+    until = timezone.now() + timedelta(days=days)
+    Observation.objects.filter(pk=observation.pk).update(accepted_until=until, accepted_because=f"{by.name}: {reason}")
+    event_data = {"title": observation.title, "subject": observation.subject, "days": days, "reason": reason}
+    subject = f"integration/{observation.integration.slug}"
+    events.record("observation.accepted", by=by, integration=observation.integration, subject=subject, data=event_data)
 
 
 def _announce(entries: Iterable[Entry]) -> None:

@@ -4,7 +4,8 @@ import pytest
 
 from registry.models import Integration, Membership, NameRule, Observation, Revision, TelemetryServer
 from registry.services.authoring import revisions
-from tests import landscape, states
+from registry.services.review import submitting
+from tests import landscape
 from tests.console.browsing import browse, form, text
 from tests.telemetry import SLOW, Calls, observe
 
@@ -65,11 +66,12 @@ def test_names_stay_text_in_the_list_and_on_the_map(observed, ann):
 def test_selected_entries_become_drafts_once(observed, ann, mallory):
     selected = {
         "draft": "",
+        "consumer_team": "payments",
         "selected": [*Observation.objects.filter(state="undesigned").values_list("pk", flat=True), "x"],
     }
     assert browse(mallory).post("/observations/decide/", selected).status_code == 403
-    assert "2 drafts created." in text(browse(ann).post("/observations/decide/", selected, follow=True))
-    assert "no longer listed" in text(browse(ann).post("/observations/decide/", selected, follow=True))
+    assert "2 of 2 drafted." in text(browse(ann).post("/observations/decide/", selected, follow=True))
+    assert "2 of 2 drafted." in text(browse(ann).post("/observations/decide/", selected, follow=True))
     assert Integration.objects.count() == 3
 
 
@@ -85,12 +87,15 @@ def test_a_proposed_fix_has_its_measurements_in_the_editor_and_the_review(observ
     url = f"/observations/{Observation.objects.get(kind='timeout').pk}/fix/"
     assert browse(cora).post(url).status_code == 403
     editor = browse(ann).post(url, follow=True)
-    assert "Last 7 days: p99 about 3,300 ms (between 2,500 and 5,000). Would have cut off no calls." in text(editor)
+    assert (
+        "In 7 minutes of traffic: p99 about 3,300 ms (between 2,500 and 5,000). Would have cut off no calls."
+        in text(editor)
+    )
     typed = form(editor, "sheet") | {"contracts.0.policy.timeouts.read_ms": "2500", "check": ""}
     assert "Would have cut off about 1.5 % of calls." in text(browse(ann).post(f"{PAYMENTS}/edit/contracts/", typed))
     draft = Revision.objects.latest("number")
     assert not [finding for finding in revisions.list_findings(draft) if finding.severity == "error"]
-    states.submit(draft, by=ann)
+    submitting.submit(draft, by=ann, if_match=draft.etag, change_note=draft.change_note, justification="Measured")
     review = text(browse(cora).get(f"{PAYMENTS}/review/"))
     assert "Measured: payments-api" in review
     assert "Timeout below the measured p99 in Production." in review

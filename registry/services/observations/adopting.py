@@ -1,0 +1,109 @@
+"""Turns calls without a design into drafts, which state only what was observed or typed."""
+
+from dataclasses import dataclass
+from typing import Any
+
+from django.db import transaction
+
+from registry.access import permissions
+from registry.design.record import documents
+from registry.formats.monitoring.telemetry import BY_NAME
+from registry.models import Integration, Measurement, Observation, Person, System
+from registry.services.authoring import revisions, starting
+from registry.services.review import submitting
+from registry.support.errors import Conflict
+from registry.telemetry import proposals
+from registry.telemetry.names import is_nameless
+from registry.telemetry.summary import Summary
+
+NOTE = "Describes calls that already run, as they were observed."
+
+
+@dataclass(frozen=True, slots=True)
+class Answers:
+    """What a person says about all selected calls. A team only applies to systems that have none."""
+
+    consumer_team: str = ""
+    provider_team: str = ""
+    is_external: bool = False
+    criticality: str = ""
+    protocol: str = ""
+    purpose: str = ""
+
+
+@transaction.atomic
+def start_design(observation: Observation, answers: Answers, *, by: Person) -> Integration:
+    """Return the integration with a draft for these calls, and create it if there is none. Names become systems."""
+    permissions.require_observation_editor(by)
+    pair = {"consumer": observation.consumer, "provider": observation.provider}
+    undesigned = Observation.objects.current().filter(state=Observation.State.UNDESIGNED, **pair)
+    draft_slugs = list(undesigned.select_for_update(no_key=True).order_by("pk").values_list("draft_slug", flat=True))
+    if integration := Integration.objects.filter(slug__in=draft_slugs).first():
+        _fill_gaps(integration, answers, by)
+        return integration
+    measurements = Measurement.objects.filter(**pair).select_related("environment")
+    measurement = min(measurements, key=lambda candidate: candidate.environment.distance, default=None)
+    if not draft_slugs or measurement is None:
+        raise Conflict("These calls are no longer listed without a design.", "Reload the list.")
+    if nameless := next(filter(is_nameless, observation.unknown_names), None):
+        raise Conflict(f"{nameless} is not the name of a system.", "Say which system it is first.")
+    owned_slugs = set(
+        System.objects.filter(team__isnull=False).values_list("slug", flat=True).filter(slug__in=pair.values())
+    )
+    is_external = answers.is_external and observation.provider in observation.unknown_names
+    consumer_team, provider_team = (
+        "" if name in owned_slugs else team
+        for name, team in zip(pair.values(), (answers.consumer_team, answers.provider_team), strict=True)
+    )
+    integration, _ = starting.start(
+        name="",
+        slug="",
+        overview={"type": "synchronous"},
+        address="",
+        template=None,
+        consumer=starting.Side("consumer", observation.consumer, consumer_team),
+        provider=starting.Side("provider", observation.provider, provider_team, is_external),
+        by=by,
+    )
+    draft = integration.revisions.get()
+    revisions.save(
+        draft, draft.document | _describe_calls(measurement, draft.document["parties"]), by=by, if_match=draft.etag
+    )
+    _fill_gaps(integration, answers, by)
+    undesigned.update(draft_slug=integration.slug)
+    return integration
+
+
+def submit(integration: Integration, *, by: Person) -> None:
+    """Start a review of its own for the draft. Raises DomainError."""
+    draft = integration.revisions.latest("number")
+    submitting.submit(draft, by=by, if_match=draft.etag, change_note=NOTE, justification=NOTE)
+
+
+def _fill_gaps(integration: Integration, answers: Answers, by: Person) -> None:
+    """State the answers where the draft says nothing. So a second try completes drafts that couldn't be submitted."""
+    draft = integration.revisions.latest("number")
+    document = documents.dump(draft.record)
+    overview = document.setdefault("overview", {})
+    gaps = [
+        (overview, "criticality"),
+        (overview, "purpose"),
+        *((part, "protocol") for part in document.get("contracts", ())),
+    ]
+    for part, name in gaps:
+        if text := getattr(answers, name):
+            part.setdefault(name, text)
+    revisions.save(draft, document, by=by, if_match=draft.etag)
+
+
+def _describe_calls(measurement: Measurement, parties: list[dict[str, str]]) -> dict[str, Any]:
+    consumer, provider = (party["system"] for party in parties)
+    summary = Summary.from_json(measurement.summary)
+    contract: dict[str, Any] = {"name": provider, "consumer": consumer, "provider": provider}
+    if measurement.protocol:
+        contract["protocol"] = measurement.protocol
+    if BY_NAME[measurement.source].is_sampled or not summary.usual_per_minute:
+        return {"contracts": [contract]}
+    contract["expected_requests_per_minute"] = proposals.round_up(summary.usual_per_minute, proposals.MAX_PER_MINUTE)
+    latency_ms = proposals.propose_latency_ms(summary)
+    return {"contracts": [contract], **({"sla": {"latency_p99_ms": latency_ms}} if latency_ms else {})}
