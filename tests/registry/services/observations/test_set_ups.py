@@ -14,7 +14,7 @@ from registry.models import Comment, Measurement, Observation, ObservedPair, Rev
 from registry.services.authoring import revisions
 from registry.services.live import release_checks
 from registry.services.monitoring import designs
-from registry.services.observations import adopting, comparing, drafts, name_rules, past, reading
+from registry.services.observations import adopting, comparing, drafts, name_rules, past
 from registry.services.review import submitting
 from registry.telemetry.summary import Summary
 from tests import landscape, states, telemetry
@@ -23,7 +23,7 @@ from tests.shapes import NOW, NOW_S, SHOP_HOST, count, graph, histogram, istio, 
 from tests.telemetry import list_entries
 
 CONSUMER, PROVIDER = "order-service", "payment-service"
-WEEK = range(-180 * 3_600, 1, 300)
+WEEK = [*range(-180 * 3_600, -900, 300), *range(-900, 1, 60)]
 GRPC = {"request_protocol": "grpc"}
 
 
@@ -319,7 +319,6 @@ def test_connecting_reads_the_last_seven_days(observe, ann):
     assert "0 % of the last seven days are read" in text(browse(ann).get("/problems/"))
     while TelemetryServer.objects.get().past:
         past.read_due()
-    reading.read(TelemetryServer.objects.get(), at=NOW + timedelta(seconds=1))
     comparing.compare(at=NOW)
     ledger = Summary.from_json(Measurement.objects.get(provider="ledger").summary)
     assert ledger.usual_per_minute == 100 and ledger.calls == pytest.approx(100 * ledger.active_seconds / 60, rel=0.01)
