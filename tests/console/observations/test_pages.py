@@ -145,3 +145,10 @@ def test_external_people_only_see_their_own(observed, catalog):
     assert ({entry["integration"] for entry in page["items"]}, page["telemetry"]) == ({"orders-to-payments"}, [])
     assert "cron" not in text(browse(erik).get("/problems/")) + text(browse(erik).get("/landscape/"))
     assert browse(erik).get("/observations/names/").status_code == 403
+
+
+def test_the_page_of_a_pair_has_a_fixed_number_of_queries(observed, ada, django_assert_num_queries):
+    browser, entry = browse(ada), Observation.objects.filter(state="different").earliest("pk")
+    with django_assert_num_queries(7):
+        page = browser.get("/observations/calls/", entry.query)
+    assert "Calls a second" in text(page)

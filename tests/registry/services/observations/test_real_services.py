@@ -103,7 +103,7 @@ def complete_and_approve(integration, ann, sign):
     """Add what no telemetry knows. The alert is raised at once, and not after five minutes."""
     document = documents.dump(integration.current.record)
     document["overview"] |= {"criticality": "low", "purpose": "Take payments."}
-    document["contracts"][0] |= {"idempotent": True, "authentication": {"type": "mtls"}}
+    document["contracts"][0] |= {"protocol": "rest", "idempotent": True, "authentication": {"type": "mtls"}}
     name = f"integration_{integration.slug.replace('-', '_')}_error_rate"
     metric = {"name": name, "type": "gauge", "condition": "above", "threshold": "5", "unit": "%", "severity": "high"}
     document["monitoring"] = {"metrics": [metric]}
