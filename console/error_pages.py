@@ -126,7 +126,7 @@ def describe_error(error: DomainError, labels: Mapping[str, str]) -> list[str]:
     if not isinstance(error, Invalid):
         return [f"{error.message} {error.fix}".strip()]
     return [
-        f"“{labels.get(problem.path, problem.path)}” {problem.message}. {problem.fix}".strip()
+        f"“{labels.get(problem.path, problem.path)}” {problem.message.removesuffix('.')}. {problem.fix}".strip()
         for problem in error.problems
     ]
 

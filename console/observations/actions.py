@@ -19,12 +19,15 @@ from registry.design.quantities.plurals import format_count
 from registry.models import NameRule, Observation, System, paginate
 from registry.services.observations import adopting, drafts, name_rules
 from registry.services.observations.entries import accept as accept_entry
-from registry.support.errors import Conflict, DomainError
+from registry.support.errors import Conflict, DomainError, Invalid
 
 MAX_AT_ONCE = 50
-MAX_WARNINGS = 5
 MAX_ACCEPTED_DAYS = 3_650
-LABELS = {"consumer_team": "Team of the consumers", "provider_team": "Team of the providers"}
+LABELS = {
+    "consumer_team": "Team of the consumers",
+    "provider_team": "Team of the providers",
+    "overview.criticality": "Criticality",
+}
 NEXT_COMPARISON = "The lists follow with the next comparison, usually within a minute."
 
 
@@ -69,25 +72,35 @@ def _start_designs(request: PageRequest, entries: list[Observation]) -> HttpResp
     }
     texts["provider_team"] = texts["provider_team"] or texts["consumer_team"]
     answers = adopting.Answers(**texts, is_external="is_external" in posted)
-    adopted, names_by_problem = [], defaultdict(list)
+    drafted, errors = [], {}
     for entry in entries:
         try:
-            integration = adopting.start_design(entry, answers, by=by)
+            drafted.append(adopting.start_design(entry, answers, by=by))
             if "submit" in posted:
-                adopting.submit(integration, by=by)
-            adopted.append(integration)
+                adopting.submit(drafted[-1], by=by)
         except DomainError as error:
-            names_by_problem[" ".join(describe_error(error, LABELS)[:2])].append(f"{entry.consumer} → {entry.provider}")
-    for problem, pairs in list(names_by_problem.items())[:MAX_WARNINGS]:
-        messages.warning(request, f"{pairs[0]}{f' and {len(pairs) - 1} more' if pairs[1:] else ''}: {problem}")
-    if len(adopted) == len(entries) == 1 and "submit" not in posted:
+            errors[entry] = error
+    _warn_about(request, errors)
+    if len(drafted) == len(entries) == 1 and "submit" not in posted:
         messages.success(request, "The draft has what was observed. Add what else you know.")
-        return redirect("edit", adopted[0].slug, "overview")
-    if adopted:
-        outcome = "in review. Sign them from your inbox" if "submit" in posted else "drafted"
-        messages.success(request, f"{len(adopted)} of {len(entries)} {outcome}.")
-    typed = {name: text for name, text in texts.items() if text} if names_by_problem else {}
+        return redirect("edit", drafted[0].slug, "overview")
+    if "submit" in posted and (submitted_count := len(entries) - len(errors)):
+        messages.success(request, f"{submitted_count} of {len(entries)} in review. Sign them from your inbox.")
+    elif drafted:
+        messages.success(request, f"{len(drafted)} of {len(entries)} drafted.")
+    typed = {**texts, "selected": [entry.pk for entry in errors]} if errors else {}
     return redirect(reverse("problems", query={"source": "undesigned", **typed}))
+
+
+def _warn_about(request: PageRequest, errors: dict[Observation, DomainError]) -> None:
+    """Warn once about each field, because all selected calls tend to miss the same answer."""
+    entries_by_cause = defaultdict(list)
+    for entry, error in errors.items():
+        entries_by_cause[error.problems[0].path if isinstance(error, Invalid) else error.fix].append(entry)
+    for first, *others in entries_by_cause.values():
+        more = f" and {len(others)} more" if others else ""
+        problem = describe_error(errors[first], LABELS)[0]
+        messages.warning(request, f"{first.consumer} → {first.provider}{more}: {problem}")
 
 
 @require_POST

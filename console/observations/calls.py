@@ -18,7 +18,7 @@ from registry.models import Environment, Measurement, Observation, TelemetryServ
 from registry.services.monitoring.sources import list_sources
 from registry.services.observations import name_rules
 from registry.telemetry.summary import Summary
-from registry.telemetry.wording import format_period
+from registry.telemetry.wording import format_p99, format_period
 
 MEASURES: dict[Measure, str] = {
     "calls": "Calls a second",
@@ -48,11 +48,13 @@ def calls(request: PageRequest) -> HttpResponse:
     server = TelemetryServer.objects.filter(environment=environment).first()
     sources = list_sources(server) if server else {}
     summary = Summary.from_json(measurement.summary) if measurement else Summary()
+    p99 = summary.estimate_p99_ms()
     context = {
         **pair,
         "environment": environment,
         "summary": summary,
         "span": format_period(summary.active_seconds),
+        "p99": p99 and format_p99(p99),
         "called_at": measurement and measurement.called_at,
         "parts": [
             _describe_part(name, selectors, sources.get(name))

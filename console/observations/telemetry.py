@@ -93,7 +93,9 @@ def connect(request: PageRequest, environment: str) -> HttpResponse:
         connection = servers.Connection(**{name: cleaned[name] for name in SETTINGS})
         secret = cleaned["secret"] or ("" if cleaned.get("removes_secret") else None)
         servers.connect(place, connection, secret=secret, by=by)
-        messages.success(request, "Saved. The server is read within a minute, and then its last seven days.")
+        messages.success(
+            request, "Saved. The server is read now, and then its last seven days. Reload to see how it went."
+        )
         return redirect("connections")
 
     template = "console/observations/connect.html"

@@ -13,6 +13,7 @@ from django.views.decorators.http import require_safe
 from console.action_rows import ActionRow
 from console.current_user import get_user
 from console.listings import MAX_CURSOR_LENGTH, clean_param
+from console.numbers import parse_number
 from console.problems import coverage, rows
 from console.requests import PageRequest
 from registry.access import permissions
@@ -166,6 +167,7 @@ def _build_source_context(request: PageRequest, source: str) -> dict[str, Any]:
         "is_filtered": any(sources.filters.values()),
         "may_decide": source == "undesigned" and permissions.may_edit_observations(sources.by),
         "may_edit": source == "undesigned" and permissions.may_edit(sources.by),
+        "selected_keys": {parse_number(key) for key in request.GET.getlist("selected")},
         **(_build_adoption_menus(results.page.rows) if source == "undesigned" and results.page else {}),
     }
 

@@ -162,11 +162,11 @@ def describe_undesigned(entries: Iterable[Observation], *, names: dict[str, str]
             entry.started_at,
             "first seen",
             "dashed",
-            f"No design: {consumer} → {provider}",
+            f"{'Design not in force yet' if entry.draft_slug else 'No design'}: {consumer} → {provider}",
             entry.environment.name,
             f"{entry.calls_per_minute:,.0f} calls a minute. {entry.observed}",
             reverse("problems", query={"source": "undesigned"}),
-            "Decide",
+            "Show" if entry.draft_slug else "Decide",
         )
 
 

@@ -25,7 +25,7 @@ class RelatedPlace:
     @property
     def title(self) -> str:
         """The place in a sentence after "with", such as "1.2 of orders-to-stock"."""
-        prefix = {"draft": "draft ", "in_review": "in review, "}.get(self.state, "")
+        prefix = {"draft": "draft ", "in_review": "submitted "}.get(self.state, "")
         return f"{prefix}{self.version} of {self.integration}"
 
 

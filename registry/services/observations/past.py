@@ -7,7 +7,7 @@ from itertools import pairwise
 from django.db import transaction
 
 from registry.models import TelemetryServer
-from registry.services.observations import reading
+from registry.services.observations import comparing, reading
 from registry.services.promql import Client, ServerError
 from registry.services.validation import truncate
 
@@ -22,7 +22,9 @@ def read_due() -> None:
     deadline = time.monotonic() + MAX_RUN_S
     for server in TelemetryServer.objects.filter(past__has_key="until"):
         while "until" in server.past and time.monotonic() < deadline and _read_step(server):
-            pass
+            if not server.past:
+                # The pages stop warning now, so their figures must include the past.
+                comparing.compare()
 
 
 def _read_step(server: TelemetryServer) -> bool:

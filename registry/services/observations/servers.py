@@ -11,6 +11,7 @@ from registry.access import permissions
 from registry.formats.monitoring.telemetry import LABEL_FILTER, WINDOW_VARIABLE
 from registry.models import Environment, Measurement, Person, TelemetryServer
 from registry.outgoing import outgoing_http
+from registry.services import outbox
 from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.support import sealing
@@ -70,7 +71,7 @@ def connect(
         server.complete_since = None
     if server.pk and {"tenant", "label_filter"} & set(changed):
         server.pairs.all().delete()  # they may be another environment's
-        server.read_at, server.metrics = None, []
+        server.read_at, server.metrics, server.sources = None, [], []
     if server.read_at is None:
         server.past = {"is_due": True}
     for name in changed:
@@ -80,6 +81,7 @@ def connect(
     server.save()
     details = {"url": server.url, "changed": changed + ([] if secret is None else ["secret"])}
     events.record("telemetry.connected", by=by, subject=f"environment/{environment.slug}", data=details)
+    transaction.on_commit(lambda: outbox.wake_worker("registry.tasks.observe"))
     return server
 
 

@@ -75,6 +75,15 @@ def test_selected_entries_become_drafts_once(observed, ann, mallory):
     assert Integration.objects.count() == 3
 
 
+def test_a_missing_answer_is_named_once_and_the_selection_stays(observed, ann):
+    keys = list(Observation.objects.filter(state="undesigned").values_list("pk", flat=True))
+    browser, posted = browse(ann), {"submit": "", "selected": keys}
+    page = browser.post("/observations/decide/", posted, follow=True)
+    assert text(page).count("” is missing") == 1 and page.context["selected_keys"] == set(keys)
+    page = browser.post("/observations/decide/", posted | {"consumer_team": "payments"}, follow=True)
+    assert "and 1 more: “Criticality”" in text(page) and "2 of 2 drafted." in text(page)
+
+
 def test_ignoring_can_be_undone(observed, ann):
     browser = browse(ann)
     page = browser.post("/observations/decide/", {"ignore": Observation.objects.get(consumer="cron").pk}, follow=True)

@@ -402,5 +402,5 @@ def test_findings_of_any_records_point_at_fields(designs: list[DesignRecord]) ->
 
 def test_finding_has_no_others_by_default_and_others_have_titles() -> None:
     assert Finding("a", W, "", "", "").others == ()
-    assert RelatedPlace("orders-to-stock", "0.2", "in_review", "").title == "in review, 0.2 of orders-to-stock"
+    assert RelatedPlace("orders-to-stock", "0.2", "in_review", "").title == "submitted 0.2 of orders-to-stock"
     assert copy.copy(RelatedPlace("a", "1.2", "approved", "")).title == "1.2 of a"

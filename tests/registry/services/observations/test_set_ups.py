@@ -303,7 +303,7 @@ def test_a_figure_can_be_checked_and_a_name_taken_out(observe, prometheus, ann, 
     browser, url = browse(ann), reverse("observed-calls", query=Observation.objects.get(kind="errors").query)
     with django_assert_max_num_queries(10):
         page = browser.get(url)
-    assert "700 calls in 7 minutes of traffic" in text(page) and f'server_address="{PROVIDER}"' in text(page)
+    assert "700 calls in 7 minutes of traffic" in text(page) and f"{PROVIDER} from server_address" in text(page)
     query = page.context["parts"][0]["queries"]["Failed"]
     [series] = httpx.post(f"{prometheus}/api/v1/query", data={"query": query, "time": NOW_S}).json()["data"]["result"]
     assert round(60 * float(series["value"][1])) == 10
@@ -319,7 +319,6 @@ def test_connecting_reads_the_last_seven_days(observe, ann):
     assert "0 % of the last seven days are read" in text(browse(ann).get("/problems/"))
     while TelemetryServer.objects.get().past:
         past.read_due()
-    comparing.compare(at=NOW)
     ledger = Summary.from_json(Measurement.objects.get(provider="ledger").summary)
     assert ledger.usual_per_minute == 100 and ledger.calls == pytest.approx(100 * ledger.active_seconds / 60, rel=0.01)
     assert 6 < ledger.active_seconds / 86_400 < 7.3
