@@ -3,6 +3,7 @@
 from typing import Any
 
 from django import forms
+from django.conf import settings
 from django.http import QueryDict
 
 from console.forms import SLUG_HELP
@@ -51,8 +52,8 @@ class BrokerForm(forms.Form):
     )
     credentials = _build_code_field(
         "Credentials",
-        f"Where user:password is stored: env:{VARIABLE_PREFIX}… or file:/… The registry doesn't store passwords."
-        " For SQS and MSK, aws:default uses the registry's own AWS role.",
+        f"Where user:password is stored: env:{VARIABLE_PREFIX}… or file:{settings.BROKER_SECRETS}/…"
+        " The registry doesn't store passwords. For SQS and MSK, aws:default uses the registry's own AWS role.",
     )
     authority = _build_code_field("Authority", "The PEM file of a private authority: file:/…")
     client_certificate = _build_code_field("Client certificate", "A PEM file: file:/…")

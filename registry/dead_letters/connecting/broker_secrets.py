@@ -30,11 +30,11 @@ def validate_credentials(validator: Validator, path: str, value: str) -> str:
     if text and not (source == "env" and name.startswith(VARIABLE_PREFIX) and name.isidentifier()) and source != "file":
         validator.add_error(
             path,
-            "do not say where to find the user name and password",
+            "must say where the user name and password are stored",
             f"Write env:{VARIABLE_PREFIX}… for a variable, or file:/… for a file in {settings.BROKER_SECRETS}.",
         )
     elif source == "file" and not _is_in_secrets_folder(Path(name)):
-        validator.add_error(path, "name a file elsewhere", f"Put it in {settings.BROKER_SECRETS}.")
+        validator.add_error(path, "must be a file in the folder for brokers", f"Move it to {settings.BROKER_SECRETS}/.")
     return text
 
 

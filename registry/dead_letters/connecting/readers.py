@@ -52,7 +52,9 @@ def find_audience(route: Route, letters: QuerySet[DeadLetter], *, asks_broker: b
     listed_names, note = None, ""
     try:
         listed_names = _fetch_readers(route, letters) if asks_broker else None
-    except (Unreachable, NoSuchPlace) as error:
+    except NoSuchPlace as error:
+        return Audience(problem=f"The broker doesn't have it. Create it, and check again. {truncate(str(error), 400)}")
+    except Unreachable as error:
         return Audience(problem=truncate(str(error), 500))
     except BrokerError as error:
         note = truncate(str(error), 500)
