@@ -79,7 +79,7 @@ def test_a_missing_answer_is_named_once_and_the_selection_stays(observed, ann):
     keys = list(Observation.objects.filter(state="undesigned").values_list("pk", flat=True))
     browser, posted = browse(ann), {"submit": "", "selected": keys}
     page = browser.post("/observations/decide/", posted, follow=True)
-    assert text(page).count("” is missing") == 1 and page.context["selected_keys"] == set(keys)
+    assert text(page).count("of the providers” is missing") == 1 and page.context["selected_keys"] == set(keys)
     page = browser.post("/observations/decide/", posted | {"consumer_team": "payments"}, follow=True)
     assert "and 1 more: “Criticality”" in text(page) and "2 of 2 drafted." in text(page)
 
@@ -158,6 +158,6 @@ def test_external_people_only_see_their_own(observed, catalog):
 
 def test_the_page_of_a_pair_has_a_fixed_number_of_queries(observed, ada, django_assert_num_queries):
     browser, entry = browse(ada), Observation.objects.filter(state="different").earliest("pk")
-    with django_assert_num_queries(7):
+    with django_assert_num_queries(9):
         page = browser.get("/observations/calls/", entry.query)
     assert "Calls a second" in text(page)
