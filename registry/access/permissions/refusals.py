@@ -24,7 +24,7 @@ ASK_ARCHITECT = "Ask an architect, or ask an administrator to make you one."
 ASK_ON_CALL = "Ask the person on call."
 
 
-def _require(has_right: Callable[[Person], bool], message: str, fix: str) -> Callable[[Person], None]:
+def _require(has_right: Callable[[Person], bool], message: str, fix: str) -> Callable[..., None]:
     """Return a check for a right that only depends on the user."""
 
     def check(by: Person) -> None:

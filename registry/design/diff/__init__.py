@@ -2,5 +2,5 @@
 
 from .changes import Change, Kind, compare
 from .consequence import Consequence
-from .consequences import assess, describe_consequences
+from .consequences import assess
 from .verdicts import Verdict, judge_records

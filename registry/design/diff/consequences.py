@@ -10,18 +10,6 @@ from .levels import assess_alerts, assess_levels
 from .matching import match
 from .messages import assess_messages
 from .terms import assess_terms
-from .verdicts import judge_records
-
-
-def describe_consequences(old: DesignRecord | None, new: DesignRecord) -> list[str]:
-    """Return the effects as short sentences, or [] if there are no important ones."""
-    verdict = judge_records(old, new)
-    sentences = [str(consequence) for consequence in assess(old, new, verdict.definition_effects)]
-    if verdict.name == "breaking":
-        sentences.append("Breaking: consumers of the approved version may fail.")
-    elif verdict.name == "not_compared":
-        sentences.append("Not compared: some changes may break consumers of the approved version.")
-    return sentences
 
 
 def assess(old: DesignRecord | None, new: DesignRecord, effects: Iterable[Effect] = ()) -> list[Consequence]:

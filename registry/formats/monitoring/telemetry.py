@@ -66,7 +66,7 @@ class Source:
     def build_rate(self, measure: Measure, window: str, selectors: Sequence[Selector] = ()) -> str:
         """Return the rate per second of each series, of all pairs or of some."""
         rates = []
-        for selector in selectors or [None]:
+        for selector in selectors or (None,):
             matchers = self._match_pair(selector) if selector else ""
             rate = " or ".join(self._list_rates(measure, window, matchers))
             if rate and selector and selector[0] == TARGET_SERVICE:

@@ -200,7 +200,8 @@ for (const [name, prepare] of Object.entries(ONE_CONNECTION)) {
     const integration = await openIntegration({ endpoint, timeouts, circuit_breaker: TOUCHY });
     const outcomes = await Promise.allSettled(Array.from({ length: 30 }, prepare(integration)));
     assert.equal(outcomes[7].value.status, 200);
-    assert.match(outcomes.at(-1).reason.message, /the request was not sent/);
+    // A call that ends frees the connection, so some others get it just before their own end.
+    assert.ok(outcomes.some(({ reason }) => reason?.message.includes("the request was not sent")));
     assert.deepEqual([integration.breakerState("api"), integration.counters("api").failedAttempts], ["closed", 0]);
   });
 }

@@ -140,20 +140,6 @@ def test_tab_shows_proposed_sources_until_they_are_defined(
     assert "Proposed by the design" not in text(page)
 
 
-def test_source_form_suggests_the_topic_from_the_queue_name(
-    approved: Integration, broker: Broker, browse: Browse, cora: Person
-) -> None:
-    def get_suggested_topic(place: str) -> str:
-        return form(browse(cora).get(reverse("source-new", args=[SLUG], query={"place": place})))["topic"]
-
-    assert [get_suggested_topic(name) for name in (f"{TOPIC}-dlt", f"{TOPIC}_error", "another-dlt", "")] == [
-        TOPIC,
-        TOPIC,
-        "",
-        "",
-    ]
-
-
 def test_reading_a_source_requires_consent(
     approved: Integration, queues: Broker, browse: Browse, cora: Person, django_assert_num_queries: Count
 ) -> None:

@@ -10,7 +10,7 @@ from registry.models import Environment, Event, Integration, Organisation, Perso
 from registry.services.authoring import revisions
 from registry.services.set_up import organisation
 from server import prepare
-from tests import landscape, letters
+from tests import landscape, letters, telemetry
 from tests.console.browsing import browse, text
 
 SET_UP = {"name": "Acme", "own_name": "Ada Adams", "environments": "Dev, QA, Prod", "review_mode": "alone"}
@@ -101,6 +101,7 @@ def test_the_set_up_list_goes_away_when_it_is_done(approved, catalog, ada, setti
     browser = browse(ada)
     browser.post(CONNECT, {"system": "order-service", "environment": "staging", "days": "90"})
     letters.create_broker(catalog.environments["staging"])
+    telemetry.connect("https://prometheus.example.com")
     assert "Set up Acme" in text(browser.get("/"))
     settings.OIDC_ISSUER = "https://id.example.com"
     assert "Set up Acme" not in text(browser.get("/"))

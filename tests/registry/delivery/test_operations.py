@@ -7,11 +7,11 @@ from integration_registry.settings import parse_defaults
 
 from registry.delivery.document import compile_settings, extract_served_part
 from registry.delivery.overrides import apply_override
-from registry.design.diff.consequences import describe_consequences
 from registry.design.record import DesignRecord
 from registry.design.record.documents import parse
 from registry.design.record.findings import InvalidRecord
 from registry.design.rules import check
+from tests.registry.design.consequences import describe_consequences
 
 RETRY = {"max_retries": 2, "strategy": "explicit", "delays_ms": [100, 200], "attempt_timeout_ms": 1_000}
 OPERATIONS = [

@@ -8,6 +8,7 @@ import pytest
 from registry.design import diff
 from registry.design.diff import Change
 from registry.design.record import documents
+from tests.registry.design.consequences import describe_consequences
 
 OLD: dict[str, Any] = {
     "overview": {"purpose": "Take the money once."},
@@ -151,7 +152,7 @@ def test_changes_that_consumers_rely_on_are_breaking(path: tuple[str | int, ...]
 
 
 def list_consequences(new: dict[str, Any]) -> list[str]:
-    return diff.describe_consequences(documents.parse(OLD), documents.parse(new))
+    return describe_consequences(documents.parse(OLD), documents.parse(new))
 
 
 def test_more_retries_are_described_in_time_and_calls() -> None:
@@ -262,7 +263,7 @@ def describe_definition_change(path: tuple[str | int, ...], to: str) -> list[str
     for step in path[:-1]:
         place = place[step]
     place[path[-1]] = to
-    return diff.describe_consequences(documents.parse(DEFINED), documents.parse(new))
+    return describe_consequences(documents.parse(DEFINED), documents.parse(new))
 
 
 @pytest.mark.large_input
@@ -273,7 +274,7 @@ def test_oversized_definitions_are_reported_as_not_compared() -> None:
         proto = f'syntax = "proto3"; message {word} {{}} {messages}'
         contracts = [{"name": f"api-{n}", "definition": {"proto": f"{proto} message N{n} {{}}"}} for n in range(8)]
         records.append(documents.parse({"contracts": contracts}))
-    sentences = diff.describe_consequences(*records)
+    sentences = describe_consequences(*records)
     assert sentences[-1].startswith("Breaking: ")
     assert "api-0 › x: the type was removed" in sentences
     assert "api-7: not compared: the source changed. The changed sources are too long together" in sentences

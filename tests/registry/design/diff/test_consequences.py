@@ -5,9 +5,10 @@ from typing import Any
 
 import pytest
 
-from registry.design.diff import Consequence, assess, describe_consequences, judge_records
+from registry.design.diff import Consequence, assess, judge_records
 from registry.design.diff.consequence import format_ratio
 from registry.design.record import documents
+from tests.registry.design.consequences import describe_consequences
 from tests.registry.design.rules.sample import SAMPLE, edit_sample
 
 POLICY = "contracts.0.policy"

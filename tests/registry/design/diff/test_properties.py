@@ -9,9 +9,10 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from registry.design.diff import Change, compare, describe_consequences, judge_records
+from registry.design.diff import Change, compare, judge_records
 from registry.design.record import DesignRecord, documents, pointers
 from registry.design.record.base import Part
+from tests.registry.design.consequences import describe_consequences
 from tests.registry.design.rules.sample import SAMPLE
 from tests.strategies import records
 

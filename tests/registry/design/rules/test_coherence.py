@@ -732,7 +732,10 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
-        {"contracts.0.policy.rate_limit.requests_per_minute": 100},
+        {
+            "contracts.0.policy.rate_limit.requests_per_minute": 100,
+            "contracts.0.policy.rate_limit.shared_by_instances": True,
+        },
         [
             (
                 "limit-below-load",

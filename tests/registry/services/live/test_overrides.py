@@ -170,7 +170,11 @@ def test_override_ends_if_incompatible_with_the_new_revision(
 ) -> None:
     patch = {"contracts": {"payments-api": {"rate_limit": {"requests_per_minute": 500}}}}
     override = overrides.begin(approved, production, patch=patch, reason="Slow", by=oncall)
-    approve_next(approved, ann, sign, None, expected_requests_per_minute=550)
+
+    def share_limit(policy: dict[str, Any]) -> None:
+        policy["rate_limit"]["shared_by_instances"] = True
+
+    approve_next(approved, ann, sign, share_limit, expected_requests_per_minute=550)
     override.refresh_from_db()
     assert not override.is_running
     assert "It does not fit 1.1" in override.end_note

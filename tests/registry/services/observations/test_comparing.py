@@ -235,7 +235,8 @@ def test_a_release_has_the_calls_before_and_after(approved, production):
     assert [period and period.traffic["error_percent"] for period in periods.load_around(release)] == pytest.approx(
         [20, 0], abs=1
     )
-    assert periods.load_around(release)[1].latency_bounds == {"p50_ms": 100, "p99_ms": 250}, "no value within a bucket"
+    after = periods.load_around(release)[1]
+    assert after and after.latency_bounds == {"p50_ms": 100, "p99_ms": 250}, "no value within a bucket"
 
 
 def test_rules_read_the_server_of_one_environment_and_pass_their_own_tests(tmp_path):

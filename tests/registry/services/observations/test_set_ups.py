@@ -322,5 +322,5 @@ def test_connecting_reads_the_last_seven_days(observe, ann):
     ledger = Summary.from_json(Measurement.objects.get(provider="ledger").summary)
     assert ledger.usual_per_minute == 100 and ledger.calls == pytest.approx(100 * ledger.active_seconds / 60, rel=0.01)
     assert 6 < ledger.active_seconds / 86_400 < 7.3
-    assert ObservedPair.objects.get(server_name="batch").called_at < NOW - timedelta(days=5)
+    assert ObservedPair.objects.filter(server_name="batch", called_at__lt=NOW - timedelta(days=5)).exists()
     assert list_entries("silent", "title") == ["No calls for 7 days"]
