@@ -132,7 +132,6 @@ def describe_error(error: DomainError, labels: Mapping[str, str]) -> list[str]:
 
 
 def get_status(error: DomainError) -> HTTPStatus:
-    """Return the HTTP status for an error."""
     return next(code for kind, code in STATUSES if isinstance(error, kind))
 
 

@@ -29,8 +29,6 @@ KEPT_PREVIOUS_MESSAGE = "Envoy keeps its previous configuration. See Envoy's log
 
 @dataclass(frozen=True, slots=True)
 class DiscoveryRequest:
-    """A parsed discovery request."""
-
     version: str
     node: str
     agent: str

@@ -128,7 +128,6 @@ class Remark:
 
     @property
     def icon(self) -> str:
-        """The name of the icon."""
         return _ICONS.get(self.severity, self.severity)
 
 

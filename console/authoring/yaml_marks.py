@@ -46,7 +46,6 @@ class Mark:
 
     @property
     def icon(self) -> str:
-        """The name of the icon."""
         return "error" if self.severity == "problem" else self.severity
 
 

@@ -12,8 +12,6 @@ CUSTOM_PREFIX = "custom_fields."
 
 
 class SystemForm(forms.Form):
-    """A system of the catalog."""
-
     name = forms.CharField(max_length=200)
     slug = forms.CharField(max_length=100, label="Short name", help_text=SLUG_HELP)
     description = forms.CharField(required=False, max_length=5_000, widget=forms.Textarea(attrs={"rows": 3}))
@@ -138,8 +136,6 @@ class TeamForm(forms.Form):
 
 
 class EnvironmentForm(forms.Form):
-    """An environment of the catalog."""
-
     name = forms.CharField(max_length=200)
     slug = forms.CharField(max_length=100, label="Short name", help_text=SLUG_HELP)
     purpose = forms.CharField(required=False, max_length=300)

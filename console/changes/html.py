@@ -37,5 +37,4 @@ def wrap_in(tag: str, text: str) -> SafeString:
 
 
 def join_html(pieces: Iterable[SafeString], separator: str = "") -> SafeString:
-    """Join escaped pieces of HTML."""
     return mark_safe(separator.join(pieces))  # noqa: S308

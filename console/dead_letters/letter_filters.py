@@ -146,7 +146,6 @@ def _list_assignees(source: DeadLetterSource, selected: str) -> list[Choice]:
 
 
 def describe_value(name: str, value: Any, group: DeadLetterGroup | None) -> str:
-    """Describe the value of a filter."""
     if name == "state":
         return str(value).replace("_", " ")
     if name == "age":

@@ -51,7 +51,6 @@ class Control:
 
     @property
     def kind(self) -> Kind:
-        """The type of control."""
         return self.spec.kind
 
     @property
@@ -92,7 +91,6 @@ class Control:
 
     @property
     def display_text(self) -> str:
-        """The value as it is displayed."""
         return dict(self.spec.choices).get(self.text, self.text)
 
     @property
@@ -123,7 +121,6 @@ class Group:
 
     @property
     def id(self) -> str:
-        """The element's ID."""
         return build_element_id(self.name)
 
     @property
@@ -237,7 +234,6 @@ class Group:
 
     @property
     def template(self) -> str:
-        """The template that renders the group."""
         return "console/authoring/edit/group.html"
 
 
@@ -264,7 +260,6 @@ class Items:
 
     @property
     def id(self) -> str:
-        """The element's ID."""
         return build_element_id(self.name)
 
     @property
@@ -304,7 +299,6 @@ class Items:
 
     @property
     def columns(self) -> tuple[Spec, ...]:
-        """The columns of the table."""
         return get_specs(self.spec.inner)
 
     @property

@@ -34,7 +34,6 @@ def away(request: PageRequest) -> HttpResponse:
 
 @require_POST
 def end_delegation(request: PageRequest, key: int) -> HttpResponse:
-    """End a delegation now."""
     delegation = get_object_or_404(Delegation.objects.select_related("holder", "delegate"), pk=key)
     delegations.end_delegation(delegation, by=get_user(request))
     messages.success(

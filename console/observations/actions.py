@@ -50,7 +50,7 @@ def decide(request: PageRequest) -> HttpResponse:
     if len(keys) > MAX_AT_ONCE:
         raise Conflict(f"At most {MAX_AT_ONCE} entries can be handled at once.", "Select fewer.")
     undesigned = Observation.objects.current().filter(state=Observation.State.UNDESIGNED)
-    entries = undesigned.filter(pk__in=[key for key in keys if key.isascii() and key.isdigit() and len(key) < 18])
+    entries = undesigned.filter(pk__in=[key for key in keys if parse_number(key)])
     # The same calls may be listed for several environments.
     by_pair = {(entry.consumer, entry.provider): entry for entry in entries.order_by("-calls_per_minute")}
     if not by_pair:
@@ -151,8 +151,7 @@ def names(request: PageRequest) -> HttpResponse:
     by = get_user(request)
     permissions.require_observation_editor(by)
     if request.method == "POST":
-        key = request.POST.get("undo", "")
-        if key.isascii() and key.isdigit() and len(key) < 18 and (rule := NameRule.objects.filter(pk=key).first()):
+        if rule := NameRule.objects.filter(pk=parse_number(request.POST.get("undo", "")) or 0).first():
             name_rules.remove(rule, by=by)
             messages.success(request, f"Undone. {NEXT_COMPARISON}")
         return redirect("observed-names")

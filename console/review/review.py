@@ -336,13 +336,9 @@ def _build_finding(selected_round: Review, stored: dict[str, Any]) -> dict[str, 
         **stored,
         "fix": stored["mend"],
         "justification": selected_round.justifications.get(stored["key"], ""),
-        "url": _build_document_url(selected_round, stored["path"]),
+        "url": "#" + stored["path"].split(".")[0].split("[")[0],
         "others": [RelatedPlace(**other) for other in stored.get("others", [])],
     }
-
-
-def _build_document_url(selected_round: Review, path: str) -> str:
-    return f"#{path.split('.')[0].split('[')[0]}"
 
 
 def _build_seats(

@@ -317,7 +317,6 @@ def alert_condition(metric: Metric) -> str | SafeString:
 
 @register.filter
 def section_title(section: str) -> str:
-    """Return the title of a section."""
     return labels.format_field(section)
 
 

@@ -42,7 +42,6 @@ def hit_url(hit: Hit, by: Person) -> str:
 
 @register.filter
 def highlight_matches(text: Marked) -> SafeString:
-    """Highlight the matches in a text."""
     parts = (format_html("<mark>{}</mark>", part) if is_match else part for part, is_match in text)
     return format_html_join("", "{}", ((part,) for part in parts))
 

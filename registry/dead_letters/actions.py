@@ -169,7 +169,6 @@ def assign(source: DeadLetterSource, keys: Iterable[int], *, to: Person | None, 
 
 @transaction.atomic
 def add_note(letter: DeadLetter, *, text: str, by: Person) -> LetterNote:
-    """Add a note to a message."""
     permissions.require_letter_editor(by)
     validator = Validator()
     text = validator.clean_text("text", text, max_length=MAX_NOTE_LENGTH)

@@ -51,7 +51,6 @@ class Trend:
 
 
 def load_group_trends(groups: Iterable[int]) -> dict[int, Trend]:
-    """The trend of each of these groups."""
     keys = list(groups)
     newest = truncate_to_hour(timezone.now())
     counts = {key: [0] * 2 * DAY for key in keys}

@@ -54,7 +54,6 @@ class PreparedResponse:
 
 
 def prepare_release(release: Release) -> PreparedResponse:
-    """Return the response for one release."""
     path = f"/api/v1/settings/{release.integration}"
     headers = build_headers(release.etag, key_id=release.key_id, signature=release.signature)
     hint = {"integration": release.integration, "release": release.number, "etag": release.etag}

@@ -15,8 +15,6 @@ Reach = Literal["draft", "in_review", "approved"]
 
 @dataclass(frozen=True, slots=True)
 class DemoPerson:
-    """A user of the demo."""
-
     username: str
     name: str
     who: str
@@ -55,7 +53,6 @@ class Story:
 
 
 def load_people() -> list[DemoPerson]:
-    """Return all users of the demo."""
     rows = _read(HERE / "people.yaml")["people"]
     return [DemoPerson(**row | {"groups": tuple(row.get("groups", ()))}) for row in rows]
 

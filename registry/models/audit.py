@@ -101,8 +101,6 @@ class ChainHead(models.Model):
 
 
 class ChainCheckpointQuerySet(models.QuerySet["ChainCheckpoint"]):
-    """Queries for checkpoints."""
-
     def newest(self) -> "ChainCheckpointQuerySet":
         """Select the last checkpoint of each chain."""
         return self.order_by("chain", "-sequence").distinct("chain")

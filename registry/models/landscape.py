@@ -107,7 +107,6 @@ def _find_dependents(systems: set[str]) -> list[tuple[str, int]]:
 
 
 def list_catalog_systems(slugs: Iterable[str]) -> list[System]:
-    """Return the catalog entries of these systems."""
     rows = catalog.System.objects.filter(slug__in=list(slugs)).order_by("slug")
     system_rows = rows.values_list("slug", "name", "team__slug", "team__name")
     return [System(slug, name, team or "", team_name or "") for slug, name, team, team_name in system_rows]

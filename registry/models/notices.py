@@ -117,8 +117,6 @@ class Delivery(models.Model):
 
 
 class DeliveryAttempt(models.Model):
-    """The result of one delivery attempt."""
-
     delivery = models.ForeignKey(Delivery, on_delete=models.CASCADE, related_name="tries")
     at = models.DateTimeField()
     status = models.PositiveSmallIntegerField(null=True)

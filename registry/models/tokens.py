@@ -65,5 +65,4 @@ class Token(models.Model):
         return Q(revoked_at=None) & (Q(expires_at=None) | Q(expires_at__gt=timezone.now()))
 
     def is_valid_at(self, at: datetime) -> bool:
-        """Whether the token is valid at this time."""
         return self.revoked_at is None and (self.expires_at is None or at < self.expires_at)

@@ -37,8 +37,6 @@ class RequestError(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Response:
-    """An HTTP response."""
-
     status: int
     body: bytes
     retry_after: str = ""

@@ -7,6 +7,7 @@ import json
 import logging
 from collections.abc import Callable
 from datetime import datetime, timedelta
+from itertools import islice
 from typing import Any
 
 import redis
@@ -72,13 +73,8 @@ def _get_sender_app() -> Celery:
 
 def deliver(*, limit: int = 1_000) -> int:
     """Deliver what is due, the oldest first. Safe to run concurrently: each worker takes other messages."""
-    delivered = 0
-    for _ in range(limit):
-        outcome = _deliver_next()
-        if outcome is None:
-            break
-        delivered += outcome
-    return delivered
+    outcomes = iter(_deliver_next, None)
+    return sum(islice(outcomes, limit))
 
 
 @transaction.atomic

@@ -81,7 +81,7 @@ def select_deputies(holder: Person) -> QuerySet[Person]:
 
 def list_role_offers(person: Person, review: Review) -> list[RoleOffer]:
     """Return the roles of a review, each with whether the user may sign it now."""
-    sign_offs = list(_select_valid_sign_offs(review).order_by("signed_at", "id"))
+    sign_offs = list(review.sign_offs.filter(voided_at=None).order_by("signed_at", "id"))
     eligibility = _Eligibility(person, review, sign_offs)
     offers = {role: eligibility.offer(role, minimum) for role, minimum in review.minimums.items()}
     if shared_teams := review.find_teams_on_both_sides():
@@ -99,10 +99,6 @@ def _join_sides(consumer: RoleOffer, provider: RoleOffer, shared_teams: set[str]
         consumer.role: replace(consumer, other_side=provider),
         provider.role: replace(provider, other_side=consumer),
     }
-
-
-def _select_valid_sign_offs(review: Review) -> QuerySet[SignOff]:
-    return SignOff.objects.filter(review=review, voided_at__isnull=True)
 
 
 class _Eligibility:

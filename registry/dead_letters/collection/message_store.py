@@ -44,8 +44,6 @@ def store_with_retries(lease: SourceLease, batch: MessageBatch) -> "StoredBatch"
 
 @dataclass(frozen=True, slots=True)
 class StoredBatch:
-    """The result of storing a batch."""
-
     letters: int
     """The number of new messages."""
     unsettled: list[int]

@@ -34,7 +34,7 @@ def check_endpoint(endpoint: Endpoint, *, starts_with_tls: bool = False) -> Endp
 def list_missing(address: Address) -> list[str]:
     missing: list[str] = []
     for endpoint in address.endpoints:
-        ips = [endpoint.host] if _is_literal(endpoint.host) else _resolve(endpoint)
+        ips = [endpoint.host] if outgoing_http.parse_ip(endpoint.host) else _resolve(endpoint)
         missing += [_format_network(ip, endpoint.port) for ip in ips if not _is_allowed(ip, endpoint.port)]
     return missing
 
@@ -84,7 +84,3 @@ def _format_network(address: str, port: int) -> str:
 
 def is_own_socket(path: Path) -> bool:
     return any(path.resolve().is_relative_to(Path(folder).resolve()) for folder in settings.BROKER_SOCKETS)
-
-
-def _is_literal(host: str) -> bool:
-    return outgoing_http.parse_ip(host) is not None

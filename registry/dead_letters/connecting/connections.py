@@ -181,8 +181,6 @@ def _get(broker: Broker, url: str, credentials: str, max_size: int, ends_at: flo
 
 @dataclass(frozen=True, slots=True)
 class ConnectionTest:
-    """The result of a connection test."""
-
     is_reached: bool
     words: str
 

@@ -208,7 +208,6 @@ class Mask:
         return value
 
     def iter_hidden_paths(self, value: Any, steps: tuple[str | int, ...] = ()) -> Iterator[tuple[str | int, ...]]:
-        """Yield the paths of hidden values."""
         value = self._open(value, steps) or value
         if self.hides(steps) or self.is_opaque(value, steps) or self._is_copy(value):
             yield steps

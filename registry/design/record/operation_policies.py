@@ -38,7 +38,6 @@ def list_ordinary_operations(contract: Contract) -> list[Operation]:
 
 
 def list_own_policies(contract: Contract) -> list[tuple[Operation, OperationPolicy]]:
-    """Return the operations with a policy of their own."""
     return [
         (operation, overrides)
         for overrides in contract.policy.operations

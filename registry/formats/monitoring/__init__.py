@@ -47,5 +47,4 @@ RENDERINGS = (
 
 
 def find(name: str) -> Rendering | None:
-    """Return the rendering with this name."""
     return next((rendering for rendering in RENDERINGS if rendering.name == name), None)

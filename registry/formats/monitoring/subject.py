@@ -9,8 +9,6 @@ from .telemetry import Selector, Source
 
 @dataclass(frozen=True, slots=True)
 class MonitoredEnvironment:
-    """An environment."""
-
     slug: str
     is_production: bool
 

@@ -57,7 +57,6 @@ def _escape_unprintable(character: str) -> str:
 
 
 def format_comment(text: str, indent: str = "") -> str:
-    """Return a text as a comment of one line."""
     return f"{indent}# {''.join(char if char.isprintable() else ' ' for char in text)}\n"
 
 

@@ -12,8 +12,6 @@ from .revisions import Revision
 
 
 class DescriptionQuerySet(models.QuerySet["Description"]):
-    """Queries for descriptions."""
-
     def for_revision(self, revision: Revision) -> Self:
         """Select the descriptions of a version without their content: its own, and those that it inherits."""
         earlier = Description.objects.filter(integration=revision.integration_id, revision__number__lte=revision.number)

@@ -8,10 +8,7 @@ from .integrations import Integration
 
 
 class TagQuerySet(models.QuerySet["Tag"]):
-    """Queries for tags."""
-
     def in_use(self) -> "TagQuerySet":
-        """Select tags that are in use."""
         return self.filter(Exists(Tagging.objects.filter(tag=OuterRef("pk"))))
 
 

@@ -94,8 +94,6 @@ fields.
 
 
 class DeadLetterQuerySet(models.QuerySet["DeadLetter"]):
-    """Queries for dead letters."""
-
     def of_state(self, *states: str) -> Self:
         return self.filter(state__in=states)
 

@@ -13,8 +13,6 @@ from .sources import DeadLetterSource
 
 
 class RedriveJobQuerySet(models.QuerySet["RedriveJob"]):
-    """Queries for redrives."""
-
     def needing_worker(self) -> Self:
         """Select redrives that need to be processed by a worker."""
         return self.filter(state__in=[RedriveJob.State.SELECTING, RedriveJob.State.CANARY, RedriveJob.State.RUNNING])

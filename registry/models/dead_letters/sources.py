@@ -19,10 +19,7 @@ CONVENTIONS = ("error_class_header", "error_message_header", "stack_header", "or
 
 
 class DeadLetterSourceQuerySet(models.QuerySet["DeadLetterSource"]):
-    """Queries for sources."""
-
     def active(self) -> Self:
-        """Select active sources."""
         return self.filter(is_active=True, broker__is_active=True)
 
     def with_related(self) -> Self:

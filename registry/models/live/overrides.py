@@ -15,8 +15,6 @@ MAX_OVERRIDE = timedelta(hours=8)
 
 
 class OverrideQuerySet(models.QuerySet["Override"]):
-    """Queries for overrides."""
-
     def running(self) -> Self:
         """Select active overrides."""
         return self.filter(ended_at__isnull=True)
@@ -86,7 +84,6 @@ class Override(models.Model):
 
     @property
     def is_running(self) -> bool:
-        """Whether the override is active."""
         return self.ended_at is None
 
     @property

@@ -23,8 +23,6 @@ class Sha256Hex(Func):
 
 
 class ReleaseQuerySet(models.QuerySet["Release"]):
-    """Queries for releases."""
-
     def in_force(self) -> "ReleaseQuerySet":
         """Select the newest release of each integration in each environment."""
         return self.order_by("integration_id", "environment_id", "-number").distinct("integration_id", "environment_id")

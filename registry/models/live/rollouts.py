@@ -16,8 +16,6 @@ from .releases import Release
 
 
 class RolloutQuerySet(models.QuerySet["Rollout"]):
-    """Queries for rollouts."""
-
     def running(self) -> Self:
         return self.filter(state=Rollout.State.RUNNING)
 

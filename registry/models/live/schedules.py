@@ -15,8 +15,6 @@ from .releases import Release
 
 
 class ScheduledReleaseQuerySet(models.QuerySet["ScheduledRelease"]):
-    """Queries for scheduled releases."""
-
     def waiting(self) -> Self:
         """Select pending releases."""
         return self.filter(state=ScheduledRelease.State.WAITING)

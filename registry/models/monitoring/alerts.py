@@ -21,8 +21,6 @@ def _build_firing_condition() -> Q:
 
 
 class AlertQuerySet(models.QuerySet["Alert"]):
-    """Queries for alerts."""
-
     def firing(self) -> Self:
         """Select alerts that are not resolved."""
         return self.filter(_build_firing_condition())

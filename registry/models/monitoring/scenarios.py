@@ -16,8 +16,6 @@ RETENTION = timedelta(days=90)
 
 
 class ScenarioResultQuerySet(models.QuerySet["ScenarioResult"]):
-    """Queries for results."""
-
     def of_version(self, version: Version) -> Self:
         """Select the results for exactly this text. Those of a draft remain with its older text when it is edited."""
         return self.filter(revision=version.revision, content_hash=version.content_hash)

@@ -13,8 +13,6 @@ from ..checks import both_or_neither
 
 
 class SyntheticCheckQuerySet(models.QuerySet["SyntheticCheck"]):
-    """Queries for checks."""
-
     def running(self) -> Self:
         """Select checks that were not stopped, of integrations with settings in force."""
         retired = Q(integration__state=Integration.State.RETIRED)

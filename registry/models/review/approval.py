@@ -79,8 +79,6 @@ class ApprovalRule(models.Model):
 
 
 class DelegationQuerySet(models.QuerySet["Delegation"]):
-    """Queries for delegations."""
-
     def in_force(self, at: datetime) -> Self:
         """Select the delegations that are valid at this time."""
         return self.filter(starts_at__lte=at, ends_at__gt=at, revoked_at__isnull=True)

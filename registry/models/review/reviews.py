@@ -115,8 +115,6 @@ def build_default_requirement() -> dict[str, Any]:
 
 
 class ReviewQuerySet(models.QuerySet["Review"]):
-    """Queries for reviews."""
-
     def open(self) -> "ReviewQuerySet":
         return self.filter(state=Review.State.OPEN)
 
@@ -403,7 +401,6 @@ class Review(models.Model):
         return f"{MEANINGS[role]} This includes the {' and '.join(free_sections)}."
 
     def get_hashes_to_sign(self, role: str) -> dict[str, str]:
-        """Return the hashes of the sections that a role signs."""
         sections = (*ROLE_SECTIONS[role], *FREE_SECTIONS)
         return {section: self.section_hashes[section] for section in sections if section in self.section_hashes}
 

@@ -16,8 +16,6 @@ OPEN = (Revision.State.DRAFT, Revision.State.IN_REVIEW)
 
 
 class ThreadQuerySet(models.QuerySet["Thread"]):
-    """Queries for threads."""
-
     def waiting_for(self, person: Person) -> Self:
         """Select open threads that await a response from the user, the longest waiting first, each with its `last`
         comment.
@@ -66,7 +64,6 @@ class Thread(models.Model):
 
     @property
     def is_resolved(self) -> bool:
-        """Whether the thread is resolved."""
         return self.resolved_at is not None
 
     @property
@@ -109,8 +106,6 @@ class Comment(models.Model):
 
 
 class VisitQuerySet(models.QuerySet["Visit"]):
-    """Queries for visited reviews."""
-
     def with_changes_for(self, person: Person) -> Self:
         """Select versions the user viewed or signed and others have changed since, unless approved, the latest first.
 

@@ -26,7 +26,6 @@ class Comparison:
 
 
 def get_import_options(description: Description) -> ImportOptions:
-    """Return the options that a description was imported with."""
     options = description.options
     return ImportOptions(tuple(options.get("only", ())), Sides(**options.get("sides", {})), options.get("domain", ""))
 

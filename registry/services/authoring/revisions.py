@@ -144,7 +144,6 @@ def save(
 
 
 def save_section(draft: Revision, section: str, value: Any, *, by: Person, if_match: str) -> Revision:
-    """Replace one section."""
     return save_sections(draft, {section: value}, by=by, if_match=if_match)
 
 

@@ -40,7 +40,6 @@ class Source:
 
     @property
     def event_data(self) -> dict[str, Any]:
-        """Return the data for an event."""
         return {
             "filename": self.filename,
             "sha256": self.sha256,

@@ -78,8 +78,6 @@ class EnvironmentStatus:
 
 @dataclass(frozen=True, slots=True)
 class InstanceStatus:
-    """One instance and its state."""
-
     report: InstanceReport
     state: State
     since: datetime | None

@@ -124,7 +124,6 @@ def raise_epoch(*, by: Person, at: datetime) -> list[Release]:
 
 
 def get_in_force(integration: Integration, environment: Environment) -> Release | None:
-    """Return the release in force."""
     releases = Release.objects.filter(integration=integration, environment=environment).defer("body")
     return releases.select_related("revision__integration", "environment", "override").order_by("-number").first()
 

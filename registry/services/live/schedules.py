@@ -58,7 +58,6 @@ def schedule(
 
 @transaction.atomic
 def cancel(scheduled: ScheduledRelease, *, by: Person, note: str = "") -> ScheduledRelease:
-    """Cancel a scheduled release."""
     permissions.require_schedule_canceller(by)
     note = clean_remark("note", note)
     locks.lock_integration(scheduled.integration_id)

@@ -7,6 +7,7 @@ import random
 import time
 from datetime import UTC, datetime, timedelta
 from email.utils import parsedate_to_datetime
+from itertools import islice
 
 from cryptography.fernet import InvalidToken
 from django.conf import settings
@@ -33,13 +34,8 @@ MAX_RETRY_AFTER_S = 10**9
 
 def deliver(*, limit: int = 200) -> int:
     """Send what is due, the oldest first. Safe to run concurrently: each worker takes other deliveries."""
-    delivered = 0
-    for _ in range(limit):
-        outcome = _deliver_next()
-        if outcome is None:
-            break
-        delivered += outcome
-    return delivered
+    outcomes = iter(_deliver_next, None)
+    return sum(islice(outcomes, limit))
 
 
 def prune(*, limit: int = 10_000) -> int:

@@ -65,9 +65,8 @@ def connect(
     validator.raise_if_invalid()
     changed = [name for name, setting in asdict(cleaned).items() if getattr(server, name) != setting]
     # Names that were silent for longer than the old time are forgotten, so a longer one has to start anew.
-    if cleaned.silent_after_minutes > max(server.silent_after_minutes, WEEK_MINUTES) or set(changed) - {
-        "silent_after_minutes"
-    }:
+    waits_longer = cleaned.silent_after_minutes > max(server.silent_after_minutes, WEEK_MINUTES)
+    if waits_longer or set(changed) - {"silent_after_minutes"}:
         server.complete_since = None
     if server.pk and {"tenant", "label_filter"} & set(changed):
         server.pairs.all().delete()  # they may be another environment's

@@ -433,7 +433,7 @@ def _return_to_draft(integration: Integration, revision: Revision, review: Revie
     audit log.
     """
     now = timezone.now()
-    voided_count = _select_valid_sign_offs(review).update(
+    voided_count = review.sign_offs.filter(voided_at=None).update(
         voided_at=now, void_reason=f"{review.get_state_display()} by {by.name}: {review.outcome_note}"
     )
     event_data = {
@@ -475,7 +475,7 @@ def _require_role(review: Review, role: Role, by: Person) -> RoleOffer:
     offer = next((candidate for candidate in permissions.list_role_offers(by, review) if candidate.role == role), None)
     if offer is None:
         raise NotAllowed(f"This review doesn't need a signature as {role.label.lower()}.", "See the review page.")
-    signer_names = [sign_off.printed_name for sign_off in _select_valid_sign_offs(review).filter(role=role)]
+    signer_names = [sign_off.printed_name for sign_off in review.sign_offs.filter(role=role, voided_at=None)]
     if len(signer_names) >= review.minimums[role]:
         raise Conflict(
             f"{', '.join(signer_names)} signed as {role.label.lower()} already.", "There is nothing left to sign."
@@ -494,10 +494,6 @@ def _explain_change(review: Review, seen_hash: str) -> tuple[str, str]:
         name for name in SECTIONS if seen_review.section_hashes.get(name) != review.section_hashes.get(name)
     ]
     return f"Changed since the page you used (version {seen_review.version}): {', '.join(changed_sections)}.", fix
-
-
-def _select_valid_sign_offs(review: Review) -> Any:
-    return SignOff.objects.filter(review=review, voided_at__isnull=True)
 
 
 def confirm_signer(
