@@ -22,9 +22,10 @@ def set_mode(*, is_strict: bool, by: Person) -> None:
     permissions.require_access_editor(by)
     policy, _ = AccessPolicy.objects.select_for_update().get_or_create(pk=1, defaults={"is_strict": True})
     if policy.is_strict != is_strict:
-        before, policy.is_strict = str(policy), is_strict
+        policy.is_strict = is_strict
         policy.save()
-        data = {"before": {"mode": before}, "after": {"mode": str(policy)}}
+        before, after = ("open", "strict") if is_strict else ("strict", "open")
+        data = {"before": {"mode": before}, "after": {"mode": after}}
         events.record("access.changed", by=by, subject="access/mode", data=data)
 
 

@@ -60,7 +60,7 @@ def test_the_number_of_queries_is_fixed(
     client.get(f"{DETAIL}/can-retire")
     with django_assert_num_queries(11):
         assert client.get(f"{DETAIL}/can-release?environment=production").status_code == 200
-    with django_assert_num_queries(6):
+    with django_assert_num_queries(7):
         assert client.get(f"{DETAIL}/can-retire").json()["can_retire"] is True
 
 

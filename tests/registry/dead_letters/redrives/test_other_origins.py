@@ -117,7 +117,7 @@ def test_messages_of_an_earlier_version_are_checked_before_they_are_planned(
 @pytest.mark.parametrize(
     ("kind", "header", "difference"),
     [
-        ("kafka", ("delay_time", b"5"), "The header delay_time is removed."),
+        ("kafka", ("retry-count", b"5"), "The header retry-count is removed."),
         ("kafka", ("tenant", b"nl"), "The original partition is unknown"),
         ("nats", ("tenant", "nl "), "The header tenant loses the white space"),
         ("nats", ("tenant", b"\xff"), "The header tenant is not UTF-8"),
