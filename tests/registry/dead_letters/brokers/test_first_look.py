@@ -166,5 +166,6 @@ def test_the_management_api_may_have_its_own_address_and_a_prefix(catalog, file_
 
 
 def test_likely_dead_letter_queues_are_recognized_by_whole_words():
-    names = ["default.XQ", "orders.DLT", "orders-dlq.fifo", "error", "OrdersDeadLetter", "deadlines", "terror", "orders-retry"]
-    assert [name for name in names if places.looks_dead(name)] == names[:5]
+    likely_names = ["default.XQ", "orders.DLT", "orders-dlq.fifo", "error", "OrdersDeadLetter"]
+    names = [*likely_names, "deadlines", "terror", "orders-retry"]
+    assert [name for name in names if places.looks_dead(name)] == likely_names
