@@ -24,10 +24,11 @@ def test_shell(): find_program("sh")
 """
 
 
-def run_sample(folder, *arguments, no_skips=""):
+def run_sample(folder, *arguments, no_skips="", passed_tests=""):
     (folder / "test_sample.py").write_text(SAMPLE)
     environment = os.environ | {"NO_SKIPS": no_skips, "PYTHONPATH": str(PROJECT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
-    plugins = ["-ptests.support.skips", "-ptests.support.selection", "-pxdist.plugin"]
+    environment["PASSED_TESTS"] = str(passed_tests)
+    plugins = ["-ptests.support.skips", "-ptests.support.selection", "-ptests.support.passed_tests", "-pxdist.plugin"]
     command = [sys.executable, "-m", "pytest", "-q", *plugins, *arguments]
     return subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
 
@@ -44,6 +45,13 @@ def test_default_run_says_what_it_left_out(tmp_path, arguments):
 @pytest.mark.parametrize("argument", ["--all", "test_sample.py"])
 def test_nothing_is_left_out_with_all_or_a_path(tmp_path, argument):
     assert "3 passed" in run_sample(tmp_path, argument, no_skips="1").stdout
+
+
+def test_second_run_only_leaves_out_what_passed_in_the_first(tmp_path):
+    passed_tests = tmp_path / "passed.txt"
+    assert "1 passed, 2 skipped" in run_sample(tmp_path, "-n2", passed_tests=passed_tests).stdout
+    assert "2 passed, 1 deselected" in run_sample(tmp_path, "--all", no_skips="1", passed_tests=passed_tests).stdout
+    assert "3 passed" in run_sample(tmp_path, "test_sample.py", passed_tests=passed_tests).stdout
 
 
 def test_strict_run_fails_if_something_was_left_out(tmp_path):
