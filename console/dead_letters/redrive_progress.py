@@ -58,7 +58,8 @@ def build_outcomes(progress: Progress) -> tuple[Segment, ...]:
 
 def build_waves(job: RedriveJob, progress: Progress) -> list[Wave]:
     """Return the waves, each with its progress. Waves without messages are left out."""
-    if is_few(progress.total) and job.wave == len(WAVES):
+    is_undecided = job.state in (RedriveJob.State.DRAFT, RedriveJob.State.SELECTING)
+    if is_few(progress.total) and (is_undecided or job.wave == len(WAVES)):
         return []
     started = progress.total - progress.waiting - progress.cancelled
     start = 0

@@ -464,6 +464,7 @@ def unfold(page: Page) -> None:
             fold.click()
     width, height = page.evaluate("[innerWidth, document.documentElement.scrollHeight]")
     page.set_viewport_size({"width": width, "height": height})
+    page.evaluate("scrollTo({top: 0, behavior: 'instant'}); new Promise(requestAnimationFrame)")
 
 
 def test_every_section_is_accessible_and_fits(

@@ -68,5 +68,5 @@ def test_chart_is_keyboard_readable_and_palette_works_without_waiting(visit):
     page.locator(".chart").focus()
     press(page, "End", "ArrowLeft")
     expect(page.locator(".chart-value")).to_have_text(page.locator(".chart title").all_text_contents()[-2])
-    press(page, "Control+k", *"red", "Enter")
+    press(page, "Control+k", *"retry", "Enter")
     expect(page).to_have_url(re.compile("/redrive/"))

@@ -153,14 +153,14 @@ BUGS = {
                 claims = claim(lease, resends=resends)
                 if not claims:
                     break
-                results = _send_all(broker, claims, lease)
+                results = _send_all(clients, claims, lease)
 """,
         """\
                 from django.db import transaction
 
                 with transaction.atomic():
                     claims = claim(lease, resends=resends)
-                    results = _send_all(broker, claims, lease)
+                    results = _send_all(clients, claims, lease)
                 if not claims:
                     break
 """,

@@ -96,7 +96,8 @@ def test_recycled_children_of_celery_are_counted(site: Site) -> None:
         ("import job, os; os._exit(7)", 7, [3]),
         ("import job, signal; signal.raise_signal(signal.SIGTERM)", 143, [3]),
         (
-            "import job, multiprocessing; multiprocessing.Process(target=job.payments.get, args=['x']).start()",
+            "import job, multiprocessing; forking = multiprocessing.get_context('fork');"
+            "forking.Process(target=job.payments.get, args=['x']).start()",
             0,
             [1, 3],
         ),

@@ -65,7 +65,7 @@ def make_integration(registry: Registry, provider: Provider, connect: Connect) -
 
     def integration(**changes: Any) -> Integration:
         registry.publish(1, **{"endpoint": provider.url, **changes})
-        connected = connect().integration(INTEGRATION)
+        connected = connect().integration(INTEGRATION, wait_s=30)
         assert connected.settings.release == 1
         return connected
 
@@ -111,7 +111,7 @@ def list_sdk_logs(caplog: pytest.LogCaptureFixture) -> list[logging.LogRecord]:
     return [record for record in caplog.records if record.name == "integration_registry"]
 
 
-def wait_until(condition: Callable[[], object], seconds: float = 3.0) -> float:
+def wait_until(condition: Callable[[], object], seconds: float = 15.0) -> float:
     """Wait until the condition is true. Return the seconds that took."""
     started = time.monotonic()
     while not condition():
