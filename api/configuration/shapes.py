@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from functools import cache
 from typing import Any
 
-from pydantic import Field, create_model
+from pydantic import ConfigDict, Field, create_model
 from pydantic.fields import FieldInfo
 from pydantic_core import PydanticUndefined
 
@@ -13,6 +13,11 @@ from api.shapes import Shape
 from registry.configuration.base import Entry, Resource
 
 SECRET = "The token, or the secret that signs a webhook's events. Only returned here. Empty for a chat."  # noqa: S105
+
+
+class DerivedShape(Shape):
+    # A derived type has no source with docstrings, and searching for it takes seconds.
+    model_config = ConfigDict(use_attribute_docstrings=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,7 +35,7 @@ def derive_shapes(resource: Resource[Any]) -> Shapes:
     summary = resource.entry.__doc__
     fields = _copy_fields(resource.entry)
     required_fields = _copy_fields(resource.facts, required=True) | _copy_fields(resource.entry, required=True)
-    stored: Any = create_model(name, __base__=Shape, __doc__=summary, **required_fields)
+    stored: Any = create_model(name, __base__=DerivedShape, __doc__=summary, **required_fields)
     created = stored
     if resource.has_secret:
         created = create_model(
@@ -42,16 +47,16 @@ def derive_shapes(resource: Resource[Any]) -> Shapes:
         "previous": (str | None, Field(description="The URL of the previous page.")),
     }
     return Shapes(
-        new=create_model(f"New{name}", __base__=Shape, __doc__=summary, **fields),
+        new=create_model(f"New{name}", __base__=DerivedShape, __doc__=summary, **fields),
         change=create_model(
             f"{name}Change",
-            __base__=Shape,
+            __base__=DerivedShape,
             __doc__="The fields to change. The others keep their values.",
             **_copy_fields(resource.entry, required=False),
         ),
         stored=stored,
         created=created,
-        page=create_model(type(resource).__name__, __base__=Shape, __doc__="A list of entries.", **page_fields),
+        page=create_model(type(resource).__name__, __base__=DerivedShape, __doc__="A list of entries.", **page_fields),
     )
 
 
