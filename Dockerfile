@@ -10,8 +10,9 @@ ENV PATH=/opt/venv/bin:$PATH PYTHONUNBUFFERED=1 PYTHONDONTWRITEBYTECODE=1 \
     WEB_SOCKET=/run/registry/web.sock HOST=0.0.0.0
 RUN useradd --system --uid 10001 --home-dir /var/lib/registry --create-home registry \
     && install -d -o registry -m 0700 /run/registry /backups
-# Graphviz, which draws the map, loads these libraries from the system.
+# Graphviz, which draws the map, loads these libraries from the system. The fonts are for other scripts in PDF and diagrams.
 RUN apt-get update && apt-get install -y --no-install-recommends libx11-6 libxext6 libxrender1 libglib2.0-0t64 libexpat1 \
+    fonts-noto-core fonts-noto-cjk \
     && rm -rf /var/lib/apt/lists/*
 # `backup` and `restore` need the client programs of the server's version, from PostgreSQL's own packages.
 ARG POSTGRES_VERSION=18

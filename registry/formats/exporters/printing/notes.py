@@ -16,6 +16,7 @@ from .blocks import Block, Cell, Run, build_code, build_heading, build_paragraph
 
 HEADINGS = ("h1", "h2", "h3", "h4", "h5", "h6")
 CONTAINERS = ("p", "div", "blockquote", "details", "summary", "dl", "dt", "dd", "hr")
+MARKS = {"s": ("[deleted: ", "]"), "del": ("[deleted: ", "]"), "sup": ("^(", ")"), "sub": ("_(", ")")}
 MAX_DEPTH = 40
 PLAIN = Run("")
 _FILE = "file/"
@@ -66,23 +67,16 @@ class NoteWriter:
             start = read_number(element, "start")
             for number, item in enumerate(element.find_all("li", recursive=False), start):
                 yield from self._write_children(item, level, depth + 1, f"{number}." if element.name == "ol" else "•")
+        elif element.name == "pre" and element.find(class_=MERMAID_CLASS):
+            diagram = self.diagrams.get(element.get_text())
+            yield from [diagram] if diagram else pictures.write_as_text(element.get_text().rstrip())
         elif element.name == "pre":
-            yield from self._write_code(element)
+            yield build_code(element.get_text().rstrip())
         elif element.name == "table":
             yield from _write_table(element)
             yield from self._write_pictures(str(image.get("src")) for image in element.find_all("img", src=True))
         else:
             yield from self._write_children(element, level, depth)
-
-    def _write_code(self, element: Tag) -> Iterator[Block]:
-        text = element.get_text()
-        is_diagram = element.find(class_=MERMAID_CLASS) is not None
-        if is_diagram and text in self.diagrams:
-            yield self.diagrams[text]
-            return
-        if is_diagram:
-            yield build_paragraph("This diagram could not be drawn. Its text:", is_caption=True)
-        yield build_code(text.rstrip())
 
     def _write_pictures(self, addresses: Iterable[str]) -> Iterator[Block]:
         for address in addresses:
@@ -95,7 +89,7 @@ def _collect_runs(node: PageElement, style: Run = PLAIN, depth: int = 0) -> Cell
     if isinstance(node, Comment):
         return []
     if isinstance(node, NavigableString) or not isinstance(node, Tag) or depth > MAX_DEPTH:
-        return [style._replace(text=re.sub(r"\s+", " ", node.get_text()))]
+        return [style._replace(text=re.sub(r"[^\S\xa0]+", " ", node.get_text()))]
     if node.name == "br":
         return [Run("\n")]
     if node.name == "img":
@@ -108,8 +102,8 @@ def _collect_runs(node: PageElement, style: Run = PLAIN, depth: int = 0) -> Cell
         url=address or style.url,
     )
     runs = [run for child in node.children for run in _collect_runs(child, inner_style, depth + 1)]
-    if node.name in ("s", "del"):
-        return [Run("[deleted: "), *runs, Run("]")]
+    if marks := MARKS.get(node.name):
+        return [Run(marks[0]), *runs, Run(marks[1])]
     return [*runs, Run("\n")] if node.name in (*CONTAINERS, "li", "tr") else runs
 
 

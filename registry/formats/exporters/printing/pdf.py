@@ -4,7 +4,7 @@ import json
 import re
 import unicodedata
 from contextlib import suppress
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from pathlib import Path
 
 import typst
@@ -13,40 +13,55 @@ from registry.design.record import DesignRecord
 
 from ..base import CannotExport
 from ..markdown import Cover
-from .document import build_document
-from .typesetting import compile_source
+from .blocks import Block, build_paragraph
+from .document import Document, build_document
+from .pictures import compile_source, write_as_text
 
 LAYOUT = Path(__file__).with_name("document.typ")
 SIMILAR_SIGNS = {"✅": "✓", "✔": "✓", "❌": "✗", "⭐": "★", "\ufe0f": "", "\u200d": "", "\u20e3": ""}
-_EMOJI = re.compile("[\u200d\u20e3\u231a-\u23ff\u2600-\u27bf\u2b00-\u2bff\ufe0f\U0001f000-\U0001faff]")
+NO_FONT = "Characters that the server has no font for are printed by their name, or by their number in Unicode."
 
 
 def write_pdf(record: DesignRecord, cover: Cover) -> bytes:
+    """PDF/A doesn't allow characters that no font has, so a document with some is written again without them."""
+    document = build_document(record, cover)
+    with suppress(typst.TypstError):
+        return _typeset(document, cover, {})
+    blocks = [part for block in document.blocks for part in _replace_if_unprintable(block)]
+    try:
+        return _typeset(replace(document, blocks=blocks), cover, {})
+    except typst.TypstError as error:
+        messages = "".join(line for line in error.diagnostic.splitlines() if line.startswith("error"))
+    missing = {*messages, *(chr(int(code, 16)) for code in re.findall(r"\\u\{(\w+)\}", messages))}
+    names = {character: _name_character(character) for character in missing if not character.isascii()}
+    try:
+        return _typeset(replace(document, blocks=[build_paragraph(NO_FONT), *blocks]), cover, names | SIMILAR_SIGNS)
+    except typst.TypstError as error:
+        raise CannotExport(f"The PDF can't be written: {error.message}.", "Print the web page instead.") from None
+
+
+def _typeset(document: Document, cover: Cover, substitutes: dict[str, str]) -> bytes:
     files: dict[str, bytes] = {}
 
     def name_picture(picture: bytes) -> str:
-        if not picture:
-            return ""
         name = f"{len(files)}.svg" if picture.startswith(b"<") else str(len(files))
-        files[name] = picture
+        files.update({name: picture} if picture else {})
         return name
 
-    content = asdict(build_document(record, cover)) | {"date": cover.date, "author": cover.author}
-    document = json.dumps(content, default=name_picture, ensure_ascii=False)
+    content = asdict(document) | {"date": cover.date, "author": cover.author}
+    text = json.dumps(content, default=name_picture, ensure_ascii=False).translate(str.maketrans(substitutes))
+    return compile_source(LAYOUT.read_bytes(), files, sys_inputs={"document": text}, pdf_standards=["a-2b"])
 
-    def typeset(text: str) -> bytes:
-        return compile_source(LAYOUT.read_bytes(), files, sys_inputs={"document": text}, pdf_standards=["a-2b"])
 
-    with suppress(typst.TypstError):
-        return typeset(document)
+def _replace_if_unprintable(block: Block) -> list[Block]:
     try:
-        return typeset(_EMOJI.sub(_replace_emoji, document))
-    except typst.TypstError as error:
-        # PDF/A doesn't allow characters that no font has. They would otherwise be empty boxes.
-        fix = "Print the web page instead, or ask the operator to install a font for this text."
-        raise CannotExport(f"The PDF can't be written: {error.message}.", fix) from None
+        if block.picture.startswith(b"<"):
+            compile_source(b'#image("diagram.svg")', {"diagram.svg": block.picture}, pdf_standards=["a-2b"])
+    except typst.TypstError:
+        return write_as_text(block.text)
+    return [block]
 
 
-def _replace_emoji(match: re.Match[str]) -> str:
-    """Few servers have a font for emoji. Without one, they are written by name."""
-    return SIMILAR_SIGNS.get(match[0], f"[{unicodedata.name(match[0], 'symbol').lower()}]")
+def _name_character(character: str) -> str:
+    is_symbol = unicodedata.category(character) == "So"
+    return f"[{unicodedata.name(character).lower()}]" if is_symbol else f"[U+{ord(character):04X}]"

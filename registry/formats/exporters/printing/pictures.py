@@ -1,4 +1,4 @@
-"""Prepares attached pictures and diagrams for a page."""
+"""Prepares attached pictures and diagrams for a page, and runs Typst."""
 
 import html
 import io
@@ -6,8 +6,11 @@ import json
 import re
 import subprocess
 import sys
-from collections.abc import Sequence
+import tempfile
+from collections.abc import Mapping, Sequence
 from functools import cache
+from pathlib import Path
+from typing import Any
 
 import typst
 from PIL import Image, ImageOps
@@ -16,15 +19,14 @@ from registry.design.attached_files import DOWNLOAD, SVG, detect_media_type
 from registry.design.record.characters import reveal_hidden
 
 from ..html_page import CSS
-from .blocks import Block
-from .typesetting import compile_source
+from .blocks import Block, build_code, build_paragraph
 
 PORTRAIT_MM, LANDSCAPE_MM = (178, 225), (265, 150)
 MM_PER_PIXEL = 25.4 / 96
 MIN_PORTRAIT_SCALE = 0.75
 """A diagram that would be smaller than this gets a page in landscape, if it is larger there."""
 MAX_PIXELS = 2_200
-MAX_DRAWING_SECONDS = 20
+MAX_DRAWING_SECONDS, MAX_DRAWING_BYTES = 20, 1 << 30
 FONT = "text{font-family:'Libertinus Serif' !important}"
 _SVG_PAGE = (
     b"#set page(width: auto, height: auto, margin: 0pt)\n"
@@ -33,13 +35,19 @@ _SVG_PAGE = (
     b"if size.width > size.height { picture(width: 25cm) } else { picture(height: 25cm) } }"
 )
 _DRAW_MERMAID = """
-import json, sys, mmdr
+import contextlib, json, resource, sys
+for limit, amount in zip((resource.RLIMIT_CPU, resource.RLIMIT_AS), map(int, sys.argv[1:])):
+    with contextlib.suppress(ValueError):  # macOS has no limit on memory.
+        resource.setrlimit(limit, (amount, amount))
+import mmdr
 for source in json.load(sys.stdin):
     try:
         print(json.dumps(mmdr.render(source).svg()), flush=True)
-    except ValueError:
+    except BaseException:  # A panic in Rust is no Exception.
         print('""', flush=True)
 """
+_load_fonts = cache(typst.Fonts)
+"""The fonts of Typst cover Latin, Greek and Cyrillic. The system's fonts are used for other scripts."""
 _VIEW_BOX = re.compile(r'viewBox="[-\d.]+ [-\d.]+ ([\d.]+) ([\d.]+)"')
 
 
@@ -68,10 +76,10 @@ def build_generated_diagram(svg: str) -> Block:
 
 
 def draw_mermaid(sources: Sequence[str]) -> dict[str, Block]:
-    """Return the diagrams that were drawn in time, by their text. Another process draws, so that it can be ended."""
+    """Return the diagrams that were drawn, by their text. Another process draws, with limits on time and memory."""
     if not sources:
         return {}
-    command = [sys.executable, "-I", "-c", _DRAW_MERMAID]
+    command = [sys.executable, "-I", "-c", _DRAW_MERMAID, str(MAX_DRAWING_SECONDS), str(MAX_DRAWING_BYTES)]
     try:
         output = subprocess.run(
             command, input=json.dumps(sources).encode(), capture_output=True, timeout=MAX_DRAWING_SECONDS, check=False
@@ -80,10 +88,25 @@ def draw_mermaid(sources: Sequence[str]) -> dict[str, Block]:
         output = timeout.stdout or b""
     drawings = zip(sources, map(json.loads, output.split(b"\n")[:-1]), strict=False)
     return {
-        source: _build_diagram(svg.replace("</style>", f"{FONT}</style>", 1), f"Diagram: {source}")
+        source: _build_diagram(svg.replace("</style>", f"{FONT}</style>", 1), source)
         for source, svg in drawings
         if _VIEW_BOX.search(svg)
     }
+
+
+def write_as_text(diagram: str) -> list[Block]:
+    return [build_paragraph("This diagram could not be drawn. Its text:", is_caption=True), build_code(diagram)]
+
+
+def compile_source(source: bytes, files: Mapping[str, bytes], **options: Any) -> bytes:
+    """Raises TypstError. Only `files` can be read, because an SVG may name any path."""
+    with tempfile.TemporaryDirectory() as folder:
+        for name, content in files.items():
+            Path(folder, name).write_bytes(content)
+        settings: dict[str, Any] = {"root": folder, "font_paths": _load_fonts(), **options}
+        output = typst.compile(source, None, **settings)
+    assert isinstance(output, bytes)
+    return output
 
 
 def render_png(svg: str) -> bytes:

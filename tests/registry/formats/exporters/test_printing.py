@@ -3,6 +3,7 @@
 import io
 import re
 import subprocess
+import sys
 import zipfile
 from dataclasses import replace
 
@@ -14,6 +15,7 @@ from registry.design.record import documents
 from registry.formats import exporters
 from registry.formats.exporters import CannotExport
 from registry.formats.exporters.markdown import Material
+from registry.formats.exporters.printing import pictures
 from tests.attached_files import PNG, build_png
 from tests.programs import find_program
 from tests.registry.formats.exporters.samples import COVER, export, load_demo
@@ -65,8 +67,8 @@ def test_notes_are_printed_with_their_tables_pictures_and_diagrams(name):
     text = extract_text(name, content)
     assert [phrase for phrase in ("Mapping", "Bold", "A1", "**", "-->") if phrase in text] == ["Mapping", "Bold", "A1"]
     if name == "pdf":
-        pictures = subprocess.check_output([find_program("pdfimages"), "-list", "-"], input=content).decode()
-        assert (len(re.findall(r"image +120 +40 ", pictures)), "Ward" in text) == (2, True)
+        images = subprocess.check_output([find_program("pdfimages"), "-list", "-"], input=content).decode()
+        assert (len(re.findall(r"image +120 +40 ", images)), "Ward" in text) == (2, True)
     else:
         assert len(docx.Document(io.BytesIO(content)).inline_shapes) == 3
 
@@ -85,9 +87,29 @@ def test_the_files_do_not_depend_on_the_clock():
         assert parts.read("docProps/core.xml").count(b"2026-01-02") == 2
 
 
-def test_a_character_without_a_font_is_refused_instead_of_lost():
-    with pytest.raises(CannotExport, match="font"):
-        export("pdf", {"overview": {"project": "\U00030edd\U00018cd5"}})
+def test_a_character_without_a_font_is_printed_by_its_number():
+    text = extract_text("pdf", export("pdf", {"overview": {"project": "Zoë \U00018cd5 \U000e01ef \U0001fae8"}}))
+    assert re.search(r"Zoë \[U\+18CD5\]", text)
+    assert "the server has no font for" in text
+
+
+def test_a_diagram_with_a_label_without_a_font_is_printed_as_text_and_others_are_drawn():
+    diagrams = [f"```mermaid\nsequenceDiagram\n G->>Y: {label}\n```" for label in ("find \U00018cd5", "Zoë")]
+    text = extract_text("pdf", export("pdf", {"notes": [{"title": "Flow", "text": "\n\n".join(diagrams)}]}))
+    assert text.count("This diagram could not be drawn") == text.count("G->>Y") == 1
+    assert "G->>Y: find [U+18CD5]" in text
+    assert "Zoë" in text
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="Only Linux limits the memory of a process")
+def test_diagrams_are_drawn_with_limited_memory(monkeypatch):
+    assert pictures.draw_mermaid(["graph LR\n A --> B"])
+    monkeypatch.setattr(pictures, "MAX_DRAWING_BYTES", 1_000_000)
+    assert not pictures.draw_mermaid(["graph LR\n A --> B"])
+
+
+def test_powers_are_not_printed_as_digits():
+    assert "10^(6)" in extract_text("docx", export("docx", {"notes": [{"title": "a", "text": "10<sup>6</sup>"}]}))
 
 
 def test_a_huge_document_is_refused():
