@@ -1,5 +1,6 @@
 """Converts names to ASCII letters: removes accents, and transliterates other alphabets. Pure functions."""
 
+import hashlib
 import re
 import unicodedata
 
@@ -25,3 +26,10 @@ def slugify(text: str, *, max_length: int = 100) -> str:
     """Create a slug: fullstande-to-koln from `Füllstände → Köln`. Return "" if that isn't possible."""
     hyphenated = re.sub("[^a-z0-9]+", "-", transliterate(text.replace("→", " to ")).lower())
     return hyphenated.strip("-")[:max_length].strip("-")
+
+
+def derive_slug(name: str) -> str:
+    """A name that can't be transliterated keeps its Latin words, and gets a checksum: api-5f0c2a91 for `注文 API`."""
+    letters = "".join(filter(str.isalnum, unicodedata.normalize("NFKC", name).casefold()))
+    stem = slugify(re.sub(r"[^ -~]", " ", name), max_length=90) or "id"
+    return slugify(name) or (f"{stem}-{hashlib.sha256(letters.encode()).hexdigest()[:8]}" if letters else "")

@@ -159,7 +159,7 @@ class _Resolver:
     def _require_slug(self, path: str, name: str) -> str:
         slug = _derive_slug(name)
         if not slug:
-            self.validator.add_error(path, "gives no short name", "Use Latin letters, or add it in the catalog first.")
+            self.validator.add_error(path, "gives no short name", "Use letters, or add it in the catalog first.")
         return slug
 
 
@@ -175,4 +175,4 @@ def _find(model: type[Entry], name: str, path: str) -> Entry | None:
 
 
 def _derive_slug(name: str) -> str:
-    return name if is_slug(name) else names.slugify(name)
+    return name if is_slug(name) else names.derive_slug(name)

@@ -25,6 +25,7 @@ MAX_DEFINITIONS_SIZE = 10_000_000
 """The size of all API definitions and what they add to records. Each counts once for every consumer."""
 MAX_DOCUMENTS = 50_000
 SYSTEMS = ("component", "resource")
+EXTRAS = ("tags", "labels", "annotations", "links")
 NOT_IMPORTED = {
     "system": "A System becomes the project of the integrations that its components consume.",
     "location": "Locations are not followed. Import the folder that contains their files.",
@@ -74,10 +75,8 @@ def _read_entities(folder: Folder, path: str, landscape: Landscape) -> Iterator[
         for index, value in enumerate(map(as_dict, entries or [source.value])):
             place = Place(path, f"line {offset + (source.get_line((*prefix, index) if entries else ('kind',)) or 1)}")
             metadata = as_dict(value.get("metadata"))
-            kind, namespace, name = (
-                to_title(field).lower()
-                for field in (value.get("kind"), metadata.get("namespace"), metadata.get("name"))
-            )
+            identity = (value.get("kind"), metadata.get("namespace"), metadata.get("name"))
+            kind, namespace, name = (to_title(field).lower() for field in identity)
             if "backstage.io/" not in as_text(value.get("apiVersion")):
                 landscape.note(place, "This is not a Backstage entity, and is not imported.")
             elif not kind or not name:
@@ -113,6 +112,7 @@ class _CatalogReader:
         self.folder = folder
         self.entities = entities
         self.landscape = landscape
+        self.note = landscape.note
         self.slugs: dict[Key, str] = {}
         self.size_left = MAX_DEFINITIONS_SIZE
 
@@ -123,9 +123,8 @@ class _CatalogReader:
         for group in self.list_by_kind("group"):
             profile = as_dict(group.spec.get("profile"))
             name = to_title(profile.get("displayName")) or group.name
-            self.landscape.add_team(
-                name, group.place, _format_identifier(group.key), contact=to_title(profile.get("email"))
-            )
+            contact = to_title(profile.get("email"))
+            self.landscape.add_team(name, group.place, _format_identifier(group.key), contact=contact)
         for system in self.list_by_kind(*SYSTEMS):
             self.add_system(system)
         self.add_apis()
@@ -133,13 +132,9 @@ class _CatalogReader:
             self.add_dependencies(system)
         for (kind, _, _), entity in self.entities.items():
             if kind not in (*SYSTEMS, "group", "api"):
-                self.landscape.note(
-                    entity.place, NOT_IMPORTED.get(kind, f"Entities of the kind {kind} are not imported.")
-                )
-            elif any(map(entity.metadata.get, ("tags", "labels", "annotations", "links"))) or entity.spec.get(
-                "members"
-            ):
-                self.landscape.note(entity.place, "Tags, labels, annotations, links and members are not imported.")
+                self.note(entity.place, NOT_IMPORTED.get(kind, f"Entities of the kind {kind} are not imported."))
+            elif entity.spec.get("members") or any(map(entity.metadata.get, EXTRAS)):
+                self.note(entity.place, "Tags, labels, annotations, links and members are not imported.")
 
     def add_system(self, entity: _Entity) -> None:
         owner = next(entity.iter_references("owner", "group"), None)
@@ -147,7 +142,7 @@ class _CatalogReader:
         if owner and owner[0] == "group":
             team = self.landscape.add_team(_format_identifier(owner), entity.place)
         elif owner:
-            self.landscape.note(entity.place, "The owner is not a group, so the system has no team.")
+            self.note(entity.place, "The owner is not a group, so the system has no team.")
         is_namesake = entity.key[0] == "resource" and ("component", *entity.key[1:]) in self.entities
         identifier = _format_identifier(entity.key) + ("-resource" if is_namesake else "")
         description = to_prose(entity.metadata.get("description")) or ""
@@ -166,22 +161,19 @@ class _CatalogReader:
                 consumed.add(api)
                 others = [slug for slug in providers[api] if slug != self.slugs[consumer.key]]
                 if not others:
-                    self.landscape.note(consumer.place, f"No other component provides {api[2]}, so it is not imported.")
+                    self.note(consumer.place, f"No other component provides {api[2]}, so it is not imported.")
+                api_entity = self.entities.get(api) or _Entity(api, {}, {}, consumer.place)
                 for provider in dict.fromkeys(others):
-                    self.add_contract(
-                        consumer, provider, self.entities.get(api) or _Entity(api, {}, {}, consumer.place)
-                    )
+                    self.add_contract(consumer, provider, api_entity)
         for api_entity in self.list_by_kind("api"):
             if api_entity.key not in consumed:
-                self.landscape.note(
-                    api_entity.place, f"No component consumes {api_entity.key[2]}, so it is not imported."
-                )
+                self.note(api_entity.place, f"No component consumes {api_entity.key[2]}, so it is not imported.")
 
     def add_dependencies(self, entity: _Entity) -> None:
         for field, step in (("dependsOn", 1), ("dependencyOf", -1)):
             for key in entity.iter_references(field, "component"):
                 if key not in self.slugs:
-                    self.landscape.note(entity.place, f"{key[2]} is not a component or resource of these files.")
+                    self.note(entity.place, f"{key[2]} is not a component or resource of these files.")
                 elif key != entity.key:
                     consumer, provider = (entity.key, key)[::step]
                     self.add_integration(self.entities[consumer], self.slugs[provider])
@@ -216,14 +208,12 @@ class _CatalogReader:
         except InvalidRecord as error:
             first = error.problems[0]
             note = f"The definition of {api.key[2]} is not imported: {f'{first.path} {first.message}'.strip()}."
-            self.landscape.note(api.place, note)
+            self.note(api.place, note)
             return None
         description = imported.descriptions[0]
         self.size_left -= sum(map(len, description.files.values())) + len(json.dumps(description.document))
         if description.left_out:
-            self.landscape.note(
-                api.place, f"The definition of {api.key[2]} has notes. See API reference after the import."
-            )
+            self.note(api.place, f"The definition of {api.key[2]} has notes. See API reference after the import.")
         return adapt_description(description, guess_sides(imported) or sides, sides, name)
 
     def read_definition(self, api: _Entity) -> MainFile:
@@ -238,5 +228,5 @@ class _CatalogReader:
         if path is None:
             refuse(f"{target[:200] or 'it'} is not among the files", "")
         if main.guesses:
-            self.landscape.note(api.place, f"{target[:200]} was not found. {path} has the same name and is used.")
+            self.note(api.place, f"{target[:200]} was not found. {path} has the same name and is used.")
         return MainFile(self.folder, path)

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, NoReturn
 
 from registry.design.custom_values import Definition
 from registry.design.record import characters
@@ -27,6 +27,9 @@ class Place(NamedTuple):
     def __str__(self) -> str:
         return ", ".join(filter(None, self))
 
+    def refuse(self, message: str, fix: str) -> NoReturn:
+        refuse(f"{self.position}: {message}", fix, self.file)
+
 
 def normalize_name(name: str) -> str:
     """Return what all spellings of a name have in common: Web Shop, web-shop and WebShop are the same."""
@@ -38,14 +41,8 @@ def to_title(value: Any) -> str:
 
 
 def require_slug(name: str, place: Place) -> str:
-    slug = name if is_slug(name) else names.slugify(name)
-    if not slug:
-        refuse(
-            f"{place.position}: no short name can be made from “{name[:80]}”",
-            "Give it an ID in Latin letters.",
-            place.file,
-        )
-    return slug
+    slug = name if is_slug(name) else names.derive_slug(name)
+    return slug or place.refuse(f"no short name can be made from “{name[:80]}”", "Use letters or digits.")
 
 
 class Names:
@@ -113,11 +110,10 @@ class Landscape:
         integration = self.integrations.setdefault(slug, NewIntegration(name, place))
         parties = dict.fromkeys(consumers, "consumer") | dict.fromkeys(providers, "provider")
         if integration.parties and integration.parties != parties:
-            self.note(
-                place, f"{integration.name} is named again with other systems. They are joined in one integration."
-            )
+            self.note(place, f"{integration.name} is named again with other systems. All become its parties.")
         integration.parties |= parties | integration.parties
-        _check_count(len(self.integrations), MAX_INTEGRATIONS, "integrations", place)
+        if len(self.integrations) > MAX_INTEGRATIONS:
+            place.refuse(f"there are more than {MAX_INTEGRATIONS:,} integrations", "Import the file in parts.")
         return integration
 
     def fill(self, target: dict[str, Any], values: Mapping[str, Any], name: str, place: Place) -> None:
@@ -130,10 +126,6 @@ class Landscape:
         self, entries: dict[str, dict[str, Any]], slug: str, name: str, place: Place, values: dict[str, str]
     ) -> str:
         self.fill(entries.setdefault(slug, {"name": to_title(name)}), values, slug, place)
-        _check_count(len(entries), MAX_NAMES, "systems or teams", place)
+        if len(entries) > MAX_NAMES:
+            place.refuse(f"there are more than {MAX_NAMES:,} systems or teams", "Import the file in parts.")
         return slug
-
-
-def _check_count(count: int, limit: int, what: str, place: Place) -> None:
-    if count > limit:
-        refuse(f"{place.position}: there are more than {limit:,} {what}", "Import the file in parts.", place.file)

@@ -16,20 +16,17 @@ from .tables import MAX_TITLE_ROWS, Table
 
 Row = defaultdict[str, str]
 MAX_SYSTEMS_IN_CELL = 30
-SYSTEM_COLUMNS = ("system", "name", "id", "description", "team", "contact")
-INTEGRATION_COLUMNS = (
-    "integration",
-    "name",
-    "id",
-    "description",
-    "protocol",
-    "type",
-    "criticality",
-    "project",
-    "topic",
-)
+COMMON_COLUMNS = ("name", "id", "description")
+SYSTEM_COLUMNS = (*COMMON_COLUMNS, "system", "team", "contact")
+INTEGRATION_COLUMNS = (*COMMON_COLUMNS, "integration", "protocol", "type", "criticality", "project", "topic")
+CHOICES = {
+    "protocol": "REST, gRPC, GraphQL, WebSocket, AMQP, SOAP, database, events, file or other",
+    "type": "synchronous, asynchronous, bidirectional or file-based",
+    "criticality": "critical, high, medium or low",
+}
 CUSTOM_PREFIX = "cf_"
 PAIRS = (("consumer", "provider"), ("source", "target"))
+INTEGRATION_SIGNS = frozenset({"protocol", *PAIRS[0], *PAIRS[1]})
 HEADER_FIX = "Name the columns Consumer and Provider, or Source and Target. For a list of systems, name one System."
 DIRECTION = (
     "The source is read as the caller, but for events and files as the provider."
@@ -81,29 +78,19 @@ def _read_rows(table: Table, start: int, landscape: Landscape) -> Iterator[tuple
             header = cells
             columns = _map_columns(cells, place, landscape)
         elif filled and cells != header:
-            if _REMARK.fullmatch(filled[0]) or (
-                len(filled) == 1 < len(columns) and _is_sentence(filled[0], is_after_gap)
-            ):
-                landscape.note(
-                    place, f"“{to_line(filled[0], 60)}” looks like a heading or remark, and is not imported."
-                )
+            is_sentence = is_after_gap or ":" in filled[0] or filled[0].count(" ") > 3
+            if _REMARK.fullmatch(filled[0]) or (len(filled) == 1 < len(columns) and is_sentence):
+                remark = to_line(filled[0], 60)
+                landscape.note(place, f"“{remark}” looks like a heading or remark, and is not imported.")
             else:
                 _check_width(cells, header, place, table, landscape)
                 yield place, _build_row(cells, columns, place)
         is_after_gap = not filled
 
 
-def _is_sentence(cell: str, is_after_gap: bool) -> bool:
-    return is_after_gap or ":" in cell or cell.count(" ") > 3
-
-
 def _check_width(cells: list[str], header: list[str], place: Place, table: Table, landscape: Landscape) -> None:
     if table.is_text and any(cells[len(header) :]):
-        refuse(
-            f"{place.position}: has more cells than the header",
-            "Put text that contains the separator in quotes.",
-            place.file,
-        )
+        place.refuse("has more cells than the header", "Put text that contains the separator in quotes.")
     if any(cell and not heading for cell, heading in zip(cells, header, strict=False)):
         landscape.note(place, "Cells in a column without a header are not imported.")
 
@@ -113,7 +100,7 @@ def _build_row(cells: list[str], columns: dict[str, int], place: Place) -> Row:
     for name, index in columns.items():
         cell = cells[index] if index < len(cells) else ""
         if _ERROR.fullmatch(cell):
-            refuse(f"{place.position}: the {name} is {cell}", "Correct the formula.", place.file)
+            place.refuse(f"the {name} is {cell}", "Correct the formula.")
         row[name] = "" if _NO_VALUE.fullmatch(cell) else cell
     return row
 
@@ -121,10 +108,9 @@ def _build_row(cells: list[str], columns: dict[str, int], place: Place) -> Row:
 def _map_columns(header: list[str], place: Place, landscape: Landscape) -> dict[str, int]:
     meanings = [identify_column(heading) for heading in header]
     pair = next((sides for sides in PAIRS if set(sides) <= set(meanings)), ())
-    if not pair and (
-        "system" not in meanings and ("name" not in meanings or {"protocol", *PAIRS[0], *PAIRS[1]} & set(meanings))
-    ):
-        refuse(f"{place.position}: the header doesn't name both sides of an integration", HEADER_FIX, place.file)
+    is_about_systems = "system" in meanings or ("name" in meanings and INTEGRATION_SIGNS.isdisjoint(meanings))
+    if not pair and not is_about_systems:
+        place.refuse("the header doesn't name both sides of an integration", HEADER_FIX)
     supported = (*pair, *(f"{side} team" for side in pair), *INTEGRATION_COLUMNS) if pair else SYSTEM_COLUMNS
     custom_columns = {
         normalize_name(spelling): CUSTOM_PREFIX + definition.slug
@@ -134,7 +120,7 @@ def _map_columns(header: list[str], place: Place, landscape: Landscape) -> dict[
     columns: dict[str, int] = {}
     for index, (name, heading) in enumerate(zip(meanings, header, strict=True)):
         if name in pair and name in columns:
-            refuse(f"{place.position}: two columns name the {name}", "Rename or remove one.", place.file)
+            place.refuse(f"two columns name the {name}", "Rename or remove one.")
         if name in supported and name not in columns:
             columns[name] = index
         elif heading and (custom := custom_columns.get(normalize_name(heading))) and custom not in columns:
@@ -159,9 +145,8 @@ def _add_system(row: Row, place: Place, landscape: Landscape) -> None:
     if row["contact"] and not row["team"]:
         landscape.note(place, "A contact without a team is not imported.")
     team = landscape.add_team(row["team"], place, contact=to_title(row["contact"]))
-    slug = landscape.add_system(
-        name, place, _get_identifier(row) or row["system"], description=row["description"], team=team
-    )
+    identifier = _get_identifier(row) or row["system"]
+    slug = landscape.add_system(name, place, identifier, description=row["description"], team=team)
     if values := _read_custom_values(row, "system", place, landscape):
         landscape.fill(landscape.systems[slug].setdefault("custom_fields", {}), values, slug, place)
     if row["id"]:
@@ -170,12 +155,9 @@ def _add_system(row: Row, place: Place, landscape: Landscape) -> None:
 
 def _add_integration(row: Row, place: Place, landscape: Landscape) -> None:
     protocol, kind, criticality = _read_choices(row, place, landscape)
-    if "consumer" in row:
-        sides = PAIRS[0]
-    elif kind in ("asynchronous", "file_based"):
-        sides = PAIRS[1][::-1]
-    else:
-        sides = PAIRS[1]
+    sides = PAIRS[0] if "consumer" in row else PAIRS[1]
+    if "consumer" not in row and kind in ("asynchronous", "file_based"):
+        sides = sides[::-1]
     if missing := [side for side in sides if not row[side].strip(",; \n")]:
         landscape.note(place, f"This row has no {missing[0]}, and is not imported.")
         return
@@ -186,15 +168,13 @@ def _add_integration(row: Row, place: Place, landscape: Landscape) -> None:
     integration = landscape.get_or_add_integration(
         consumers, providers, place, to_title(row["integration"] or row["name"]), _get_identifier(row)
     )
+    custom_values = _read_custom_values(row, "integration", place, landscape)
     overview = {
         "type": kind,
         "criticality": criticality,
         "purpose": row["description"],
         "project": to_title(row["project"]),
-        "custom_fields": [
-            {"name": slug, "value": value}
-            for slug, value in _read_custom_values(row, "integration", place, landscape).items()
-        ],
+        "custom_fields": [{"name": slug, "value": value} for slug, value in custom_values.items()],
     }
     landscape.fill(integration.document.setdefault("overview", {}), overview, integration.name, place)
     if protocol not in ("", "events"):
@@ -224,32 +204,18 @@ def _read_choices(row: Row, place: Place, landscape: Landscape) -> tuple[str, st
     )
     protocol = protocols["protocol"] or protocols["type"]
     criticality = match_choice(row["criticality"], spellings.CRITICALITIES)
-    for name, meaning, valid in (
-        (
-            "protocol",
-            protocols["protocol"] or types["protocol"],
-            "REST, gRPC, GraphQL, WebSocket, AMQP, SOAP, database, events, file or other",
-        ),
-        ("type", protocols["type"] or types["type"], "synchronous, asynchronous, bidirectional or file-based"),
-        ("criticality", criticality, "critical, high, medium or low"),
-    ):
-        if row[name] and not meaning:
-            landscape.note(
-                place, f"The {name} “{to_line(row[name], 60)}” is unknown, and is left empty. Write {valid}."
-            )
+    meanings = {name: protocols[name] or types[name] for name in protocols} | {"criticality": criticality}
+    for name, valid in CHOICES.items():
+        if (cell := to_line(row[name], 60)) and not meanings[name]:
+            landscape.note(place, f"The {name} “{cell}” is unknown, and is left empty. Write {valid}.")
     return protocol, types["type"] or types["protocol"] or spellings.TYPE_OF_PROTOCOL.get(protocol, ""), criticality
 
 
 def _add_systems(cell: str, team: str, place: Place, landscape: Landscape) -> list[str]:
-    names = (
-        [cell]
-        if landscape.system_names.find(cell)
-        else [part.strip() for part in re.split("[,;\n]", cell) if part.strip()]
-    )
+    parts = [cell] if landscape.system_names.find(cell) else re.split("[,;\n]", cell)
+    names = [part.strip() for part in parts if part.strip()]
     if len(names) > MAX_SYSTEMS_IN_CELL:
-        refuse(
-            f"{place.position}: a cell names more than {MAX_SYSTEMS_IN_CELL} systems", "Use several rows.", place.file
-        )
+        place.refuse(f"a cell names more than {MAX_SYSTEMS_IN_CELL} systems", "Use several rows.")
     if len(names) > 1:
         landscape.note(place, f"“{to_line(cell, 60)}” is read as {len(names)} systems.")
     return [landscape.add_system(name, place, team=landscape.add_team(team, place)) for name in names]
@@ -259,8 +225,6 @@ def _add_contracts(integration: NewIntegration, protocol: str, consumers: list[s
     contracts = integration.document.setdefault("contracts", [])
     for consumer, provider in itertools.product(consumers, providers):
         contract = {"protocol": protocol, "consumer": consumer, "provider": provider}
-        if len(contracts) <= MAX_LIST_LENGTH and not any(
-            contract.items() <= existing.items() for existing in contracts
-        ):
+        if len(contracts) <= MAX_LIST_LENGTH and not any(contract.items() <= other.items() for other in contracts):
             name = make_unique(f"{provider[:80]}-{protocol}", {existing["name"] for existing in contracts})
             contracts.append({"name": name, **contract})

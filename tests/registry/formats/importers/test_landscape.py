@@ -7,6 +7,7 @@ import json
 import pytest
 import yaml
 
+from registry.design.record.base import is_slug
 from registry.design.record.findings import InvalidRecord
 from registry.formats.importers import landscape
 
@@ -104,7 +105,7 @@ def test_guesses_and_losses_are_noted_with_their_lines():
         (SHEET.partition("\n")[2], "has no known header"),
         (SHEET.encode("mac-roman"), "line 3, column 2: is not UTF-8"),
         ("System\nЗаказы".encode("cp1251"), "line 2, column 1: is not UTF-8"),
-        ("System\n注文", "line 2: no short name"),
+        ("System\n★", "line 2: no short name"),
         ("From,To\n" + "".join(f"a,b{n}\n" for n in range(1_001)), "line 1002: there are more than 1,000"),
         (b"\xd0\xcf\x11\xe0", "is an .xls workbook"),
         (build_zip({"[Content_Types].xml": "<"}), "is not an Excel workbook"),
@@ -115,6 +116,21 @@ def test_guesses_and_losses_are_noted_with_their_lines():
 def test_a_refusal_names_file_line_and_cause(content, message):
     with pytest.raises(InvalidRecord, match=f"^list.csv: {message}"):
         read(content)
+
+
+def test_a_name_can_be_in_any_script():
+    sheet = "Consumer,Provider\n注文,支付 API\n注文,支払 API\nהזמנות,الدفع\n"
+    imported = read(sheet)
+    assert [system["name"] for system in imported.systems.values()] == [
+        "注文",
+        "支付 API",
+        "支払 API",
+        "הזמנות",
+        "الدفع",
+    ]
+    assert all(map(is_slug, [*imported.systems, *imported.integrations]))
+    assert len(imported.integrations) == 3
+    assert list(read("System\n支付api").systems) == list(imported.systems)[1:2]
 
 
 def test_backstage_relations_become_integrations_with_their_definitions():
