@@ -7,10 +7,13 @@ from typing import Any, NamedTuple
 
 from .documents import as_array, as_object
 from .effects import Effect, format_list
+from .rest import compare_rest, judge_as
 
 MAX_ADDRESSES = 200
 _get_name = attrgetter("name")
 _SCHEME_FIELDS = ("type", "scheme", "in", "name", "openIdConnectUrl")
+_URLS = ("tokenUrl", "authorizationUrl", "refreshUrl")
+_JUDGED = judge_as(object, " ".join((*_SCHEME_FIELDS, *_URLS, "flow flows scopes availableScopes")))
 
 
 class Credential(NamedTuple):
@@ -35,6 +38,19 @@ def compare_security(old: Security, new: Security, reaches: tuple[str, ...]) -> 
     for way in after:
         if not any(_satisfies(way, other) or _list_names(way) == _list_names(other) for other in before):
             yield Effect("harmless", "Authentication", f"{_format_way(way)} is now accepted", reaches=reaches)
+    old_credentials, new_credentials = ({part.name: part for way in ways for part in way} for ways in (before, after))
+    for name, credential in old_credentials.items():
+        if name in new_credentials:
+            yield from _compare_credential(credential, new_credentials[name], reaches)
+
+
+def _compare_credential(old: Credential, new: Credential, reaches: tuple[str, ...]) -> Iterator[Effect]:
+    if _find_gap(new, old) and not _find_gap(old, new):
+        yield Effect("harmless", "Authentication", f"{old.name} needs fewer scopes or offers more", reaches=reaches)
+    old_flows, new_flows = (as_object(credential.scheme.get("flows")) for credential in (old, new))
+    flows = [(as_object(flow), as_object(new_flows[name])) for name, flow in old_flows.items() if name in new_flows]
+    for parts in ((old.scheme, new.scheme), *flows):
+        yield from compare_rest(parts, "Authentication", old.name, reaches, _JUDGED)
 
 
 def _follow_renames(old: Security, new: Security) -> Security:
@@ -69,7 +85,7 @@ def _find_gap(old: Credential, new: Credential) -> str:
     for name, flow in as_object(old.scheme.get("flows")).items():
         if name not in new_flows:
             return f"no longer has the flow {name}"
-        for field in ("tokenUrl", "authorizationUrl", "refreshUrl"):
+        for field in _URLS:
             old_url, new_url = as_object(flow).get(field), as_object(new_flows[name]).get(field)
             if old_url and old_url != new_url:
                 return f"now has the {field} {new_url or 'none'} instead of {old_url}"

@@ -11,8 +11,12 @@ from avro.errors import AvroException
 from avro.name import Names
 
 from .effects import BACKWARD, EVENT, FORWARD, Direction, Effect, format_list
+from .rest import compare_rest, judge_as
 
 _MEANING = "meaning"
+_JUDGED = judge_as(
+    object, f"type name namespace aliases fields symbols items values size default precision scale {_MEANING}"
+)
 MISREAD = "Consumers read the same bytes as another value"
 
 
@@ -98,6 +102,7 @@ class _AvroComparer:
             )
         for old_branch, new_branch in pairs:
             yield from _compare_meanings(old_branch, new_branch, subject, place)
+            yield from compare_rest((old_branch.props, new_branch.props), subject, place, judged=_JUDGED)
             if old_branch.type == new_branch.type:
                 yield from self._compare_branch(old_branch, new_branch, subject, place)
 
@@ -137,6 +142,7 @@ class _AvroComparer:
                 yield _judge_presence(old.name, before, f"is now called {field.name}", FORWARD)
             if before.has_default != field.has_default or before.default != field.default:
                 yield Effect("harmless", old.name, f"{field.name} has another default")
+            yield from compare_rest((before.props, field.props), old.name, field.name, judged=_JUDGED)
             yield from self._compare_types(before.type, field.type, old.name, field.name)
         yield from (_judge_presence(old.name, field, "was removed", FORWARD) for field in remaining.values())
 

@@ -6,7 +6,8 @@ from fractions import Fraction
 from typing import Any, NamedTuple
 
 from .documents import as_array, as_object, to_json
-from .effects import Direction, format_list
+from .effects import FORWARD, NEW_VALUE, RESPONSE, WEBHOOK, Direction, format_list
+from .rest import judge_as
 from .shapes import TYPES, Shape, get_type
 
 _SIZES = (
@@ -21,12 +22,17 @@ _WIDER_FORMATS = {
     ("uint32", "int64"),
     ("uri", "uri-reference"),
 }
+_HINTS = {"password", "int64", "double"}
+"""Formats that say nothing more than their type."""
 _TEXT_FORMS = {"pattern": "pattern", "contentEncoding": "encoding", "contentMediaType": "media type"}
 _ARTICLES = {"integer": "an integer", "array": "an array", "object": "an object", "null": "null"}
-KEYWORDS = frozenset(
-    {"type", "nullable", "x-nullable", "enum", "const", "format", "multipleOf", "uniqueItems", "default", *_TEXT_FORMS}
-    | {"minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "minContains", "maxContains"}
-    | {f"{end}{suffix}" for _, suffix, _ in _SIZES for end in ("min", "max")}
+JUDGED = (
+    judge_as(object, "type const default")
+    | judge_as(list, "enum x-extensible-enum")
+    | judge_as(bool, "nullable x-nullable uniqueItems")
+    | judge_as(str, "format pattern contentEncoding contentMediaType")
+    | judge_as((int, float), "minimum maximum exclusiveMinimum exclusiveMaximum multipleOf minContains maxContains")
+    | judge_as((int, float), "minLength maxLength minItems maxItems minProperties maxProperties")
 )
 
 
@@ -42,6 +48,8 @@ class Difference(NamedTuple):
     """The shared schema that declares this property."""
     unknown: str = ""
     """Why the effect is unknown."""
+    reason: str = ""
+    """Who can fail, if the direction doesn't say it."""
 
     def breaks(self, direction: Direction) -> bool:
         return self.narrows if direction.is_new_reader else self.widens
@@ -54,7 +62,13 @@ class Bound(NamedTuple):
     is_exclusive: bool = False
 
 
-def compare_types(old: frozenset[str], new: frozenset[str]) -> Iterator[Difference]:
+def compare_types(before: list[Shape], after: list[Shape]) -> Iterator[Difference]:
+    """Compare the types that any of the old and any of the new alternatives allow."""
+    is_implied = all(shape.implied_types != TYPES for shape in (*before, *after))
+    old, new = (
+        frozenset[str]().union(*(shape.implied_types if is_implied else shape.types for shape in shapes))
+        for shapes in (before, after)
+    )
     if old ^ new == {"null"}:
         yield Difference("can now be null" if "null" in new else "can no longer be null", "null" in old, "null" in new)
     elif old != new:
@@ -70,7 +84,7 @@ def format_types(types: frozenset[str]) -> str:
 
 def compare_constraints(old: Shape, new: Shape, types: frozenset[str], direction: Direction) -> Iterator[Difference]:
     """Compare what two shapes demand of values of these types."""
-    yield from _compare_values(old, new, types)
+    yield from _compare_values(old, new, types, direction)
     writer = old if direction.is_new_reader else new
     for difference in _compare_limits(old, new, types):
         is_irrelevant = writer.values is not None and _meets_limits(writer, new if writer is old else old)
@@ -82,13 +96,14 @@ def compare_constraints(old: Shape, new: Shape, types: frozenset[str], direction
         yield Difference(_describe_transition("default", before, after), narrows=is_relied_on)
 
 
-def _compare_values(old: Shape, new: Shape, types: frozenset[str]) -> Iterator[Difference]:
+def _compare_values(old: Shape, new: Shape, types: frozenset[str], direction: Direction) -> Iterator[Difference]:
     before, after = _list_values(old, types), _list_values(new, types)
     if before is not None and after is not None:
         if removed := [label for text, label in before.items() if text not in after]:
             yield Difference(f"can no longer be {format_list(removed)}", narrows=True)
         if added := [label for text, label in after.items() if text not in before]:
-            yield Difference(f"can now be {format_list(added)}", widens=True)
+            is_extended = "enum" in old.keywords and not removed and direction in (RESPONSE, WEBHOOK, FORWARD)
+            yield Difference(f"can now be {format_list(added)}", widens=True, reason=NEW_VALUE if is_extended else "")
     elif after is not None:
         yield Difference(f"is now limited to {format_list(after.values())}", narrows=True)
     elif before is not None:
@@ -96,6 +111,8 @@ def _compare_values(old: Shape, new: Shape, types: frozenset[str]) -> Iterator[D
     old_extensible, new_extensible = (_list_extensible_values(shape) for shape in (old, new))
     if new_extensible and (dropped := sorted(old_extensible - new_extensible)):
         yield Difference(f"can no longer be {format_list(dropped)}", narrows=True)
+    elif old_extensible != new_extensible:
+        yield Difference("has other known values")
 
 
 def _list_values(shape: Shape, types: frozenset[str]) -> dict[str, str] | None:
@@ -181,11 +198,16 @@ def _compare_forms(old: Shape, new: Shape, types: frozenset[str]) -> Iterator[Di
     labels = (_TEXT_FORMS if "string" in types else {}) | ({"format": "format"} if types - {"null"} else {})
     for keyword, label in labels.items():
         before, after = ({str(value) for value in shape.get_all(keyword) if value} for shape in (old, new))
-        if before != after:
-            step = (min(before, default=""), min(after, default=""))
-            narrows = bool(after - before) and step not in _WIDER_FORMATS
-            widens = bool(before - after) and step[::-1] not in _WIDER_FORMATS
-            yield Difference(_describe_transition(label, sorted(before), sorted(after)), narrows, widens)
+        if before == after or (keyword == "format" and not (before and after) and before | after <= _HINTS):
+            continue
+        what = _describe_transition(label, sorted(before), sorted(after))
+        step = (min(before, default=""), min(after, default=""))
+        narrows = bool(after - before) and step not in _WIDER_FORMATS
+        widens = bool(before - after) and step[::-1] not in _WIDER_FORMATS
+        if keyword == "pattern" and narrows and widens:
+            yield Difference(what, unknown="The registry can't tell which pattern allows more")
+        else:
+            yield Difference(what, narrows, widens)
     if "integer" in types or "number" in types:
         yield from _compare_steps(*(_list_numbers(shape, "multipleOf") for shape in (old, new)))
     is_unique = new.has_flag("uniqueItems")

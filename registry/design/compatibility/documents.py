@@ -1,6 +1,7 @@
 """JSON documents with references, and whether two parts of them mean the same."""
 
 import json
+import re
 from collections.abc import Callable
 from functools import cached_property
 from typing import Any
@@ -10,9 +11,16 @@ from ..definitions.schema_traversal import Definitions, iter_subschemas
 DOCUMENTATION = frozenset(
     {"title", "summary", "description", "doc", "example", "examples", "externalDocs", "deprecated", "tags", "$comment"}
 )
-_IDENTIFIERS = frozenset({"$schema", "$id", "id", "$anchor", "$dynamicAnchor", "$defs", "definitions"})
-_WITHOUT_EFFECT = DOCUMENTATION | _IDENTIFIERS | {"bindingVersion"}
-_NAMED_SCHEMAS = frozenset({"properties", "patternProperties", "dependentSchemas", "dependentRequired", "dependencies"})
+_IDENTIFIERS = frozenset({"$schema", "$id", "$self", "$anchor", "$dynamicAnchor", "$defs", "definitions"})
+_WITHOUT_EFFECT = DOCUMENTATION | _IDENTIFIERS | {"bindingVersion", "bearerFormat"}
+_DOCUMENTING_EXTENSION = re.compile(
+    r"x-.*(description|summary|title|example|sample|docs?|documentation|tag|tag-?group|logo|display-?name)s?",
+    re.IGNORECASE,
+)
+_NAMED_SCHEMAS = frozenset(
+    {"properties", "patternProperties", "dependentSchemas", "dependentRequired", "dependencies"}
+    | {"encoding", "headers", "links", "mapping", "parameters"}
+)
 _LITERALS = ("const", "default", "enum")
 MAX_REFERENCES_IN_A_ROW = 20
 
@@ -73,7 +81,7 @@ def as_array(value: Any) -> list[Any]:
 
 
 def has_effect(keyword: str) -> bool:
-    return keyword not in _WITHOUT_EFFECT and (not keyword.startswith("x-") or keyword == "x-nullable")
+    return keyword not in _WITHOUT_EFFECT and not _DOCUMENTING_EXTENSION.fullmatch(keyword[:200])
 
 
 def to_json(value: Any) -> str:

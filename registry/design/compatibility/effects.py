@@ -37,6 +37,9 @@ class Effect:
         """Return the effect for events with these compatibility modes."""
         if self.mode == "full" or not {self.mode, "full"}.isdisjoint(modes):
             return self
+        return self.to_harmless()
+
+    def to_harmless(self) -> "Effect":
         return replace(self, verdict="harmless", reason="", mode="full")
 
 
@@ -63,6 +66,8 @@ BACKWARD = Direction(True, "Consumers with the new schema can fail on old events
 FORWARD = Direction(False, "Consumers with the old schema can fail on new events", mode="forward")
 EVENT = (BACKWARD, FORWARD)
 BOTH_WAYS = "Consumers can fail on events that were written with the other schema"
+NEW_VALUE = "Programs that only know the old values can fail"
+"""The reason that doesn't hold where enums are open."""
 
 
 def merge(effects: Iterable[Effect]) -> list[Effect]:

@@ -6,14 +6,19 @@ from dataclasses import dataclass
 from typing import Any
 
 from graphql import GraphQLError, GraphQLSchema, get_named_type, is_abstract_type
-from graphql.language import DocumentNode
+from graphql.language import DocumentNode, ExecutableDefinitionNode, print_ast
 from graphql.utilities import BreakingChange, find_schema_changes
+from graphql.utilities.sort_value_node import sort_value_node
 
 from ..definitions import graphql
 from .effects import Effect
+from .rest import compare_rest, judge_as
 
 _COORDINATE = re.compile(r"(@?\w+)(?:\.(\w+))?")
 REASON = "Queries that use it as before can fail"
+_JUDGED = judge_as(object, "@oneOf @deprecated default")
+_Facts = dict[str, dict[str, Any]]
+"""What the library doesn't compare, by coordinates such as `Query.slots(dock:)`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,41 +34,97 @@ def compare_graphql(old: GraphqlApi, new: GraphqlApi) -> Iterator[Effect]:
         reason = f"One version is not valid: {str(error).splitlines()[0][:200].rstrip('.')}"
         yield Effect("not_compared", "Schema", "the schema changed", reason)
         return
-    if before is None or after is None:
-        yield from _compare_queries(old.document, new.document, had_schema=before is not None)
-        return
-    usage = _Usage(before)
-    for change in changes:
-        is_noise = (
-            change.description.split()[0] in ("Standard", *graphql.BUILT_IN)
-            or change.type.name == "DESCRIPTION_CHANGED"
-        )
-        if not is_noise:
-            subject, reaches = usage.locate(change.description)
-            is_breaking = isinstance(change, BreakingChange) or change.type.name == "ARG_DEFAULT_VALUE_CHANGE"
-            what = change.description.rstrip(".")
-            yield (
-                Effect("breaking", subject, what, REASON, reaches)
-                if is_breaking
-                else Effect("harmless", subject, what, "", reaches)
-            )
-
-
-def _compare_queries(old: DocumentNode, new: DocumentNode, *, had_schema: bool) -> Iterator[Effect]:
-    """Compare the operations that a consumer has written out. They break no one."""
-    if had_schema:
+    if before and not after:
         yield Effect(
             "not_compared", "Schema", "the schema was replaced by queries", "There is nothing to compare it with"
         )
         return
+    yield from _compare_queries(old.document, new.document)
+    if not before or not after:
+        yield from [Effect("harmless", "Schema", "the schema is new")] if after else []
+        return
+    usage = _Usage(before)
+    for change in changes:
+        if (
+            change.description.split()[0] in ("Standard", *graphql.BUILT_IN)
+            or change.type.name == "DESCRIPTION_CHANGED"
+        ):
+            continue
+        subject, reaches = usage.locate(change.description)
+        effect = Effect("breaking", subject, change.description.rstrip("."), REASON, reaches)
+        is_breaking = isinstance(change, BreakingChange) or change.type.name == "ARG_DEFAULT_VALUE_CHANGE"
+        yield effect if is_breaking else effect.to_harmless()
+    old_facts, new_facts = _list_facts(old.document, before), _list_facts(new.document, after)
+    for kind in graphql.ROOTS:
+        if f"the {kind} type" in old_facts.keys() - new_facts.keys():
+            yield Effect("breaking", "Schema", f"the {kind} type was removed", REASON)
+    for coordinate, facts in old_facts.items():
+        if new_facts.get(coordinate, facts) != facts:
+            yield from _compare_facts(coordinate, facts, new_facts[coordinate], *usage.locate(coordinate))
+
+
+def _compare_facts(
+    coordinate: str, old: dict[str, Any], new: dict[str, Any], subject: str, reaches: tuple[str, ...]
+) -> Iterator[Effect]:
+    if old.get("default") != new.get("default"):
+        what = f"now has the default {new['default']}" if "default" in new else "no longer has a default"
+        effect = Effect("breaking", subject, f"{coordinate} {what}", REASON, reaches)
+        yield effect if "default" in old else effect.to_harmless()
+    if "@oneOf" in new.keys() - old.keys():
+        yield Effect("breaking", subject, f"{coordinate} now takes exactly one field", REASON, reaches)
+    elif "@oneOf" in old.keys() - new.keys():
+        yield Effect("harmless", subject, f"{coordinate} now takes several fields", "", reaches)
+    yield from compare_rest((old, new), subject, coordinate, reaches, _JUDGED)
+
+
+def _list_facts(document: DocumentNode, schema: GraphQLSchema) -> _Facts:
+    roots = {"query": schema.query_type, "mutation": schema.mutation_type, "subscription": schema.subscription_type}
+    facts: _Facts = {"the schema": {}}
+    facts |= {f"the {kind} type": {"its name": root.name} for kind, root in roots.items() if root}
+    for node in document.definitions:
+        if isinstance(node, ExecutableDefinitionNode):
+            continue
+        name = node.name.value if hasattr(node, "name") else "the schema"
+        if node.kind.endswith("type_extension") and name not in schema.type_map:
+            # The library drops the extension of a type that another file declares.
+            facts["the schema"].setdefault(f"extension of {name}", []).append(print_ast(node))
+        else:
+            _add_facts(node, f"@{name}" if node.kind == "directive_definition" else name, facts)
+    return facts
+
+
+def _add_facts(node: Any, coordinate: str, facts: _Facts) -> None:
+    own = facts.setdefault(coordinate, {})
+    for directive in getattr(node, "directives", None) or ():
+        arguments = [f"{entry.name.value}: {_format_value(entry.value)}" for entry in directive.arguments or ()]
+        own.setdefault(f"@{directive.name.value}", []).append(sorted(arguments))
+    # The library compares the defaults of arguments, but not those of input fields.
+    if getattr(node, "default_value", None) and not coordinate.endswith(")"):
+        own["default"] = _format_value(node.default_value)
+    for member in getattr(node, "fields", None) or getattr(node, "values", None) or ():
+        _add_facts(member, f"{coordinate}.{member.name.value}", facts)
+    for argument in getattr(node, "arguments", None) or ():
+        _add_facts(argument, f"{coordinate}({argument.name.value}:)", facts)
+
+
+def _format_value(node: Any) -> str:
+    return print_ast(sort_value_node(node))
+
+
+def _compare_queries(old: DocumentNode, new: DocumentNode) -> Iterator[Effect]:
+    """Compare the operations and fragments that a consumer has written out. They break no one."""
     before, after = (
-        {operation.name: graphql.format_signature(operation) for operation in graphql.iter_operations(document)}
+        {
+            node.name.value if node.name else "query": print_ast(node)
+            for node in document.definitions
+            if isinstance(node, ExecutableDefinitionNode)
+        }
         for document in (old, new)
     )
     for name in before | after:
         if before.get(name) != after.get(name):
-            what = f"the operation is now {after[name]}" if name in after else "the operation is no longer used"
-            yield Effect("harmless", name, what, reaches=(name,))
+            what = "is new" if name not in before else "changed" if name in after else "is no longer used"
+            yield Effect("harmless", name, f"the operation {what}", reaches=(name,))
 
 
 class _Usage:

@@ -6,16 +6,31 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from .access import Security, compare_addresses, compare_security
-from .documents import Document, as_object, is_same
+from .documents import Document, as_object, has_effect, is_same
 from .effects import REQUEST, RESPONSE, WEBHOOK, WEBHOOK_REPLY, Direction, Effect, to_key
-from .keywords import NO_RULE
+from .rest import NO_RULE, Judged, compare_rest, judge_as
 from .schemas import SchemaComparison
+from .shapes import TYPES, Shapes
 
 _PLACEHOLDER = re.compile(r"\{([^}]*)\}")
 _ORIGIN = re.compile(r"(?:[a-z]+:)?//[^/]*", re.IGNORECASE)
 _ENCODINGS = ("encoding", "itemEncoding", "prefixEncoding")
 _IGNORED_HEADERS = ("accept", "content-type", "authorization")
 """OpenAPI says to ignore parameters with these names."""
+_OPERATION = (
+    judge_as(object, "$ref operationId parameters callbacks")
+    | judge_as(dict, "requestBody responses")
+    | judge_as(list, "servers security")
+)
+_BODY: Judged = {"$ref": object, "content": dict, "required": bool}
+_RESPONSE: Judged = {"$ref": object, "content": dict, "headers": dict}
+_PARAMETER = {
+    **_BODY,
+    **judge_as(object, "name in style schema"),
+    **judge_as(bool, "explode allowEmptyValue allowReserved"),
+}
+_MEDIA = judge_as(object, "schema itemSchema itemEncoding prefixEncoding") | {"encoding": dict}
+_TEXT = {"type": "string"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,6 +44,8 @@ class HttpOperation:
     parameters: list[dict[str, Any]]
     addresses: list[str]
     security: Security
+    rest: dict[str, Any]
+    """What its path and its servers say, as far as no rule reads it."""
     is_webhook: bool = False
     parent: str = ""
     """For a callback, the operation that it belongs to."""
@@ -46,6 +63,7 @@ class HttpOperation:
 class HttpApi:
     document: Document
     operations: list[HttpOperation]
+    rest: dict[str, Any]
 
 
 def compare_http(old: HttpApi, new: HttpApi) -> Iterator[Effect]:
@@ -67,6 +85,7 @@ def compare_http(old: HttpApi, new: HttpApi) -> Iterator[Effect]:
         yield from _OperationComparer(before, after, (old.document, new.document), schemas).compare()
     yield from (Effect("harmless", name, "the operation is new", reaches=unmatched[name].reaches) for name in unmatched)
     yield from schemas.list_effects()
+    yield from compare_rest((old.rest, new.rest), "Description", "the API", documents=(old.document, new.document))
 
 
 def _include_base_path(operation: HttpOperation) -> HttpOperation:
@@ -107,6 +126,11 @@ class _OperationComparer:
         yield from self._compare_values(_index_parameters(old), _index_parameters(new), self.request)
         yield from self._compare_request_body()
         yield from self._compare_responses()
+        yield from self._compare_rest("the operation", old.value, new.value, _OPERATION)
+        yield from self._compare_rest("the path", old.rest, new.rest, {})
+
+    def _compare_rest(self, label: str, old: dict[str, Any], new: dict[str, Any], judged: Judged) -> Iterator[Effect]:
+        return compare_rest((old, new), self.name, label, self.reaches, judged, self.documents)
 
     def _judge(self, what: str, direction: Direction, *, narrows: bool = False, widens: bool = False) -> Effect:
         if narrows if direction.is_new_reader else widens:
@@ -136,10 +160,12 @@ class _OperationComparer:
             else:
                 yield from self._compare_required(label, before, after, direction)
                 yield from self._compare_serialization(label, before, after, direction)
+                yield from self._compare_rest(label, before, after, _PARAMETER)
                 if "content" in before and "content" in after:
                     yield from self._compare_content(label, before, after, direction)
                 else:
-                    self.schemas.add(_get_schema(before), _get_schema(after), direction, self.name, label, self.reaches)
+                    old_schema, new_schema = map(_get_text_schema, (before, after), self.schemas.shapes)
+                    self.schemas.add(old_schema, new_schema, direction, self.name, label, self.reaches)
 
     def _compare_required(
         self, label: str, old: dict[str, Any], new: dict[str, Any], direction: Direction
@@ -174,9 +200,14 @@ class _OperationComparer:
         if old or not new.get("content"):
             yield from self._compare_required("request body", old, new, self.request)
         yield from self._compare_content("request body", old, new, self.request)
+        if old and new:
+            yield from self._compare_rest("request body", old, new, _BODY)
 
     def _compare_responses(self) -> Iterator[Effect]:
-        old, new = map(_index_responses, self._follow(self.old.value.get("responses"), self.new.value.get("responses")))
+        before, after = self._follow(self.old.value.get("responses"), self.new.value.get("responses"))
+        statuses = {status: object for status in before | after if status[:2] != "x-"}
+        yield from self._compare_rest("the responses", before, after, statuses)
+        old, new = _index_responses(before), _index_responses(after)
         for status in old | new:
             label = f"response {status}"
             old_status, new_status = (status if status in side else f"{status[:1]}XX" for side in (old, new))
@@ -196,6 +227,7 @@ class _OperationComparer:
             return
         yield from self._compare_values(_index_headers(old, label), _index_headers(new, label), self.response)
         yield from self._compare_content(f"body of {label}", old, new, self.response)
+        yield from self._compare_rest(label, old, new, _RESPONSE)
 
     def _is_encoded_alike(self, old: dict[str, Any], new: dict[str, Any]) -> bool:
         """Only the fields of a form that both versions have count."""
@@ -238,11 +270,13 @@ class _OperationComparer:
                 yield self._judge(f"{label} can no longer be {kind}", direction, narrows=True, widens=True)
                 continue
             old_media, new_media = self._follow(before[kind], after[match])
-            self.schemas.add(_get_schema(old_media), _get_schema(new_media), direction, self.name, label, self.reaches)
+            old_schema, new_schema = map(_get_body_schema, (old_media, new_media), self.schemas.shapes)
+            self.schemas.add(old_schema, new_schema, direction, self.name, label, self.reaches)
+            yield from self._compare_rest(label, old_media, new_media, _MEDIA)
             if not self._is_encoded_alike(old_media, new_media):
                 yield Effect("not_compared", self.name, f"{label} changed in encoding", NO_RULE, self.reaches)
         for kind in after:
-            if kind not in matches.values():
+            if kind not in before:
                 yield self._judge(f"{label} can now also be {kind}", direction)
 
 
@@ -315,6 +349,21 @@ def _get_schema(holder: dict[str, Any]) -> Any:
     for media in as_object(holder.get("content")).values():
         return as_object(media).get("schema", True)
     return holder.get("schema", True)
+
+
+def _get_text_schema(parameter: dict[str, Any], shapes: Shapes) -> Any:
+    """A parameter or header without a type is text."""
+    schema = _get_schema(parameter)
+    shape = shapes.build([schema])
+    return {"allOf": [schema, _TEXT]} if shape.implied_types == TYPES and not shape.is_choice else schema
+
+
+def _get_body_schema(media: dict[str, Any], shapes: Shapes) -> Any:
+    """OpenAPI 3.1 leaves out the schema of a body that is a file."""
+    schema = _get_schema(media)
+    keywords = shapes.build([schema]).keywords
+    is_file = keywords.get("contentMediaType") == ["application/octet-stream"]
+    return True if is_file and set(filter(has_effect, keywords)) <= {"type", "contentMediaType"} else schema
 
 
 def _describe_style(parameter: dict[str, Any], *, is_composite: bool) -> str:

@@ -7,17 +7,26 @@ from typing import Any, NamedTuple
 from ..definitions.schemas import MAX_MATCHED_LENGTH, MAX_PATTERN_LENGTH, is_risky
 from . import constraints
 from .constraints import Difference
-from .documents import as_array, as_object, has_effect, is_same
+from .documents import as_array, as_object, is_same
 from .effects import Direction, format_list
+from .rest import NO_RULE, judge_as, list_changed_keys, select_rest
 from .shapes import Shape, Shapes
 
-_NESTING = frozenset(
-    {"$ref", "$dynamicRef", "allOf", "oneOf", "anyOf", "not", "if", "then", "else", "discriminator", "contentSchema"}
-    | {"properties", "patternProperties", "additionalProperties", "unevaluatedProperties", "propertyNames"}
-    | {"dependentSchemas", "dependencies", "items", "prefixItems", "additionalItems", "unevaluatedItems", "contains"}
+_NESTING = (
+    judge_as(str, "$ref $dynamicRef")
+    | judge_as(list, "allOf oneOf anyOf prefixItems")
+    | judge_as(dict, "properties patternProperties dependentSchemas dependencies")
+    | judge_as((dict, bool), "additionalProperties unevaluatedProperties")
+    | judge_as(object, "not if then else discriminator contentSchema propertyNames")
+    | judge_as(object, "items additionalItems unevaluatedItems contains")
 )
-_FLAT = constraints.KEYWORDS | {"required", "dependentRequired", "readOnly", "writeOnly"}
-NO_RULE = "The registry has no rule for this keyword"
+_JUDGED = (
+    constraints.JUDGED
+    | _NESTING
+    | judge_as(bool, "readOnly writeOnly")
+    | {"required": list, "dependentRequired": dict, "id": str}
+)
+_DISCRIMINATOR = {"propertyName": str, "mapping": dict}
 
 
 class Inner(NamedTuple):
@@ -52,7 +61,8 @@ class KeywordComparer:
             yield from self._compare_items(old, new)
         if types:
             yield from self._compare_conditions(old, new)
-        yield from self._list_unknown_keywords(old, new)
+        for keyword in list_changed_keys(_collect_rest(old), _collect_rest(new)):
+            yield Difference(f"changed in {keyword[:80]}", unknown=NO_RULE)
 
     def _pair(self, old: list[Any], new: list[Any], step: str, owner: str = "") -> Iterator[Inner]:
         if not _is_same_leaf(old, new):
@@ -124,13 +134,17 @@ class KeywordComparer:
 
     def _compare_subtypes(self, old: Shape, new: Shape) -> Iterator[Difference | Inner]:
         """Compare discriminators. With `oneOf` or `anyOf`, the alternatives already contain them."""
-        if old.is_choice or new.is_choice:
-            return
         (old_name, before), (new_name, after) = _read_discriminator(old), _read_discriminator(new)
+        if old.is_choice or new.is_choice:
+            if old_name and new_name and old_name != new_name:
+                yield Difference(f"is now told apart by {new_name}", narrows=True, widens=True)
+            return
         if old_name != new_name:
             what = f"is now told apart by {new_name}" if new_name else f"is no longer told apart by {old_name}"
             yield Difference(what, narrows=bool(new_name), widens=bool(old_name))
             return
+        if old_name:
+            before, after = _add_unmapped(before, self.old, old), _add_unmapped(after, self.new, new)
         if removed := [name for name in before if name not in after]:
             yield Difference(f"no longer has the subtype {format_list(removed)}", narrows=True)
         if added := [name for name in after if name not in before]:
@@ -172,16 +186,29 @@ class KeywordComparer:
                 yield from self._pair([old_part.get(branch, True)], [new_part.get(branch, True)], f" ({branch})")
         yield from (Difference("has a new condition (if)", narrows=_has_branches(part)) for part in after)
 
-    def _list_unknown_keywords(self, old: Shape, new: Shape) -> Iterator[Difference]:
-        for keyword in old.keywords | new.keywords:
-            is_known = keyword in _FLAT or keyword in _NESTING or not has_effect(keyword)
-            if not is_known and not is_same(old.get_all(keyword), new.get_all(keyword), self.documents):
-                yield Difference(f"changed in {keyword[:80]}", unknown=NO_RULE)
+
+def _collect_rest(shape: Shape) -> dict[str, list[Any]]:
+    """References in it are compared as text, since each of thousands of schemas could lead to all others."""
+    rests = [select_rest(part, _JUDGED) for part in shape.parts]
+    rests += [select_rest(as_object(holder), _DISCRIMINATOR) for holder in shape.get_all("discriminator")]
+    by_keyword: dict[str, list[Any]] = {}
+    for rest in rests:
+        for keyword, value in rest.items():
+            by_keyword.setdefault(keyword, []).append(value)
+    return by_keyword
+
+
+def _add_unmapped(mapping: dict[str, str], shapes: Shapes, shape: Shape) -> dict[str, str]:
+    """A subtype that the mapping doesn't name is selected by the name of its schema."""
+    mapped = set(mapping.values())
+    return {name: target for name, target in shapes.list_subtypes(shape).items() if target not in mapped} | mapping
 
 
 def _is_same_leaf(old: list[Any], new: list[Any]) -> bool:
     """A shortcut for most properties: equal text without further schemas. `repr` tells `true` from 1."""
-    if len(old) != len(new) or not all(isinstance(schema, dict) and _NESTING.isdisjoint(schema) for schema in old):
+    if len(old) != len(new) or not all(
+        isinstance(schema, dict) and _NESTING.keys().isdisjoint(schema) for schema in old
+    ):
         return False
     return old == new and repr(old) == repr(new)
 

@@ -7,19 +7,22 @@ from typing import Any, Literal
 from ..definitions import proto
 from .access import Security, compare_addresses, compare_security
 from .avro import compare_avro
-from .documents import Document, as_object, is_same
+from .documents import Document, as_object, has_effect, is_same
 from .effects import EVENT, Direction, Effect, to_key
-from .keywords import NO_RULE
 from .protobuf import ProtoApi, compare_proto
+from .rest import NO_RULE, compare_rest, judge_as
 from .schemas import SchemaComparison
 
 Language = Literal["JSON Schema", "Avro", "Protobuf", "another language"]
-_TUNING = frozenset({"partitions", "replicas", "topicConfiguration", "groupId", "clientId", "bindingVersion"})
+_TUNING = frozenset({"partitions", "replicas", "topicConfiguration", "groupId", "clientId"})
 """Bindings that a client doesn't depend on."""
 _ROUTING = frozenset(
     {"topic", "exchange", "queue", "is", "method", "cc", "schemaIdLocation", "schemaIdPayloadEncoding"}
 )
 _SCHEMAS = frozenset({"key", "headers", "query"})
+_MESSAGE = judge_as(
+    object, "$ref name messageId payload schemaFormat headers contentType correlationId bindings traits"
+)
 MISSES_MESSAGES = "Clients that rely on the old one can miss or misread messages"
 
 
@@ -53,12 +56,15 @@ class Channel:
     parameters: list[Any] = field(default_factory=list)
     addresses: list[str] = field(default_factory=list)
     security: Security = field(default_factory=list)
+    rest: dict[str, Any] = field(default_factory=dict)
+    """What the channel, its operations and its servers say, as far as no rule reads it."""
 
 
 @dataclass(frozen=True, slots=True)
 class MessageApi:
     document: Document
     channels: list[Channel]
+    rest: dict[str, Any] = field(default_factory=dict)
 
 
 def compare_messages(old: MessageApi, new: MessageApi) -> Iterator[Effect]:
@@ -77,6 +83,7 @@ def compare_messages(old: MessageApi, new: MessageApi) -> Iterator[Effect]:
             "harmless", channel.address, f"the application now {channel.action}s messages here", "", (channel.address,)
         )
     yield from comparer.schemas.list_effects()
+    yield from compare_rest((old.rest, new.rest), "Description", "the API", documents=comparer.documents)
 
 
 class _MessageComparer:
@@ -88,6 +95,7 @@ class _MessageComparer:
         yield from compare_addresses(old.addresses, new.addresses, reaches)
         yield from compare_security(old.security, new.security, reaches)
         yield from self._compare_bindings(old.bindings, new.bindings, old.address, reaches)
+        yield from compare_rest((old.rest, new.rest), old.address, "the channel", reaches, documents=self.documents)
         for before, after in zip(old.parameters, new.parameters, strict=False):
             for direction in EVENT:
                 self.schemas.add(before, after, direction, old.address, "address parameter", reaches)
@@ -118,6 +126,9 @@ class _MessageComparer:
             if fact and fact != new_facts[label]:
                 what = f"the {label} is now {new_facts[label] or 'missing'} instead of {fact}"
                 yield Effect("breaking", old.name, what, MISSES_MESSAGES, reaches)
+            elif fact != new_facts[label]:
+                yield Effect("harmless", old.name, f"the {label} is now stated: {new_facts[label]}", reaches=reaches)
+        yield from compare_rest((old.value, new.value), old.name, "the message", reaches, _MESSAGE, self.documents)
         yield from self._compare_bindings(old.value.get("bindings"), new.value.get("bindings"), old.name, reaches)
 
     def _compare_payloads(self, message: Message, new: Payload | None, reaches: tuple[str, ...]) -> Iterator[Effect]:
@@ -174,7 +185,7 @@ def _flatten_bindings(bindings: Any, document: Document) -> dict[tuple[str, str]
     flat: dict[tuple[str, str], Any] = {}
     for protocol, binding in document.follow_object(bindings).items():
         flat |= {
-            (protocol, name): value for name, value in as_object(document.follow(binding)).items() if name[:2] != "x-"
+            (protocol, name): value for name, value in as_object(document.follow(binding)).items() if has_effect(name)
         }
     return flat
 

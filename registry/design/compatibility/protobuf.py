@@ -1,27 +1,43 @@
 """Compares two sets of .proto files. Calls protect generated code and JSON too; events protect their bytes."""
 
+import itertools
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Literal
 
-from ..definitions.proto.tree import SCALARS, Enum, Field, Message, Method, Options, ProtoFile
+from ..definitions.proto.tree import SCALARS, Enum, Field, Message, Method, Option, Options, ProtoFile
+from .documents import has_effect
 from .effects import BACKWARD, FORWARD, Effect
-from .keywords import NO_RULE
+from .rest import NO_RULE, list_changed_keys
 
-_SAME_ENCODING = (
-    {"int32", "uint32", "int64", "uint64", "bool", "enum"},
-    {"sint32", "sint64"},
-    {"string", "bytes"},
-    {"fixed32", "sfixed32"},
-    {"fixed64", "sfixed64"},
-)
+_VARINTS = {
+    "bool": range(2),
+    "enum": range(-(2**31), 2**31),
+    "int32": range(-(2**31), 2**31),
+    "uint32": range(2**32),
+    "int64": range(-(2**63), 2**63),
+    "uint64": range(2**64),
+}
+_WIDER_TYPES = {("sint32", "sint64"), ("string", "bytes")}
+_JUDGED_OPTIONS = ("json_name", "default", "packed", "allow_alias", "idempotency_level")
+"""Readers accept packed and unpacked lists alike."""
+_BLOCK_WORDS = re.compile(r"""(?:"(?:[^"\\]|\\.)*" ?|'(?:[^'\\]|\\.)*' ?)+|\S+""")
+_LIMIT = re.compile(r"\(\.?(?:buf\.)?validate\.\w+\).*\.(?:(max_\w+|lte?)|min_\w+|gte?)")
+_DEMAND = re.compile(r"required|\.(min_\w+|len|gte?|const|pattern)\b", re.IGNORECASE)
 MAX_RENAMED_TYPES = 100
-Harm = Literal["bytes", "code", "missing", "none", "unknown", "undeclared"]
-"""`code`: generated code or JSON changes. `missing`: that, and readers of the old schema get no value."""
+MAX_OPTION_DEPTH = 20
+Harm = Literal["bytes", "code", "missing", "narrower", "wider", "refused", "none", "unknown", "undeclared"]
+"""`code`: generated code or JSON changes. `missing`: that, and readers of the old schema get no value. `narrower` and
+`wider`: the new version holds fewer or more values.
+"""
 _REASONS: dict[Harm, str] = {
     "bytes": "Programs with the other version misread or refuse the bytes",
     "code": "The bytes stay readable, but generated code or JSON changes",
     "missing": "Programs that use it get no value, or no longer compile",
+    "narrower": "Values of the old version can be cut off",
+    "wider": "Programs with the old version can cut off values",
+    "refused": "Messages that were valid are refused",
     "unknown": NO_RULE,
     "undeclared": "The type is declared in a file that is missing",
 }
@@ -43,21 +59,26 @@ class _Declarations:
     def __init__(self, api: ProtoApi) -> None:
         self.package = api.files[0].package
         self.types: dict[str, Message | Enum] = {}
-        self.files: dict[str, ProtoFile] = {}
         self.methods: dict[str, Method] = {}
         self.extensions: dict[str, Field] = {}
+        self.files: dict[str, ProtoFile] = {}
+        """The file of each type, method and extension."""
         for file in api.files:
             prefix = f"{file.package}." if file.package else ""
-            for declared in (*file.walk(), *file.iter_enums()):
-                assert isinstance(declared, Message | Enum)
-                self.types[prefix + declared.name], self.files[prefix + declared.name] = declared, file
-            if file.package != self.package:
-                continue
-            for service in file.services:
-                self.methods |= {f"/{prefix}{service.name}/{method.name}": method for method in service.methods}
-            self.extensions |= {prefix + field.name: field for field in file.extends}
+            types: dict[str, Message | Enum] = {prefix + message.name: message for message in file.walk()}
+            types |= {prefix + enum.name: enum for enum in file.iter_enums()}
+            methods = {
+                f"/{prefix}{service.name}/{method.name}": replace(method, options=(*service.options, *method.options))
+                for service in file.services
+                for method in service.methods
+            }
+            extensions = {prefix + field.name: field for field in file.extends}
             for message in file.walk():
-                self.extensions |= {f"{prefix}{message.name}.{field.name}": field for field in message.extends}
+                extensions |= {f"{prefix}{message.name}.{field.name}": field for field in message.extends}
+            self.types |= types
+            self.methods |= methods
+            self.extensions |= extensions
+            self.files |= dict.fromkeys([*types, *methods, *extensions], file)
 
     def resolve(self, name: str, scope: str) -> str:
         if name in SCALARS or name.startswith("."):
@@ -76,7 +97,8 @@ class _Declarations:
         roots = {name: [method.request, method.response] for name, method in self.methods.items()}
         users: dict[str, list[str]] = {}
         for user, names in (roots if events is None else {name: [events[name]] for name in events}).items():
-            reached = list(dict.fromkeys(self.resolve(name, self.package) for name in names))
+            scope = self.files[user].package if events is None else self.package
+            reached = list(dict.fromkeys(self.resolve(name, scope) for name in names))
             seen = set(reached)
             for name in reached:
                 users.setdefault(name, []).append(user)
@@ -96,6 +118,7 @@ class _ProtoComparer:
         self.old, self.new = _Declarations(old), _Declarations(new)
         self.old_events, self.new_events = old.events, new.events
         self.users = self.old.find_users(old.events)
+        self.new_paths = {file.path for file in new.files}
         self.compared: set[tuple[str, str]] = set()
 
     def compare(self) -> Iterator[Effect]:
@@ -104,33 +127,54 @@ class _ProtoComparer:
             yield Effect("breaking", "Package", what, "The path of every call and the name of every type change")
             return
         yield from self._compare_methods() if self.old_events is None else self._compare_events(self.old_events)
-        for name in self.old.types:
-            is_own = self.old.files[name].package == self.old.package and self.old_events is None
-            if is_own or name in self.users:
-                reaches = tuple(self.users.get(name, ()))
-                yield from (
-                    self._judge(self.old.shorten(name), *finding, reaches) for finding in self._compare_type(name, name)
+        names = [name for name in self.old.types if name in self.users or self._is_offered(name)]
+        for name in names:
+            reaches = tuple(self.users.get(name, ()))
+            yield from (
+                self._judge(self.old.shorten(name), *finding, reaches) for finding in self._compare_type(name, name)
+            )
+        for name in [*self.new.types, *self.new.extensions]:
+            if name not in self.old.files:
+                yield Effect(
+                    "harmless",
+                    self.new.shorten(name),
+                    "the type is new" if name in self.new.types else "the extension is new",
                 )
-        for name, file in self.new.files.items():
-            if name not in self.old.types and file.package == self.new.package:
-                yield Effect("harmless", self.new.shorten(name), "the type is new")
-        for name, field in self.old.extensions.items():
-            after = self.new.extensions.get(name)
+        for name in filter(self._is_kept, self.old.extensions):
+            field, after = self.old.extensions[name], self.new.extensions.get(name)
             findings: list[Finding] = [("the extension was removed", "missing")]
             if after is not None:
                 findings = list(self._compare_field(field, after, name, name))
                 findings += [("it extends another message", "bytes")] if field.extends != after.extends else []
             yield from (self._judge(self.old.shorten(name), *finding, ()) for finding in findings)
+        yield from self._compare_files([*names, *self.old.methods])
+
+    def _is_kept(self, name: str) -> bool:
+        """A file of another package that is no longer imported hasn't lost its declarations."""
+        file = self.old.files[name]
+        return file.package == self.old.package or file.path in self.new_paths
+
+    def _is_offered(self, name: str) -> bool:
+        """Code is generated for types that no call reaches, too."""
+        return self.old_events is None and self._is_kept(name)
+
+    def _compare_files(self, names: list[str]) -> Iterator[Effect]:
+        """The options of a file apply to its declarations, which can move to another file."""
+        pairs = [(self.old.files[name], self.new.files[name]) for name in names if name in self.new.files]
+        for old, new in {(id(old), id(new)): (old, new) for old, new in pairs}.values():
+            findings = _compare_options(new.path or "the file", old.options, new.options)
+            yield from (self._judge("Options", *finding, ()) for finding in findings)
 
     def _judge(self, subject: str, what: str, harm: Harm, reaches: tuple[str, ...]) -> Effect:
         effect = Effect("breaking", subject, what, _REASONS.get(harm, ""), reaches)
+        is_event = self.old_events is not None
         if harm in ("unknown", "undeclared"):
             return replace(effect, verdict="not_compared")
-        if harm == "none" or (harm == "code" and self.old_events is not None):
-            return replace(effect, verdict="harmless", reason="")
-        if harm == "missing" and self.old_events is not None:
+        if harm == "none" or (harm == "code" and is_event):
+            return effect.to_harmless()
+        if harm in ("missing", "wider") and is_event:
             return replace(effect, reason=FORWARD.reason, mode="forward")
-        if what.endswith("is new and required") and self.old_events is not None:
+        if harm in ("narrower", "refused") and is_event:
             return replace(effect, reason=BACKWARD.reason, mode="backward")
         return effect
 
@@ -144,27 +188,26 @@ class _ProtoComparer:
                 yield from (self._judge(name, *finding, (name,)) for finding in self._compare_type(before, after))
 
     def _compare_methods(self) -> Iterator[Effect]:
-        for path, old in self.old.methods.items():
-            new = self.new.methods.get(path)
-            if new is None:
-                yield Effect("breaking", path, "the method was removed", "Its callers fail", (path,))
+        for path in filter(self._is_kept, self.old.methods):
+            if path in self.new.methods:
+                yield from (self._judge(path, *finding, (path,)) for finding in self._compare_method(path))
             else:
-                yield from (self._judge(path, *finding, (path,)) for finding in self._compare_method(old, new))
+                yield Effect("breaking", path, "the method was removed", "Its callers fail", (path,))
         for path in self.new.methods:
             if path not in self.old.methods:
                 yield Effect("harmless", path, "the method is new", reaches=(path,))
 
-    def _compare_method(self, old: Method, new: Method) -> Iterator[Finding]:
+    def _compare_method(self, path: str) -> Iterator[Finding]:
+        old, new, package = self.old.methods[path], self.new.methods[path], self.old.files[path].package
         for label, before, after in (("request", old.request, new.request), ("response", old.response, new.response)):
-            names = self.old.resolve(before, self.old.package), self.new.resolve(after, self.new.package)
+            names = self.old.resolve(before, package), self.new.resolve(after, package)
             if names[0] != names[1]:
                 yield f"the {label} is now {after} instead of {before}", self._judge_types(*names)
         if old.kind != new.kind:
             yield f"streaming changed from “{old.kind}” to “{new.kind}”", "bytes"
         if _select_options(old.options, "idempotency_level") != _select_options(new.options, "idempotency_level"):
             yield "the idempotency level changed", "code"
-        if _select_options(old.options, "(google.api.http)") != _select_options(new.options, "(google.api.http)"):
-            yield "the HTTP mapping changed", "unknown"
+        yield from _compare_options("the method", old.options, new.options)
 
     def _compare_type(self, old_name: str, new_name: str) -> Iterator[Finding]:
         old, new = self.old.types.get(old_name), self.new.types.get(new_name)
@@ -174,10 +217,7 @@ class _ProtoComparer:
         old_file, new_file = self.old.files[old_name], self.new.files[new_name]
         if old_file.syntax != new_file.syntax:
             yield f"the syntax is now {new_file.syntax} instead of {old_file.syntax}", "code"
-        elif _select_options((*old_file.options, *old.options), "features") != _select_options(
-            (*new_file.options, *new.options), "features"
-        ):
-            yield "the features changed", "unknown"
+        yield from _compare_options("the type", _collect_options(old), _collect_options(new))
         if isinstance(old, Message) and isinstance(new, Message):
             yield from self._compare_fields(old, new, old_name, new_name)
         elif isinstance(old, Enum) and isinstance(new, Enum):
@@ -198,10 +238,7 @@ class _ProtoComparer:
             elif any(field.number in numbers for numbers in old.reserved.ranges):
                 yield f"{field.name} uses the reserved number {field.number}", "bytes"
             elif field.name not in old_numbers:
-                is_required = field.label == "required"
-                yield (
-                    (f"{field.name} is new and required", "bytes") if is_required else (f"{field.name} is new", "none")
-                )
+                yield _judge_new_field(field)
         new_names = {field.name for field in new.fields}
         for field in remaining.values():
             if field.name not in new_names:
@@ -223,35 +260,110 @@ class _ProtoComparer:
         elif types[0] != types[1]:
             yield retyped, self._judge_types(*types)
         if old.label != new.label:
-            labels = {old.label, new.label}
             is_packed = types[0] in SCALARS - {"string", "bytes"} or isinstance(self.old.types.get(types[0]), Enum)
-            is_misread = "required" in labels or ("repeated" in labels and is_packed)
-            yield (
-                f"{name} is now {new.label or 'singular'} instead of {old.label or 'singular'}",
-                "bytes" if is_misread else "code",
-            )
+            what = f"{name} is now {new.label or 'singular'} instead of {old.label or 'singular'}"
+            yield what, _judge_labels(old.label, new.label, is_packed=is_packed)
         if _select_options(old.options, "default") != _select_options(new.options, "default"):
             yield f"{name} has another default", "bytes"
-        if _select_options(old.options, "features") != _select_options(new.options, "features"):
-            yield f"{name} has other features", "unknown"
+        yield from _compare_options(name, old.options, new.options)
         if new.is_deprecated and not old.is_deprecated:
             yield f"{name} is deprecated", "none"
 
     def _judge_types(self, old_name: str, new_name: str) -> Harm:
         """Judge a type in the place of another. Messages with other names can have the same fields."""
         old, new = self.old.types.get(old_name), self.new.types.get(new_name)
-        kinds = {"enum" if isinstance(old, Enum) else old_name, "enum" if isinstance(new, Enum) else new_name}
-        if any(kinds <= group for group in _SAME_ENCODING) or (old_name, new_name) in self.compared:
+        kinds = ("enum" if isinstance(old, Enum) else old_name, "enum" if isinstance(new, Enum) else new_name)
+        if harm := _judge_scalars(*kinds):
+            return harm
+        if (old_name, new_name) in self.compared:
             return "code"
         if (old is None and old_name not in SCALARS) or (new is None and new_name not in SCALARS):
             return "undeclared" if self.old_events is not None and not {old_name, new_name} & SCALARS else "bytes"
         if not (isinstance(old, Message) and isinstance(new, Message)) or len(self.compared) > MAX_RENAMED_TYPES:
             return "bytes"
         self.compared.add((old_name, new_name))
-        is_misread = any(harm not in ("code", "none") for _, harm in self._compare_type(old_name, new_name))
-        if is_misread:
-            self.compared.discard((old_name, new_name))
-        return "bytes" if is_misread else "code"
+        harms = {harm for _, harm in self._compare_type(old_name, new_name)} - {"code", "none"}
+        if not harms:
+            return "code"
+        self.compared.discard((old_name, new_name))
+        return harms.pop() if len(harms) == 1 else "bytes"
+
+
+def _judge_scalars(old: str, new: str) -> Harm | None:
+    """Judge types with the same encoding by the values that they hold."""
+    if old in _VARINTS and new in _VARINTS:
+        before, after = _VARINTS[old], _VARINTS[new]
+        is_wider, is_narrower = (
+            first[0] in second and first[-1] in second for first, second in ((before, after), (after, before))
+        )
+        return "code" if before == after else "wider" if is_wider else "narrower" if is_narrower else "bytes"
+    return "wider" if (old, new) in _WIDER_TYPES else "narrower" if (new, old) in _WIDER_TYPES else None
+
+
+def _judge_labels(old: str, new: str, *, is_packed: bool) -> Harm:
+    if "required" in (old, new) or ("repeated" in (old, new) and is_packed):
+        return "bytes"
+    return "narrower" if old == "repeated" else "wider" if new == "repeated" else "code"
+
+
+def _judge_new_field(field: Field) -> Finding:
+    """An option can refuse the empty value, which is what programs with the old version send."""
+    if field.label == "required":
+        return f"{field.name} is new and required", "refused"
+    for name, values in _read_options(field.options).items():
+        if _DEMAND.search(f"{name} {values}") and values != ["false"] and field.label != "optional" and not field.oneof:
+            return f"{field.name} is new, and {name[:80]} may demand a value", "unknown"
+    return f"{field.name} is new", "none"
+
+
+def _collect_options(declared: Message | Enum) -> Options:
+    if isinstance(declared, Enum):
+        return declared.options
+    of_oneofs = [
+        replace(option, name=(oneof.name, *option.name)) for oneof in declared.oneofs for option in oneof.options
+    ]
+    return (*declared.options, *declared.range_options, *of_oneofs)
+
+
+def _compare_options(label: str, old: Options, new: Options) -> Iterator[Finding]:
+    before, after = _read_options(old), _read_options(new)
+    for name in list_changed_keys(before, after):
+        if _is_limit_tightened(name, before.get(name, []), after.get(name, [])):
+            yield f"{label} now has {name[:80]} {after[name][0]} instead of {before[name][0]}", "refused"
+        else:
+            yield f"{label} changed in {name[:80]}", "unknown"
+
+
+def _is_limit_tightened(name: str, old: list[str], new: list[str]) -> bool:
+    match = _LIMIT.fullmatch(name)
+    if not match or not len(old) == len(new) == 1 or not re.fullmatch(r"\d{1,20} \d{1,20}", f"{old[0]} {new[0]}"):
+        return False
+    return int(new[0]) < int(old[0]) if match[1] else int(new[0]) > int(old[0])
+
+
+def _read_options(options: Options) -> dict[str, list[str]]:
+    """Return the values that no other rule reads by their full names, so that `(a) = {b: 1}` is `(a).b = 1`."""
+    values: dict[str, list[str]] = {}
+    for option in options:
+        for steps, value in _iter_block(option) if option.kind == "block" else [(option.name, option.value)]:
+            if steps[0] not in _JUDGED_OPTIONS and all(map(has_effect, steps)):
+                values.setdefault(".".join(steps), []).append(value)
+    return values
+
+
+def _iter_block(option: Option) -> Iterator[tuple[tuple[str, ...], str]]:
+    steps = [*option.name, ""]
+    words = _BLOCK_WORDS.findall(option.value)
+    for word, following in itertools.pairwise([*words, ""]):
+        if word.isidentifier() and following in (":", "{"):
+            steps[-1] = word
+        elif word == "{":
+            yield from [(tuple(steps[:MAX_OPTION_DEPTH]), "{}")] if following == "}" else []
+            steps.append("")
+        elif word == "}":
+            steps.pop()
+        elif word not in (":", ",", ";", "[", "]"):
+            yield tuple(steps[:MAX_OPTION_DEPTH]), re.sub(r"""^["']|["'] ["']|["'] ?$""", "", word)
 
 
 def _select_options(options: Options, name: str) -> set[tuple[str, str]]:
@@ -282,6 +394,11 @@ def _compare_values(old: Enum, new: Enum) -> Iterator[Finding]:
             yield f"the value {name} was removed", "code"
         elif after[name] != number:
             yield f"{name} is now {after[name]} instead of {number}", "bytes"
+    new_options = {value.name: value.options for value in new.values}
+    for value in old.values:
+        yield from _compare_options(value.name, value.options, new_options.get(value.name, value.options))
+    if old.values and new.values and old.values[0].number != new.values[0].number:
+        yield f"the first value, which is the default, is now {new.values[0].name}", "bytes"
     for name, number in after.items():
         if name not in before:
             is_reserved = any(number in numbers for numbers in old.reserved.ranges)

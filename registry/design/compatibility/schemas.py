@@ -1,5 +1,6 @@
 """Compares the JSON Schemas of two documents. Each pair of shared schemas is compared once for each direction."""
 
+import itertools
 from collections import deque
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
@@ -14,6 +15,7 @@ from .shapes import Shape, Shapes, TooComplex
 MAX_PAIRS = 1_000_000
 """Inheritance can multiply the pairs. The largest public descriptions have less than a twentieth of this."""
 MAX_TRIAL_DEPTH = 20
+MAX_OVERLAP_TRIALS = 50_000
 MAX_PATH_LENGTH = 300
 TOO_COMPLEX = "The schema has too many combinations"
 
@@ -124,7 +126,7 @@ class SchemaComparison:
             yield Difference(f"refers to {format_list(sorted(before ^ after))}", unknown="The target is missing")
         elif pair.is_alternative or not (old.is_choice or new.is_choice):
             if not pair.is_alternative:
-                yield from compare_types(old.types, new.types)
+                yield from compare_types([old], [new])
             yield from KeywordComparer(self._old, self._new, pair.direction).compare(old, new)
         else:
             yield from self._compare_alternatives(pair)
@@ -133,7 +135,7 @@ class SchemaComparison:
         """Find for each alternative that is written one that reads it."""
         before, after = self._old.list_alternatives(pair.old), self._new.list_alternatives(pair.new)
         old_types, new_types = (frozenset[str]().union(*(form.types for form in forms)) for forms in (before, after))
-        yield from compare_types(old_types, new_types)
+        yield from compare_types(before, after)
         is_new_reader = pair.direction.is_new_reader
         writers, readers = (before, after) if is_new_reader else (after, before)
         writer_names = {writer.name for writer in writers} - {""}
@@ -156,6 +158,27 @@ class SchemaComparison:
         if pair.old.is_choice and pair.new.is_choice and was_exclusive != is_exclusive and _may_overlap(after):
             what = "must now match exactly one alternative" if is_exclusive else "can now match several alternatives"
             yield Difference(what, is_exclusive, was_exclusive)
+        elif is_new_reader and is_exclusive and "discriminator" not in pair.new.keywords:
+            yield from self._find_new_overlap(list(matches), readers, pair.direction)
+
+    def _find_new_overlap(
+        self, matches: list[tuple[Shape, Shape]], readers: list[Shape], direction: Direction
+    ) -> Iterator[Difference]:
+        """`oneOf` refuses a value that a new or changed alternative now matches as well."""
+        origins = {reader: writer for writer, reader in matches}
+        changed = [form for form in readers if form not in origins or origins[form].parts[:1] != form.parts[:1]]
+        if len(matches) * len(changed) > MAX_OVERLAP_TRIALS:
+            raise TooComplex
+        for (writer, reader), other in itertools.product(matches, changed):
+            if other is reader or not _may_match(writer, other, self._old, self._new):
+                continue
+            if other in origins and _may_match(writer, origins[other], self._old, self._old):
+                continue
+            if self._is_safe(self._get_pair(writer, other, direction, is_alternative=True)):
+                yield Difference("now matches more than one alternative of oneOf", narrows=True)
+            else:
+                yield Difference("has alternatives that may overlap", unknown="oneOf refuses a value that matches two")
+            return
 
     def _choose_reader(
         self, writer: Shape, candidates: list[Shape], writer_names: set[str], direction: Direction
@@ -214,6 +237,29 @@ def _may_overlap(alternatives: list[Shape]) -> bool:
     return len(kinds) > len(set(kinds))
 
 
+def _may_match(writer: Shape, reader: Shape, writers: Shapes, readers: Shapes) -> bool:
+    """Whether a value with only the writer's own fields may be valid for the reader."""
+    if not _may_share_values(writer, reader):
+        return False
+    if "object" not in writer.types & reader.types:
+        return True
+    is_closed = False in reader.get_all("additionalProperties")
+    if is_closed and not writer.required_names <= reader.properties.keys():
+        return False
+    return reader.required_names <= writer.required_names | writer.properties.keys() and all(
+        _may_share_values(
+            writers.build(writer.properties.get(name, [])), readers.build(reader.properties.get(name, []))
+        )
+        for name in writer.required_names | reader.required_names
+    )
+
+
+def _may_share_values(first: Shape, second: Shape) -> bool:
+    if first.values is not None and second.values is not None:
+        return not first.values.keys().isdisjoint(second.values)
+    return bool(first.implied_types & second.implied_types - {"null"})
+
+
 def _describe_alternative(alternative: Shape, *, is_new: bool) -> Difference:
     name = alternative.name or format_types(alternative.types)
     if not alternative.name and alternative.properties:
@@ -239,5 +285,6 @@ def _build_effect(pair: _Pair, difference: Difference, reaches: tuple[str, ...])
     verdict: VerdictName = "not_compared" if difference.unknown else "harmless"
     effect = Effect(verdict, subject, f"{place or 'the value'} {difference.what}", difference.unknown, reaches)
     if difference.breaks(pair.direction):
-        return replace(effect, verdict="breaking", reason=pair.direction.reason, mode=pair.direction.mode)
+        reason = difference.reason or pair.direction.reason
+        return replace(effect, verdict="breaking", reason=reason, mode=pair.direction.mode)
     return effect

@@ -10,6 +10,13 @@ from .documents import Document, as_array, as_object, has_effect, to_json
 TYPES = frozenset({"string", "number", "integer", "boolean", "null", "array", "object"})
 MAX_ALTERNATIVES = 2_000
 _NOTHING: dict[str, Any] = {"type": []}
+_IMPLIED_TYPES = {"properties": "object", "items": "array", "contentMediaType": "string", "contentEncoding": "string"}
+_NEWER_WORDS = {
+    "binary": ("contentMediaType", "application/octet-stream"),
+    "byte": ("contentEncoding", "base64"),
+    "base64": ("contentEncoding", "base64"),
+}
+"""How OpenAPI 3.1 writes these formats."""
 _NULL: dict[str, Any] = {"type": "null"}
 _CHOICES = ("oneOf", "anyOf")
 _COMPOSITION = frozenset({"$ref", "$dynamicRef", "allOf"})
@@ -32,6 +39,8 @@ class Shape:
         self.keywords: dict[str, list[Any]] = {}
         for part in parts:
             for keyword, value in part.items():
+                if keyword == "format" and isinstance(value, str):
+                    keyword, value = _NEWER_WORDS.get(value, (keyword, value))
                 self.keywords.setdefault(keyword, []).append(value)
 
     def get_all(self, keyword: str) -> list[Any]:
@@ -59,6 +68,14 @@ class Shape:
             return self.declared_types
         listed = frozenset(map(get_type, self.values.values()))
         return listed if listed <= self.declared_types else self.declared_types
+
+    @property
+    def implied_types(self) -> frozenset[str]:
+        """Authors leave out a type that other keywords make obvious."""
+        implied = frozenset(kind for keyword, kind in _IMPLIED_TYPES.items() if keyword in self.keywords)
+        if self.types != TYPES or "type" in self.keywords or not implied:
+            return self.types
+        return implied | {"null"} if self.is_nullable else implied
 
     @cached_property
     def values(self) -> dict[str, Any] | None:
@@ -125,6 +142,27 @@ class Shapes:
                     return self._names.get(id(part), "")
         return ""
 
+    def list_subtypes(self, shape: Shape) -> dict[str, str]:
+        """Return the references of the shared schemas that include a shape with a discriminator, by their names."""
+        parent = self._discriminated.get(shape.name, ("", shape))[1]
+        part_ids = set(map(id, parent.parts))
+        return {
+            name: reference
+            for name, (reference, other) in self._discriminated.items()
+            if part_ids < set(map(id, other.parts))
+        }
+
+    @cached_property
+    def _discriminated(self) -> dict[str, tuple[str, Shape]]:
+        shapes = {}
+        for holder in ("#/components/schemas", "#/definitions", "#/$defs"):
+            for name in as_object(self.document.find_target(holder)):
+                reference = f"{holder}/{name.replace('~', '~0').replace('/', '~1')}"
+                shape = self.build([{"$ref": reference}])
+                if "discriminator" in shape.keywords:
+                    shapes[name] = reference, shape
+        return shapes
+
     def _intern(self, parts: Iterable[Part], name: str) -> Shape:
         by_id = {id(part): part for part in parts}
         key = tuple(by_id)
@@ -141,6 +179,8 @@ class Shapes:
         for schema, name in pending:
             if schema is False:
                 parts.append(_NOTHING)
+            elif not isinstance(schema, dict | bool | None):
+                parts.append({"what stands for a schema": schema})
             if not isinstance(schema, dict) or id(schema) in seen:
                 continue
             seen.add(id(schema))

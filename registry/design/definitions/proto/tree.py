@@ -216,6 +216,8 @@ class ProtoFile:
     extends: tuple[Field, ...] = ()
     options: Options = ()
     package_position: Position = START
+    path: str = ""
+    """Empty for the main file."""
 
     def walk(self) -> Iterator[Message]:
         """Yield every message, followed by those nested in it."""

@@ -6,19 +6,31 @@ from collections.abc import Iterator
 from typing import Any
 
 from registry.design.compatibility.access import Credential, Security, expand_address
-from registry.design.compatibility.documents import Document
+from registry.design.compatibility.documents import Document, to_json
 from registry.design.compatibility.effects import EVENT, REQUEST, WEBHOOK
 from registry.design.compatibility.http import HttpApi, HttpOperation
 from registry.design.compatibility.messages import Channel, Message, MessageApi, Payload
+from registry.design.compatibility.rest import Judged, judge_as, select_rest
 
 from ..base import DescribedApi, Path
 from ..coercion import as_dict, as_list, as_text
 from ..reading.source import Source
 from ..report import ImportReport
 from .messages import Messages, Use, choose_name
-from .paths import Operation, iter_callbacks, select_operations
+from .paths import OTHER_VERBS, VERBS, Operation, iter_callbacks, select_operations
 from .schemas import Schemas
 from .swagger import upgrade_operation
+
+_OPENAPI = judge_as(object, "openapi info paths webhooks x-webhooks components servers security")
+_SWAGGER = judge_as(object, "swagger host basePath consumes produces parameters responses securityDefinitions")
+_UNREAD_OPERATIONS = (*OTHER_VERBS, "additionalOperations")
+_PATH = judge_as(object, " ".join((*VERBS, *_UNREAD_OPERATIONS, "parameters servers")))
+_SERVER = judge_as(object, "name url host pathname protocol variables security")
+_ASYNCAPI = judge_as(object, "asyncapi info servers channels operations components defaultContentType")
+_CHANNEL = judge_as(object, "address messages parameters servers bindings publish subscribe")
+_USE = judge_as(object, "operationId action channel message messages reply traits bindings security headers")
+_PAYLOAD = judge_as(object, "schema schemaFormat")
+_VARIABLE = judge_as(object, "schema enum default")
 
 
 def _build_document(source: Source) -> Document:
@@ -38,7 +50,32 @@ def build_http_api(source: Source, operations: list[Operation], only: tuple[str,
         ]
         if id(operation) not in selected_ids:
             unselected.add(parent.name)
-    return DescribedApi(HttpApi(_build_document(source), converted), frozenset(unselected))
+    return DescribedApi(HttpApi(_build_document(source), converted, _collect_http_rest(source)), frozenset(unselected))
+
+
+def _collect_http_rest(source: Source) -> dict[str, Any]:
+    rest = select_rest(source.value, _OPENAPI | _SWAGGER if "swagger" in source.value else _OPENAPI)
+    if "host" in source.value and len(as_list(rest.get("schemes"))) == 1:
+        del rest["schemes"]  # It is part of the address.
+    for path, raw in as_dict(source.value.get("paths")).items():
+        item = as_dict(source.follow(raw))
+        rest |= {} if path.startswith("/") else {path: raw}
+        rest |= {f"{verb} of {path}": item[verb] for verb in _UNREAD_OPERATIONS if verb in item}
+    return rest
+
+
+def _collect_rest(label: str, parts: list[Any], judged: Judged) -> dict[str, Any]:
+    """Return the different values that these parts have for keywords without a rule."""
+    rest: dict[str, dict[str, Any]] = {}
+    for part in parts:
+        for keyword, value in select_rest(as_dict(part), judged).items():
+            rest.setdefault(f"{keyword} of {label}", {})[to_json(value)] = value
+    return {keyword: [values[text] for text in sorted(values)] for keyword, values in rest.items()}
+
+
+def _collect_server_rest(servers: list[Any]) -> dict[str, Any]:
+    variables = [variable for server in servers for variable in as_dict(as_dict(server).get("variables")).values()]
+    return _collect_rest("a server", servers, _SERVER) | _collect_rest("a variable", variables, _VARIABLE)
 
 
 def _convert_operation(original: Operation, source: Source, parent: str = "") -> HttpOperation:
@@ -50,6 +87,7 @@ def _convert_operation(original: Operation, source: Source, parent: str = "") ->
         for server in map(as_dict, servers)
         for address in expand_address(as_text(server.get("url")), server.get("variables"))
     ]
+    rest = select_rest(as_dict(operation.item), _PATH) | _collect_server_rest(servers)
     return HttpOperation(
         operation.verb.upper(),
         operation.name or operation.template,
@@ -57,6 +95,7 @@ def _convert_operation(original: Operation, source: Source, parent: str = "") ->
         operation.list_parameters(source),
         [operation.template] if parent else addresses,
         _read_security(operation.value.get("security", inherited.get("security")), source),
+        rest | {"query": operation.template.partition("?")[2]},
         is_webhook=bool(operation.name),
         parent=parent,
     )
@@ -104,22 +143,34 @@ class MessageApiBuilder:
     ) -> None:
         action = "send" if use.sends else "receive"
         operation = self._apply_traits(use.operation)
-        parameters = as_dict(value.get("parameters"))
+        declared = as_dict(value.get("parameters"))
+        parameters = [self._document.follow_object(declared.get(name)) for name in re.findall(r"\{([^}]*)\}", address)]
         securities = [operation.get("security"), *(server.get("security") for server in servers)]
         channel = Channel(
             address,
             action,
             {},
             self._merge_bindings(value.get("bindings"), operation.get("bindings")),
-            [self._read_parameter(parameters.get(name)) for name in re.findall(r"\{([^}]*)\}", address)],
+            list(map(_read_parameter, parameters)),
             list(itertools.chain.from_iterable(map(_list_addresses, servers))),
             _read_security(securities[0] or [way for ways in securities for way in as_list(ways)], self._source),
+            select_rest(value, _CHANNEL)
+            | _collect_server_rest(servers)
+            | _collect_rest("a parameter", parameters, _VARIABLE)
+            | _collect_rest("the operation", [operation], _USE)
+            | _collect_rest("the reply", [self._document.follow(operation.get("reply"))], _USE),
         )
-        messages = self._channels.setdefault((address, action), channel).messages
+        first = self._channels.setdefault((address, action), channel)
+        if first is not channel and (channel.bindings, channel.security, channel.rest) != (
+            first.bindings,
+            first.security,
+            first.rest,
+        ):
+            first.rest.setdefault("a further operation", []).append([channel.bindings, securities[0], channel.rest])
         directions = ((WEBHOOK if use.sends else REQUEST),) if is_socket else EVENT
         for raw, raw_path in use.messages:
             key, name, message, payload = self._read_message(raw, raw_path, use)
-            messages[key] = Message(name, payload, message, directions)
+            first.messages[key] = Message(name, payload, message, directions)
 
     def finish(self, selected_addresses: set[str]) -> DescribedApi:
         channels = list(self._channels.values())
@@ -127,12 +178,18 @@ class MessageApiBuilder:
         for channel in channels:
             used = {channel.address, *(message.name for message in channel.messages.values())}
             names[channel.address in selected_addresses] |= used
-        return DescribedApi(MessageApi(self._document, channels), frozenset(names[False] - names[True]))
+        api = MessageApi(self._document, channels, select_rest(self._source.value, _ASYNCAPI))
+        return DescribedApi(api, frozenset(names[False] - names[True]))
 
     def _read_message(self, raw: Any, raw_path: Path, use: Use) -> tuple[str, str, dict[str, Any], Payload | None]:
         target, path = self._source.follow_with_path(raw, raw_path)
         message = {"contentType": self._source.value.get("defaultContentType")} | self._apply_traits(as_dict(target))
         name = self._messages.events.get(path, {}).get("name") or choose_name(message, path, use)
+        holder = self._document.follow_object(message.get("payload"))
+        message |= _collect_rest("the payload", [holder] if "schemaFormat" in holder else [], _PAYLOAD)
+        message |= _collect_rest(
+            "the correlation ID", [self._document.follow(message.get("correlationId"))], {"location": str}
+        )
         key = as_text(message.get("name") or message.get("messageId")) or "".join(map(str, path[-1:]))
         return key, name, message, self._messages.find_payload(message, path)[0]
 
@@ -151,12 +208,17 @@ class MessageApiBuilder:
         merged: dict[str, Any] = {}
         for layer in layers:
             for protocol, binding in self._document.follow_object(layer).items():
-                merged[protocol] = merged.get(protocol, {}) | self._document.follow_object(binding)
+                merged[protocol] = merged.get(protocol, {}) | (
+                    self._document.follow_object(binding) if isinstance(binding, dict) else {"binding": binding}
+                )
         return merged
 
-    def _read_parameter(self, raw: Any) -> Any:
-        parameter = self._document.follow_object(raw)
-        return parameter.get("schema") or {name: parameter[name] for name in ("enum",) if name in parameter}
+
+def _read_parameter(parameter: dict[str, Any]) -> Any:
+    """In AsyncAPI 3, every parameter is a string."""
+    return parameter.get("schema") or {"type": "string"} | {
+        name: parameter[name] for name in ("enum", "default") if name in parameter
+    }
 
 
 def _list_addresses(server: dict[str, Any]) -> Iterator[str]:

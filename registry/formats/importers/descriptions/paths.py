@@ -41,6 +41,8 @@ class Operation:
     """The servers of the operation, or else of its path, with their locations."""
     name: str = ""
     """The name of a webhook or callback."""
+    item: dict[str, Any] | None = None
+    """The path item around it."""
 
     def list_parameters(self, source: Source) -> list[dict[str, Any]]:
         """Return the parameters of the path and the operation. Those of the operation take precedence."""
@@ -67,7 +69,8 @@ def iter_callbacks(operation: Operation, schemas: Schemas, report: ImportReport)
         items, callback_path = schemas.follow(raw, (*operation.path, "callbacks", name))
         for callback in _OperationFinder(as_dict(items), callback_path, schemas, report).all():
             match = re.fullmatch(r"(?:\{[^}]*\}|https?://[^/?]*)(/[^?${]*)(?:\?.*)?", callback.name)
-            yield replace(callback, name=name, template=match[1] if match else "")
+            item = as_dict(callback.item) | {"address": callback.name}
+            yield replace(callback, name=name, template=match[1] if match else "", item=item)
 
 
 class _OperationFinder:
@@ -126,7 +129,7 @@ class _OperationFinder:
                 )
                 shared = tuple(as_list(self.schemas.follow(item.get("parameters"), path)[0]))
                 template, webhook_name = (name, "") if self.has_paths else ("", name)
-                yield Operation(verb, template, value, operation_path, shared, servers, webhook_name)
+                yield Operation(verb, template, value, operation_path, shared, servers, webhook_name, item)
 
     def iter_verbs(self, name: str, item: dict[str, Any], path: Path) -> Iterator[tuple[str, str, Any, Path]]:
         """Yield each method as written, with its operation and the operation's location."""

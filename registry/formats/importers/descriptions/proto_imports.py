@@ -1,7 +1,7 @@
 """Follows the imports of a .proto file, and joins the files of one package to a single source."""
 
 import re
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from registry.design.definitions import proto
 from registry.design.definitions.syntax_problems import ParseError
@@ -36,7 +36,7 @@ def read_with_imports(text: str, main: MainFile | None) -> list[ProtoSource]:
 
 def _parse(path: str, text: str) -> ProtoSource:
     try:
-        return ProtoSource(path, text, proto.parse(text))
+        return ProtoSource(path, text, replace(proto.parse(text), path=path))
     except ParseError as error:
         refuse(str(error), error.problem.fix, path)
 

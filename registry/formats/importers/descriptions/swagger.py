@@ -1,7 +1,10 @@
 """Converts the parts of Swagger 2.0 that differ from OpenAPI 3."""
 
+from collections.abc import Collection
 from dataclasses import replace
 from typing import Any
+
+from registry.design.compatibility.documents import has_effect
 
 from ..coercion import as_dict, as_list, as_text
 from ..reading.source import Source
@@ -9,6 +12,7 @@ from .paths import Operation
 
 FLOWS = {"application": "clientCredentials", "accessCode": "authorizationCode"}
 NON_SCHEMA_KEYS = ("name", "in", "required", "collectionFormat", "allowEmptyValue")
+STYLES = {"ssv": "spaceDelimited", "pipes": "pipeDelimited", "tsv": "tabDelimited"}
 
 
 def upgrade(source: Source) -> None:
@@ -43,17 +47,17 @@ def upgrade_operation(operation: Operation, source: Source) -> Operation:
     value = dict(operation.value)
     parameters = operation.list_parameters(source)
     value["parameters"] = [
-        parameter if "$ref" in parameter else parameter | {"schema": _extract_schema(parameter)}
-        for parameter in parameters
-        if parameter.get("in") not in ("body", "formData")
+        _convert_parameter(parameter) for parameter in parameters if parameter.get("in") not in ("body", "formData")
     ]
-    consumes, produces = (as_list(value.get(name, source.value.get(name))) for name in ("consumes", "produces"))
+    consumes, produces = (as_list(value.pop(name, source.value.get(name))) for name in ("consumes", "produces"))
     if form := [parameter for parameter in parameters if parameter.get("in") == "formData"]:
-        value["requestBody"] = {
-            "content": _build_content(consumes or ["application/x-www-form-urlencoded"], _build_form_body(form))
+        content = _build_content(consumes or ["application/x-www-form-urlencoded"], _build_form_body(form))
+        formats = {
+            as_text(field.get("name")): field["collectionFormat"] for field in form if "collectionFormat" in field
         }
+        value["requestBody"] = {"content": content, "collectionFormat": formats or None}
     for body in (parameter for parameter in parameters if parameter.get("in") == "body"):
-        value["requestBody"] = body | {"content": _build_content(consumes, body)}
+        value["requestBody"] = _omit(body, ("name", "in", "schema")) | {"content": _build_content(consumes, body)}
     responses = as_dict(source.follow(value.get("responses")))
     value["responses"] = {
         status: _convert_response(response, produces, source) for status, response in responses.items()
@@ -63,17 +67,35 @@ def upgrade_operation(operation: Operation, source: Source) -> Operation:
 
 def _convert_response(raw: Any, media_types: list[Any], source: Source) -> Any:
     response = source.follow(raw)
-    if isinstance(response, dict) and ("schema" in response or "examples" in response):
-        return response | {"content": _build_content(media_types, response)}
-    return response
+    if not isinstance(response, dict):
+        return response
+    headers = {name: _convert_parameter(as_dict(header)) for name, header in as_dict(response.get("headers")).items()}
+    converted = _omit(response, ("schema",)) | ({"headers": headers} if headers else {})
+    if "schema" in response or "examples" in response:
+        converted["content"] = _build_content(media_types, response)
+    return converted
 
 
-def _extract_schema(parameter: dict[str, Any]) -> dict[str, Any]:
-    return {name: value for name, value in parameter.items() if name not in NON_SCHEMA_KEYS}
+def _convert_parameter(parameter: dict[str, Any]) -> dict[str, Any]:
+    if "$ref" in parameter:
+        return parameter
+    schema = _omit(parameter, NON_SCHEMA_KEYS)
+    converted = _omit(parameter, ["collectionFormat", *filter(has_effect, schema)]) | {"schema": schema}
+    separator = as_text(parameter.get("collectionFormat"))
+    if parameter.get("type") == "array":
+        converted |= {"style": STYLES.get(separator), "explode": separator == "multi"}
+    return converted
+
+
+def _omit(value: dict[str, Any], names: Collection[str]) -> dict[str, Any]:
+    return {name: field for name, field in value.items() if name not in names}
 
 
 def _build_form_body(fields: list[dict[str, Any]]) -> dict[str, Any]:
-    schema = {"type": "object", "properties": {as_text(field.get("name")): _extract_schema(field) for field in fields}}
+    schema = {
+        "type": "object",
+        "properties": {as_text(field.get("name")): _omit(field, NON_SCHEMA_KEYS) for field in fields},
+    }
     required = [as_text(field.get("name")) for field in fields if field.get("required") is True]
     return {"schema": schema | ({"required": required} if required else {})}
 

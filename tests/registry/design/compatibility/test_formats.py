@@ -90,7 +90,7 @@ def test_proto_without_a_service_becomes_events_that_protect_their_bytes():
     imported = importers.read(old, "a.proto")
     assert [(event["name"], event["proto_schema"]) for event in imported.document["events"]] == [("Shipped", old)]
     assert summarize(compare_texts(old, old.replace("int32", "int64").replace("string", "double"), "a.proto")) == [
-        ("harmless", "Shipped: count is now int64 instead of int32", "Shipped"),
+        ("breaking", "Shipped: count is now int64 instead of int32", "Shipped"),
         ("breaking", "Place: city is now double instead of string", "Shipped"),
     ]
 

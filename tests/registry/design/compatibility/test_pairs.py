@@ -9,12 +9,13 @@ from registry.design.compatibility import find_worst
 from tests.registry.design.compatibility.comparing import compare_texts
 
 PAIRS = json.loads(Path(__file__).with_name("pairs.json").read_text())
+VERDICTS = {True: "breaking", None: "not_compared", False: "harmless"}
 
 
 @pytest.mark.parametrize("pair", PAIRS, ids=[pair["name"] for pair in PAIRS])
 def test_pair_gets_its_verdict(pair):
     effects = compare_texts(pair["old"], pair["new"], pair["filename"])
-    assert find_worst(effects) == ("breaking" if pair["breaking"] else "harmless"), effects
+    assert find_worst(effects) == VERDICTS[pair["breaking"]], effects
 
 
 @pytest.mark.parametrize("pair", PAIRS, ids=[pair["name"] for pair in PAIRS])
