@@ -13,6 +13,7 @@ from registry.design.diff.changes import list_fields
 from registry.design.record import SECTIONS, DesignRecord, labels, pointers
 from registry.design.record.base import Part
 from registry.design.record.documents import dump
+from registry.services.authoring.verdicts import apply_enum_rule
 
 MAX_CHANGES = 100
 """The maximum number of changes on a page."""
@@ -114,7 +115,7 @@ def build_comparison(
     A page that shows a `verdict` passes it. Otherwise the effects of changed schemas are listed among the consequences.
     """
     changes = compare(before, after)
-    judged = verdict or judge_records(before, after, changes=changes)
+    judged = verdict or apply_enum_rule(judge_records(before, after, changes=changes))
     breaking = {id(change) for change in changes if judged.get_for_change(change) == "breaking"}
     matching = [
         change

@@ -27,7 +27,7 @@ class OrganisationForm(forms.Form):
 
 
 class RulesForm(forms.Form):
-    """How much a change of wording and a first record need."""
+    """How much a change of wording, a first record and a new value of an enum need."""
 
     has_wording_rule = forms.BooleanField(
         required=False,
@@ -39,6 +39,11 @@ class RulesForm(forms.Form):
         label="Require completeness by criticality",
         help_text="What isn't stated is then an error or a warning instead of a checklist, and warnings need a "
         "justification also when working alone.",
+    )
+    has_open_enums = forms.BooleanField(
+        required=False,
+        label="Enums are open",
+        help_text="Consumers have to accept values that they don't know, so a new one in a response is harmless.",
     )
 
 

@@ -307,6 +307,8 @@ class Review(models.Model):
     changed_fields = models.PositiveIntegerField(null=True)
     is_breaking = models.BooleanField(null=True)
     is_fully_compared = models.BooleanField(null=True)
+    has_open_enums = models.BooleanField(default=False, db_default=False)
+    """Whether new values of an enum were harmless when the round was submitted."""
     dispute = models.TextField(blank=True, default="", db_default="")
     """Why the author thinks that the change breaks no consumer, against the verdict."""
     requirement = models.JSONField(default=build_default_requirement)

@@ -130,7 +130,7 @@ LABELS: dict[str, str] = {
     "organisation.set_up": "Organisation set up",
     "organisation.changed": "Organisation changed",
     "organisation.review_mode_changed": "Review mode changed",
-    "organisation.rules_changed": "Rule for wording or completeness changed",
+    "organisation.rules_changed": "Rule for wording, completeness or enums changed",
     "view.saved": "Shared view saved",
     "view.changed": "Shared view changed",
     "view.deleted": "Shared view deleted",

@@ -44,6 +44,7 @@ MAX_PATHS_SEEN = 500
 RESTARTED_FIELDS = (
     *("integration", "revision", "submitted_by", "document", "format", "content_hash", "section_hashes"),
     *("change_note", "findings", "justifications", "changed_fields", "is_breaking", "is_fully_compared", "dispute"),
+    "has_open_enums",
 )
 """What the new round of a restarted review takes from the old one."""
 

@@ -112,6 +112,7 @@ def _measure_change(base: Revision | None, revision: Revision, verdict: verdicts
         "changed_fields": sum(change.kind != "reformatted" for change in changes),
         "is_breaking": bool(verdict.breaking),
         "is_fully_compared": not verdict.not_compared,
+        "has_open_enums": verdict.has_open_enums,
     }
 
 

@@ -98,11 +98,15 @@ def change(*, name: str | None = None, review_mode: str | None = None, by: Perso
 
 
 @transaction.atomic
-def set_rules(*, has_wording_rule: bool, requires_completeness: bool, by: Person) -> None:
-    """Turn the rule for wording and required completeness on or off. Open reviews keep their signers and findings."""
+def set_rules(*, has_wording_rule: bool, requires_completeness: bool, has_open_enums: bool = False, by: Person) -> None:
+    """Turn the rules for wording, completeness and enums on or off. Open reviews keep signers, findings and verdict."""
     permissions.require_organisation_editor(by)
     organisation, _ = Organisation.objects.select_for_update().get_or_create(pk=1)
-    after = {"has_wording_rule": has_wording_rule, "requires_completeness": requires_completeness}
+    after = {
+        "has_wording_rule": has_wording_rule,
+        "requires_completeness": requires_completeness,
+        "has_open_enums": has_open_enums,
+    }
     before = {name: getattr(organisation, name) for name in after}
     if before != after:
         Organisation.objects.update(**after)
