@@ -44,15 +44,15 @@ def _get_sort_key(location: Path) -> list[tuple[bool, int, str]]:
 def _remove(document: Any, location: Path) -> str:
     """Remove the value at `location`. If it is a list that is too long, remove only its end, and name those items."""
     node = document
-    for step in location[:-1]:
-        if not _has_step(node, step) or not isinstance(node[step], dict | list):
-            _delete(node, step)
-            return ""
+    for position, step in enumerate(location, 1):
+        if not _has_step(node, step):
+            break
+        if position == len(location) and isinstance(node[step], list) and len(node[step]) > MAX_LIST_LENGTH:
+            return _shorten(node[step])
+        if position == len(location) or not isinstance(node[step], dict | list):
+            del node[step]
+            break
         node = node[step]
-    last = location[-1]
-    if _has_step(node, last) and isinstance(node[last], list) and len(node[last]) > MAX_LIST_LENGTH:
-        return _shorten(node[last])
-    _delete(node, last)
     return ""
 
 
@@ -67,8 +67,3 @@ def _has_step(node: Any, step: str | int) -> bool:
     if isinstance(step, int):
         return isinstance(node, list) and step < len(node)
     return isinstance(node, dict) and step in node
-
-
-def _delete(node: Any, step: str | int) -> None:
-    if _has_step(node, step):
-        del node[step]

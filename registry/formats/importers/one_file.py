@@ -42,7 +42,8 @@ def read(
     """
     readable = _ensure_readable(text)
     cleaned = strip_code_fence(characters.remove_hidden(readable))
-    importer = _choose_importer(cleaned, filename, format)
+    requested = next((importer for importer in IMPORTERS if importer.name == format), None)
+    importer = requested or detect_importer(cleaned, filename, IMPORTERS)
     if len(cleaned) > importer.max_length:
         message = f"is {len(cleaned):,} characters long; the limit for this format is {importer.max_length:,}"
         refuse(message, "Leave out what is not needed.")
@@ -55,11 +56,6 @@ def read(
 
 def get_label(name: str) -> str:
     return next((importer.label for importer in IMPORTERS if importer.name == name), name)
-
-
-def _choose_importer(text: str, filename: str, name: str | None) -> Importer:
-    requested = next((importer for importer in IMPORTERS if importer.name == name), None)
-    return requested or detect_importer(text, filename, IMPORTERS)
 
 
 def report_hidden_characters(text: str) -> Iterator[Note]:
@@ -75,11 +71,8 @@ def report_hidden_characters(text: str) -> Iterator[Note]:
 def _ensure_readable(text: str) -> str:
     if match := _HIDDEN.search(text):
         line_number, column = text.count("\n", 0, match.start()) + 1, match.start() - text.rfind("\n", 0, match.start())
-        message = (
-            f"line {line_number}, column {column}: contains a character that cannot be displayed "
-            f"(U+{ord(match[0]):04X})"
-        )
-        refuse(message, "Remove it.")
+        message = f"contains a character that cannot be displayed (U+{ord(match[0]):04X})"
+        refuse(f"line {line_number}, column {column}: {message}", "Remove it.")
     return text.removeprefix("\ufeff")
 
 

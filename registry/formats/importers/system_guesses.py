@@ -44,18 +44,13 @@ def apply_sides(
 def _build_parties(
     document: Values, guessed: Sides, sides: Sides, system_details: Mapping[str, Mapping[str, str]]
 ) -> Iterator[Values]:
-    described_party: Values = next(
-        (party for party in document.get("parties", []) if party.get("system") == guessed.own), {}
-    )
-    for role in OPPOSITE:
-        system = sides.provider if role == "provider" else sides.consumer
+    contacts = {party.get("system"): party.get("contact") for party in reversed(document.get("parties", []))}
+    for role, system in (("provider", sides.provider), ("consumer", sides.consumer)):
+        party = {"role": role, "system": system}
+        if role == sides.described and contacts.get(guessed.own):
+            party["contact"] = contacts[guessed.own]
         if system:
-            contact = (
-                {"contact": described_party["contact"]}
-                if role == sides.described and described_party.get("contact")
-                else {}
-            )
-            yield {"role": role, "system": system, **contact, **system_details.get(system, {})}
+            yield party | dict(system_details.get(system, {}))
 
 
 def _update_contract(contract: Values, guessed: Sides, sides: Sides, *, is_swapped: bool) -> Values:

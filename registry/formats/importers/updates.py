@@ -42,11 +42,8 @@ def rename_contract(document: Values, name: str) -> Values:
         return document
     old = contracts[0].get("name")
     names = {old: name, f"{old}-webhooks": f"{name[:90]}-webhooks"}
-    return document | {
-        "contracts": [
-            contract | {"name": names.get(contract.get("name"), contract.get("name"))} for contract in contracts
-        ]
-    }
+    renamed = [contract | {"name": names.get(contract.get("name"), contract.get("name"))} for contract in contracts]
+    return document | {"contracts": renamed}
 
 
 def apply_update(record: Values, old: Values, new: Values) -> UpdateResult:

@@ -77,15 +77,10 @@ def parse_name(text: str | None) -> str | None:
 
 
 def find_exact_choice(kind: Any, text: str) -> str | None:
-    normalized = re.sub(r"\s+", " ", text).strip().lower()
-    return next(
-        (
-            str(choice)
-            for choice in get_args(kind)
-            if normalized in (choice.lower(), labels.format_choice(choice).lower())
-        ),
-        None,
-    )
+    normalized = " ".join(text.lower().split())
+    choices: tuple[str, ...] = get_args(kind)
+    matches = (choice for choice in choices if normalized in (choice.lower(), labels.format_choice(choice).lower()))
+    return next(matches, None)
 
 
 def find_choice(options: Iterable[str], text: str) -> str | None:
