@@ -10,7 +10,7 @@ MAX_PAIRS = 100
 MAX_VALUE_LENGTH = 1_000
 """The maximum length, in characters, of a value that is parsed for numbers and words."""
 EMPTY = "&#8203;"
-_HEADING = re.compile(r"(#{1,6})\s(.*)")
+_HEADING = re.compile(r" {0,3}(#{1,6})\s(.*)")
 _TITLE = re.compile(r"(?:(\d+(?:\.\d+)*)(?:\\?[.)])?\s+)?(.*)", re.DOTALL)
 _ANCHOR = re.compile(r"(?<!\\)\{#[^{}]*\}$")
 _UNDERLINE = re.compile(r" {0,3}(?:(={3,})|-{3,})\s*")
@@ -21,6 +21,8 @@ _RULE = re.compile(r"\|?\s*:?-{2,}:?\s*(?:\|\s*:?-{2,}:?\s*)*\|?")
 _CELL = re.compile(r"((?:\\.|[^\\|])*)(?:\||$)")
 _ITEM = re.compile(r"((?:\\.|&#?\w{1,31};|<(?!br\s*/?>)|[^\\,;<\n])*)(?:[,;\n]|<br\s*/?>|$)")
 _MARKED = re.compile(r"\\([!-/:-@\[-`{-~])|(<br\s*/?>)|&(?:#\d{1,7}|#[xX][0-9a-fA-F]{1,6}|[A-Za-z]\w{1,31});")
+_ADDRESS = re.compile(r"(?<!\\)(?:<(https?://[^\s<>]+|[\w.+-]+@[\w.-]+)>|\[([^\s\[\]]+)\]\((?:mailto:)?\2/?\))")
+_FORMATTED = re.compile(r"\\.|`([^`]+)`|(\*{2,6}|\b__)(.+?)\2|(?<!!)\[([^\[\]]+)\]\([^()]*\)")
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,42 +89,34 @@ BlockFinder = Callable[[list[str], int], tuple[list[Block], int] | None]
 """A function that looks for further blocks at a line, and returns them with the number of the line after them."""
 
 
-def split_blocks(text: str, find_extra: BlockFinder = lambda lines, index: None) -> Iterator[Block]:
+def split_blocks(text: str, find_extra: BlockFinder) -> Iterator[Block]:
     lines = text.split("\n")
     index = 0
     front_matter_end = _find_front_matter_end(lines)
     while index < len(lines):
         line = lines[index].rstrip()
+        next_line = lines[index + 1] if index + 1 < len(lines) else ""
         if fence := _FENCE.fullmatch(line):
             end = _find_fence_end(lines, index + 1, fence[1])
             first = next((number for number in range(index + 1, end) if lines[number].strip()), end)
             code = "\n".join(lines[first:end]).strip()
             yield Fence(index + 1, fence[2].lower(), code, fence[3].strip(), min(end + 1, len(lines)), first + 1)
             index = end + 1
-        elif (
-            "|" in line
-            and index + 1 < len(lines)
-            and "-" in lines[index + 1]
-            and _RULE.fullmatch(lines[index + 1].strip())
-        ):
+        elif "|" in line and _RULE.fullmatch(next_line.strip()):
             end = index + 2
             while end < len(lines) and "|" in lines[end]:
                 end += 1
             rows = tuple((number + 1, _split_cells(lines[number])) for number in range(index + 2, end))
             yield Table(index + 1, tuple(strip_markdown(cell) for cell in _split_cells(line)), rows, has_rule=True)
             index = end
-        elif (
-            line.strip()
-            and front_matter_end < index < len(lines) - 1
-            and (underline := _UNDERLINE.fullmatch(lines[index + 1]))
-        ):
+        elif line and index > front_matter_end and (underline := _UNDERLINE.fullmatch(next_line)):
             yield _parse_heading(index + 1, 1 if underline[1] else 2, line.strip())
             index += 2
         elif line and (extra := find_extra(lines, index)):
             yield from extra[0]
             index = extra[1]
         else:
-            yield from _parse_line(_strip_line_break(line.strip()), index + 1)
+            yield from _parse_line(_strip_line_break(line), index + 1)
             index += 1
 
 
@@ -152,15 +146,15 @@ def _parse_heading(number: int, level: int, raw: str) -> Heading:
         inner = text.removeprefix(mark).removesuffix(mark)
         text = inner if len(inner) == len(text) - 2 * len(mark) and mark not in inner else text
     title = _TITLE.fullmatch(text.strip())
-    if title is None:
-        return Heading(number, level, "", "")
-    return Heading(number, level, title[1] or "", title[2] or "")
+    assert title is not None
+    return Heading(number, level, title[1] or "", title[2])
 
 
-def _parse_line(line: str, number: int) -> Iterator[Block]:
+def _parse_line(indented_line: str, number: int) -> Iterator[Block]:
+    line = indented_line.strip()
     if not line or re.fullmatch(r"[-*_]{3,}", line):
         return
-    if heading := _HEADING.fullmatch(line):
+    if heading := _HEADING.fullmatch(indented_line):
         yield _parse_heading(number, len(heading[1]), heading[2])
     elif pairs := list(parse_pairs(line, number)):
         yield from pairs
@@ -179,24 +173,16 @@ def parse_pairs(line: str, number: int) -> Iterator[Pair]:
             value = start[match.end() : end].strip()
             yield Pair(number, match[1].strip(), value.removesuffix(" |") if end < len(start) else value)
         return
-    parts = _split(line, " | ")
-    for part in parts:
-        pair_match = _PAIR.fullmatch(part.strip())
-        if pair_match is None:
-            return
-        yield Pair(number, pair_match[1].strip(), (pair_match[2] or "").strip(), line if len(parts) == 1 else "")
-
-
-def _split(line: str, sign: str) -> list[str]:
-    """Split `a: 1 | b: 2` into two if both have labels. Alternatives such as `Type: x | y` stay together."""
-    parts = line.split(sign)
-    return parts if all(_PAIR.fullmatch(part.strip()) for part in parts) else [line]
+    # `a: 1 | b: 2` are two values, but alternatives such as `Type: x | y` stay together.
+    parts = [_PAIR.fullmatch(part.strip()) for part in line.split(" | ")]
+    pairs = parts if all(parts) else [_PAIR.fullmatch(line.strip())]
+    for pair in filter(None, pairs):
+        yield Pair(number, pair[1].strip(), (pair[2] or "").strip(), line if len(pairs) == 1 else "")
 
 
 def _split_cells(row: str) -> tuple[str, ...]:
     inner = row.strip().removeprefix("|")
-    cells = [match[1].strip() for match in _CELL.finditer(inner) if match[0]]
-    return tuple(cells)
+    return tuple(match[1].strip() for match in _CELL.finditer(inner) if match[0])
 
 
 def to_short_text(raw: str) -> str:
@@ -212,7 +198,17 @@ def strip_markdown(raw: str) -> str:
         if len(text) > 2 * len(mark) and text.startswith(mark) and text.endswith(mark):
             inner = text[len(mark) : -len(mark)]
             text = inner if mark[0] not in inner and not inner.endswith("\\") else text
-    return _MARKED.sub(_unescape, text).strip()
+    # Word turns every address into a link.
+    return _MARKED.sub(_unescape, _ADDRESS.sub(r"\1\2", text)).strip()
+
+
+def to_plain_text(raw: str) -> str:
+    """Return the beginning of a heading or line on one line, also without the formatting of single words."""
+    return " ".join(strip_markdown(_FORMATTED.sub(_unformat, raw[:MAX_VALUE_LENGTH])).split())
+
+
+def _unformat(match: re.Match[str]) -> str:
+    return match[1] or _FORMATTED.sub(_unformat, match[3] or match[4] or "") or match[0]
 
 
 def _unescape(match: re.Match[str]) -> str:

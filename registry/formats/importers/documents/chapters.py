@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from ..base import Group
 from ..reading.files import refuse
-from .blocks import Heading, strip_markdown
+from .blocks import Heading, to_plain_text
 from .headings import NAMED_HEADING, NUMBERS, find_place, normalize_label
 
 MIN_NUMBERED_HEADINGS = 4
@@ -45,7 +45,7 @@ def follows_template(headings: Sequence[Heading], marked_headings: Sequence[Head
 
 
 def format_title(heading: Heading) -> str:
-    return " ".join(strip_markdown(f"{heading.number} {heading.title}").split())
+    return to_plain_text(f"{heading.number} {heading.title}")
 
 
 def find_title(headings: Sequence[Heading]) -> Heading | None:

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Callable
 
-from .blocks import MAX_VALUE_LENGTH, Block, Fence, Table, Text
+from .blocks import MAX_VALUE_LENGTH, Block, Fence, Table, Text, strip_markdown
 
 _LENGTH = r"\S+(?: (?:ms|s|sec|min|h|(?:second|minute|hour|day|week|month)s?))?"
 _CHANNEL = r"(?:PagerDuty|Slack|E-?mail|Webhook)(?: [#a-z{]\S*)?"
@@ -30,6 +30,7 @@ TABLES: dict[str, str] = {
 _HEADS = {" ".join(head.split("|")).lower(): (tuple(head.split("|")), re.compile(row)) for head, row in TABLES.items()}
 _FIRST = frozenset(head.partition("|")[0].lower() for head in TABLES)
 _DRAWING = re.compile(r"(?:flowchart|graph) [A-Z]{2}|sequenceDiagram")
+_INNER_END = re.compile(r"\}\s*\\?[,}\]]")
 _PROTO = re.compile(r"(?:service|message|enum) \S+ \{|syntax = .+;|package .+;|import .+;")
 
 
@@ -41,16 +42,22 @@ def find_copied_blocks(lines: list[str], index: int) -> tuple[list[Block], int] 
     if layout := _HEADS.get(" ".join(line.lower().split()).replace("topic / queue", "topic/queue")):
         return _read_space_table(lines, index, *layout)
     if line.startswith("{") and (line == "{" or line.startswith('{"')):
-        end = index if line.endswith("}") else _find_end(lines, index, lambda text: text.startswith("}"))
+        end = index if line.endswith("}") else _find_json_end(lines, index)
         return ([_build_fence("json", lines, index, end + 1)], end + 1) if end < len(lines) else None
-    if _DRAWING.fullmatch(line) or _PROTO.fullmatch(line):
-        end = _find_end(
-            lines,
-            index,
-            lambda text: bool(text.strip()) and not text.startswith((" ", "\t", "}")) and not _PROTO.match(text),
-        )
-        return [_build_fence("mermaid" if _DRAWING.fullmatch(line) else "proto", lines, index, end)], end
+    if language := guess_language(line):
+        end = _find_end(lines, index, lambda text: text[:1] not in " \t}" and not _PROTO.match(text))
+        return [_build_fence(language, lines, index, end)], end
     return None
+
+
+def guess_language(first_line: str) -> str:
+    return "mermaid" if _DRAWING.fullmatch(first_line) else "proto" if _PROTO.fullmatch(first_line) else ""
+
+
+def _find_json_end(lines: list[str], index: int) -> int:
+    """Code that was typed as paragraphs has no indents, so inner objects end at the start of a line too."""
+    ends = (number for number in range(index, len(lines)) if lines[number].startswith("}"))
+    return next((end for end in ends if not _INNER_END.match("".join(lines[end : end + 3]))), len(lines))
 
 
 def _find_end(lines: list[str], index: int, is_end: Callable[[str], bool]) -> int:
@@ -58,7 +65,11 @@ def _find_end(lines: list[str], index: int, is_end: Callable[[str], bool]) -> in
 
 
 def _build_fence(language: str, lines: list[str], start: int, end: int) -> Fence:
-    return Fence(start + 1, language, "\n".join(lines[start:end]).strip(), last_line=end)
+    code = "\n".join(lines[start:end]).strip()
+    paragraphs = re.split(r"\n\n|  \n", code)
+    if len(paragraphs) > 1 and "\n" not in "".join(paragraphs):
+        code = "\n".join(map(strip_markdown, paragraphs))
+    return Fence(start + 1, language, code, last_line=end)
 
 
 def _read_tab_table(lines: list[str], index: int) -> tuple[list[Block], int]:

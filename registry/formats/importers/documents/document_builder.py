@@ -56,6 +56,9 @@ class DocumentBuilder:
         self.taken_lines.add(line)
         self.report.note_taken((line, self.heading), target, text)
 
+    def note_guessed(self, line: int, target: str, text: str) -> None:
+        self.report.note_guessed((line, self.heading), target, text[:300])
+
     def note_left_out(self, line: int, text: str) -> None:
         """Keep a line for a note. It is only reported where the template leads one to expect a field."""
         self.left_lines.add(line)
@@ -178,7 +181,7 @@ class DocumentBuilder:
                 self.note_left_out(line, f"{label}: this part was not kept: {values.left_out}")
                 self.questions.append(question)
             if values.guessed:
-                self.report.note_guessed((line, self.heading), "contracts", f"{label}: {values.guessed}"[:300])
+                self.note_guessed(line, "contracts", f"{label}: {values.guessed}")
         return values
 
 

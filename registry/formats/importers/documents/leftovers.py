@@ -3,6 +3,7 @@
 import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field
+from textwrap import dedent
 
 from registry.design.record.base import MAX_LIST_LENGTH
 
@@ -18,6 +19,7 @@ _CONTROL = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]")
 _BLANK = re.compile(r"\s*(?:-{3,}|={3,}|\*{3,}|_{3,})?\s*")
 _LINK_DEFINITION = re.compile(r"^\[([^\]\n]{1,200})\]:[ \t]*\S.*", re.MULTILINE)
 _LABEL = re.compile(r"\[([^\[\]\n]{1,200})\]")
+_INDENTED_START = re.compile(r"\A(?: {4}|\t)(?!\s*(?:[-*+]|\d+[.)]) ).*(?:\n+(?: {4}|\t).*)*")
 _EXPORTED_NOTE = re.compile(r"<!-- (note (\d{1,3})-[0-9a-f]{8})(?: in (\w{1,20}))? -->")
 
 
@@ -71,7 +73,10 @@ def _starts_note(place: Place, current: Place) -> bool:
 
 def build_notes(leftovers: Sequence[Leftover], used_titles: Collection[str]) -> Iterator[tuple[int, Values]]:
     """Yield the notes with their first lines. Each has a title of its own, and the link definitions that it uses."""
-    texts = [leftover.text for leftover in leftovers]
+    # A record strips the white space before a text, which would turn an indented code block into a paragraph.
+    texts = [
+        _INDENTED_START.sub(lambda code: f"````\n{dedent(code[0])}\n````", leftover.text) for leftover in leftovers
+    ]
     definitions = {match[1].lower(): match[0] for text in texts for match in _LINK_DEFINITION.finditer(text)}
     titles = set(used_titles)
     for leftover, text in zip(leftovers, texts, strict=True):

@@ -10,10 +10,12 @@ from registry.design.record import pointers
 from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS
 
 from ..base import Group, ImportResult
-from .blocks import Block, Fence, Heading, Pair, Table, Text, parse_pairs, split_list, strip_markdown
+from .blocks import Block, Fence, Heading, Pair, Table, Text, parse_pairs, split_list, strip_markdown, to_plain_text
 from .chapters import format_title
+from .copied_text import guess_language
 from .document_builder import NOTHING, PLACEHOLDER, DocumentBuilder, Frame, drop_empty
 from .headings import find_place, get_section, parse_bare_heading
+from .implied_values import add_implied_values
 from .leftovers import Place
 from .measures import append_unit, build_window_parser
 from .parsed_values import ExplicitItem
@@ -72,7 +74,11 @@ class MarkdownReader(DocumentBuilder):
     def finish(self, groups: Iterable[Group]) -> ImportResult:
         for contract in self.document.get("contracts", []):
             _resolve_delays(contract.get("policy", {}).get("retry", {}))
-        imported = self.report.finish("markdown", drop_empty(self.document), title=self.name[:200], groups=groups)
+        document = drop_empty(self.document)
+        # The registry's own export has a label for every value.
+        if not self.is_export:
+            add_implied_values(document, self.report)
+        imported = self.report.finish("markdown", document, title=self.name[:200], groups=groups)
         return replace(imported, questions=tuple(dict.fromkeys(self.questions)))
 
     def read_block(self, block: Block) -> None:
@@ -130,10 +136,8 @@ class MarkdownReader(DocumentBuilder):
         ):
             return
         if place is None and (place := self.reworded.get(block.line)):
-            self.report.note_guessed(
-                (block.line, self.heading),
-                "",
-                f"{strip_markdown(title)[:100]} is section {block.number} of the template.",
+            self.note_guessed(
+                block.line, "", f"{to_plain_text(title)[:100]} is section {block.number} of the template."
             )
         if place is None:
             self.place = "other"
@@ -153,14 +157,10 @@ class MarkdownReader(DocumentBuilder):
                 self.place = "contract"
             case "Request Contract" if self.contract:
                 self.begin_operation(item, parse_name(text))
-            case "Different in" if self.contract:
-                item["environment"] = parse_name(text)
-                self.contract.setdefault("policy", {}).setdefault("environments", []).append(item)
-                self.policy = item
-                self.place = "different"
-            case "Different for" if self.contract:
-                item["operation"] = parse_name(text)
-                self.contract.setdefault("policy", {}).setdefault("operations", []).append(item)
+            case "Different in" | "Different for" if self.contract:
+                scope = "environment" if kind == "Different in" else "operation"
+                item[scope] = parse_name(text)
+                self.contract["policy"].setdefault(f"{scope}s", []).append(item)
                 self.policy = item
                 self.place = "different"
             case "Event" if ":" in block.title:
@@ -178,13 +178,12 @@ class MarkdownReader(DocumentBuilder):
 
     def read_pair(self, block: Pair) -> None:
         label = to_template_label(block.label)
-        place = (
-            "operation"
-            if self.place in ("contract", "authentication", "base urls") and label == "endpoint"
-            else self.place
-        )
-        if place == "operation" and self.place != "operation" and self.contract:
+        is_endpoint = label == "endpoint" and self.place in ("contract", "authentication", "base urls")
+        place = "operation" if is_endpoint else self.place
+        if is_endpoint and self.contract:
             self.begin_operation({})
+        if label == "deduplication window" and place == "deduplication":
+            self._read_deduplication_strategy(block.value)
         rule = PAIRS.get(place, {}).get(label)
         if rule and rule[0] == "response" and self.response is None:
             rule = PAIRS[place]["request media type"]
@@ -196,7 +195,7 @@ class MarkdownReader(DocumentBuilder):
             self.read_heading(Heading(block.line, 4, "", f"Event: {block.value}"))
             return
         if self.caption == "headers" and not rule and block.value and self.operation:
-            self._read_header_lines(self.operation, f"{block.label}: {block.value}", block.line)
+            self._read_header_lines(self.operation, f"{block.label}: {strip_markdown(block.value)}", block.line)
             return
         self._read_value(block, label, rule)
 
@@ -266,12 +265,8 @@ class MarkdownReader(DocumentBuilder):
             place = "parameters"
             head = tuple(to_template_columns("parameters", block.head))
         if place == "cover":
-            self._read_rows(
-                block,
-                lambda line, cells: self.pass_over(
-                    line, "", "The registry records authors, changes and signatures itself."
-                ),
-            )
+            reason = "The registry records authors, changes and signatures itself."
+            self._read_rows(block, lambda line, cells: self.pass_over(line, "", reason))
         elif place == "different" and self.policy:
             self._read_rows(block, self._read_override_row)
         elif place in ROWS and self.contract:
@@ -280,10 +275,7 @@ class MarkdownReader(DocumentBuilder):
             self._read_rows(block, lambda line, cells: self._read_split_row(line, head, cells, place))
         else:
             self.note_left_out(block.line, f"No table is expected here: {' | '.join(block.head)}")
-            self._read_rows(
-                block,
-                lambda line, cells: self.note_left_out(line, f"Not read: {' | '.join(map(strip_markdown, cells))}"),
-            )
+            self._read_rows(block, lambda line, cells: self.note_left_out(line, f"Not read: {_format_row(cells)}"))
         self.frames.append(Frame((block.line, block.line + 1) if block.has_rule else (block.line,), row_lines))
         if not self.is_template and not self.left_lines.isdisjoint(row_lines):
             self.doubtful_lines.add(block.line)
@@ -295,29 +287,21 @@ class MarkdownReader(DocumentBuilder):
             if any(cells[len(block.head) :]):
                 self.note_left_out(line, f"This row has more cells than its table: {' | '.join(cells)}")
             if block.is_split_at_spaces and any(" " in cell for cell in cells):
-                row = " | ".join(cells)[:200]
-                self.report.note_guessed(
-                    (line, self.heading), "", f"The cells are only separated by spaces. Read as: {row}"
-                )
+                self.note_guessed(line, "", f"The cells are only separated by spaces. Read as: {' | '.join(cells)}")
 
     def _read_labeled_row(self, line: int, head: tuple[str, ...], cells: tuple[str, ...], place: str) -> None:
         label = strip_markdown(cells[0]) if cells else ""
         row = to_template_label(label)
         rule = ROWS[place].get(row)
         if rule is None or len(cells) < 2:
-            self.note_left_out(line, f"Unknown row: {' | '.join(map(strip_markdown, cells))}")
+            self.note_left_out(line, f"Unknown row: {_format_row(cells)}")
             return
         target, parser = rule
         extra_cells = dict(zip(head[2:], cells[2:], strict=False))
         if place == "limits" and row in LIMIT_WINDOWS:
             parser = build_window_parser(parser, LIMIT_WINDOWS[row], extra_cells.get("window", ""))
-        self.fill(
-            line,
-            label,
-            append_unit(cells[1], extra_cells.values()) if place == "timeouts" else cells[1],
-            target,
-            parser,
-        )
+        raw_value = append_unit(cells[1], extra_cells.values()) if place == "timeouts" else cells[1]
+        self.fill(line, label, raw_value, target, parser)
         if remarks := [cell for column, cell in extra_cells.items() if column not in LIMIT_COLUMNS and cell]:
             self.pass_over(line, self.resolve_pointer(target), strip_markdown(remarks[0])[:200])
         action = LIMIT_ACTIONS.get(row) if place == "limits" else None
@@ -325,7 +309,7 @@ class MarkdownReader(DocumentBuilder):
             self.fill(line, f"{label}: action", raw, "rate_limit", build_choice_parser(action, CHOICES["limit_action"]))
 
     def _read_override_row(self, line: int, cells: tuple[str, ...]) -> None:
-        row = " | ".join(map(strip_markdown, cells))
+        row = _format_row(cells)
         try:
             parsed = parse_setting(strip_markdown(cells[0]), cells[1]) if len(cells) == 2 else None
         except UnclearQuantity as error:
@@ -367,7 +351,7 @@ class MarkdownReader(DocumentBuilder):
             *holders, last = target.split(".")
             holder = self.resolve_part(".".join(holders)) if holders else self.document
             holder.setdefault(last, []).append(ExplicitItem() if dashed else item)
-            self.note_taken(line, target, " | ".join(map(strip_markdown, cells))[:300])
+            self.note_taken(line, target, _format_row(cells)[:300])
         elif not any(cell.strip() for cell in cells):
             self.note_taken(line, target, "An empty row.")
 
@@ -377,6 +361,8 @@ class MarkdownReader(DocumentBuilder):
         caption, self.caption = self.caption, ""
         if self._read_settings_fence(block):
             return
+        # Word doesn't know the language of code.
+        block = replace(block, language=block.language or guess_language(block.text.partition("\n")[0].rstrip()))
         if block.language == "mermaid":
             self._read_mermaid(block)
         elif not block.text:
@@ -419,9 +405,8 @@ class MarkdownReader(DocumentBuilder):
         if field in part:
             return False
         self.store(block.line, part, {field: block.text})
-        self.note_taken(
-            block.line, self.get_target(), f"{caption or block.language or field}: {len(block.text):,} characters"
-        )
+        summary = f"{caption or block.language or field}: {len(block.text):,} characters"
+        self.note_taken(block.line, self.get_target(), summary)
         return True
 
     def _find_code_field(self, block: Fence, caption: str) -> tuple[Values, str] | None:
@@ -460,11 +445,8 @@ class MarkdownReader(DocumentBuilder):
             title = text.split("\\n")[-1].strip(' "')
             if field and title and not PLACEHOLDER.search(title):
                 self.resolve_part("topology").setdefault(field, title)
-        self.pass_over(
-            block.line,
-            "topology",
-            "Only the names in the diagram are imported. The registry generates the diagram from the record.",
-        )
+        reason = "Only the names in the diagram are imported. The registry generates the diagram from the record."
+        self.pass_over(block.line, "topology", reason)
 
     def read_text(self, block: Text) -> None:
         text = strip_markdown(block.text)
@@ -476,7 +458,7 @@ class MarkdownReader(DocumentBuilder):
                 self.frame["sent_by"] = frame[2]
             self.resolve_part("contract.definition").setdefault("frames", []).append(self.frame)
             self.note_taken(block.line, self.get_target(), text)
-        elif self._begins_response(block.line, text):
+        elif self._begins_response(block.line, block.text):
             pass
         elif scenario := self._parse_scenario(block):
             self.resolve_part("testing").setdefault("scenarios", []).append(scenario)
@@ -484,13 +466,14 @@ class MarkdownReader(DocumentBuilder):
         elif NOTHING.fullmatch(block.text):
             self.note_taken(block.line, self.place, "Nothing is stated.")
         elif self.place == "deduplication" and re.match(r"\d\. ", block.text):
-            self._read_deduplication_step(block)
+            self._read_deduplication_strategy(text)
+            self.pass_over(block.line, "deduplication.strategy", text)
         else:
             self.note_left_out(block.line, f"Not recognized: {text}")
 
     def _begins_response(self, line: int, text: str) -> bool:
         """Read `Successful response 201` or `Error response 404`. Of the template's `200 / 201`, the first counts."""
-        match = re.fullmatch(r"(Successful|Error) response (—|[1-5]\d\d)(?:\s*/.*)?", text, re.IGNORECASE)
+        match = re.fullmatch(r"(?i)(Successful|Error) response (—|[1-5]\d\d)(?:\s*/.*|\s?:)?", to_plain_text(text))
         if not match or not self.contract:
             return False
         if not self.operation:
@@ -510,11 +493,14 @@ class MarkdownReader(DocumentBuilder):
         title, expected = (None if NOTHING.fullmatch(group) else strip_markdown(group) for group in match.groups())
         return ExplicitItem({"title": title, "expected": expected, "kind": self.scenario})
 
-    def _read_deduplication_step(self, block: Text) -> None:
-        """Read a step of the consumer's deduplication. The steps follow from the strategy, which a step may name."""
-        if re.match(r"\d\. (?:Check|On success: INSERT INTO) processed_events\b", strip_markdown(block.text)):
+    def _read_deduplication_strategy(self, text: str) -> None:
+        """The template only names the strategy and its table in passing."""
+        if re.search(r"(?:^\d\. Check|^\d\. On success: INSERT INTO|\(keep) processed_events\b", to_plain_text(text)):
             self.resolve_part("deduplication").setdefault("strategy", "processed_events")
-        self.pass_over(block.line, "deduplication.strategy", strip_markdown(block.text))
+
+
+def _format_row(cells: Iterable[str]) -> str:
+    return " | ".join(map(strip_markdown, cells))
 
 
 def _resolve_delays(retry: Values) -> None:

@@ -17,7 +17,7 @@ from .parsed_values import ExplicitItem, FieldParser
 from .phrases import parse_identifier, parse_name
 
 ValueParser = Callable[[str], dict[str, Any] | None]
-_TEMPLATE_REMARK = re.compile(r"\s*\(keep processed_events for this duration\)$", re.IGNORECASE)
+_TEMPLATE_REMARK = re.compile(r"\s*\(keep `?processed_events`? for this duration\)$", re.IGNORECASE)
 
 
 def require_quantity(part: type[Part], field: str) -> Quantity:
@@ -158,7 +158,7 @@ def _parse_threshold(raw: str, unit: str) -> str | None:
 
 def parse_rotation(raw: str) -> dict[str, Any]:
     """Read `Every 90 days (P90D) — how it is done`."""
-    match = re.match(r"every\s+([^—(,]*(?:\(P\w+\))?)\s*(?:[—,]\s*)?", raw[:200], re.IGNORECASE)
+    match = re.match(r"every\s+((?:(?! - )[^—–(,])*(?:\(P\w+\))?)\s*(?:[—–,-]\s*)?", raw[:200], re.IGNORECASE)
     period = require_quantity(Authentication, "rotation_period").read(match[1]) if match else None
     if not match or not period:
         return {"rotation_process": strip_markdown(raw)}

@@ -1,6 +1,5 @@
 """The meaning of the design document's labels, columns and headings: where each value belongs, and how it is parsed."""
 
-import functools
 import re
 from collections.abc import Callable, Sequence
 from typing import Any, get_args
@@ -12,7 +11,7 @@ from registry.design.record.deduplication import Deduplication, DeduplicationStr
 from registry.design.record.policy import CircuitBreaker, RateLimit, Retry, RetryBudget, Timeouts
 from registry.design.record.sla import ServiceLevels
 
-from ..coercion import to_url
+from ..coercion import to_choice, to_url
 from .blocks import split_list, strip_markdown, to_short_text
 from .checkboxes import find_selected
 from .measures import (
@@ -24,11 +23,10 @@ from .measures import (
     parse_rotation,
     parse_sampling,
 )
-from .parsed_values import AnnotatedValues, FieldParser
+from .parsed_values import FieldParser
 from .phrases import (
     CHOICES,
     find_choice,
-    find_exact_choice,
     format_label,
     parse_alert_route,
     parse_flag,
@@ -80,7 +78,7 @@ def parse_direction(raw: str) -> Values | None:
 
 def parse_idempotency(raw: str) -> Values | None:
     """Read `YES — use Idempotency-Key header`."""
-    pattern = r"(YES|NO|—|-)?(?:,?\s*(?:—\s+|-\s+|\()?(?:use|via|with)\s+(?:an? |the )?(.*?)(?: header)?\)?)?"
+    pattern = r"(YES|NO|—|-)?(?:,?\s*(?:[—–-]\s+|\()?(?:use|via|with)\s+(?:an? |the )?(.*?)(?: header)?\)?)?"
     match = re.fullmatch(pattern, find_selected(raw).strip(), re.IGNORECASE | re.DOTALL)
     if not match or (match[2] and parse_identifier(match[2]) is None):
         return None
@@ -90,21 +88,19 @@ def parse_idempotency(raw: str) -> Values | None:
 
 def parse_endpoint(raw: str) -> Values | None:
     """Read `POST /payments/{id}`."""
-    line = raw[1:-1] if raw.startswith("`") and raw.endswith("`") else raw
+    line = raw[1:-1] if re.fullmatch("`[^`]*`", raw) else raw
     verb, _, path = line.partition(" ")
-    method = verb.upper() if verb.upper() in get_args(contracts.Method) else None
+    method = to_choice(contracts.Method, strip_markdown(verb))
     if (method is None and verb != "—") or parse_identifier(line) is None:
         return None
-    if host := re.match(r"https?://[^/\s]+", path):
-        left_out = f"{host[0]} (write it under Base URLs, with its environment)"
-        return AnnotatedValues({"method": method, "path": strip_markdown(path[host.end() :]) or "/"}, left_out=left_out)
     return {"method": method, "path": None if path.strip() == "—" else strip_markdown(path)}
 
 
 def parse_tool_and_dashboard(raw: str) -> Values | None:
     """Read `Tempo — dashboard: https://…`."""
-    tool, _, address = raw.partition(" — dashboard: ")
-    return {"tool": None if tool == "—" else strip_markdown(tool), "dashboard_url": to_url(strip_markdown(address))}
+    tool, *addresses = re.split(r" [—–-] [Dd]ashboard: ", raw, maxsplit=1)
+    # An invalid address is reported when the record is validated.
+    return {"tool": None if tool == "—" else strip_markdown(tool), "dashboard_url": strip_markdown("".join(addresses))}
 
 
 def parse_forwarded_headers(raw: str) -> Values | None:
@@ -142,17 +138,9 @@ PAIRS: dict[str, dict[str, tuple[str, ValueParser]]] = {
             format_label(field): ("contract.definition", single_parser(field))
             for field in ("exchange", "routing_key", "file_pattern", "file_encoding", "location", "schedule")
         },
-        **{
-            format_label(field): (
-                "contract.definition",
-                single_parser(field, functools.partial(find_exact_choice, kind)),
-            )
-            for field, kind in (
-                ("exchange_type", contracts.ExchangeType),
-                ("file_format", contracts.FileFormat),
-                ("delimiter", contracts.Delimiter),
-            )
-        },
+        "exchange type": ("contract.definition", build_choice_parser("exchange_type", contracts.ExchangeType)),
+        "file format": ("contract.definition", build_choice_parser("file_format", contracts.FileFormat)),
+        "delimiter": ("contract.definition", build_choice_parser("delimiter", contracts.Delimiter)),
         "expected load": ("contract", build_field_parser(contracts.Contract, "expected_requests_per_minute")),
         "data classification": ("contract", build_choice_parser("classification", Classification)),
         "criticality": ("contract", build_choice_parser("criticality", overview.Criticality)),

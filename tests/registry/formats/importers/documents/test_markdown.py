@@ -63,6 +63,7 @@ def test_the_templates_own_words_are_understood() -> None:
     }
     assert contract["operations"] == [
         {
+            "name": "post-payments",
             "method": "POST",
             "path": "/payments",
             "headers": [
@@ -154,4 +155,7 @@ def test_placeholder_contract_name_is_not_imported() -> None:
 def test_the_templates_own_steps_name_the_strategy() -> None:
     step = "1. Check processed_events table: SELECT 1 WHERE event_id = $1"
     imported = read(f"### 4.4 Idempotency Strategy\n\nFor each consumed event:\n{step}\n5. ACK message", "a.md")
-    assert (get_fields(imported), list_left_out(imported)) == ({"deduplication": {"strategy": "processed_events"}}, [])
+    assert (get_fields(imported), list_left_out(imported)) == (
+        {"deduplication": {"strategy": "processed_events", "store": "processed_events"}},
+        [],
+    )

@@ -224,6 +224,7 @@ def test_page_copied_as_plain_text_is_imported() -> None:
                 "idempotent": False,
                 "operations": [
                     {
+                        "name": "post-levels",
                         "method": "POST",
                         "path": "/levels",
                         "headers": [{"name": "Accept", "value": "application/json"}],

@@ -1,0 +1,49 @@
+"""Fills the fields that the template has no label for, but states within other values."""
+
+import re
+
+from registry.design.definitions import schemas
+
+from ..coercion import as_dict, make_unique, to_line, to_slug
+from ..descriptions.environments import guess_environment
+from ..report import ImportReport
+from .template import Values
+
+
+def add_implied_values(document: Values, report: ImportReport) -> None:
+    for contract in document.get("contracts", []):
+        _complete_contract(contract, report)
+    for event in document.get("events", []):
+        envelope = as_dict(schemas.read(event.get("example", "{}")).value)
+        for field in ("type", "source") if "specversion" in envelope else ():
+            event.setdefault(field, to_line(envelope.get(field)))
+    if document.get("deduplication", {}).get("strategy") == "processed_events":
+        document["deduplication"].setdefault("store", "processed_events")
+    ordering_notes = {row.get("topic"): row.get("notes", "") for row in document.get("ordering", [])}
+    for topic in document.get("topics", []):
+        if topic.get("partitions", 1) > 1 and "kind" not in topic:
+            topic["kind"] = "topic"
+            report.note_guessed((), "topics", f"{topic.get('name')} is a topic, because it has partitions.")
+        if key := re.fullmatch(
+            r"(?i)(?:Kafka )?partition(?:ed)? by (\w+)\.?", ordering_notes.get(topic.get("name"), "")
+        ):
+            topic.setdefault("key", key[1])
+
+
+def _complete_contract(contract: Values, report: ImportReport) -> None:
+    base_urls = contract.setdefault("base_urls", [])
+    names = {operation.get("name") for operation in contract.get("operations", [])}
+    for operation in contract.get("operations", []):
+        if host := re.match(r"https?://[^/\s]+", address := operation.get("path", "")):
+            base_urls += [] if base_urls else [{"url": host[0]}]
+            stated_urls = (row["url"].rstrip("/") for row in base_urls if "url" in row)
+            if base_url := next((url for url in stated_urls if f"{address}/".startswith(f"{url}/")), None):
+                operation["path"] = address.removeprefix(base_url) or "/"
+            else:
+                report.note_left_out((), f"{address} is not below its contract's base URL. Correct its path.")
+        if {"method", "path"} <= operation.keys() and "name" not in operation:
+            operation["name"] = make_unique(to_slug(f"{operation['method']} {operation['path']}") or "", names)
+    for row in base_urls:
+        if "url" in row and "environment" not in row:
+            row["environment"], _ = guess_environment(row["url"])
+            report.note_guessed((), "contracts", f"{row['url']} is the base URL in {row['environment']}.")
