@@ -3,10 +3,10 @@
 import difflib
 import re
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import Any, get_args
 
 from django.http import QueryDict
 
@@ -16,6 +16,7 @@ from registry.design.merge import Conflict, Side
 from registry.design.record import SECTIONS, DesignRecord, documents, labels
 from registry.design.record.base import is_slug
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
+from registry.design.record.overview import IntegrationType
 from registry.formats import importers
 from registry.formats.importers import Description, Folder, ImportOptions, ImportResult, Note, Role, Sides, updates
 from registry.models import Revision, System, Upload
@@ -30,8 +31,9 @@ _HEADING_PREFIX = re.compile(r"^[\d.]*\s*(?:Integration:\s*)?")
 MAX_LINE_LENGTH = 160
 MAX_LINES_PER_REASON = 5
 TEXT_FIELDS = ("name", "slug", "project", "purpose", "criticality", "impact", "rto", "rpo", "own", "other", "paths")
-SELECT_FIELDS = ("described", "contract", "format", "main")
+SELECT_FIELDS = ("type", "described", "contract", "format", "main")
 CHOICES = {
+    "type": tuple((kind, labels.format_choice(kind)) for kind in get_args(IntegrationType)),
     "criticality": (
         ("critical", "Critical: the business stops"),
         ("high", "High: many people can't work"),
@@ -56,6 +58,7 @@ CHOICES = {
 }
 """Questions with a single choice: the value in the record, and its label."""
 MAX_ANSWER_LENGTH = 20_000
+ROLES: tuple[Role, ...] = ("consumer", "provider")
 COMMON_WORDS = ("api", "apis", "app", "service", "services", "kafka", "events", "rest", "grpc", "http", "svc", "server")
 """Words that are ignored when a system's name in a file is matched with the catalog."""
 
@@ -67,6 +70,7 @@ class Answers:
     name: str = ""
     slug: str = ""
     project: str = ""
+    type: str = ""
     criticality: str = ""
     purpose: str = ""
     impact: str = ""
@@ -85,6 +89,8 @@ class Answers:
     is_split: bool = False
     """Whether each heading in `only` becomes an integration of its own."""
     with_defaults: bool = True
+    accepted: Collection[str] = ()
+    """The keys of the ticked suggestions."""
     take: Mapping[str, Side] = field(default_factory=dict)
 
     @classmethod
@@ -97,14 +103,19 @@ class Answers:
         values |= {name: suggest_slug(values[name]) for name in ("own", "other", "contract")}
         for name, choices in CHOICES.items():
             values[name] = values[name] if values[name] in dict(choices) else ""
-        only = tuple(selector[:300].replace("\x00", "") for selector in post.getlist("only")[:200])
+        values["only"] = tuple(selector[:300].replace("\x00", "") for selector in post.getlist("only")[:200])
+        values["accepted"] = set(post.getlist("accept"))
         side_for_all = post.get("all")
         take: dict[str, Side] = {
             name.removeprefix("take:"): "theirs" if (side_for_all or value) == "theirs" else "mine"
             for name, value in post.items()
             if name.startswith("take:")
         }
-        return cls(**values, only=only, is_split="split" in post, with_defaults="usual" in post, take=take)
+        return cls(**values, is_split="split" in post, with_defaults="usual" in post, take=take)
+
+    @property
+    def chosen_slug(self) -> str:
+        return self.slug or suggest_slug(self.name)
 
     @property
     def sides(self) -> Sides:
@@ -120,12 +131,14 @@ class Preview:
     upload: Upload
     answers: Answers
     parsed: ImportResult
-    asks_sides: bool
+    asked_roles: Collection[Role]
     before: DesignRecord | None
     imported: DesignRecord
     merged: DesignRecord
     record: DesignRecord
     conflicts: tuple[Conflict, ...]
+    contradictions: tuple[Conflict, ...]
+    """Ticked suggestions for a field that already has another value."""
 
     @property
     def document(self) -> dict[str, Any]:
@@ -171,25 +184,36 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
     files.
     """
     before = draft.record if draft else None
-    effective = answers or Answers(format=upload.format, with_defaults=draft is None)
+    effective = answers or Answers(format=upload.format)
     parsed = _read(upload, effective)
     guessed = importers.guess_sides(parsed)
     document = parsed.document
     if guessed is not None:
         effective = effective if answers else _guess_answers(effective, guessed, parsed, before)
-        systems = _load_systems(effective)
+        systems = _load_systems(effective.own, effective.other)
         if (parsed.format == "asyncapi" or "events" in document) and _would_differ(effective, guessed, systems):
             parsed = _read(upload, effective, systems)
             guessed = importers.guess_sides(parsed) or guessed
         document = importers.apply_sides(parsed.document, guessed, effective.sides, systems)
     if answers is None:
         purpose = "" if draft else document.get("overview", {}).get("purpose", "")
-        effective = replace(
-            effective, name=parsed.title, purpose=purpose, contract=_find_target_contract(document, before)
-        )
-    document = _apply_answers(document, effective, before)
+        contract = _find_target_contract(document, before)
+        # The prose of a free document may contradict the defaults, for example by forbidding retries.
+        is_free = parsed.format == "markdown" and document.keys().isdisjoint(("contracts", "events", "topics"))
+        effective = replace(effective, with_defaults=draft is None and not is_free)
+        effective = replace(effective, name=parsed.title, purpose=purpose, contract=contract)
+    ticked = [suggestion.document for suggestion in parsed.suggestions if suggestion.key in effective.accepted]
+    answered = importers.merge(_apply_answers(document, effective, before), *ticked)
+    document = answered.document
+    asked_roles = ROLES if guessed else ()
+    if parsed.format == "markdown":
+        parties = (*documents.parse(parsed.document).parties, *(before.parties if before else ()))
+        stated = {party.role: party.system for party in reversed(parties) if party.role and party.system}
+        asked_roles = tuple(role for role in ROLES if role not in stated)
+        document = _add_sides(document, stated, effective.sides) if asked_roles or ticked else document
+    document = updates.rename_contract(document, effective.contract) if _has_one_contract(document) else document
     merged = importers.merge(documents.dump(before) if before else {}, document, take=effective.take)
-    slug = draft.integration.slug if draft else _choose_slug(effective)
+    slug = draft.integration.slug if draft else effective.chosen_slug or "integration"
     completed = (
         skeletons.apply_defaults(merged.document, slug, parsed.questions, environments=starting.load_environments())
         if effective.with_defaults
@@ -199,12 +223,13 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
         upload,
         effective,
         parsed,
-        guessed is not None,
+        asked_roles,
         before,
         imported=documents.parse(document),
         merged=documents.parse(merged.document),
         record=documents.parse(completed),
         conflicts=merged.conflicts,
+        contradictions=answered.conflicts,
     )
 
 
@@ -212,9 +237,8 @@ def build_split_previews(preview: Preview) -> list[Preview]:
     """Return one preview for each selected heading. The text outside all of them goes into each."""
     headings = preview.answers.only
     if len(headings) > MAX_PARTS:
-        raise Invalid(
-            [Problem("The selection", f"has more than {MAX_PARTS} headings", "Import them in several steps.")]
-        )
+        message = f"has more than {MAX_PARTS} headings"
+        raise Invalid([Problem("The selection", message, "Import them in several steps.")])
     nested = [group for group in preview.parsed.groups if group.name in headings and group.parent in headings]
     if nested:
         raise Invalid([Problem(nested[0].name, f"is part of {nested[0].parent}", "Select only one of the two.")])
@@ -229,22 +253,15 @@ def build_split_previews(preview: Preview) -> list[Preview]:
 
 def suggest_slug(name: str) -> str:
     """Return a slug made from a name, or the name itself if it is a valid slug."""
-    if is_slug(name):
-        return name
-    return names.slugify(name)
+    return name if is_slug(name) else names.slugify(name)
 
 
 def _read(upload: Upload, answers: Answers, systems: Mapping[str, Mapping[str, str]] | None = None) -> ImportResult:
     contacts = [(systems or {}).get(slug, {}).get("contact", "") for slug in (answers.own, answers.other)]
     domain = next((owner for contact in contacts if (owner := importers.guess_domain(_extract_email(contact), []))), "")
     only = (*answers.only, *uploads.split_selection(answers.paths))
-    options = ImportOptions(
-        only=only,
-        without=answers.without,
-        main=answers.main,
-        sides=answers.sides if answers.own else Sides(),
-        domain=domain,
-    )
+    sides = answers.sides if answers.own else Sides()
+    options = ImportOptions(only=only, without=answers.without, main=answers.main, sides=sides, domain=domain)
     return uploads.read(bytes(upload.content), upload.filename, answers.format or upload.format, options)
 
 
@@ -283,11 +300,9 @@ def _strip_common_words(slug: str) -> str:
     return "-".join(word for word in slug.split("-") if word not in COMMON_WORDS)
 
 
-def _load_systems(answers: Answers) -> dict[str, dict[str, str]]:
+def _load_systems(*slugs: str) -> dict[str, dict[str, str]]:
     """Return the team and contact of the systems that are in the catalog."""
-    rows = System.objects.filter(slug__in=[slug for slug in (answers.own, answers.other) if slug]).select_related(
-        "team"
-    )
+    rows = System.objects.filter(slug__in=list(filter(None, slugs))).select_related("team")
     return {
         system.slug: {"team": system.team.slug, **({"contact": system.team.contact} if system.team.contact else {})}
         for system in rows
@@ -303,19 +318,13 @@ def _find_target_contract(document: dict[str, Any], before: DesignRecord | None)
     candidates = [
         contract.name or "" for contract in before.contracts if contract.protocol == contracts[0].get("protocol")
     ]
-    name: str = contracts[0]["name"]
-    if name in candidates:
-        return name
-    return candidates[0] if len(candidates) == 1 else ""
-
-
-def _choose_slug(answers: Answers) -> str:
-    return answers.slug or suggest_slug(answers.name) or "integration"
+    matches = [name for name in candidates if name == contracts[0]["name"]] or candidates
+    return matches[0] if len(matches) == 1 else ""
 
 
 def _apply_answers(document: dict[str, Any], answers: Answers, before: DesignRecord | None) -> dict[str, Any]:
     updated = dict(document)
-    overview = {"criticality": answers.criticality, "impact_if_down": answers.impact}
+    overview = {"type": answers.type, "criticality": answers.criticality, "impact_if_down": answers.impact}
     if before is None:
         # The form was prefilled with the purpose from the file, so its value replaces that purpose even if it is empty.
         updated["overview"] = {name: value for name, value in updated.get("overview", {}).items() if name != "purpose"}
@@ -323,7 +332,20 @@ def _apply_answers(document: dict[str, Any], answers: Answers, before: DesignRec
     for section, values in (("overview", overview), ("sla", {"rto": answers.rto, "rpo": answers.rpo})):
         answered = {name: value for name, value in values.items() if value}
         updated |= {section: {**updated.get(section, {}), **answered}} if answered else {}
-    return updates.rename_contract(updated, answers.contract) if _has_one_contract(updated) else updated
+    return updated
+
+
+def _add_sides(document: dict[str, Any], stated: Mapping[Role, str], typed: Sides) -> dict[str, Any]:
+    """Name the parties that a design document leaves open. A typed system replaces a suggested one."""
+    answered = {role: getattr(typed, role) for role in ROLES if getattr(typed, role) and role not in stated}
+    parties = [party for party in document.get("parties", []) if party.get("role") not in answered]
+    parties += [{"role": role, "system": system} for role, system in answered.items()]
+    details = _load_systems(*(party.get("system", "") for party in parties))
+    sides = {party["role"]: party.get("system") for party in reversed(parties) if "role" in party} | dict(stated)
+    return document | {
+        "parties": [details.get(party.get("system", ""), {}) | party for party in parties],
+        "contracts": [sides | contract for contract in document.get("contracts", [])],
+    }
 
 
 def _has_one_contract(document: dict[str, Any]) -> bool:
@@ -358,23 +380,19 @@ class Reason:
 
     text: str
     kind: str
-    count: int
     lines: tuple[tuple[int, str, str], ...]
     """The number, text and file of each line."""
-
-    @property
-    def more(self) -> int:
-        """The number of lines that are not shown."""
-        return self.count - len(self.lines)
+    more: int
+    """The number of lines that are not shown."""
 
 
 def group_by_reason(notes: Iterable[Note], files: FileLines) -> list[Reason]:
     """Group what was not imported by reason, each with its first lines from the file."""
-    grouped: dict[tuple[str, str], list[tuple[str, int]]] = defaultdict(list)
+    grouped: dict[tuple[str, str], set[tuple[str, int]]] = defaultdict(set)
     for note in notes:
-        grouped[note.kind, note.text].append((note.file, note.line or 0))
+        grouped[note.kind, note.text].add((note.file, note.line or 0))
     return [
-        Reason(text, kind, len(set(places)), tuple(_quote_lines(sorted(set(places)), files)))
+        Reason(text, kind, tuple(_quote_lines(sorted(places), files)), max(len(places) - MAX_LINES_PER_REASON, 0))
         for (kind, text), places in grouped.items()
     ]
 
@@ -406,21 +424,13 @@ def list_imported_sections(parsed: ImportResult, record: DesignRecord) -> list[I
     notes: dict[str, list[Note]] = defaultdict(list)
     for note in parsed.understood:
         notes[re.split(r"[.\[]", note.target_pointer, maxsplit=1)[0]].append(note)
-    return [
-        ImportedSection(
-            entry.section,
-            entry.label,
-            entry.names or _list_stated_fields(record, entry.section),
-            tuple(notes[entry.section]),
-        )
-        for entry in progress.build_outline(record)
-    ]
-
-
-def _list_stated_fields(record: DesignRecord, section: str) -> tuple[str, ...]:
-    """Return the stated fields of a section, unless the section is a list."""
-    part = documents.dump(getattr(record, section))
-    return tuple(labels.format_field(name) for name in part) if isinstance(part, dict) else ()
+    sections = []
+    for entry in progress.build_outline(record):
+        part = documents.dump(getattr(record, entry.section))
+        stated_fields = tuple(map(labels.format_field, part)) if isinstance(part, dict) else ()
+        section_notes = tuple(notes[entry.section])
+        sections.append(ImportedSection(entry.section, entry.label, entry.names or stated_fields, section_notes))
+    return sections
 
 
 @dataclass(frozen=True, slots=True)
@@ -449,15 +459,11 @@ def summarize_changes(changes: Iterable[diff.Change]) -> list[SectionSummary]:
 
 
 def _format_counts(fields: Counter[str], items: list[str]) -> tuple[str, ...]:
-    field_labels = [
-        f"{word} ({count} times)" if count > 1 else word for word, count in fields.most_common(MAX_ITEMS) if count
-    ]
-    first_items = ", ".join(items[:3])
-    hidden_count = len(items) - 3
-    return (
-        *field_labels,
-        *([f"{first_items} and {hidden_count} more" if hidden_count > 0 else first_items] if items else []),
-    )
+    counts = [(word, count) for word, count in fields.most_common(MAX_ITEMS) if count]
+    words = [f"{word} ({count} times)" if count > 1 else word for word, count in counts]
+    if items:
+        words.append(", ".join(items[:3]) + (f" and {len(items) - 3} more" if len(items) > 3 else ""))
+    return tuple(words)
 
 
 def summarize_missing(findings: Iterable[Finding], severity: Severity) -> list[SectionSummary]:
@@ -474,21 +480,12 @@ def summarize_missing(findings: Iterable[Finding], severity: Severity) -> list[S
     ]
 
 
-@dataclass(frozen=True, slots=True)
-class Line:
-    """A line of the file, and how its content was imported."""
-
-    number: int
-    text: str
-    notes: tuple[Note, ...]
-
-
-def annotate_lines(parsed: ImportResult, file: str, lines: list[str], first: int, last: int) -> list[Line]:
-    """The lines from `first` to `last`, each with its notes."""
+def annotate_lines(
+    parsed: ImportResult, file: str, lines: list[str], numbers: range
+) -> list[tuple[int, str, list[Note]]]:
+    """Return the number, the text and the notes of each of these lines."""
     notes: dict[int | None, list[Note]] = defaultdict(list)
     for note in (*parsed.understood, *parsed.left_out):
         if note.file == file:
             notes[note.line].append(note)
-    return [
-        Line(number, lines[number - 1][:1_000], tuple(notes[number][:MAX_ITEMS])) for number in range(first, last + 1)
-    ]
+    return [(number, lines[number - 1][:1_000], notes[number][:MAX_ITEMS]) for number in numbers]

@@ -2,6 +2,7 @@
 
 import re
 import uuid
+from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
@@ -39,14 +40,7 @@ MAX_LENGTH_TO_FIX = 200_000
 LINES_BEFORE = 12
 LINES_AFTER = 60
 STALE = "Someone saved this draft in the meantime. This is the updated preview. Confirm again."
-
-
-@dataclass(frozen=True, slots=True)
-class Excerpt:
-    """A few numbered lines of a file, one of them highlighted."""
-
-    highlighted: int
-    lines: tuple[tuple[int, str], ...]
+CONTRADICTED = "Nothing was saved: a ticked suggestion contradicts another value. Untick one of them."
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,7 +52,8 @@ class UploadResult:
     filename: str = ""
     format: str = ""
     problems: tuple[Problem, ...] = ()
-    excerpt: Excerpt | None = None
+    excerpt: tuple[tuple[int, str, bool], ...] = ()
+    """The number and text of a few lines, and whether the problem is in that line."""
 
 
 def receive_upload(request: PageRequest) -> UploadResult:
@@ -75,7 +70,7 @@ def receive_upload(request: PageRequest) -> UploadResult:
         readable = _decode(content) if filename else text
         editable_text = readable if len(readable) <= MAX_LENGTH_TO_FIX else ""
         first_problem = error.problems[0]
-        excerpt = _build_excerpt(first_problem.message, FileLines(content).get(first_problem.path))
+        excerpt = tuple(_build_excerpt(first_problem.message, FileLines(content).get(first_problem.path)))
         name = uploads.clean_filename(filename)
         return UploadResult(None, editable_text.replace("\x00", ""), name, file_format, tuple(error.problems), excerpt)
 
@@ -87,19 +82,12 @@ def _decode(content: bytes) -> str:
         return ""
 
 
-def _build_excerpt(message: str, lines: list[str]) -> Excerpt | None:
-    """Return the lines around the one that an error message names."""
+def _build_excerpt(message: str, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
+    """Yield the lines around the one that an error message names."""
     match = re.match(r"line (\d{1,7})\b", message)
-    if match is None or not 1 <= int(match[1]) <= len(lines):
-        return None
-    line_number = int(match[1])
-    first = max(line_number - 2, 1)
-    return Excerpt(
-        line_number,
-        tuple(
-            enumerate((line[: import_preview.MAX_LINE_LENGTH] for line in lines[first - 1 : line_number + 1]), first)
-        ),
-    )
+    if match and 1 <= (named := int(match[1])) <= len(lines):
+        for number in range(max(named - 2, 1), min(named + 1, len(lines)) + 1):
+            yield number, lines[number - 1][: import_preview.MAX_LINE_LENGTH], number == named
 
 
 # --- a new integration ------------------------------------------------------------------------------------------------
@@ -108,19 +96,7 @@ def _build_excerpt(message: str, lines: list[str]) -> Excerpt | None:
 @require_http_methods(["GET", "HEAD", "POST"])
 def new(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
     """Preview a new integration made from a file, and ask for what the file does not contain."""
-    stored_upload = _find_upload(request, upload)
-    if stored_upload is None:
-        return render_expired(request, reverse("integration-new"))
-    answers = Answers.from_post(request.POST) if request.method == "POST" else None
-    try:
-        preview = import_preview.build_preview(stored_upload, answers, None)
-    except Invalid as error:
-        return _render_page(request, stored_upload, None, answers, problems=error.problems)
-    return (
-        _create_integration(request, preview)
-        if _is_confirmed(request)
-        else _render_page(request, stored_upload, preview, answers)
-    )
+    return _preview_or_save(request, upload, None, reverse("integration-new"))
 
 
 def _create_integration(request: PageRequest, preview: Preview) -> HttpResponse:
@@ -131,16 +107,11 @@ def _create_integration(request: PageRequest, preview: Preview) -> HttpResponse:
         integration = _create(preview, by=get_user(request))
     except Invalid as error:
         field_problems = {problem.path.split(".")[0]: problem for problem in error.problems}
-        return _render_page(request, preview.upload, preview, answers, field_problems=field_problems)
-    errors = [
-        finding
-        for finding in check(preview.record, entries.load_catalog(preview.record))
-        if finding.severity == Severity.ERROR
-    ]
-    messages.success(
-        request,
-        f"Draft 0.1 of {integration.name} was created from {preview.upload.filename}. {_describe_next_step(errors)}",
-    )
+        return _render_preview(request, preview, None, wrong=field_problems)
+    findings = check(preview.record, entries.load_catalog(preview.record))
+    errors = [finding for finding in findings if finding.severity == Severity.ERROR]
+    created = f"Draft 0.1 of {integration.name} was created from {preview.upload.filename}."
+    messages.success(request, f"{created} {_describe_next_step(errors)}")
     return redirect(
         progress.build_field_url(integration, errors[0].path) if errors else reverse("submit", args=[integration.slug])
     )
@@ -159,7 +130,7 @@ def _create(preview: Preview, *, by: Person) -> Integration:
     attachments.store_imported(preview.parsed.attachments, preview.record)
     integration = integrations.create(
         name=answers.name,
-        slug=answers.slug or import_preview.suggest_slug(answers.name),
+        slug=answers.chosen_slug,
         project=answers.project,
         document=preview.document,
         by=by,
@@ -202,19 +173,7 @@ def into_draft(request: PageRequest, slug: str, upload: uuid.UUID) -> HttpRespon
     integration, draft = load_draft(request, slug)
     if draft is None:
         return render_no_draft(request, integration)
-    stored_upload = _find_upload(request, upload)
-    if stored_upload is None:
-        return render_expired(request, reverse("import", args=[slug]))
-    answers = Answers.from_post(request.POST) if request.method == "POST" else None
-    try:
-        preview = import_preview.build_preview(stored_upload, answers, draft)
-    except Invalid as error:
-        return _render_page(request, stored_upload, None, answers, draft, problems=error.problems)
-    return (
-        _save_import(request, preview, draft)
-        if _is_confirmed(request)
-        else _render_page(request, stored_upload, preview, answers, draft)
-    )
+    return _preview_or_save(request, upload, draft, reverse("import", args=[slug]))
 
 
 def _save_import(request: PageRequest, preview: Preview, draft: Revision) -> HttpResponse:
@@ -231,11 +190,9 @@ def _save_import(request: PageRequest, preview: Preview, draft: Revision) -> Htt
             ]
     except Conflict as error:
         notice = STALE if draft.may_change else f"Nothing was saved. {error.message} {error.fix}"
-        return _render_page(request, preview.upload, preview, preview.answers, draft, notice=notice)
+        return _render_preview(request, preview, draft, notice=notice)
     except DomainError as error:
-        return _render_page(
-            request, preview.upload, preview, preview.answers, draft, notice=f"{error.message} {error.fix}"
-        )
+        return _render_preview(request, preview, draft, notice=f"{error.message} {error.fix}")
     if saved_descriptions and not changes:
         messages.success(request, "The API description is saved. The design record is the same.")
         return redirect(build_list_url(slug))
@@ -252,11 +209,21 @@ def _save_import(request: PageRequest, preview: Preview, draft: Revision) -> Htt
 # --- the pages --------------------------------------------------------------------------------------------------------
 
 
-def _is_confirmed(request: PageRequest) -> bool:
-    """Whether the user pressed the submit button. When htmx refreshes the preview, it also sends the last pressed
-    button.
-    """
-    return "create" in request.POST and not request.htmx
+def _preview_or_save(request: PageRequest, key: uuid.UUID, draft: Revision | None, retry_url: str) -> HttpResponse:
+    upload = _find_upload(request, key)
+    if upload is None:
+        return render_expired(request, retry_url)
+    answers = Answers.from_post(request.POST) if request.method == "POST" else None
+    try:
+        preview = import_preview.build_preview(upload, answers, draft)
+    except Invalid as error:
+        return _render_page(request, upload, answers or Answers(format=upload.format), draft, problems=error.problems)
+    # When htmx refreshes the preview, it also sends the last pressed button.
+    if "create" not in request.POST or request.htmx:
+        return _render_preview(request, preview, draft)
+    if preview.contradictions:
+        return _render_preview(request, preview, draft, notice=CONTRADICTED)
+    return _save_import(request, preview, draft) if draft else _create_integration(request, preview)
 
 
 def _find_upload(request: PageRequest, key: uuid.UUID) -> Upload | None:
@@ -276,42 +243,23 @@ def render_expired(request: PageRequest, retry_url: str) -> HttpResponse:
 
 
 def _render_page(
-    request: PageRequest,
-    upload: Upload,
-    preview: Preview | None,
-    answers: Answers | None,
-    draft: Revision | None = None,
-    *,
-    problems: list[Problem] | None = None,
-    field_problems: dict[str, Problem] | None = None,
-    notice: str = "",
+    request: PageRequest, upload: Upload, answers: Answers, draft: Revision | None, **context: Any
 ) -> HttpResponse:
-    if preview:
-        answers = preview.answers
-    context: dict[str, Any] = {
+    """`context` may have the `problems` of the file, the answers that are `wrong`, or a `notice` of a conflict."""
+    context |= {
         "upload": upload,
-        "preview": preview,
-        "answers": answers or Answers(format=upload.format),
+        "answers": answers,
         "formats": importers.IMPORTERS,
         "choices": import_preview.CHOICES,
-        "problems": problems or [],
-        "wrong": field_problems or {},
-        "notice": notice,
         "systems": System.objects.values_list("slug", "name")[:MAX_SYSTEMS],
     }
     if draft is not None:
         context |= {"integration": draft.integration, "revision": draft}
-    if preview is not None:
-        context |= _build_preview_context(preview, draft)
-    status = 200
-    if problems or field_problems:
-        status = 422
-    elif notice:
-        status = 409
+    status = 422 if "problems" in context or "wrong" in context else 409 if "notice" in context else 200
     return render(request, "console/authoring/import/preview.html", context, status=status)
 
 
-def _build_preview_context(preview: Preview, draft: Revision | None) -> dict[str, Any]:
+def _render_preview(request: PageRequest, preview: Preview, draft: Revision | None, **outcome: Any) -> HttpResponse:
     reasons = import_preview.group_by_reason(preview.parsed.left_out, FileLines(bytes(preview.upload.content)))
     catalog_names = entries.load_catalog(preview.imported)
     findings = revisions.check_record(draft, preview.record) if draft else check(preview.record, catalog_names)
@@ -321,7 +269,8 @@ def _build_preview_context(preview: Preview, draft: Revision | None) -> dict[str
     pending = {f"attachments{format_key_step(name)}.sha256" for name in names}
     findings = [finding for finding in findings if finding.path not in pending]
     verdict = verdicts.judge_import(draft, preview.record, preview.descriptions) if draft else None
-    return {
+    context: dict[str, Any] = {
+        "preview": preview,
         "verdict": verdict,
         "label": importers.get_label(preview.parsed.format),
         "understood": import_preview.list_imported_sections(preview.parsed, preview.imported),
@@ -339,10 +288,8 @@ def _build_preview_context(preview: Preview, draft: Revision | None) -> dict[str
         "doubtful": import_preview.summarize_missing(findings, Severity.WARNING),
         "unknown": {preview.answers.own, preview.answers.other} - catalog_names.systems,
         "operations": sum(group.count for group in preview.parsed.groups),
-        "contracts": [contract.name for contract in preview.before.contracts if contract.name]
-        if preview.before
-        else [],
     }
+    return _render_page(request, preview.upload, preview.answers, draft, **context, **outcome)
 
 
 @require_safe
@@ -370,6 +317,6 @@ def source(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
         "count": len(lines),
         "earlier": max(first - LINES_AFTER + LINES_BEFORE, 1) if first > 1 else None,
         "later": last + LINES_BEFORE if last < len(lines) else None,
-        "lines": import_preview.annotate_lines(parsed, file, lines, first, last),
+        "lines": import_preview.annotate_lines(parsed, file, lines, range(first, last + 1)),
     }
     return render(request, "console/authoring/import/source.html", context)

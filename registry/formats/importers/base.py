@@ -1,5 +1,6 @@
 """The options and the result of every importer: a partial record, with notes on what was imported and what was not."""
 
+import hashlib
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import Any, Literal
@@ -42,6 +43,20 @@ class Group:
     count: int
     parent: str = ""
     """The heading above a heading."""
+
+
+@dataclass(frozen=True, slots=True)
+class Suggestion:
+    """A line of a design document, the value that it seems to state, and a record with only that value."""
+
+    line: int
+    quotation: str
+    text: str
+    document: dict[str, Any]
+
+    @property
+    def key(self) -> str:
+        return hashlib.sha256(repr(self.document).encode()).hexdigest()[:16]
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,6 +107,8 @@ class ImportResult:
     """The pointers of fields and parts whose text was not understood. They get no default values."""
     attachments: dict[str, bytes] = field(default_factory=dict)
     """The content of the document's attachments, by hash."""
+    suggestions: tuple[Suggestion, ...] = ()
+    """They are not part of `document`."""
 
 
 @dataclass(frozen=True, slots=True)

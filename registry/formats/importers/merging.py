@@ -18,14 +18,16 @@ class MergeResult:
     conflicts: tuple[Conflict, ...] = ()
 
 
-def merge(into: dict[str, Any], imported: dict[str, Any], *, take: Mapping[str, Side] | None = None) -> MergeResult:
-    """Return `into` with the additional content of `imported`. Both must be documents that `documents.parse` accepts.
+def merge(into: dict[str, Any], *imported: dict[str, Any], take: Mapping[str, Side] | None = None) -> MergeResult:
+    """Return `into` with the additional content of `imported`. All must be documents that `documents.parse` accepts.
 
     Items of lists are matched by their key. Existing fields are kept, unless `take` selects the imported value. The
     result is valid, too.
     """
     merger = _Merger(take or {})
-    record = merger.merge_part(documents.parse(into), documents.parse(imported), "", "")
+    record: Part = documents.parse(into)
+    for addition in imported:
+        record = merger.merge_part(record, documents.parse(addition), "", "")
     document: dict[str, Any] = documents.dump(record)
     documents.parse(document)
     return MergeResult(document, tuple(merger.conflicts))

@@ -6,6 +6,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 
 from ..base import Importer, ImportOptions, ImportResult
+from ..coercion import to_slug
 from ..reading.files import MAX_FILE_SIZE, refuse
 from . import chapters, leftovers, pictures
 from .blocks import Block, Heading, Pair, Text, split_blocks, strip_markdown
@@ -15,6 +16,7 @@ from .document_builder import NOTHING
 from .headings import parse_bare_heading, place_by_number
 from .markdown import MarkdownReader
 from .parsed_values import ExplicitItem
+from .suggestions import find_suggestions
 from .template import Values
 
 MAX_LENGTH = 2_000_000
@@ -23,8 +25,8 @@ MAX_BLOCKS = 60_000
 MAX_HEADINGS_OF_PLAIN_TEXT = 2
 ENDINGS = (".md", ".markdown")
 _EXPORT_START = re.compile(
-    r"# Integration Design Document\n\n\*\*Project:\*\* .*  \n\*\*Integration:\*\* .*  \n\*\*Version:\*\* \d+\.\d+  \n"
-    r"\*\*Date:\*\* \d{4}-\d\d-\d\d  \n"
+    r"# Integration Design Document\n\n\*\*Project:\*\* .*(  |\\)\n\*\*Integration:\*\* .*\1\n"
+    r"\*\*Version:\*\* \d+\.\d+\1\n\*\*Date:\*\* \d{4}-\d\d-\d\d\1\n"
 )
 _TEMPLATE_HEADING = re.compile(
     r"^[#*\s]{0,12}(?:Integration Design\b"
@@ -64,7 +66,11 @@ def read(source: str, options: ImportOptions) -> ImportResult:
     if options.only:
         reader.report.note_skipped((), "The text outside the selected headings is not imported.")
     imported = reader.finish(chapters.count_words(parts, lines))
-    return replace(imported, attachments=files, title=options.only[0] if len(options.only) == 1 else imported.title)
+    title = options.only[0] if len(options.only) == 1 else imported.title
+    contract, *others = imported.document.get("contracts") or [{"name": to_slug(title) or "api"}]
+    # With several contracts, it isn't known which one a line is about.
+    suggestions = () if others else find_suggestions(selected, reader.taken_lines, contract.get("name"))
+    return replace(imported, attachments=files, title=title, suggestions=suggestions)
 
 
 def _split(lines: Sequence[str]) -> list[Block]:
