@@ -45,6 +45,7 @@ def document(request: PageRequest, slug: str) -> HttpResponse:
         "revision": version.revision,
         "record": record,
         "chapters": [(chapter, _has_content(chapter, record)) for chapter in fields.CHAPTERS],
+        "begins_with_notes": _is_mostly_notes(record),
         "may_add": context["may_edit"] and _can_be_continued(integration, version),
         "system_names": system_names,
         "team_names": team_names,
@@ -117,6 +118,14 @@ def _has_content(chapter: fields.Chapter, record: DesignRecord) -> bool:
     """The topology is also drawn from the parties, contracts and topics."""
     is_drawn = chapter.name == "topology" and bool(record.parties or record.contracts or record.topics)
     return is_drawn or chapter.is_used(record) or any(note.section == chapter.name for note in record.notes)
+
+
+def _is_mostly_notes(record: DesignRecord) -> bool:
+    """Whether notes outside the chapters have over two thirds of the prose, as after the import of a free document."""
+    chapter_texts = [record.overview.purpose, record.overview.impact_if_down]
+    chapter_texts += [note.text for note in record.notes if note.section]
+    own_length = sum(len(note.text or "") for note in record.notes if not note.section)
+    return own_length > 2 * sum(len(text or "") for text in chapter_texts)
 
 
 def _can_be_continued(integration: Integration, version: Version) -> bool:

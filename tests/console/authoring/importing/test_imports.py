@@ -426,3 +426,76 @@ def test_described_system_is_the_consumer_of_its_webhooks(browser: Client) -> No
         "consumer": "tills",
         "provider": "stock",
     }
+
+
+# --- a free document --------------------------------------------------------------------------------------------------
+
+FREE_DOCUMENT = """# Slot booking
+
+## Scope
+
+Lorries book a dock before they arrive.
+
+| Consumer | Order Service |
+|---|---|
+| Provider | Yard |
+| Criticality | High |
+
+## `POST /slots`
+
+## Later
+
+Protocol: gRPC
+"""
+
+
+def list_keys(page: Any, *texts: str) -> list[str]:
+    keys = {suggestion.text: suggestion.key for suggestion in page.context["preview"].parsed.suggestions}
+    return [keys[wanted] for wanted in texts]
+
+
+def test_suggestions_are_quoted_and_fill_nothing_unless_ticked(browser: Client) -> None:
+    page = upload_file(browser, FREE_DOCUMENT, "slots.md")
+    assert "Criticality: High Line 10: Criticality | High" in text(page)
+    resubmit(browser, page, create="1")
+    assert set(get_current_draft("slot-booking").document) == {"notes"}
+
+
+def test_answers_and_ticked_suggestions_make_a_record_whose_page_begins_with_its_text(browser: Client) -> None:
+    page = upload_file(browser, FREE_DOCUMENT, "slots.md")
+    keys = list_keys(page, "Consumer: Order Service", "Provider: Yard", "Protocol: REST", "Operation: POST /slots")
+    page = resubmit(browser, page, accept=keys, own="payment-service", type="synchronous", purpose="Book docks.")
+    assert page.content.count(b"checked") == len(keys)
+    resubmit(browser, page, accept=keys, create="1")
+    record = get_current_draft("slot-booking").record
+    [contract] = record.contracts
+    assert (record.overview.type, record.overview.criticality) == ("synchronous", None)
+    assert [(party.system, party.team) for party in record.parties] == [
+        ("order-service", "checkout"),
+        ("payment-service", "payments"),
+    ]
+    assert (contract.protocol, contract.consumer, contract.provider) == ("rest", "order-service", "payment-service")
+    assert contract.policy.retry.max_retries is None
+    assert [(operation.method, operation.path) for operation in contract.operations] == [("POST", "/slots")]
+    design = text(browser.get(reverse("design", args=["slot-booking"])))
+    assert design.count("Lorries book a dock") == 1
+    assert design.index("Lorries book a dock") < design.index("Business purpose")
+
+
+def test_contradicting_suggestions_are_not_saved(browser: Client) -> None:
+    page = upload_file(browser, FREE_DOCUMENT, "slots.md")
+    page = resubmit(browser, page, accept=list_keys(page, "Protocol: REST", "Protocol: gRPC"), create="1")
+    assert page.status_code == 409
+    assert "Protocol can't be both “rest” and “grpc”" in text(page)
+    assert not Integration.objects.exists()
+
+
+def test_a_suggestion_is_added_to_the_chosen_contract_of_a_draft(browser: Client, integration: Integration) -> None:
+    before = get_current_draft(integration.slug).record
+    page = upload_file(browser, FREE_DOCUMENT, "slots.md", IMPORT_INTO_DRAFT)
+    assert "Provider system" not in text(page)
+    keys = list_keys(page, "Operation: POST /slots")
+    resubmit(browser, page, accept=keys, contract=before.contracts[0].name, create="1")
+    after = get_current_draft(integration.slug).record
+    assert (after.parties, len(after.contracts)) == (before.parties, len(before.contracts))
+    assert after.contracts[0].operations[-1].path == "/slots"
