@@ -31,6 +31,11 @@ class Consumer:
     def verdict(self) -> VerdictName:
         return find_worst(self.effects)
 
+    @property
+    def worst_effects(self) -> list[Effect]:
+        verdict = self.verdict
+        return [effect for effect in self.effects if effect.verdict == verdict]
+
 
 @dataclass(frozen=True, slots=True)
 class Consumers:

@@ -14,7 +14,7 @@ from registry.access import permissions
 from registry.design.diff import judge_records, sources
 from registry.design.record import documents
 from registry.formats.importers import Folder
-from registry.models import Description, Integration, Notice, Review, Revision
+from registry.models import Description, Integration, Notice, Organisation, Review, Revision
 from registry.services.authoring import consumers, description_updates, integrations, readiness, revisions, verdicts
 from registry.services.review import approvals, evidence, reviews, submitting, verification
 from tests import landscape, states
@@ -254,7 +254,39 @@ def test_change_that_only_another_integration_uses_fails_sync_and_notifies_its_t
     notice = Notice.objects.get(kind="consumer.affected", person=cora)
     assert notice.title == "A provider's change can break Returns"
     client.force_login(cora)
-    assert 'href="/integrations/returns/"' in client.get(notice.url).text
+    page = client.get(notice.url)
+    assert 'href="/integrations/returns/"' in page.text
+    _, box = browsing.text(page).split("Effects on other integrations")
+    assert "uses GET /refunds/{id} GET /refunds/{id}: the operation was removed. Its callers fail. Breaking" in box
+
+
+def with_states(*names):
+    return edit(API, (*SCHEMAS, "Problem", "properties", "title"), {"enum": list(names)})
+
+
+@pytest.mark.parametrize(("is_open", "verdict", "version"), [(True, "harmless", "1.1"), (False, "breaking", "2.0")])
+def test_review_keeps_the_rule_for_enums_under_which_it_was_submitted(judge_sync, ann, sign, is_open, verdict, version):
+    assert judge_sync(with_states("late"), with_states("late", "lost")).name == "breaking"
+    Organisation.objects.update_or_create(pk=1, defaults={"has_open_enums": is_open})
+    draft = Revision.objects.latest("number")
+    assert readiness.assess(draft).verdict.name == verdict
+    review = submit(draft, ann)
+    Organisation.objects.update(has_open_enums=not is_open)
+    assert verdicts.judge_draft(draft.based_on, Revision.objects.latest("number")).name == verdict
+    assert states.approve(review, sign).revisions.latest("number").version == version
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "verdict"),
+    [
+        ({"enum": ["a"]}, {"enum": ["a", "b"]}, "harmless"),
+        ({"enum": ["a"]}, {"enum": ["b"]}, "breaking"),
+        ({"const": "a"}, {"enum": ["a", "b"]}, "breaking"),
+        ({"enum": ["a"]}, {"type": "string"}, "breaking"),
+    ],
+)
+def test_open_enums_only_allow_further_values(old, new, verdict):
+    assert judge_bodies([old], [new]).open_enums().name == verdict
 
 
 def test_page_says_when_no_other_consumer_uses_what_changed(judge_sync, ann, client):
