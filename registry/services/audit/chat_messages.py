@@ -6,11 +6,11 @@ from html import escape
 from typing import Any
 
 from django.conf import settings
-from django.urls import reverse
 from django.utils.text import Truncator
 
 from registry.models import Event, Integration
 from registry.services.audit import event_names
+from registry.support.page_paths import build_path
 
 MAX_NOTE_LENGTH = 400
 PAGES = {
@@ -82,6 +82,6 @@ def _choose_link(event: Event, integration: Integration | None) -> tuple[str, st
     if (match := re.search(r"/source/\d+/(redrive|letter)/(\d+)$", event.subject)) and not event.kind.endswith(
         ".deleted"
     ):
-        return "View redrive" if match[1] == "redrive" else "View message", reverse(match[1], args=[match[2]])
+        return "View redrive" if match[1] == "redrive" else "View message", build_path(match[1], match[2])
     page, action = PAGES.get(event.kind.partition(".")[0], ("integration", "View integration"))
-    return ACTIONS.get(event.kind, action), reverse(page, args=[integration.slug])
+    return ACTIONS.get(event.kind, action), build_path(page, integration.slug)

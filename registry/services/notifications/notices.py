@@ -6,7 +6,6 @@ from datetime import date
 
 from django.conf import settings
 from django.db.models import CharField, Func, Q, QuerySet, Value
-from django.urls import resolve, reverse
 from django.utils import timezone
 
 from registry.access import scoping
@@ -33,6 +32,7 @@ from registry.models import (
 )
 from registry.services import outbox
 from registry.services.signers import find_deputies, get_signed_ids, list_signers
+from registry.support.page_paths import build_path, find_integration_slug
 
 MAX_LISTED_CHANGES = 10
 PAGE = Func("url", Value("#"), Value(1), function="split_part", output_field=CharField())
@@ -144,7 +144,7 @@ def notify_rolled_back(release: Release, before: Release, *, is_automatic: bool 
         "release.rolled_back",
         f"Rolled back: {integration.name} in {environment} to {new_version}",
         f"{actor_name} rolled {environment} back from {old_version} to {new_version}: {release.reason}",
-        reverse("live", args=[integration.slug]),
+        build_path("live", integration.slug),
     )
 
 
@@ -158,7 +158,7 @@ def notify_rollout_rolled_back(rollout: Rollout) -> None:
         "release.rolled_back",
         f"Rolled back: {integration.name}, {description}",
         f"{by.name if by else 'The registry'} rolled back {description}. {rollout.end_note}".strip(),
-        reverse("rollout", args=[integration.slug, rollout.pk]),
+        build_path("rollout", integration.slug, rollout.pk),
     )
 
 
@@ -170,7 +170,7 @@ def notify_state_changed(integration: Integration, state: str, reason: str, *, b
         f"integration.{state}",
         f"{state.capitalize()}: {integration.name}",
         text,
-        reverse("integration", args=[integration.slug]),
+        build_path("integration", integration.slug),
     )
 
 
@@ -181,7 +181,7 @@ def notify_review_due(integration: Integration) -> None:
         "revision.review_due",
         f"To check by {integration.review_due_on:%d %B}: {integration.name}",
         f"Is the design of {integration.name} still correct? Confirm it, or start a draft.",
-        reverse("confirm", args=[integration.slug]),
+        build_path("confirm", integration.slug),
     )
 
 
@@ -196,7 +196,7 @@ def notify_end_is_near(integration: Integration, today: date) -> None:
         f"{verb.capitalize()} on {integration.ends_on:%d %B}: {integration.name}",
         f"{integration.name} is deprecated, and {verb} on {integration.ends_on:%d %B %Y}. Stop using it. "
         "Its settings are served until someone retires it.",
-        reverse("integration", args=[integration.slug]),
+        build_path("integration", integration.slug),
     )
 
 
@@ -211,7 +211,7 @@ def notify_retirement_requested(integration: Integration) -> None:
         f"To approve: retire {integration.name}",
         f"{by.name} wants to retire {integration.name}. An approver has to approve"
         f" it.\n\n{integration.retirement_reason}",
-        reverse("retire", args=[integration.slug]),
+        build_path("retire", integration.slug),
     )
 
 
@@ -222,7 +222,7 @@ def notify_retirement_declined(integration: Integration, requested_by: Person, *
         "integration.retirement_declined",
         f"Not retired: {integration.name}",
         f"{by.name} ended the request to retire {integration.name}. It stays in use.",
-        reverse("integration", args=[integration.slug]),
+        build_path("integration", integration.slug),
     )
 
 
@@ -265,7 +265,7 @@ def notify_delegated(delegation: Delegation, *, has_started: bool) -> None:
     holder, delegate = delegation.holder, delegation.delegate
     until = f"{delegation.last_moment:%d %B %Y}"
     period = f"until {until}" if has_started else f"from {delegation.starts_at:%d %B %Y} to {until}"
-    page = reverse("account")
+    page = build_path("account")
     text = f"{holder.name} lets you sign reviews on their behalf {period}: {delegation.reason}"
     _notify([delegate], "delegation.given", f"You sign for {holder.name} {period}", text, page)
     text = f"{delegate.name} can sign reviews on your behalf {period}: {delegation.reason}"
@@ -371,7 +371,7 @@ def notify_consumer_affected(review: Review, slug: str, teams: Iterable[str], se
         text = "\n".join([f"{integration.name} uses what changes:\n", *sentences[:MAX_LISTED_CHANGES], *more])
         external = {person for person in people if person.is_restricted}
         _notify(people - external, "consumer.affected", title, text, _build_review_url(review.integration))
-        _notify(external, "consumer.affected", title, text, reverse("integration", args=[slug]))
+        _notify(external, "consumer.affected", title, text, build_path("integration", slug))
 
 
 def notify_source_read(source: FollowedSource) -> None:
@@ -382,7 +382,7 @@ def notify_source_read(source: FollowedSource) -> None:
         f"description.{source.outcome}",
         f"Source {source.outcome}: {integration.name}",
         f"{source.url}\n\n{source.detail}",
-        reverse("design", args=[integration.slug], fragment="descriptions"),
+        build_path("design", integration.slug) + "#descriptions",
     )
 
 
@@ -393,7 +393,7 @@ def notify_differences(integration: Integration, lines: list[str]) -> None:
         "observation.started",
         f"Differs from what runs: {integration.name}",
         "\n\n".join(lines),
-        reverse("integration", args=[integration.slug], query={"show": "observed"}, fragment="observed"),
+        build_path("integration", integration.slug) + "?show=observed#observed",
     )
 
 
@@ -404,7 +404,7 @@ def notify_webhook_disabled(webhook: Webhook) -> None:
         "webhook.gone",
         f"Switched off: webhook {webhook.name}",
         f"The receiver of {webhook.name} answered 410 Gone. No more events are sent to it.",
-        reverse("webhook", args=[webhook.pk]),
+        build_path("webhook", webhook.pk),
     )
 
 
@@ -418,7 +418,7 @@ def notify_token_expires(token: Token, owners: Iterable[Person]) -> None:
         f"Expires on {token.expires_at:%d %B}: token {token.name} of {user}",
         f"The token {token} of {user} is in use, and stops working on {token.expires_at:%d %B %Y at %H:%M} UTC. "
         f"{'You' if is_own else 'An administrator'} can rotate it under Account.",
-        f"{reverse('account')}#tokens",
+        f"{build_path('account')}#tokens",
     )
 
 
@@ -443,10 +443,10 @@ def _notify(people: Iterable[Person], kind: str, title: str, text: str, url: str
 
 def _may_open(person: Person, url: str) -> bool:
     """Whether the user can open the page of a notice. External users hear nothing more of a team that they left."""
-    if person.is_active and person.is_restricted and (slug := resolve(url.partition("#")[0]).kwargs.get("slug")):
+    if person.is_active and person.is_restricted and (slug := find_integration_slug(url)):
         return Integration.objects.filter(slug=slug, pk__in=scoping.select_own_integrations(person)).exists()
     return person.is_active and not person.is_machine
 
 
 def _build_review_url(integration: Integration) -> str:
-    return reverse("review", args=[integration.slug])
+    return build_path("review", integration.slug)

@@ -1,0 +1,28 @@
+"""The paths of the pages that notices link to. Django's `reverse` would load the whole console into every worker."""
+
+import re
+
+PATHS = {
+    "account": "/account/",
+    "confirm": "/integrations/{}/confirm/",
+    "design": "/integrations/{}/design/",
+    "integration": "/integrations/{}/",
+    "integration-dead-letters": "/integrations/{}/dead-letters/",
+    "letter": "/dead-letters/letters/{}/",
+    "live": "/integrations/{}/live/",
+    "monitoring": "/integrations/{}/monitoring/",
+    "redrive": "/dead-letters/redrives/{}/",
+    "retire": "/integrations/{}/retire/",
+    "review": "/integrations/{}/review/",
+    "rollout": "/integrations/{}/live/rollouts/{}/",
+    "webhook": "/webhooks/{}/",
+}
+
+
+def build_path(page: str, *arguments: object) -> str:
+    return PATHS[page].format(*arguments)
+
+
+def find_integration_slug(path: str) -> str | None:
+    match = re.match(r"/integrations/([^/]+)/", path)
+    return match and match[1]
