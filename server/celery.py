@@ -1,9 +1,10 @@
-"""The Celery application for the worker and beat."""
+"""The Celery application for the worker."""
 
+import gc
 import os
 
 from celery import Celery
-from celery.signals import worker_process_init
+from celery.signals import worker_before_create_process, worker_process_init
 
 from server import tracing
 
@@ -14,6 +15,12 @@ os.environ.setdefault("CELERY_SKIP_CHECKS", "1")
 app = Celery("registry")
 app.config_from_object("django.conf:settings", namespace="CELERY")
 app.autodiscover_tasks()
+
+
+@worker_before_create_process.connect  # type: ignore[untyped-decorator]
+def share_memory(**_: object) -> None:
+    """Hide the loaded modules from the garbage collector, whose writes would copy them into each child."""
+    gc.freeze()
 
 
 @worker_process_init.connect  # type: ignore[untyped-decorator]

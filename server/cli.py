@@ -10,14 +10,13 @@ from typing import NoReturn
 from server.config.environment import BadEnvironment, read_file
 from server.places import PROJECT
 
-CELERY = ("celery", "--app=server.celery", "--quiet")
 PROCESSES = {
     "up": ("server.supervise",),
     "serve": ("server.serve",),
     "web": ("server.serve", "--without-front"),
     "front": ("server.front",),
-    "worker": (*CELERY, "worker", "--without-mingle"),
-    "beat": (*CELERY, "beat", "--pidfile="),
+    "worker": ("celery", "--app=server.celery", "--quiet", "worker", "--without-mingle"),
+    "beat": ("celery", "--app=server.beat", "--quiet", "beat", "--pidfile="),
     "sbom": ("server.sbom",),
 }
 """The module and arguments of each command that is not one of Django."""

@@ -15,6 +15,8 @@ IS_INSTALLED = not (PROJECT / "manage.py").exists()
 
 DEMO_ACCESS_FILE = "demo-services.json"
 """The file in the state folder with the tokens of the demo's services. It only exists in a demo."""
+DEMO_HISTORY_MARKER = "demo-needs-history"
+"""Exists in the state folder until the demo's past traffic is loaded."""
 
 # The path of a socket can have 107 bytes. The longest name that PostgreSQL adds is "/.s.PGSQL.5432".
 MAX_SOCKET_FOLDER_LENGTH = 107 - len("/.s.PGSQL.5432")

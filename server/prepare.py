@@ -11,12 +11,12 @@ from pathlib import Path
 import django
 from django.conf import settings
 from django.contrib.staticfiles.finders import get_finders
-from django.core.management import CommandError, call_command, get_commands
+from django.core.management import CommandError, call_command
 from django.db import DatabaseError, connection
 
 from server.config.environment import env_flag
 from server.launching.programs import lock_folder
-from server.places import DEMO_ACCESS_FILE
+from server.places import DEMO_ACCESS_FILE, DEMO_HISTORY_MARKER
 from server.progress import step
 
 
@@ -26,6 +26,8 @@ def main() -> int:
     if sys.argv[1:] == ["--static"]:
         return prepare_for_serving()
     try:
+        if sys.argv[1:] == ["--history"]:
+            return load_demo_history()
         run_step("Creating tables", lambda: call_quietly("migrate", interactive=False))
         if settings.APP_DATABASE_URL:
             call_quietly("grant_app_role")
@@ -59,7 +61,7 @@ def wants_demo() -> bool:
     from registry.models import Organisation, Person
     from registry.services.set_up.organisation import FIRST_USERNAME
 
-    if not env_flag("DEMO", default=True) or "load_demo" not in get_commands():
+    if not env_flag("DEMO", default=True):
         return False
     is_own = Organisation.objects.exists() or Person.objects.filter(username=FIRST_USERNAME).exists()
     return get_demo_marker().exists() or not is_own
@@ -79,13 +81,22 @@ def prepare_demo() -> None:
     marker = get_demo_marker()
     if not marker.exists():
         output = io.StringIO()
-        run_step("Loading the demo landscape", lambda: call_command("load_demo", with_traffic=True, stdout=output))
+        with step("Loading the demo landscape", out=sys.stderr):
+            history_marker = Path(settings.STATE_DIR) / DEMO_HISTORY_MARKER
+            call_command("load_demo", with_traffic=True, load_history=history_marker.touch, stdout=output)
         marker.touch()
         print_tokens(output.getvalue())
     if not settings.PRODUCTION:
         write_access_file(Path(settings.STATE_DIR) / DEMO_ACCESS_FILE)
-    if "demo_people" in get_commands():
-        call_command("demo_people")
+    call_command("demo_people")
+
+
+def load_demo_history() -> int:
+    from registry.demo.traffic import load_past_traffic
+
+    run_step("Loading the demo's history", load_past_traffic)
+    (Path(settings.STATE_DIR) / DEMO_HISTORY_MARKER).unlink()
+    return 0
 
 
 def print_tokens(output: str) -> None:

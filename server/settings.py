@@ -56,7 +56,7 @@ INSTALLED_APPS = [
     "registry",
     "console",
     "api",
-    "django.contrib.admin",
+    "django.contrib.admin.apps.SimpleAdminConfig",  # server.urls loads the admin, which only the web process needs
     "django.contrib.auth",
     "django.contrib.contenttypes",
     "django.contrib.sessions",

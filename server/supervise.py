@@ -17,6 +17,7 @@ from pathlib import Path
 from types import FrameType
 from urllib.parse import urlsplit
 
+from server.cli import PROCESSES
 from server.config.environment import BadEnvironment, env, env_int
 from server.launching.embedded import Postgres, Valkey, find_postgres_bin, find_valkey_server
 from server.launching.processes import (
@@ -34,6 +35,7 @@ from server.launching.watchdog import Watchdog
 from server.logs import rotate
 from server.places import (
     DEMO_ACCESS_FILE,
+    DEMO_HISTORY_MARKER,
     IS_INSTALLED,
     PROJECT,
     PYTHON_SDK,
@@ -130,9 +132,9 @@ class Supervisor:
             with step(f"Starting {child.name}"):
                 self.start_child(child)
 
-    def prepare(self) -> str:
+    def prepare(self, *options: str) -> str:
         process = subprocess.run(
-            wrap_to_exit_with_parent([sys.executable, "-m", "server.prepare"], signal.SIGTERM),
+            wrap_to_exit_with_parent([sys.executable, "-m", "server.prepare", *options], signal.SIGTERM),
             stdout=subprocess.PIPE,
             stderr=sys.stdout,
             env=self.environment,
@@ -146,24 +148,26 @@ class Supervisor:
 
     def start_workers(self) -> None:
         python = [sys.executable, "-m"]
-        celery = [*python, "celery", "--app=server.celery", "--quiet"]
         beat_file = self.state / "beat-schedule"
         address = {"HOST": self.host, "PORT": str(self.port)}
         self.environment["WEB_SOCKET"] = str(get_web_socket(self.state))
         self.add_worker("web", [*python, "server.web"], {"DATABASE_POOL_SIZE": "10"})
         self.add_worker("front", [*python, "server.front"], address)
-        self.add_worker("worker", [*celery, "worker", "--concurrency=2", "--loglevel=INFO", "--without-mingle"])
-        self.add_worker("beat", [*celery, "beat", "--loglevel=INFO", "--pidfile=", f"--schedule={beat_file}"])
-        if (self.state / DEMO_ACCESS_FILE).exists():
+        self.add_worker("worker", [*python, *PROCESSES["worker"], "--concurrency=2", "--loglevel=INFO"])
+        self.add_worker("beat", [*python, *PROCESSES["beat"], "--loglevel=INFO", f"--schedule={beat_file}"])
+        if is_demo := (self.state / DEMO_ACCESS_FILE).exists():
             self.add_worker("demo", [*python, "server.demo", self.url], {"PYTHONPATH": str(PYTHON_SDK)})
         web, front, *others = self.workers
-        with step("Starting web, worker and beat"):
+        with step("Starting the web server"):
             # Start these first, so that users can sign in as soon as possible.
             self.start_child(web)
             self.start_child(front)
             self.wait_for_web()
-            for child in others:
-                self.start_child(child)
+        if is_demo and (self.state / DEMO_HISTORY_MARKER).exists():
+            print(f"  You can sign in at {self.url} while the demo's history is loaded.", flush=True)
+            self.prepare("--history")
+        for child in others:
+            self.start_child(child)
 
     def add_worker(self, name: str, command: list[str], extra_environment: dict[str, str] | None = None) -> None:
         log = self.logs / f"{name}.log"

@@ -3,11 +3,10 @@
 import math
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from pathlib import Path
 from typing import Any
 
 import yaml
-
-from registry.demo.files import HERE
 
 LATENCY_SIGMA = 0.4
 """The spread of the log-normal distribution of latencies."""
@@ -90,5 +89,5 @@ def compute_rate(traffic: Traffic, at: datetime) -> float:
 
 
 def _load_config() -> dict[str, Any]:
-    config: dict[str, Any] = yaml.safe_load((HERE / "services.yaml").read_text(encoding="utf-8"))
+    config: dict[str, Any] = yaml.safe_load(Path(__file__).with_name("services.yaml").read_text(encoding="utf-8"))
     return config

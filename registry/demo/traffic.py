@@ -38,7 +38,10 @@ class Sample:
 
 
 @transaction.atomic
-def load_past_traffic(by: Person) -> None:
+def load_past_traffic() -> None:
+    if TrafficTotal.objects.exists():
+        return
+    by = Person.objects.get(username="ivy")
     now, incidents = timezone.now(), services.load_incidents()
     for deployment in services.load_deployments():
         for traffic in deployment.traffic:

@@ -39,6 +39,7 @@ class Part(BaseModel):
         str_strip_whitespace=True,
         use_attribute_docstrings=True,
         hide_input_in_errors=True,
+        defer_build=True,
     )
 
     TITLE: ClassVar[str] = ""

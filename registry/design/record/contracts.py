@@ -67,6 +67,8 @@ StatusRange = Annotated[
         "Write 429, 5xx, 502/503 or 500-599; for gRPC a code such as UNAVAILABLE.",
     ),
 ]
+CALL_PROTOCOLS = ("rest", "grpc", "graphql", "soap")
+"""Protocols with a call and an answer, which need all four policies."""
 
 
 class Authentication(Part):

@@ -7,7 +7,7 @@ from functools import partial
 from ..record import DesignRecord, labels
 from ..record.base import Part, to_seconds
 from ..record.consistency import Consistency
-from ..record.contracts import HTTP, Authentication, Contract, Definition, ErrorRow, Operation
+from ..record.contracts import CALL_PROTOCOLS, HTTP, Authentication, Contract, Definition, ErrorRow, Operation
 from ..record.deduplication import Deduplication
 from ..record.events import Event
 from ..record.findings import Severity
@@ -25,8 +25,6 @@ from .base import NO_CONTRACT, Place, Rule, RuleResults, add, rule
 
 CRITICALITIES = ("critical", "high", "medium", "low")
 TYPES = {"synchronous": "S", "asynchronous": "A", "bidirectional": "B", "file_based": "F"}
-CALL_PROTOCOLS = ("rest", "grpc", "graphql", "soap")
-"""Protocols with a call and an answer, which need all four policies."""
 _SEVERITIES = {"E": Severity.ERROR, "W": Severity.WARNING, "H": Severity.HINT}
 _AMBIGUOUS_FIELDS = (
     "type",

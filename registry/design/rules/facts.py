@@ -7,9 +7,9 @@ from typing import Any
 from ..definitions.schemas import hash_schema
 from ..record import DesignRecord, pointers
 from ..record.base import to_seconds
+from ..record.contracts import CALL_PROTOCOLS
 from ..record.findings import RelatedPlace
 from ..record.policy import Policy
-from .completeness import CALL_PROTOCOLS
 
 FIELDS = {
     "attempts": "retry.max_retries",

@@ -3,15 +3,16 @@
 from pathlib import Path
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandParser
+from django.core.management.base import CommandParser
 
 from registry.design.quantities.plurals import format_count
 from registry.management.age_option import add_age
+from registry.management.base import RegistryCommand
 from registry.management.refusals import explain_errors
 from registry.services.operations import audit_archives
 
 
-class Command(BaseCommand):
+class Command(RegistryCommand):
     help = "Moves old audit events to a new folder with a signed manifest. Run it as the owner of the tables."
 
     def add_arguments(self, parser: CommandParser) -> None:

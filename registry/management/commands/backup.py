@@ -3,13 +3,14 @@
 from pathlib import Path
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandParser
+from django.core.management.base import CommandParser
 
+from registry.management.base import RegistryCommand
 from registry.management.refusals import explain_errors
 from registry.services.operations import backups
 
 
-class Command(BaseCommand):
+class Command(RegistryCommand):
     help = "Writes the database and a signed manifest to a new folder, while the registry is in use."
 
     def add_arguments(self, parser: CommandParser) -> None:

@@ -5,14 +5,15 @@ from dataclasses import fields
 from typing import Any
 
 from django.conf import settings
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from registry.access import permissions
+from registry.management.base import RegistryCommand
 from registry.models import Environment, Person, TelemetryServer
 from registry.services.observations import servers
 
 
-class Command(BaseCommand):
+class Command(RegistryCommand):
     help = "Connect the demo's Prometheus to production. The demo runs this itself."
 
     def add_arguments(self, parser: ArgumentParser) -> None:

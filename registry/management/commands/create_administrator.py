@@ -3,13 +3,14 @@
 from typing import Any
 
 from django.conf import settings
-from django.core.management.base import BaseCommand, CommandError, CommandParser
+from django.core.management.base import CommandError, CommandParser
 
+from registry.management.base import RegistryCommand
 from registry.services.accounts import links, people
 from registry.support.errors import Invalid
 
 
-class Command(BaseCommand):
+class Command(RegistryCommand):
     help = "Create an administrator, and print the link with which they choose a password or use single sign-on."
 
     def add_arguments(self, parser: CommandParser) -> None:

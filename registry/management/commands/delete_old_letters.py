@@ -2,14 +2,15 @@
 
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandParser
+from django.core.management.base import CommandParser
 
 from registry.dead_letters import deleting
 from registry.management.age_option import add_age
+from registry.management.base import RegistryCommand
 from registry.management.refusals import explain_errors
 
 
-class Command(BaseCommand):
+class Command(RegistryCommand):
     help = "Deletes closed dead letters without payloads, and their redrives. Run it as the owner of the tables."
 
     def add_arguments(self, parser: CommandParser) -> None:

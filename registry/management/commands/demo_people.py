@@ -2,12 +2,11 @@
 
 from typing import Any
 
-from django.core.management.base import BaseCommand
-
 from registry.demo import files
+from registry.management.base import RegistryCommand
 
 
-class Command(BaseCommand):
+class Command(RegistryCommand):
     help = "Print the people of the demo: user, password, who they are, what to try."
 
     def handle(self, *args: Any, **options: Any) -> None:

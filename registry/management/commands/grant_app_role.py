@@ -4,10 +4,11 @@ from typing import Any
 from urllib.parse import parse_qsl, unquote, urlsplit
 
 from django.conf import settings
-from django.core.management.base import BaseCommand, CommandError, CommandParser
+from django.core.management.base import CommandError, CommandParser
 from django.db import ProgrammingError, connection, transaction
 from psycopg import errors, sql
 
+from registry.management.base import RegistryCommand
 from registry.management.refusals import explain_errors
 
 DEFAULT_RIGHTS = ("SELECT", "INSERT", "UPDATE", "DELETE")
@@ -41,7 +42,7 @@ SET_SEQUENCES = ("registry_deadletter_id_seq",)
 """Sequences that `raise_epoch` moves past the numbers that were assigned after the backup."""
 
 
-class Command(BaseCommand):
+class Command(RegistryCommand):
     help = "After migrate: makes the role that APP_DATABASE_URL names and grants it what the registry does, no more."
 
     def add_arguments(self, parser: CommandParser) -> None:

@@ -2,7 +2,7 @@
 
 import time
 from argparse import ArgumentParser
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 from datetime import timedelta
@@ -11,7 +11,7 @@ from typing import Any
 from django.conf import settings
 from django.contrib.auth.hashers import PBKDF2PasswordHasher, make_password
 from django.contrib.auth.models import Group
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 from django.db import transaction
 
 from registry.demo import files
@@ -21,6 +21,7 @@ from registry.demo.files import Step, Story
 from registry.demo.live import load_live_state, report_instances
 from registry.demo.traffic import load_past_traffic
 from registry.design import skeletons
+from registry.management.base import RegistryCommand
 from registry.models import Environment, Integration, Person, System, Team
 from registry.services.accounts import tokens
 from registry.services.authoring import integrations, labels, lifecycle, lists, revisions, starting, surveys
@@ -34,8 +35,9 @@ SIGNING_TIME = timedelta(minutes=50)
 REPORTED_ONCE_NOTE = "Instances reported once, just now. No one runs them, so after 90 seconds they count as silent."
 
 
-class Command(BaseCommand):
+class Command(RegistryCommand):
     help = "Load the demo landscape: people, teams, systems, and integrations in every state. What is there is kept."
+    stealth_options = ("load_history",)  # `make run` replaces that step, to do it once people can sign in
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument("--if-empty", action="store_true", help="do nothing where there are integrations already")
@@ -55,7 +57,9 @@ class Command(BaseCommand):
             return
         started_at = time.monotonic()
         with use_fast_password_hash():
-            loaded_count = self.load(with_traffic=options["with_traffic"])
+            loaded_count = self.load(
+                options.get("load_history", load_past_traffic), with_traffic=options["with_traffic"]
+            )
         surveys.run()
         self.stdout.write(
             f"Loaded {loaded_count} integrations in {time.monotonic() - started_at:.1f} s."
@@ -63,7 +67,7 @@ class Command(BaseCommand):
             else "All there."
         )
 
-    def load(self, *, with_traffic: bool) -> int:
+    def load(self, load_history: Callable[[], None], *, with_traffic: bool) -> int:
         people = load_people()
         if not Team.objects.filter(slug="checkout").exists():
             with set_clock_back(CATALOG_AGE):
@@ -80,7 +84,7 @@ class Command(BaseCommand):
             organisation.set_rules(**organisation.FIRST_RULES, by=people["ivy"])
             load_live_state(people)
             if with_traffic:
-                load_past_traffic(people["ivy"])
+                load_history()
                 for story in files.load_observed_stories():
                     load_story(add_defaults(story), people)
             else:

@@ -4,18 +4,19 @@ messages are sent twice.
 
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError, CommandParser
+from django.core.management.base import CommandError, CommandParser
 from django.db import transaction
 from django.utils import timezone
 
 from registry.dead_letters.redrives import recovery
 from registry.design.quantities.plurals import format_count
+from registry.management.base import RegistryCommand
 from registry.models import Person
 from registry.services.live import releases
 from registry.support.errors import DomainError
 
 
-class Command(BaseCommand):
+class Command(RegistryCommand):
     help = "After a restore from backup: releases all in force again, in a higher epoch, and pauses redrives."
 
     def add_arguments(self, parser: CommandParser) -> None:

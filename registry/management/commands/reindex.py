@@ -4,14 +4,13 @@ import time
 from argparse import ArgumentParser
 from typing import Any
 
-from django.core.management.base import BaseCommand
-
 from registry.design.quantities.plurals import format_count
+from registry.management.base import RegistryCommand
 from registry.models import Environment, Integration, SearchEntry, SearchWord, System, Team
 from registry.services import search_entries
 
 
-class Command(BaseCommand):
+class Command(RegistryCommand):
     help = "Rebuild the search index, one integration at a time, while the registry is in use."
 
     def add_arguments(self, parser: ArgumentParser) -> None:

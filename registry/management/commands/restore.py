@@ -4,13 +4,14 @@ from pathlib import Path
 from typing import Any
 
 from django.core.management import call_command
-from django.core.management.base import BaseCommand, CommandError, CommandParser
+from django.core.management.base import CommandError, CommandParser
 
+from registry.management.base import RegistryCommand
 from registry.management.refusals import explain_errors
 from registry.services.operations import backups
 
 
-class Command(BaseCommand):
+class Command(RegistryCommand):
     help = "Restores a backup into an empty database, migrates it, and verifies all signatures and the audit log."
 
     def add_arguments(self, parser: CommandParser) -> None:

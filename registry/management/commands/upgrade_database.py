@@ -6,9 +6,10 @@ from typing import Any
 
 from django.conf import settings
 from django.core.management import call_command
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 from django.db import OperationalError, connection
 
+from registry.management.base import RegistryCommand
 from registry.services.operations import migration_locks
 
 TRIES = 30
@@ -17,7 +18,7 @@ DROPS_DEFAULT = 'ALTER TABLE "registry_integration" ALTER COLUMN "retirement_rea
 """A later migration sets this default again. In between, version 0.1.0 could not create integrations."""
 
 
-class Command(BaseCommand):
+class Command(RegistryCommand):
     help = "Runs migrate, giving way to running requests, and then grant_app_role if APP_DATABASE_URL is set."
 
     def handle(self, *args: Any, **options: Any) -> None:

@@ -3,15 +3,16 @@
 from collections.abc import Iterable
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError, CommandParser
+from django.core.management.base import CommandError, CommandParser
 
 from registry.design.quantities.plurals import format_count
+from registry.management.base import RegistryCommand
 from registry.models import Release, Review
 from registry.services.review import verification
 from registry.services.review.verification import Check, Verification
 
 
-class Command(BaseCommand):
+class Command(RegistryCommand):
     help = "Checks everything known of a content hash, a release's hash or an ETag; with --all, of every review."
 
     def add_arguments(self, parser: CommandParser) -> None:

@@ -3,15 +3,16 @@
 from pathlib import Path
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError, CommandParser
+from django.core.management.base import CommandError, CommandParser
 
 from registry.design.quantities.plurals import format_count
+from registry.management.base import RegistryCommand
 from registry.management.refusals import explain_errors
 from registry.services.audit import integrity
 from registry.services.operations import audit_archives
 
 
-class Command(BaseCommand):
+class Command(RegistryCommand):
     help = "Recomputes the hash of every event in the audit log. Fails if one was changed, moved or removed."
 
     def add_arguments(self, parser: CommandParser) -> None:

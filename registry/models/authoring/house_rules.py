@@ -1,11 +1,14 @@
 """Checks that a company adds to the built-in rules."""
 
+from typing import TYPE_CHECKING
+
 from django.db import models
 from django.db.models import Q
 
-from registry.design.rules import house
-
 from ..checks import SLUG
+
+if TYPE_CHECKING:
+    from registry.design.rules import house
 
 
 class HouseRule(models.Model):
@@ -22,5 +25,7 @@ class HouseRule(models.Model):
     def __str__(self) -> str:
         return self.slug
 
-    def parse(self) -> house.HouseRule:
+    def parse(self) -> "house.HouseRule":
+        from registry.design.rules import house  # the rules load several parsers, which most commands don't need
+
         return house.parse_rule({**self.definition, "id": self.slug})

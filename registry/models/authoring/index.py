@@ -11,8 +11,8 @@ from django.db import models
 from django.db.models import Count, Exists, F, OuterRef, Q
 from django.db.models.functions import Coalesce, Upper
 
+from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.design.record.findings import Severity
-from registry.design.rules.completeness import CALL_PROTOCOLS
 
 from ..catalog import System
 from .integrations import Integration, IntegrationQuerySet

@@ -7,6 +7,7 @@ from django.db import connection
 
 from registry.design.record import DesignRecord, pointers
 from registry.design.record.base import to_seconds
+from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.design.record.findings import Finding
 from registry.design.rules import (
     Call,
@@ -22,7 +23,6 @@ from registry.design.rules import (
     collect_facts,
 )
 from registry.design.rules.chains import MAX_CHAIN_LENGTH
-from registry.design.rules.completeness import CALL_PROTOCOLS
 from registry.models import IndexedContract, IndexedEvent, IndexedTopic, Revision
 
 MAX_REACHED = 1_500

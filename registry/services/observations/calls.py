@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 from functools import partial
 from typing import Any
 
-from registry.design.rules.completeness import CALL_PROTOCOLS
+from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.formats.monitoring.telemetry import describe_sources
 from registry.models import InstanceReport, Measurement, TelemetryServer
 from registry.models.monitoring.observations import DETOUR

@@ -3,7 +3,7 @@
 from dataclasses import dataclass, replace
 
 from registry.design.record import DesignRecord
-from registry.design.rules.completeness import CALL_PROTOCOLS
+from registry.design.record.contracts import CALL_PROTOCOLS
 from registry.formats.monitoring.telemetry import describe_sources
 from registry.models import Measurement
 from registry.telemetry.estimates import Estimate, list_estimates

@@ -1,0 +1,11 @@
+"""The Celery application for beat. It only sends the names of tasks, so it loads neither them nor the models."""
+
+import logging.config
+
+from celery import Celery
+
+from server import settings
+
+logging.config.dictConfig(settings.LOGGING)
+app = Celery("registry", fixups=[])
+app.config_from_object(settings, namespace="CELERY")
