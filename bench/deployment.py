@@ -51,6 +51,7 @@ class Deployment:
     postgres: Postgres
     environment: dict[str, str]
     stack: ExitStack
+    valkey: Valkey
 
     def run(self, *arguments: str, code: Path = PROJECT, **extra_env: str) -> str:
         """Run Python as the owner of the tables, and return its output."""
@@ -87,7 +88,7 @@ def deploy() -> Iterator[Deployment]:
         environment = {name: secrets.token_hex(32) for name in ("SECRET_KEY", "SIGNING_KEY")}
         environment |= {"PATH": os.environ["PATH"], "MODE": "production", "HTTPS": "0", "ALLOWED_HOSTS": "127.0.0.1"}
         environment |= {"DATABASE_URL": postgres.app_url, "REDIS_URL": valkey.url, "STATE_DIR": folder}
-        yield Deployment(home, postgres, environment, stack)
+        yield Deployment(home, postgres, environment, stack, valkey)
 
 
 def end(process: Process) -> None:
@@ -108,8 +109,8 @@ def call(port: int, path: str, headers: Headers, body: Any = None) -> bytes:
     return content
 
 
-def wait_for(port: int, path: str = "/healthz/ready") -> None:
-    deadline = time.monotonic() + 120
+def wait_for(port: int, path: str = "/healthz/ready", *, seconds: float = 120) -> None:
+    deadline = time.monotonic() + seconds
     while time.monotonic() < deadline:
         with suppress(OSError, UnexpectedResponse):
             call(port, path, {})

@@ -1,0 +1,147 @@
+"""Compares the processor time of starting, and the memory of all processes, with those of a released commit."""
+
+import argparse
+import os
+import resource
+import shutil
+import signal
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from datetime import UTC, datetime
+from pathlib import Path
+from urllib.request import ProxyHandler, Request, build_opener
+
+from bench import machine, performance
+from bench.deployment import INTEGRATION, Deployment, Headers, call, deploy, end, wait_for
+from bench.processes import measure_megabytes, measure_seconds
+from server.launching.processes import Process, find_free_port, spawn
+from server.places import PROJECT, VENV
+
+RELEASED = "307f565"
+SETTLES_WITHIN_S = 25
+"""The time after the first answer in which the worker and the demo's services start."""
+BASE = "/integrations/orders-to-payments"
+PAGES = ("/", "/integrations/", f"{BASE}/", f"{BASE}/design/", f"{BASE}/live/", "/landscape/", "/dead-letters/")
+EXPORTS = ("markdown", "docx", "pdf")
+VISITS = 100
+Figures = dict[str, float]
+
+
+def check_out(commit: str, folder: Path) -> Path:
+    """Return a checkout with this one's packages and servers. As after a download, nothing is compiled yet."""
+    folder.mkdir()
+    subprocess.run(["tar", "x"], input=subprocess.check_output(["git", "archive", commit]), cwd=folder, check=True)
+    shutil.copytree(VENV, folder / ".venv", symlinks=True, ignore=shutil.ignore_patterns("__pycache__"))
+    return folder
+
+
+@contextmanager
+def run_demo(code: Path) -> Iterator[Process]:
+    """Run what `make run` runs after the downloads, and wait for the sign-in page."""
+    port = find_free_port()
+    command = [str(code / ".venv" / "bin" / "python"), "-m", "server.supervise"]
+    environment = {"PATH": os.environ["PATH"], "PORT": str(port)}
+    supervisor = spawn(command, log=code / "demo.log", exit_signal=signal.SIGTERM, env=environment, cwd=code)
+    try:
+        wait_for(port, "/sign-in/", seconds=600)
+        yield supervisor
+    finally:
+        end(supervisor)
+
+
+def measure_demo(code: Path) -> Figures:
+    figures: Figures = {}
+    for start in ("first", "second"):
+        with run_demo(code) as supervisor:
+            figures[f"{start} `make run`, until the sign-in page, s"] = measure_seconds(supervisor.pid)
+            time.sleep(SETTLES_WITHIN_S)
+            figures[f"{start} `make run`, and {SETTLES_WITHIN_S} s more, s"] = measure_seconds(supervisor.pid)
+            megabytes = measure_megabytes({"demo": supervisor.pid}).total()
+    return figures | {"the demo, MB": megabytes}
+
+
+def time_command(site: Deployment, code: Path) -> float:
+    before = resource.getrusage(resource.RUSAGE_CHILDREN)
+    site.run("manage.py", "verify_trail", code=code)
+    after = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
+
+
+def work(port: int, headers: dict[str, Headers]) -> None:
+    """Open the main pages, export a record in three formats, and import the Word file again."""
+    for visit in range(VISITS):
+        for page in PAGES:
+            call(port, page, headers["browser"])
+        if visit % 10 == 0:
+            files = {name: call(port, f"{INTEGRATION}/exports/{name}", headers["ann"]) for name in EXPORTS}
+            upload_headers = headers["ann"] | {"Content-Type": "application/zip"}
+            url = f"http://127.0.0.1:{port}/api/v1/import?filename=design.docx"
+            build_opener(ProxyHandler({})).open(Request(url, files["docx"], upload_headers)).close()
+
+
+def measure_installation(code: Path) -> Figures:
+    with deploy() as site:
+        headers, port = site.fill(code), find_free_port()
+        seconds = statistics.median(time_command(site, code) for _ in range(3))
+        roots = {
+            name: site.start("server", name, code=code, PORT=str(port)).pid for name in ("serve", "worker", "beat")
+        }
+        assert site.postgres.process and site.valkey.process
+        roots |= {"PostgreSQL": site.postgres.process.pid, "Valkey": site.valkey.process.pid}
+        wait_for(port)
+        for _ in range(10):  # so that every web process has loaded the console
+            call(port, "/sign-in/", {})
+        time.sleep(SETTLES_WITHIN_S)
+        idle = measure_megabytes(roots)
+        work(port, headers)
+        used = measure_megabytes(roots)
+    print(f"{code.name}: idle {dict(idle)}, after work {dict(used)}", file=sys.stderr)
+    return {
+        "`manage.py verify_trail`, s": seconds,
+        "an idle installation, MB": idle.total(),
+        "the same after work, MB": used.total(),
+    }
+
+
+def compare(commit: str) -> str:
+    """Return the rows of the table."""
+    with tempfile.TemporaryDirectory(prefix="registry-bench-") as folder:
+        Path(folder).chmod(0o711)
+        old_code, new_code = check_out(commit, Path(folder, "old")), check_out("HEAD", Path(folder, "new"))
+        old, new = measure_demo(old_code), measure_demo(new_code)
+        old |= measure_installation(old_code)
+        new |= measure_installation(new_code)
+    return "\n".join(f"| {name} | {old[name]:.4g} | {new[name]:.4g} | {new[name] / old[name]:.2f} |" for name in old)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--from", dest="commit", default=RELEASED)
+    parser.add_argument("--write", action="store_true", help="write the results to the docs")
+    options = parser.parse_args()
+    os.chdir(PROJECT)
+    rows = compare(options.commit)
+    text = f"""## Starting and memory
+
+`python -m bench.footprint --write`, {datetime.now(UTC):%F}, on {machine.describe()}.
+Processor time and memory (PSS) of all processes, with PostgreSQL and Valkey. The installation is `serve`, `worker` and
+`beat` with their defaults and the demo's data. Its work is {VISITS * len(PAGES)} pages, \
+{VISITS // 10 * len(EXPORTS)} exports as Markdown, Word and PDF, and {VISITS // 10} imports of Word files.
+
+| | {options.commit} | this version | ratio |
+|---|---:|---:|---:|
+{rows}
+"""
+    print(text)
+    if options.write:
+        performance.write("bench.footprint", text)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
