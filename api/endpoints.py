@@ -3,6 +3,7 @@
 from typing import Any
 
 from django.http import Http404
+from django.shortcuts import get_object_or_404
 from rest_framework.permissions import BasePermission
 from rest_framework.response import Response
 from rest_framework.views import APIView
@@ -33,10 +34,7 @@ def build_integration_url(slug: str) -> str:
 
 def get_integration(slug: str) -> Integration:
     """Return the integration with its latest version and the one in force, or raise Http404."""
-    row = Integration.objects.listing().with_tags().filter(slug=slug).first()
-    if row is None:
-        raise Http404
-    return row
+    return get_object_or_404(Integration.objects.listing().with_tags(), slug=slug)
 
 
 def get_revision(slug: str, version: str) -> Revision:

@@ -122,7 +122,8 @@ def find(plaintext: str) -> Token | None:
     if not _TOKEN_PATTERN.fullmatch(plaintext):
         return None
     # Looking up the digest prevents timing attacks on the secret.
-    token = Token.objects.select_related("system", "environment", "person").filter(digest=hash_token(plaintext)).first()
+    matches = Token.objects.select_related("system", "environment", "person").filter(digest=hash_token(plaintext))
+    token = next(iter(matches.order_by()), None)  # `first` would sort, which takes Django a third of the time
     now = timezone.now()
     if token is None or not token.is_valid_at(now) or (token.person is not None and not token.person.is_active):
         return None
