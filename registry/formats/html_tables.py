@@ -15,10 +15,9 @@ def list_rows(table: Tag) -> list[list[Tag | None]]:
     return [[*cells, *[None] * (width - len(cells))] for cells in rows] if width else []
 
 
-def read_number(element: Tag, attribute: str) -> int:
-    """Return a positive number, by default 1."""
+def read_number(element: Tag, attribute: str, default: int = 1) -> int:
     text = str(element.get(attribute, ""))
-    return max(int(text), 1) if re.fullmatch("[0-9]{1,6}", text) else 1
+    return int(text) if re.fullmatch("[0-9]{1,6}", text) else default
 
 
 def _iter_rows(table: Tag) -> Iterator[list[Tag | None]]:
@@ -29,7 +28,7 @@ def _iter_rows(table: Tag) -> Iterator[list[Tag | None]]:
         for cell in row.find_all(("td", "th"), recursive=False):
             while last_spanned_rows.get(len(cells), -1) >= number:
                 cells.append(None)
-            for offset in range(min(read_number(cell, "colspan"), MAX_COLUMN_SPAN)):
+            for offset in range(min(read_number(cell, "colspan") or 1, MAX_COLUMN_SPAN)):
                 last_spanned_rows[len(cells)] = number + read_number(cell, "rowspan") - 1
                 cells.append(None if offset else cell)
         yield cells

@@ -15,7 +15,7 @@ from .coercion import make_unique, to_slug, to_system_name
 from .documents.design_document import MARKDOWN
 from .formats import detect_importer
 from .one_file import IMPORTERS, read, report_hidden_characters
-from .reading.conversion import PAGE_ENDINGS
+from .reading.conversion import PAGE_ENDINGS, convert
 from .reading.files import MAX_FILE_SIZE, refuse
 from .reading.folders import Folder, MainFile, get_stem, in_file
 from .report import MAX_GROUPS, MAX_NOTES
@@ -115,6 +115,8 @@ def read_main_file(main: MainFile, format: str | None, options: ImportOptions) -
     imported = read(folder.decode(main.path), main.path, chosen_format, replace(options, file=main))
     others = sorted(main.used - {main.path})
     hidden = [replace(note, file=path) for path in others for note in report_hidden_characters(folder.read_text(path))]
+    losses = convert(folder.files[main.path])[1] if folder.is_converted(main.path) else []
+    lost = [Note(None, "", "", loss, "left") for loss in losses]
     guesses = [
         Note(None, "", "", f"{reference[:200]} was not found. {path} has the same name and is used.", "guessed")
         for reference, path in list(main.guesses.items())[:MAX_NOTES]
@@ -122,7 +124,7 @@ def read_main_file(main: MainFile, format: str | None, options: ImportOptions) -
     imported = replace(
         imported,
         understood=(*imported.understood, *guesses),
-        left_out=(*imported.left_out, *hidden),
+        left_out=(*lost, *imported.left_out, *hidden),
         missing=(*main.missing,),
     )
     if imported.reference is None:

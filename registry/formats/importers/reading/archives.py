@@ -52,20 +52,13 @@ def unpack(content: bytes) -> dict[str, bytes]:
     except ERRORS:
         refuse("is a zip archive that is damaged or incomplete", "Create or download it again.")
     with archive:
-        members = [member for member in archive.infolist() if _is_content_file(member.filename)]
-        _check_size(members)
+        files = (member for member in archive.infolist() if not member.filename.endswith(("/", "\\")))
+        members = [member for member in files if not is_clutter(member.filename.replace("\\", "/"))]
+        if len(members) > MAX_FILES:
+            refuse(f"contains {len(members):,} files; the limit is {MAX_FILES:,}", "Leave out what is not needed.")
+        if (size := sum(member.file_size for member in members)) > MAX_FILE_SIZE:
+            refuse(f"has {size:,} bytes when unpacked; the limit is {MAX_FILE_SIZE:,}", "Leave out what is not needed.")
         return _index_by_path((_decode_name(member), _read_member(archive, member)) for member in members)
-
-
-def _is_content_file(name: str) -> bool:
-    return not name.endswith(("/", "\\")) and not is_clutter(name.replace("\\", "/"))
-
-
-def _check_size(members: list[zipfile.ZipInfo]) -> None:
-    if len(members) > MAX_FILES:
-        refuse(f"contains {len(members):,} files; the limit is {MAX_FILES:,}", "Leave out what is not needed.")
-    if (size := sum(member.file_size for member in members)) > MAX_FILE_SIZE:
-        refuse(f"has {size:,} bytes when unpacked; the limit is {MAX_FILE_SIZE:,}", "Leave out what is not needed.")
 
 
 def _decode_name(member: zipfile.ZipInfo) -> str:

@@ -1,10 +1,12 @@
 """Reads Word documents and web pages as Markdown."""
 
 import functools
+import io
 import re
+import zipfile
 
+from . import archives
 from .files import refuse
-from .word import convert_word, is_word
 
 PAGE_ENDINGS = (".html", ".htm", ".xhtml")
 _PAGE_START = re.compile(
@@ -13,6 +15,13 @@ _PAGE_START = re.compile(
     re.IGNORECASE | re.DOTALL,
 )
 _WEB_ARCHIVE = re.compile(rb"^Content-Type: multipart/related", re.IGNORECASE | re.MULTILINE)
+
+
+def is_word(content: bytes) -> bool:
+    try:
+        return archives.is_zip(content) and "word/document.xml" in zipfile.ZipFile(io.BytesIO(content)).namelist()
+    except archives.ERRORS:
+        return False
 
 
 def is_convertible(content: bytes, path: str) -> bool:
@@ -25,9 +34,10 @@ def is_convertible(content: bytes, path: str) -> bool:
 
 
 @functools.lru_cache(maxsize=1)
-def convert(content: bytes) -> str:
-    """Raises InvalidRecord. A preview reads the same file after every answer, so the last one is remembered."""
-    # Most processes never need its libraries.
+def convert(content: bytes) -> tuple[str, list[str]]:
+    """Return the text and the losses. Raises InvalidRecord. A preview reads the same file again after every answer."""
+    # Most processes never need their libraries.
     from .web_pages import convert_html
+    from .word import convert_word
 
-    return convert_html(convert_word(content) if is_word(content) else content).replace("\r", "").replace("\x00", "")
+    return convert_html(convert_word(content) if is_word(content) else content)

@@ -16,16 +16,9 @@ _SIGNATURES = (
     (b"7z\xbc\xaf", "a 7-Zip archive", "Unpack it, and choose the file inside."),
     (b"\x28\xb5\x2f\xfd", "a zstd archive", "Unpack it, and choose the file inside."),
     (b"%PDF-", "a PDF", "Choose the file it was made from, such as its Word document."),
-    (
-        b"\xd0\xcf\x11\xe0",
-        "an Office file with a password, or one in the old .doc format",
-        "Save it as .docx, without a password.",
-    ),
-    (b"\x89PNG", "a picture", "Choose the text it shows."),
-    (b"\xff\xd8\xff", "a picture", "Choose the text it shows."),
-    (b"GIF8", "a picture", "Choose the text it shows."),
-    (b"\x7fELF", "a program", "Choose a text file."),
-    (b"MZ", "a program", "Choose a text file."),
+    (b"\xd0\xcf\x11\xe0", "an old .doc file, or an Office file with a password", "Save it as .docx, without one."),
+    ((b"\x89PNG", b"\xff\xd8\xff", b"GIF8"), "a picture", "Choose the text it shows."),
+    ((b"\x7fELF", b"MZ"), "a program", "Choose a text file."),
     (b"SQLite format 3", "a database", "Choose a text file."),
 )
 _UTF_16 = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
@@ -49,10 +42,9 @@ def decode_text(content: bytes) -> str:
         refuse(f"{position}: is not UTF-8 text", "Save the file as UTF-8.")
     if "\x00" in text:
         _refuse_kind(content)
-        position = f"line {text.count(chr(10), 0, text.index(chr(0))) + 1}"
-        refuse(
-            f"{position}: contains null bytes, so it is not text", "Choose a text file; if it is one, save it as UTF-8."
-        )
+        line = text.count("\n", 0, text.index("\x00")) + 1
+        fix = "Choose a text file; if it is one, save it as UTF-8."
+        refuse(f"line {line}: contains null bytes, so it is not text", fix)
     return text.replace("\r\n", "\n").replace("\r", "\n")
 
 

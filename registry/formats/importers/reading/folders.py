@@ -13,7 +13,6 @@ from registry.design.record.findings import InvalidRecord
 
 from . import archives, conversion
 from .files import decode_text, refuse
-from .word import is_word
 
 
 class Folder:
@@ -37,7 +36,7 @@ class Folder:
     @classmethod
     def from_upload(cls, content: bytes, filename: str) -> "Folder":
         """Return the files of a zip archive, or else a folder with this one file."""
-        is_archive = archives.is_zip(content) and not is_word(content)
+        is_archive = archives.is_zip(content) and not conversion.is_word(content)
         files = archives.unpack(content) if is_archive else {archives.clean_path(filename): content}
         if "[Content_Types].xml" in files or "META-INF/manifest.xml" in files:
             fix = "Save a document as .docx. Import a sheet of systems and integrations under Systems → Import."
@@ -70,7 +69,7 @@ class Folder:
             return self.decode(path)
 
     def decode(self, path: str) -> str:
-        return conversion.convert(self.files[path]) if self.is_converted(path) else decode_text(self.files[path])
+        return conversion.convert(self.files[path])[0] if self.is_converted(path) else decode_text(self.files[path])
 
 
 @dataclass(slots=True)
@@ -91,9 +90,7 @@ class MainFile:
         requested = unicodedata.normalize("NFC", unquote(reference)).replace("\\", "/")
         steps = origin.split("/")[:-1]
         depths = range(len(steps) + 1) if from_any_parent else [len(steps)]
-        paths = (
-            [] if "://" in requested else [posixpath.normpath(posixpath.join(*steps[:n], requested)) for n in depths]
-        )
+        paths = (posixpath.normpath(posixpath.join(*steps[:n], requested)) for n in depths if "://" not in requested)
         if path := next(filter(self.folder.has, paths), None):
             return path
         namesake = self.folder.find_by_name(requested)

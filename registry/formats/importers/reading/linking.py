@@ -118,6 +118,5 @@ def _iter_holders(value: Any, root: Path) -> Iterator[tuple[Path, dict[str, Any]
         if isinstance(node, dict) and ("$ref" in node or "mapping" in node):
             yield path, node
         children = node.items() if isinstance(node, dict) else enumerate(node)
-        stack += reversed(
-            [((*path, step), child) for step, child in children if child and isinstance(child, dict | list)]
-        )
+        containers = [((*path, step), child) for step, child in children if child and isinstance(child, dict | list)]
+        stack += reversed(containers)

@@ -122,9 +122,8 @@ class Source:
                 step = int(raw)
             elif not isinstance(node, Mapping) or step not in node:
                 detour = node.get("$ref") if isinstance(node, Mapping) and detours else None
-                return (
-                    self.resolve("/".join([detour, *steps[index:]]), detours - 1) if isinstance(detour, str) else None
-                )
+                rest = "/".join(steps[index:])
+                return self.resolve(f"{detour}/{rest}", detours - 1) if isinstance(detour, str) else None
             node = node[step]
             path.append(step)
         return node, tuple(path)
@@ -196,11 +195,7 @@ def _read_json(text: str) -> tuple[Any, str]:
 
 def strip_comments(text: str) -> str:
     """Remove comments and trailing commas, which some editors allow in JSON. Positions in the text stay the same."""
-    return _JSON_EXTRAS.sub(lambda match: match["string"] or _blank_out(match[0]), text)
-
-
-def _blank_out(text: str) -> str:
-    return "\n".join([" " * len(line) for line in text.split("\n")])
+    return _JSON_EXTRAS.sub(lambda match: match["string"] or re.sub(".", " ", match[0]), text)
 
 
 def _unescape(step: str) -> str:

@@ -1,35 +1,48 @@
-"""Converts HTML to Markdown."""
+"""Converts HTML to Markdown, and lists what doesn't come through."""
 
 import re
+import textwrap
 from typing import Any
 
 from bs4 import BeautifulSoup, Tag
 from markdownify import MarkdownConverter
 
-from registry.formats.html_tables import list_rows
+from registry.formats.html_tables import list_rows, read_number
 
 from .files import refuse
+from .notation import decode_symbols, format_formula, format_number
 
-MAX_ELEMENTS = 200_000
-NO_CONTENT = "script, style, noscript, template, nav, head, [role=navigation]"
-_SPECIAL = re.compile(r"[\\`*<\[]|^(?:#|~(?=~~))|&(?=#?\w+;)", re.MULTILINE)
+MAX_ELEMENTS, MAX_LOSSES = 200_000, 200
+NO_CONTENT = "script, style, head, nav, [role=navigation], #breadcrumbs, .toc-macro, annotation, .katex-html"
+LOSSES = {"word-del": "A tracked deletion", "word-drawing": "A shape, chart or embedded file", "span": "An icon"}
+LIST_STYLES = {"lower-alpha": "a", "upper-alpha": "A", "lower-roman": "i", "upper-roman": "I"}
+EMOTICONS = {"(tick)": "✓", "(error)": "✗"}
+INDEXES = {"^": str.maketrans("0123456789+-−", "⁰¹²³⁴⁵⁶⁷⁸⁹⁺⁻⁻"), "_": str.maketrans("0123456789+-−", "₀₁₂₃₄₅₆₇₈₉₊₋₋")}
+_WITHOUT_MEANING = re.compile(
+    r"\[document\]|html|body|main|section|article|header|footer|aside|div|span|center|font|form|label|button|figure"
+    r"|o:p|p|h\d|[uod]l|li|d[td]|t[rdh]|t(?:able|head|body|foot)|col\w*|w?br|[abisu]|em|strong|su[bp]|pre|code|meta|link"
+)
+"""Elements that mean nothing when they are empty."""
+_SPECIAL = re.compile(r"[\\`*<\[]|^[#>]|~(?=~)|&(?=#?\w+;)", re.MULTILINE)
 _LANGUAGE = re.compile(r"(?:language-|lang-|brush: ?)(\w+)|\b(mermaid)\b")
 
 
-def convert_html(source: str | bytes) -> str:
-    """Return the page without its scripts and menus. Raises InvalidRecord."""
+def convert_html(source: str | bytes) -> tuple[str, list[str]]:
+    """Return the page without its scripts and menus, and a sentence for each loss. Raises InvalidRecord."""
     if (source.count(b"<") if isinstance(source, bytes) else source.count("<")) > 2 * MAX_ELEMENTS:
         refuse(f"has more than {MAX_ELEMENTS:,} elements", "Split the document.")
     try:
         # lxml supplies end tags that HTML lets authors omit. Without huge_tree, it would cut off large pictures.
         page = BeautifulSoup(source, "lxml", huge_tree=True)
-        title = page.title.get_text(" ", strip=True) if page.title else ""
-        for element in page.select(NO_CONTENT):
-            element.extract()
-        text = _Converter(heading_style="atx", bullets="-", code_language_callback=_find_language).convert_soup(page)
+        title = " ".join(page.title.get_text().split()) if page.title else ""
+        converter = _Converter(page)
+        text = converter.convert_soup(page).replace("\r", "").replace("\x00", "")
     except RecursionError:
         refuse("has elements that are nested too deeply", "Copy the text of the page, and paste it.")
-    return f"# {title}\n\n{text}" if title and not page.h1 else text
+    symbols = [f"A symbol is not recognized: “{place}”" for place in re.findall("[\ufffd\ue000-\uf8ff].{0,40}", text)]
+    losses = list(dict.fromkeys(converter.losses + symbols))
+    losses[MAX_LOSSES:] = ["Further losses are not listed."] if len(losses) > MAX_LOSSES else []
+    return f"# {title}\n\n{text}" if title and not page.h1 else text, losses
 
 
 def _find_language(block: Tag) -> str:
@@ -42,37 +55,135 @@ def _find_language(block: Tag) -> str:
 class _Converter(MarkdownConverter):
     """Keeps each cell in its column, and pictures wherever they are."""
 
+    convert_s = convert_del = convert_tr = None
+    convert_summary = convert_header = convert_footer = convert_aside = MarkdownConverter.convert_div  # type: ignore[attr-defined]
+
+    def __init__(self, page: BeautifulSoup) -> None:
+        # Wrapping without a width turns the line ends of the source into spaces.
+        super().__init__(heading_style="atx", code_language_callback=_find_language, wrap=True, wrap_width=None)
+        self.losses: list[str] = []
+        self.markers: dict[int, str] = {}
+        self.skipped = set(map(id, page.select(NO_CONTENT)))
+        sheets = "".join("".join(sheet.get_text().split()) for sheet in page.find_all("style"))
+        sheets = re.sub(r"@media[^{]{0,200}\{(?:[^{}]*+\{[^{}]*+\})*+", "", sheets)
+        self.class_styles = dict(re.findall(r"(?:^|\})\w*\.([\w-]+)\{([^{}]*)", sheets))
+
+    def process_tag(self, node: Tag, parent_tags: Any = None) -> str:
+        """Whatever yields no text, or has an address that isn't in its text, is a loss, whichever element it is."""
+        if id(node) in self.skipped:
+            return ""
+        classes = node.get_attribute_list("class")
+        styles = [*(self.class_styles.get(name, "") for name in classes), str(node.get("style", ""))]
+        style = "".join(";".join(styles).lower().split())
+        is_hidden = node.has_attr("hidden") or "display:none" in style or "visibility:hidden" in style
+        is_dropped, first_loss = is_hidden or node.name in ("svg", "template", "noscript"), len(self.losses)
+        text = "" if is_dropped else self.convert_element(node, style, parent_tags)
+        address = "" if node.name == "img" else str(node.get("src") or node.get("data") or "")
+        is_icon = node.name in ("span", "i") and re.search(r"icon|\bfa-|check", " ".join(classes))
+        has_meaning = is_icon or not _WITHOUT_MEANING.fullmatch(node.name) or (is_dropped and node.text.strip())
+        if address not in text or (has_meaning and not text):
+            name = LOSSES.get(node.name) if not is_hidden or node.name == "word-del" else "Hidden text"
+            quote = " ".join((address or node.text or str(node.get("title") or " ".join(classes))).split())[:300]
+            loss = f"{name or f'The element <{node.name}>'} is not imported"
+            self.losses[first_loss:] = [f"{loss}: “{quote}”" if quote else f"{loss}."]
+        return text
+
+    def convert_element(self, node: Tag, style: str, parent_tags: set[str]) -> str:
+        if "math" in parent_tags:
+            operands = [self.process_tag(child, parent_tags) for child in node.find_all(recursive=False)]
+            return format_formula(node.name, operands or [self.escape(node.text.strip(), ())])
+        if (font := re.search(r"family:\W?(w\w+dings\d?|symbol)\b", style)) and node.text.strip():
+            return decode_symbols(node.text.strip(), font[1])
+        # This is passed down to each text, because Markdown can't strike several paragraphs or cells at once.
+        struck = {"struck"} if node.name in ("s", "del", "strike") or "line-through" in style else set()
+        text = str(super().process_tag(node, (parent_tags - {"_inline"}) | struck))  # type: ignore[misc]
+        sign = "^" if node.name == "sup" or "align:super" in style else "_"
+        if node.name not in ("sup", "sub") and "vertical-align:su" not in style:
+            return text
+        if re.fullmatch(r"[-+−\d\s]*", text):
+            return text.translate(INDEXES[sign])
+        # Footnote marks, ® and the end of 1st need no sign.
+        return text if re.fullmatch(r"\W*|\W*\[.*|st|nd|rd|th", text.strip()) else f"{sign}({text})"
+
+    def process_text(self, node: Any, parent_tags: Any = None) -> str:
+        text = str(super().process_text(node, parent_tags))  # type: ignore[misc]
+        if text.strip() and "li" not in parent_tags:
+            self.markers.clear()
+        return text.replace(text.strip(), f"~~{text.strip()}~~") if "struck" in parent_tags and text.strip() else text
+
     def escape(self, text: str, parent_tags: Any) -> str:
         return _SPECIAL.sub(r"\\\g<0>", text)
+
+    def convert_input(self, element: Tag, text: str, parent_tags: Any) -> str:
+        if (kind := str(element.get("type", "text")).lower()) in ("checkbox", "radio"):
+            return "☒ " if element.has_attr("checked") else "☐ "
+        return "" if kind in ("hidden", "password") else self.escape(str(element.get("value", "")), ())
+
+    def convert_select(self, element: Tag, text: str, parent_tags: Any) -> str:
+        return self.escape(", ".join(option.text for option in element.select("option[selected]")), ())
 
     def convert_img(self, element: Tag, text: str, parent_tags: Any) -> str:
         description = self.escape(" ".join(str(element.get("alt", "")).split()), parent_tags).replace("]", "\\]")
         address = re.sub(r"[\s()]", lambda match: f"%{ord(match[0]):02X}", str(element.get("src", "")))
-        return f"![{description}]({address})" if address else description
+        return EMOTICONS.get(description) or (f"![{description}]({address})" if address else description)
 
     def convert_a(self, element: Tag, text: str, parent_tags: Any) -> str:
         """Links within the page have no target in a note. Wikis put one with a sign such as ¶ beside each heading."""
         if str(element.get("href", "")).startswith("#"):
-            return text if any(map(str.isalnum, text)) else ""
+            return "" if text.strip() in ("¶", "§", "\\#", "🔗", "↑", "↩", "↩︎") else text
         return str(super().convert_a(element, text, parent_tags))  # type: ignore[misc]
 
     def convert_hN(self, level: int, element: Tag, text: str, parent_tags: Any) -> str:
-        return str(super().convert_hN(level, element, text, parent_tags)) if text.strip() else ""  # type: ignore[misc]
+        marks = "" if "table" in parent_tags else "#" * min(level, 6)
+        title = " ".join(re.sub(r"(?<!\\)\*\*", "", text).split())
+        return f"\n\n{marks} {title}\n\n" if title else ""
+
+    def convert_li(self, element: Tag, text: str, parent_tags: Any) -> str:
+        """The next number and the last marker are kept, so that an item needn't count those before it."""
+        parent: Any = element.parent
+        number = read_number(element, "value", read_number(parent, "start"))
+        parent["start"], depth = str(number + 1), len(element.find_parents(("ul", "ol")))
+        styles = (letter for name, letter in LIST_STYLES.items() if name in parent.get("style", ""))
+        label = f"{format_number(number, next(styles, parent.get('type', '')))}." if parent.name == "ol" else ""
+        if "inline-task-list" in parent.get_attribute_list("class"):
+            label = "☒" if "checked" in element.get_attribute_list("class") else "☐"
+        label, marker, previous = str(element.get("data-label", label)), "-", self.markers.get(depth, "-")
+        if re.fullmatch(r"[0-9]{1,9}[.)]", label):
+            # Markdown ignores all numbers but the first, unless another sign behind the number starts a new list.
+            is_next = previous[:-1] == str(int(label[:-1]) - 1)
+            sign = previous[-1] if is_next else {".": ")", ")": "."}.get(previous[-1], label[-1])
+            marker, label = label[:-1] + sign, ""
+        self.markers = {level: self.markers.get(level, "-") for level in range(depth)} | {depth: marker}
+        content = textwrap.indent(f"{self.escape(label, ())} {text.strip()}", " " * (len(marker) + 1)).strip()
+        return f"{marker} {content}\n" if content or marker != "-" else "\n"
+
+    def convert_list(self, element: Tag, text: str, parent_tags: Any) -> str:
+        """Word and some editors put an inner list beside its item. Only a list from 1 may follow text directly."""
+        marker = self.markers.get(len(element.find_parents(("ul", "ol"))), "-")
+        items = textwrap.indent(text, " " * (len(marker) + 1) if element.css.match(":is(ul, ol) > *") else "")
+        is_tight = parent_tags & {"ul", "ol"} and text.startswith(("- ", "1. ", "1) "))
+        return f"\n{items}" if is_tight else f"\n\n{items}\n"
+
+    convert_ul = convert_ol = convert_list
+
+    def convert_pre(self, element: Tag, text: str, parent_tags: Any) -> str:
+        if "table" in parent_tags:
+            return f"\n{self.escape(text, ())}\n"
+        return str(super().convert_pre(element, text, parent_tags))  # type: ignore[misc]
 
     def convert_td(self, element: Tag, text: str, parent_tags: Any) -> str:
-        element["data-markdown"] = " ".join(text.split()).replace("|", "\\|")
+        lines = (line.rstrip() for line in text.strip(" \n").split("\n") if line.strip())
+        cell = "<br>".join(re.sub("^  +", lambda indent: "\xa0" * len(indent[0]), line) for line in lines)
+        element["data-markdown"] = re.sub(r"\\?\|", r"\\|", cell)
         return ""
 
     convert_th = convert_td
-
-    def convert_tr(self, element: Tag, text: str, parent_tags: Any) -> str:
-        return ""
 
     def convert_table(self, element: Tag, text: str, parent_tags: Any) -> str:
         """`text` is what stands outside the cells, such as the caption."""
         rows = [[str(cell.get("data-markdown", "")) if cell else "" for cell in row] for row in list_rows(element)]
         if "table" in parent_tags or not rows:
-            return f" {text} " + "; ".join(", ".join(filter(None, cells)) for cells in rows)
+            return "\n".join((f"\n{text}", *(" | ".join(cells) for cells in rows), ""))
         head, *body = rows
         lines = (f"| {' | '.join(cells)} |" for cells in (head, ["---"] * len(head), *body))
         return f"\n\n{text.strip()}\n\n" + "\n".join(lines) + "\n\n"
