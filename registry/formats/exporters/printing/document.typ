@@ -13,6 +13,8 @@
 #show heading: set block(above: 1.5em, below: 0.8em)
 #show heading.where(level: 1): set text(16pt, accent)
 #show heading.where(level: 2): set text(13pt)
+// This font comes with Typst. Among the system's fonts, it may choose one that lacks the empty box.
+#show regex("[☐☑☒]"): set text(font: "DejaVu Sans Mono")
 #show link: set text(accent)
 #set table(stroke: (x: none, y: 0.5pt + rule), inset: (x: 3pt, y: 3.5pt))
 

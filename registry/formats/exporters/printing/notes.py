@@ -62,7 +62,6 @@ class NoteWriter:
     def _write_block(self, element: Tag, level: int, depth: int) -> Iterator[Block]:
         if element.name in HEADINGS:
             yield build_heading(min(level + int(element.name[1]), 6), " ".join(element.get_text().split()))
-            yield from self._write_pictures(str(image.get("src")) for image in element.find_all("img", src=True))
         elif element.name in ("ul", "ol"):
             start = read_number(element, "start")
             for number, item in enumerate(element.find_all("li", recursive=False), start):
@@ -74,9 +73,10 @@ class NoteWriter:
             yield build_code(element.get_text().rstrip())
         elif element.name == "table":
             yield from _write_table(element)
-            yield from self._write_pictures(str(image.get("src")) for image in element.find_all("img", src=True))
         else:
             yield from self._write_children(element, level, depth)
+        if element.name in (*HEADINGS, "table"):
+            yield from self._write_pictures(str(image.get("src")) for image in element.find_all("img", src=True))
 
     def _write_pictures(self, addresses: Iterable[str]) -> Iterator[Block]:
         for address in addresses:

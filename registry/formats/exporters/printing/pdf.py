@@ -45,11 +45,13 @@ def _typeset(document: Document, cover: Cover, substitutes: dict[str, str]) -> b
 
     def name_picture(picture: bytes) -> str:
         name = f"{len(files)}.svg" if picture.startswith(b"<") else str(len(files))
-        files.update({name: picture} if picture else {})
+        if picture:
+            files[name] = picture
         return name
 
     content = asdict(document) | {"date": cover.date, "author": cover.author}
-    text = json.dumps(content, default=name_picture, ensure_ascii=False).translate(str.maketrans(substitutes))
+    text = json.dumps(content, default=name_picture, ensure_ascii=False)
+    text = text.translate({ord(character): name for character, name in substitutes.items()})
     return compile_source(LAYOUT.read_bytes(), files, sys_inputs={"document": text}, pdf_standards=["a-2b"])
 
 

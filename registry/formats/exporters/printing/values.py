@@ -36,8 +36,9 @@ class ValueWriter:
 
     def list_pairs(self, part: Part, skip: Collection[str] = ()) -> list[tuple[str, str]]:
         """Return the labels and values of the part's own fields, without source texts."""
-        fields = [field for field in _list_plain_fields(part) if field.name not in skip]
-        return [(field.title, self.format_value(field, getattr(part, field.name))) for field in fields]
+        fields = [field for field in list_fields(type(part)) if not field.language and field.name not in skip]
+        values = [(field, getattr(part, field.name)) for field in fields]
+        return [(field.title, self.format_value(field, value)) for field, value in values if not _holds_parts(value)]
 
     def write_part(self, part: Part, skip: Collection[str] = ()) -> Iterator[Block]:
         """Yield the part's own fields, then each group and list in it below a caption."""
@@ -65,11 +66,6 @@ class ValueWriter:
         for pointer, inner in pointers.walk(part):
             for label, text in self.list_pairs(inner):
                 yield f"{inner.TITLE}: {label[:1].lower()}{label[1:]}" if pointer else label, text
-
-
-def _list_plain_fields(part: Part) -> list[FieldFacts]:
-    fields = list_fields(type(part))
-    return [field for field in fields if not field.language and not _holds_parts(getattr(part, field.name))]
 
 
 def _holds_parts(value: Any) -> bool:

@@ -98,26 +98,20 @@ def _add_contents(document: WordDocument, blocks: list[Block]) -> None:
         style = document.styles.add_style(f"toc {level}", WD_STYLE_TYPE.PARAGRAPH, builtin=True)
         style.base_style = document.styles["Normal"]
         style.paragraph_format.left_indent = Mm(5 * (level - 1))
+    begin, separator, end = (_build_element("fldChar", fldCharType=name) for name in ("begin", "separate", "end"))
+    instruction = _build_element("instrText")
+    instruction.text = f'TOC \\o "1-{CONTENTS_DEPTH}" \\h'
     entries: list[Any] = []
     for number, block in enumerate(blocks):
         if block.kind == "heading" and block.level <= CONTENTS_DEPTH:
             entry = document.add_paragraph(style=f"toc {block.level}")
-            if not entries:
-                _start_field(entry, f'TOC \\o "1-{CONTENTS_DEPTH}" \\h')
-            _wrap_in_link(
-                entry.add_run(_to_xml_text(block.text))._r, _build_element("hyperlink", anchor=f"_Toc{number}")
-            )
+            for element in () if entries else (begin, instruction, separator):
+                entry.add_run()._r.append(element)
+            link = _build_element("hyperlink", anchor=f"_Toc{number}")
+            _wrap_in_link(entry.add_run(_to_xml_text(block.text))._r, link)
             entries.append(entry)
-    entries[-1].add_run()._r.append(_build_element("fldChar", fldCharType="end"))
+    entries[-1].add_run()._r.append(end)
     _set_page(document.add_section(), is_landscape=False)
-
-
-def _start_field(paragraph: Paragraph, instruction: str) -> None:
-    instruction_element = _build_element("instrText")
-    instruction_element.text = instruction
-    begin, separator = (_build_element("fldChar", fldCharType=name) for name in ("begin", "separate"))
-    for element in (begin, instruction_element, separator):
-        paragraph.add_run()._r.append(element)
 
 
 def _add_block(document: WordDocument, block: Block, number: int) -> None:
@@ -159,9 +153,8 @@ def _add_table(document: WordDocument, block: Block) -> None:
     table = document.add_table(0, len(block.widths))
     table.autofit = False
     borders = _build_element("tblBorders")
-    borders.extend(
-        _build_element(side, val="single", sz="4", color=RULE_COLOR) for side in ("top", "bottom", "insideH")
-    )
+    for side in ("top", "bottom", "insideH"):
+        borders.append(_build_element(side, val="single", sz="4", color=RULE_COLOR))
     table._tbl.tblPr.find(qn("w:tblLayout")).addprevious(borders)
     for column, share in zip(table.columns, block.widths, strict=True):
         column.width = Emu(round(TEXT_WIDTH * share))

@@ -40,7 +40,6 @@ def read(
     if not (landscape.systems or landscape.teams):
         for text, places in list(landscape.notes.items())[-1:]:
             refuse(f"{places[0].position or 'line 1'}: no row or entity can be imported", text, places[0].file)
-        refuse(
-            "contains no systems or integrations", "Choose a sheet with rows below its header, or a catalog-info.yaml."
-        )
+        fix = "Choose a sheet with rows below its header, or a catalog-info.yaml."
+        refuse("contains no systems or integrations", fix)
     return landscape

@@ -114,6 +114,7 @@ class _CatalogReader:
         self.landscape = landscape
         self.note = landscape.note
         self.slugs: dict[Key, str] = {}
+        self.providers: dict[Key, list[str]] = defaultdict(list)
         self.size_left = MAX_DEFINITIONS_SIZE
 
     def list_by_kind(self, *kinds: str) -> list[_Entity]:
@@ -146,20 +147,17 @@ class _CatalogReader:
         is_namesake = entity.key[0] == "resource" and ("component", *entity.key[1:]) in self.entities
         identifier = _format_identifier(entity.key) + ("-resource" if is_namesake else "")
         description = to_prose(entity.metadata.get("description")) or ""
-        self.slugs[entity.key] = self.landscape.add_system(
-            entity.name, entity.place, identifier, description=description, team=team
-        )
+        slug = self.landscape.add_system(entity.name, entity.place, identifier, description=description, team=team)
+        self.slugs[entity.key] = slug
+        for api in entity.iter_references("providesApis", "api"):
+            self.providers[api].append(slug)
 
     def add_apis(self) -> None:
-        providers: dict[Key, list[str]] = defaultdict(list)
-        for system in self.list_by_kind(*SYSTEMS):
-            for api in system.iter_references("providesApis", "api"):
-                providers[api].append(self.slugs[system.key])
         consumed = set()
         for consumer in self.list_by_kind(*SYSTEMS):
             for api in dict.fromkeys(consumer.iter_references("consumesApis", "api")):
                 consumed.add(api)
-                others = [slug for slug in providers[api] if slug != self.slugs[consumer.key]]
+                others = [slug for slug in self.providers[api] if slug != self.slugs[consumer.key]]
                 if not others:
                     self.note(consumer.place, f"No other component provides {api[2]}, so it is not imported.")
                 api_entity = self.entities.get(api) or _Entity(api, {}, {}, consumer.place)

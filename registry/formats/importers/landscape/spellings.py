@@ -72,9 +72,7 @@ TYPE_OF_PROTOCOL = {
     "websocket": "bidirectional",
     "file": "file_based",
 }
-FILLERS = frozenset(
-    {"api", "json", "apache", "aws", "business", "mission", "transfer", "topic", "over", "via", "based"}
-)
+FILLERS = {"api", "json", "apache", "aws", "business", "mission", "transfer", "topic", "over", "via", "based"}
 """Words that don't change the meaning of a choice, as in “REST API”."""
 _SIDE = re.compile(rf"({'|'.join(SIDES)})(?:systems?|applications?|apps?|services?)?(?:name)?(team|owner)?")
 

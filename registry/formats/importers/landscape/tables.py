@@ -72,14 +72,10 @@ def _decode_csv(content: bytes, file: str, landscape: Landscape) -> str:
 def _read_csv_rows(text: str, file: str) -> Iterator[tuple[Place, list[str]]]:
     head = [head_line[:10_000] for head_line in text.split("\n", MAX_TITLE_ROWS)[:MAX_TITLE_ROWS]]
     separator = max(SEPARATORS, key=lambda sign: max(score_header(head_line.split(sign)) for head_line in head))
-    unpadded = (
-        re.sub(rf'" +(?=[{separator}\n])', '"', text)
-        if re.search(rf'" +[{separator}] +"| [{separator}] ', head[0])
-        else text
-    )
-    reader = csv.reader(
-        io.StringIO(unpadded.rstrip(f"\n\x1a{separator}")), delimiter=separator, skipinitialspace=True, strict=True
-    )
+    if re.search(rf'" +[{separator}] +"| [{separator}] ', head[0]):
+        text = re.sub(rf'" +(?=[{separator}\n])', '"', text)
+    lines = io.StringIO(text.rstrip(f"\n\x1a{separator}"))
+    reader = csv.reader(lines, delimiter=separator, skipinitialspace=True, strict=True)
     line = 1
     try:
         for cells in reader:

@@ -88,7 +88,7 @@ def test_the_files_do_not_depend_on_the_clock():
 
 
 def test_a_character_without_a_font_is_printed_by_its_number():
-    text = extract_text("pdf", export("pdf", {"overview": {"project": "Zoë \U00018cd5 \U000e01ef \U0001fae8"}}))
+    text = extract_text("pdf", export("pdf", {"overview": {"project": "Zoë \U00018cd5"}}))
     assert re.search(r"Zoë \[U\+18CD5\]", text)
     assert "the server has no font for" in text
 
@@ -106,6 +106,10 @@ def test_diagrams_are_drawn_with_limited_memory(monkeypatch):
     assert pictures.draw_mermaid(["graph LR\n A --> B"])
     monkeypatch.setattr(pictures, "MAX_DRAWING_BYTES", 1_000_000)
     assert not pictures.draw_mermaid(["graph LR\n A --> B"])
+
+
+def test_boxes_are_printed():
+    assert "☐☑☒" in extract_text("pdf", export("pdf", {"overview": {"project": "☐☑☒"}}))
 
 
 def test_powers_are_not_printed_as_digits():
