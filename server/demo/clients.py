@@ -17,9 +17,9 @@ from pathlib import Path
 
 from server.config.environment import env
 from server.demo import runtimes
-from server.launching.processes import wrap_to_exit_with_parent
+from server.launching.processes import stop_all, wrap_to_exit_with_parent
 from server.places import PROJECT, PYTHON_SDK
-from server.supervise import is_responding, stop_on_signals
+from server.supervise import ignore_signals, is_responding, stop_on_signals
 
 Process = subprocess.Popen[str]
 OutputQueue = queue.Queue[tuple[str, str]]
@@ -92,10 +92,10 @@ def provide_token(options: argparse.Namespace) -> Iterator[str]:
 
     os.environ.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
     django.setup()
-    from server.demo.tokens import CannotIssue, temporary_service_token
+    from server.demo.tokens import CannotIssue, issue_temporary_token
 
     try:
-        with temporary_service_token(options.system, options.environment) as token:
+        with issue_temporary_token(options.system, options.environment) as token:
             yield token
     except CannotIssue as error:
         raise CannotStart(f"{error} Make one on the Account page, and pass --token, or REGISTRY_TOKEN=…") from None
@@ -108,10 +108,10 @@ def provide_loyalty_access(options: argparse.Namespace) -> Iterator[tuple[str, s
         yield None
         return
     from registry.demo.dead_letters import build_url
-    from server.demo.tokens import CannotIssue, temporary_service_token
+    from server.demo.tokens import CannotIssue, issue_temporary_token
 
     try:
-        with temporary_service_token("loyalty-service", "production") as token:
+        with issue_temporary_token("loyalty-service", "production") as token:
             yield build_url(), token
     except CannotIssue as error:
         raise CannotStart(str(error)) from None
@@ -127,14 +127,14 @@ def run_alerting(options: argparse.Namespace, folder: Path, output: OutputQueue)
         return
     from registry.formats.monitoring import RENDERINGS
     from registry.services.monitoring import designs
-    from server.demo.tokens import temporary_admin_token
+    from server.demo.tokens import issue_temporary_token
 
     def notify(notification: alerting.Notification) -> None:
         output.put(("alert", f"{notification.status} for {notification.receiver}: {notification.summary}"))
 
     files = {rendering.name: "".join(rendering.write(designs.iter_subjects())) for rendering in RENDERINGS}
     with (
-        temporary_admin_token() as token,
+        issue_temporary_token() as token,
         alerting.run(
             folder,
             registry=options.url,
@@ -204,9 +204,8 @@ def run(
         print("\nStopping.", flush=True)
         return 0
     finally:
-        for signal_number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
-            signal.signal(signal_number, signal.SIG_IGN)
-        stop(processes)
+        ignore_signals()
+        stop_all([(process, signal.SIGTERM) for process in processes], seconds=5)
 
 
 def start(name: str, command: list[str], environment: dict[str, str], output: OutputQueue) -> Process:
@@ -264,19 +263,6 @@ def follow(consumers: list[Process], output: OutputQueue) -> int:
         if all(consumer.poll() is not None for consumer in consumers):
             print("The consumers have ended.", file=sys.stderr)
             return 1
-
-
-def stop(processes: list[Process]) -> None:
-    for process in processes:
-        if process.poll() is None:
-            process.send_signal(signal.SIGTERM)
-    deadline = time.monotonic() + 5
-    for process in processes:
-        try:
-            process.wait(max(0.1, deadline - time.monotonic()))
-        except subprocess.TimeoutExpired:
-            process.kill()
-            process.wait()
 
 
 if __name__ == "__main__":

@@ -9,6 +9,7 @@ import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
+from typing import Any
 
 Process = subprocess.Popen[bytes]
 NOTE_EVERY_S = 30.0
@@ -85,7 +86,7 @@ def stop(process: Process, *, by: signal.Signals, seconds: float = 8) -> None:
     stop_all([(process, by)], seconds=seconds)
 
 
-def stop_all(processes: Sequence[tuple[Process, signal.Signals]], *, seconds: float = 8) -> None:
+def stop_all(processes: Sequence[tuple[subprocess.Popen[Any], signal.Signals]], *, seconds: float = 8) -> None:
     """Send all processes their signal, wait for them, and kill the groups of those that do not end."""
     for process, by in processes:
         if process.poll() is None:

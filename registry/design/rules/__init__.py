@@ -28,35 +28,6 @@ from .facts import Call, Event, Facts, Numbers, Owner, Topic, collect_facts
 from .impact import Impact, assess_impact
 from .landscape import CROSS_RULES, Landscape
 
-__all__ = [
-    "CROSS_RULES",
-    "RULES",
-    "Call",
-    "Catalog",
-    "CrossFinding",
-    "Event",
-    "Facts",
-    "Impact",
-    "Landscape",
-    "Numbers",
-    "Owner",
-    "Place",
-    "Rule",
-    "Topic",
-    "assess_impact",
-    "check",
-    "check_across",
-    "collect_facts",
-    "count_by_severity",
-    "sort_findings",
-    "survey",
-]
-
-_ = (
-    *(availability, breaker, completeness, contracts, definitions, events, limits, monitoring),
-    *(notes, operation_policies, parties, privacy, invisible_characters, retry, testing, timeouts, topics),
-)
-
 
 def count_by_severity(findings: Iterable[Finding]) -> dict[Severity, int]:
     """Return the counts with the worst severity first."""
