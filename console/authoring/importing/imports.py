@@ -3,6 +3,7 @@
 import re
 import uuid
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
@@ -67,19 +68,14 @@ def receive_upload(request: PageRequest) -> UploadResult:
             uploads.validate_and_store(content, filename=filename, format=file_format, by=get_user(request))
         )
     except Invalid as error:
-        readable = _decode(content) if filename else text
+        readable = ""
+        with suppress(InvalidRecord):
+            readable = importers.decode_text(content) if filename else text
         editable_text = readable if len(readable) <= MAX_LENGTH_TO_FIX else ""
         first_problem = error.problems[0]
         excerpt = tuple(_build_excerpt(first_problem.message, FileLines(content).get(first_problem.path)))
         name = uploads.clean_filename(filename)
         return UploadResult(None, editable_text.replace("\x00", ""), name, file_format, tuple(error.problems), excerpt)
-
-
-def _decode(content: bytes) -> str:
-    try:
-        return importers.decode_text(content)
-    except InvalidRecord:
-        return ""
 
 
 def _build_excerpt(message: str, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
@@ -112,9 +108,9 @@ def _create_integration(request: PageRequest, preview: Preview) -> HttpResponse:
     errors = [finding for finding in findings if finding.severity == Severity.ERROR]
     created = f"Draft 0.1 of {integration.name} was created from {preview.upload.filename}."
     messages.success(request, f"{created} {_describe_next_step(errors)}")
-    return redirect(
-        progress.build_field_url(integration, errors[0].path) if errors else reverse("submit", args=[integration.slug])
-    )
+    if errors:
+        return redirect(progress.build_field_url(integration, errors[0].path))
+    return redirect("submit", integration.slug)
 
 
 def _create_each(request: PageRequest, previews: list[Preview]) -> HttpResponse:
@@ -179,30 +175,26 @@ def into_draft(request: PageRequest, slug: str, upload: uuid.UUID) -> HttpRespon
 def _save_import(request: PageRequest, preview: Preview, draft: Revision) -> HttpResponse:
     """Save the import like any edit. Nothing is saved if the draft changed after the preview."""
     changes = preview.changes
-    slug = draft.integration.slug
+    slug, filename = draft.integration.slug, preview.upload.filename
     by = get_user(request)
     try:
         with transaction.atomic():
             attachments.store_imported(preview.parsed.attachments, preview.record)
             revisions.save(draft, preview.document, by=by, if_match=request.POST.get("etag", ""), source=preview.source)
-            saved_descriptions = [
-                description for description in preview.descriptions if descriptions.save(draft, description, by=by)
-            ]
+            were_saved = [descriptions.save(draft, description, by=by) for description in preview.descriptions]
     except Conflict as error:
         notice = STALE if draft.may_change else f"Nothing was saved. {error.message} {error.fix}"
         return _render_preview(request, preview, draft, notice=notice)
     except DomainError as error:
         return _render_preview(request, preview, draft, notice=f"{error.message} {error.fix}")
-    if saved_descriptions and not changes:
+    if any(were_saved) and not changes:
         messages.success(request, "The API description is saved. The design record is the same.")
         return redirect(build_list_url(slug))
     if not changes:
-        messages.info(
-            request, f"The draft already contains everything from {preview.upload.filename}. Nothing changed."
-        )
+        messages.info(request, f"The draft already contains everything from {filename}. Nothing changed.")
         return redirect("edit", slug, "overview")
     count = "1 change" if len(changes) == 1 else f"{len(changes):,} changes"
-    messages.success(request, f"{count} from {preview.upload.filename} are in the draft.")
+    messages.success(request, f"{count} from {filename} are in the draft.")
     return redirect("edit", slug, changes[0].section)
 
 

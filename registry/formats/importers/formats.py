@@ -93,12 +93,8 @@ def _find_yaml_names(text: str) -> Iterable[str]:
         return
     indent = len(first[1])
     for line in set(text[first.start() :].split("\n")):
-        if (
-            len(line) > indent
-            and not line[indent].isspace()
-            and (match := _KEY.match(line))
-            and len(match[1]) == indent
-        ):
+        match = _KEY.match(line) if line[indent : indent + 1].strip() else None
+        if match and len(match[1]) == indent:
             yield match[2] or match[3] or match[4]
 
 

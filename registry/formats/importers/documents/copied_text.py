@@ -30,7 +30,8 @@ TABLES: dict[str, str] = {
 _HEADS = {" ".join(head.split("|")).lower(): (tuple(head.split("|")), re.compile(row)) for head, row in TABLES.items()}
 _FIRST = frozenset(head.partition("|")[0].lower() for head in TABLES)
 _DRAWING = re.compile(r"(?:flowchart|graph) [A-Z]{2}|sequenceDiagram")
-_INNER_END = re.compile(r"\}\s*\\?[,}\]]")
+_PROSE_START = re.compile(r"[A-Z#*|]|\d\.[\d.]* ")
+_INNER_END = re.compile(r"\s*\}\s*\\?[,}\]]")
 _PROTO = re.compile(r"(?:service|message|enum) \S+ \{|syntax = .+;|package .+;|import .+;")
 
 
@@ -42,8 +43,8 @@ def find_copied_blocks(lines: list[str], index: int) -> tuple[list[Block], int] 
     if layout := _HEADS.get(" ".join(line.lower().split()).replace("topic / queue", "topic/queue")):
         return _read_space_table(lines, index, *layout)
     if line.startswith("{") and (line == "{" or line.startswith('{"')):
-        end = index if line.endswith("}") else _find_json_end(lines, index)
-        return ([_build_fence("json", lines, index, end + 1)], end + 1) if end < len(lines) else None
+        end = index + 1 if line.endswith("}") else _find_json_end(lines, index)
+        return [_build_fence("json", lines, index, end)], end
     if language := guess_language(line):
         end = _find_end(lines, index, lambda text: text[:1] not in " \t}" and not _PROTO.match(text))
         return [_build_fence(language, lines, index, end)], end
@@ -56,8 +57,12 @@ def guess_language(first_line: str) -> str:
 
 def _find_json_end(lines: list[str], index: int) -> int:
     """Code that was typed as paragraphs has no indents, so inner objects end at the start of a line too."""
-    ends = (number for number in range(index, len(lines)) if lines[number].startswith("}"))
-    return next((end for end in ends if not _INNER_END.match("".join(lines[end : end + 3]))), len(lines))
+    for number in range(index + 1, len(lines)):
+        if _PROSE_START.match(lines[number]):
+            return number
+        if lines[number].lstrip().startswith("}") and not _INNER_END.match("".join(lines[number : number + 3])):
+            return number + 1
+    return len(lines)
 
 
 def _find_end(lines: list[str], index: int, is_end: Callable[[str], bool]) -> int:

@@ -9,9 +9,15 @@ from ..descriptions.environments import guess_environment
 from ..report import ImportReport
 from .template import Values
 
+_PARTITIONING = re.compile(r"(?i)(?:Kafka )?partition(?:ed)? by (\w+)\.?")
+
 
 def add_implied_values(document: Values, report: ImportReport) -> None:
+    parties = document.get("parties", [])
+    sides = {party.get("role"): party.get("system") for party in parties}
     for contract in document.get("contracts", []):
+        if len(parties) == 2 and sides.keys() == {"consumer", "provider"} and sides.keys().isdisjoint(contract):
+            contract |= sides
         _complete_contract(contract, report)
     for event in document.get("events", []):
         envelope = as_dict(schemas.read(event.get("example", "{}")).value)
@@ -19,18 +25,29 @@ def add_implied_values(document: Values, report: ImportReport) -> None:
             event.setdefault(field, to_line(envelope.get(field)))
     if document.get("deduplication", {}).get("strategy") == "processed_events":
         document["deduplication"].setdefault("store", "processed_events")
+    _complete_topics(document, report)
+
+
+def _complete_topics(document: Values, report: ImportReport) -> None:
+    topology = document.get("topology", {})
     ordering_notes = {row.get("topic"): row.get("notes", "") for row in document.get("ordering", [])}
     for topic in document.get("topics", []):
         if topic.get("partitions", 1) > 1 and "kind" not in topic:
             topic["kind"] = "topic"
             report.note_guessed((), "topics", f"{topic.get('name')} is a topic, because it has partitions.")
-        if key := re.fullmatch(
-            r"(?i)(?:Kafka )?partition(?:ed)? by (\w+)\.?", ordering_notes.get(topic.get("name"), "")
-        ):
+        if key := _PARTITIONING.fullmatch(ordering_notes.get(topic.get("name"), "")):
             topic.setdefault("key", key[1])
+        if topic.get("name") == topology.get("queue", ""):
+            topic.setdefault("dead_letter", topology.get("dead_letter_queue"))
 
 
 def _complete_contract(contract: Values, report: ImportReport) -> None:
+    proto = contract.get("definition", {}).get("proto")
+    if proto and not re.search(r"\b(?:syntax|edition)\s*=|\brequired\s", proto):
+        # The template shows its messages without the first lines of a file.
+        needs_import = "protobuf.Timestamp" in proto and "timestamp.proto" not in proto
+        imports = 'import "google/protobuf/timestamp.proto";\n' if needs_import else ""
+        contract["definition"]["proto"] = f'syntax = "proto3";\n{imports}\n{proto}'
     base_urls = contract.setdefault("base_urls", [])
     names = {operation.get("name") for operation in contract.get("operations", [])}
     for operation in contract.get("operations", []):

@@ -89,16 +89,13 @@ def build_notes(leftovers: Sequence[Leftover], used_titles: Collection[str]) -> 
 def _add_definitions(text: str, definitions: dict[str, str]) -> str:
     own_labels = {label.lower() for label in _LINK_DEFINITION.findall(text)}
     labels = dict.fromkeys(label.lower() for label in _LABEL.findall(text))
-    return "\n\n".join(
-        [text, *(definitions[label] for label in labels if label in definitions and label not in own_labels)]
-    )
+    missing = [definitions[label] for label in labels if label in definitions and label not in own_labels]
+    return "\n\n".join([text, *missing])
 
 
 def _split_text(text: str) -> Iterator[str]:
     while len(text) > MAX_TEXT_LENGTH:
-        ends = (
-            text.rfind(separator, MAX_TEXT_LENGTH // 2, MAX_TEXT_LENGTH) for separator in ("\n#", "\n\n", "\n", " ")
-        )
+        ends = (text.rfind(gap, MAX_TEXT_LENGTH // 2, MAX_TEXT_LENGTH) for gap in ("\n#", "\n\n", "\n", " "))
         end = next((end for end in ends if end > 0), MAX_TEXT_LENGTH)
         yield text[:end]
         text = text[end:]

@@ -51,6 +51,7 @@ NODES = {
 EVENT_SCHEMAS = {"data schema": "data_schema", "avro schema": "avro_schema", "protobuf schema": "proto_schema"}
 TABLES_BY_FIRST_COLUMN = {"message header": "message headers", "column": "columns"}
 _GENERIC_TITLE = re.compile(r"^Integration Design(?: Document)?(?:$|\s*[:—–-]\s*)", re.IGNORECASE)
+_ITEM_HEADING = re.compile(r"(?is)(Integration|Request Contract|Event|Different in|Different for)(?:\s*:\s*|\s+|$)(.*)")
 SETTING_LANGUAGES = ("", "text", "txt", "plain", "plaintext", "none", "yaml", "yml")
 
 
@@ -122,18 +123,11 @@ class MarkdownReader(DocumentBuilder):
         if not self.is_template:
             self.place = "cover" if block == self.title else place or "other"
             return
-        if match := re.fullmatch(
-            r"(Integration|Request Contract|Event|Different in|Different for)(?:\s*:\s*|\s+|$)(.*)",
-            title,
-            re.DOTALL | re.IGNORECASE,
-        ):
+        if match := _ITEM_HEADING.fullmatch(title):
             if self._read_named_heading(block, match[1].capitalize().replace("contract", "Contract"), match[2]):
                 return
-        if (
-            place is None
-            and re.fullmatch(r"3\.\d+", block.number)
-            and self._read_named_heading(block, "Integration", title)
-        ):
+        is_unknown_contract = place is None and re.fullmatch(r"3\.\d+", block.number)
+        if is_unknown_contract and self._read_named_heading(block, "Integration", title):
             return
         if place is None and (place := self.reworded.get(block.line)):
             self.note_guessed(

@@ -92,7 +92,6 @@ def parse_max_retries(text: str) -> AnnotatedValues | None:
 
 def _read_count(text: str) -> Any:
     if (calls := _TOTAL_ATTEMPTS.fullmatch(text.strip())) and int(calls[1]):
-        raise UnclearQuantity.from_readings(
-            [f"{calls[1]} retries", f"{int(calls[1]) - 1} retries after the first call"]
-        )
+        readings = [f"{calls[1]} retries", f"{int(calls[1]) - 1} retries after the first call"]
+        raise UnclearQuantity.from_readings(readings)
     return _COUNT.read(text)

@@ -41,9 +41,13 @@ _LINE_START = re.compile(r"(?i)(?:[-*•] |\d+\. )?(?:[\w ]{1,30}: )?")
 def find_suggestions(blocks: Iterable[Block], taken_lines: Collection[int], contract: str) -> tuple[Suggestion, ...]:
     """Return each value once, with the first line that states it. `contract` is the name of the one to fill."""
     suggestions: dict[str, Suggestion] = {}
+    seen_statements: set[str] = set()
     for line, quotation, statement in itertools.chain.from_iterable(map(_list_statements, blocks)):
-        if line in taken_lines or "~~" in quotation or len(suggestions) >= MAX_SUGGESTIONS:
+        if len(suggestions) >= MAX_SUGGESTIONS:
+            break
+        if line in taken_lines or "~~" in quotation or statement in seen_statements:
             continue
+        seen_statements.add(statement)
         with suppress(UnclearQuantity, InvalidRecord):
             for text, target, values in _parse_statement(statement):
                 document, report = _nest(target, values, contract), ImportReport()

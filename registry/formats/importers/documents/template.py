@@ -71,9 +71,8 @@ def parse_direction(raw: str) -> Values | None:
     sides = re.split(r"\s*(?:→|->|⇒|=>)\s*", to_short_text(raw))
     if len(sides) != 2 or None in map(parse_identifier, sides):
         return None
-    return {
-        key: system for key, side in zip(("consumer", "provider"), sides, strict=True) if (system := parse_name(side))
-    }
+    systems = {"consumer": parse_name(sides[0]), "provider": parse_name(sides[1])}
+    return {role: system for role, system in systems.items() if system}
 
 
 def parse_idempotency(raw: str) -> Values | None:

@@ -5,6 +5,7 @@ from typing import Any
 import pytest
 
 from registry.design.record import documents
+from registry.design.rules import check
 from registry.formats.importers import ImportOptions, read
 from tests.registry.formats.importers.corpus import read_sample
 
@@ -75,6 +76,13 @@ SAVED_BY_WORD = r"""
 | Party | System | Team | Contact |
 | --- | --- | --- | --- |
 | Consumer (caller) | shop | web | [web@example.com](mailto:web@example.com) |
+
+## 2. Topology
+
+```
+flowchart LR
+  Q[slots] --> DLQ[slots.dead]
+```
 
 ### 3.1 Integration: Slots
 
@@ -151,12 +159,25 @@ def test_the_template_fills_what_it_states_within_other_values() -> None:
         }
     ]
     assert (document["events"][0]["type"], document["events"][0]["source"]) == ("com.example.slot.booked", "/yard")
-    assert document["topics"] == [{"name": "slots", "kind": "topic", "partitions": 6, "key": "tenantId"}]
+    assert document["topics"] == [
+        {"name": "slots", "kind": "topic", "partitions": 6, "key": "tenantId", "dead_letter": "slots.dead"}
+    ]
     assert document["deduplication"] == {"strategy": "processed_events", "store": "processed_events", "window": "P14D"}
     assert [note.text for note in imported.understood if note.kind == "guessed"] == [
         "https://yard.example.com is the base URL in production.",
         "slots is a topic, because it has partitions.",
     ]
+
+
+def test_the_templates_grpc_contract_gets_its_sides_and_a_valid_source() -> None:
+    parties = "| Party | System |\n|---|---|\n| Consumer | shop |\n| Provider | yard |"
+    proto = "service Yard {\n  rpc Read (Slot) returns (Slot);\n}\nmessage Slot { google.protobuf.Timestamp at = 1; }"
+    text = f"## 1. Overview\n\n{parties}\n\n### 3.2 Integration: Yard\n\nProtocol: gRPC\n\n```\n{proto}\n```"
+    record = documents.parse(read(text, "a.md").document)
+    [contract] = record.contracts
+    assert (contract.consumer, contract.provider) == ("shop", "yard")
+    assert proto in str(contract.definition.proto)
+    assert [error for error in check(record, None) if error.severity == "error" and "proto" in error.path] == []
 
 
 def test_a_second_host_is_not_called_under_the_first_ones_address() -> None:
