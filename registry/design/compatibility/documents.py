@@ -14,7 +14,8 @@ DOCUMENTATION = frozenset(
 _IDENTIFIERS = frozenset({"$schema", "$id", "$self", "$anchor", "$dynamicAnchor", "$defs", "definitions"})
 _WITHOUT_EFFECT = DOCUMENTATION | _IDENTIFIERS | {"bindingVersion", "bearerFormat"}
 _DOCUMENTING_EXTENSION = re.compile(
-    r"x-.*(description|summary|title|example|sample|docs?|documentation|tag|tag-?group|logo|display-?name)s?",
+    r"x-.*(description|summary|title|example|sample|docs?|documentation|tag|tag-?group|logo|display-?name)s?"
+    r"|x-(.*-)?(alpha|beta|experimental|stability|deprecated)|x-parser-.*",
     re.IGNORECASE,
 )
 _NAMED_SCHEMAS = frozenset(

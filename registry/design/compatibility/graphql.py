@@ -113,18 +113,16 @@ def _format_value(node: Any) -> str:
 
 def _compare_queries(old: DocumentNode, new: DocumentNode) -> Iterator[Effect]:
     """Compare the operations and fragments that a consumer has written out. They break no one."""
-    before, after = (
-        {
-            node.name.value if node.name else "query": print_ast(node)
-            for node in document.definitions
-            if isinstance(node, ExecutableDefinitionNode)
-        }
-        for document in (old, new)
-    )
+    before, after = _index_queries(old), _index_queries(new)
     for name in before | after:
         if before.get(name) != after.get(name):
             what = "is new" if name not in before else "changed" if name in after else "is no longer used"
             yield Effect("harmless", name, f"the operation {what}", reaches=(name,))
+
+
+def _index_queries(document: DocumentNode) -> dict[str, str]:
+    nodes = [node for node in document.definitions if isinstance(node, ExecutableDefinitionNode)]
+    return {node.name.value if node.name else "query": print_ast(node) for node in nodes}
 
 
 class _Usage:

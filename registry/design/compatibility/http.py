@@ -237,19 +237,7 @@ class _OperationComparer:
             shapes.build([_get_schema(media)]).properties.keys()
             for shapes, media in zip(self.schemas.shapes, (old, new), strict=True)
         )
-        before, after = (
-            [
-                {
-                    "properties": {
-                        name: encoding
-                        for name, encoding in as_object(media.get("encoding")).items()
-                        if name not in old_names ^ new_names
-                    }
-                },
-                *map(media.get, _ENCODINGS[1:]),
-            ]
-            for media in (old, new)
-        )
+        before, after = (_select_encodings(media, old_names ^ new_names) for media in (old, new))
         return is_same(before, after, self.documents)
 
     def _compare_content(
@@ -307,6 +295,11 @@ def _index_parameters(operation: HttpOperation) -> _Values:
         elif location != "header":
             values[location, name] = f"{location} parameter {name}".strip(), parameter
     return values
+
+
+def _select_encodings(media: dict[str, Any], ignored_names: set[str]) -> dict[str, Any]:
+    by_name = {name: value for name, value in as_object(media.get("encoding")).items() if name not in ignored_names}
+    return {keyword: media.get(keyword) for keyword in _ENCODINGS} | {"encoding": by_name}
 
 
 def _index_headers(response: dict[str, Any], label: str) -> _Values:

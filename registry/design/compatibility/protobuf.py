@@ -2,34 +2,31 @@
 
 import itertools
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from typing import Literal
 
-from ..definitions.proto.tree import SCALARS, Enum, Field, Message, Method, Option, Options, ProtoFile
+from ..definitions.proto.tree import INTEGERS, SCALARS, Enum, Field, Message, Method, Option, Options, ProtoFile
 from .documents import has_effect
 from .effects import BACKWARD, FORWARD, Effect
 from .rest import NO_RULE, list_changed_keys
 
-_VARINTS = {
-    "bool": range(2),
-    "enum": range(-(2**31), 2**31),
-    "int32": range(-(2**31), 2**31),
-    "uint32": range(2**32),
-    "int64": range(-(2**63), 2**63),
-    "uint64": range(2**64),
-}
+_VARINTS = {name: INTEGERS[name] for name in ("int32", "uint32", "int64", "uint64")}
+_VARINTS |= {"bool": range(2), "enum": INTEGERS["int32"]}
 _WIDER_TYPES = {("sint32", "sint64"), ("string", "bytes")}
 _JUDGED_OPTIONS = ("json_name", "default", "packed", "allow_alias", "idempotency_level")
 """Readers accept packed and unpacked lists alike."""
 _BLOCK_WORDS = re.compile(r"""(?:"(?:[^"\\]|\\.)*" ?|'(?:[^'\\]|\\.)*' ?)+|\S+""")
-_LIMIT = re.compile(r"\(\.?(?:buf\.)?validate\.\w+\).*\.(?:(max_\w+|lte?)|min_\w+|gte?)")
+_DOCUMENTING_OPTION = re.compile(r"\(.*(openapi|gnostic|\b(alpha|beta|experimental)(?![a-z]))")
+_CONSTRAINT = re.compile(
+    r"\(\.?(buf\.)?validate\..*\.((?P<upper>max_\w+|lte?)|(?P<lower>min_\w+|gte?)|pattern|required)"
+)
 _DEMAND = re.compile(r"required|\.(min_\w+|len|gte?|const|pattern)\b", re.IGNORECASE)
 MAX_RENAMED_TYPES = 100
 MAX_OPTION_DEPTH = 20
-Harm = Literal["bytes", "code", "missing", "narrower", "wider", "refused", "none", "unknown", "undeclared"]
+Harm = Literal["bytes", "code", "missing", "narrower", "wider", "refused", "allowed", "none", "unknown", "undeclared"]
 """`code`: generated code or JSON changes. `missing`: that, and readers of the old schema get no value. `narrower` and
-`wider`: the new version holds fewer or more values.
+`wider`: the new version holds fewer or more values. `refused` and `allowed`: its validation is stricter or looser.
 """
 _REASONS: dict[Harm, str] = {
     "bytes": "Programs with the other version misread or refuse the bytes",
@@ -68,7 +65,7 @@ class _Declarations:
             types: dict[str, Message | Enum] = {prefix + message.name: message for message in file.walk()}
             types |= {prefix + enum.name: enum for enum in file.iter_enums()}
             methods = {
-                f"/{prefix}{service.name}/{method.name}": replace(method, options=(*service.options, *method.options))
+                f"/{prefix}{service.name}/{method.name}": replace(method, options=service.options + method.options)
                 for service in file.services
                 for method in service.methods
             }
@@ -127,26 +124,24 @@ class _ProtoComparer:
             yield Effect("breaking", "Package", what, "The path of every call and the name of every type change")
             return
         yield from self._compare_methods() if self.old_events is None else self._compare_events(self.old_events)
-        names = [name for name in self.old.types if name in self.users or self._is_offered(name)]
+        # Code is generated for the types that no call reaches, too.
+        is_offered = self.old_events is None
+        names = [name for name in self.old.types if name in self.users or (is_offered and self._is_kept(name))]
         for name in names:
-            reaches = tuple(self.users.get(name, ()))
-            yield from (
-                self._judge(self.old.shorten(name), *finding, reaches) for finding in self._compare_type(name, name)
+            yield from self._judge_all(
+                self.old.shorten(name), self._compare_type(name, name), *self.users.get(name, ())
             )
         for name in [*self.new.types, *self.new.extensions]:
             if name not in self.old.files:
-                yield Effect(
-                    "harmless",
-                    self.new.shorten(name),
-                    "the type is new" if name in self.new.types else "the extension is new",
-                )
+                kind = "type" if name in self.new.types else "extension"
+                yield Effect("harmless", self.new.shorten(name), f"the {kind} is new")
         for name in filter(self._is_kept, self.old.extensions):
             field, after = self.old.extensions[name], self.new.extensions.get(name)
             findings: list[Finding] = [("the extension was removed", "missing")]
             if after is not None:
                 findings = list(self._compare_field(field, after, name, name))
                 findings += [("it extends another message", "bytes")] if field.extends != after.extends else []
-            yield from (self._judge(self.old.shorten(name), *finding, ()) for finding in findings)
+            yield from self._judge_all(self.old.shorten(name), findings)
         yield from self._compare_files([*names, *self.old.methods])
 
     def _is_kept(self, name: str) -> bool:
@@ -154,25 +149,23 @@ class _ProtoComparer:
         file = self.old.files[name]
         return file.package == self.old.package or file.path in self.new_paths
 
-    def _is_offered(self, name: str) -> bool:
-        """Code is generated for types that no call reaches, too."""
-        return self.old_events is None and self._is_kept(name)
-
     def _compare_files(self, names: list[str]) -> Iterator[Effect]:
         """The options of a file apply to its declarations, which can move to another file."""
         pairs = [(self.old.files[name], self.new.files[name]) for name in names if name in self.new.files]
         for old, new in {(id(old), id(new)): (old, new) for old, new in pairs}.values():
-            findings = _compare_options(new.path or "the file", old.options, new.options)
-            yield from (self._judge("Options", *finding, ()) for finding in findings)
+            yield from self._judge_all("Options", _compare_options(new.path or "the file", old.options, new.options))
+
+    def _judge_all(self, subject: str, findings: Iterable[Finding], *reaches: str) -> list[Effect]:
+        return [self._judge(subject, what, harm, reaches) for what, harm in findings]
 
     def _judge(self, subject: str, what: str, harm: Harm, reaches: tuple[str, ...]) -> Effect:
         effect = Effect("breaking", subject, what, _REASONS.get(harm, ""), reaches)
         is_event = self.old_events is not None
         if harm in ("unknown", "undeclared"):
             return replace(effect, verdict="not_compared")
-        if harm == "none" or (harm == "code" and is_event):
+        if harm in ("none", "code" if is_event else "allowed"):
             return effect.to_harmless()
-        if harm in ("missing", "wider") and is_event:
+        if harm in ("missing", "wider", "allowed") and is_event:
             return replace(effect, reason=FORWARD.reason, mode="forward")
         if harm in ("narrower", "refused") and is_event:
             return replace(effect, reason=BACKWARD.reason, mode="backward")
@@ -185,12 +178,12 @@ class _ProtoComparer:
             if after not in self.new.types:
                 yield Effect("breaking", name, "the event was removed", "Its consumers no longer get it", (name,))
             elif before != after:
-                yield from (self._judge(name, *finding, (name,)) for finding in self._compare_type(before, after))
+                yield from self._judge_all(name, self._compare_type(before, after), name)
 
     def _compare_methods(self) -> Iterator[Effect]:
         for path in filter(self._is_kept, self.old.methods):
             if path in self.new.methods:
-                yield from (self._judge(path, *finding, (path,)) for finding in self._compare_method(path))
+                yield from self._judge_all(path, self._compare_method(path), path)
             else:
                 yield Effect("breaking", path, "the method was removed", "Its callers fail", (path,))
         for path in self.new.methods:
@@ -205,7 +198,7 @@ class _ProtoComparer:
                 yield f"the {label} is now {after} instead of {before}", self._judge_types(*names)
         if old.kind != new.kind:
             yield f"streaming changed from “{old.kind}” to “{new.kind}”", "bytes"
-        if _select_options(old.options, "idempotency_level") != _select_options(new.options, "idempotency_level"):
+        if old.get_value("idempotency_level") != new.get_value("idempotency_level"):
             yield "the idempotency level changed", "code"
         yield from _compare_options("the method", old.options, new.options)
 
@@ -263,7 +256,7 @@ class _ProtoComparer:
             is_packed = types[0] in SCALARS - {"string", "bytes"} or isinstance(self.old.types.get(types[0]), Enum)
             what = f"{name} is now {new.label or 'singular'} instead of {old.label or 'singular'}"
             yield what, _judge_labels(old.label, new.label, is_packed=is_packed)
-        if _select_options(old.options, "default") != _select_options(new.options, "default"):
+        if old.get_value("default") != new.get_value("default"):
             yield f"{name} has another default", "bytes"
         yield from _compare_options(name, old.options, new.options)
         if new.is_deprecated and not old.is_deprecated:
@@ -293,9 +286,8 @@ def _judge_scalars(old: str, new: str) -> Harm | None:
     """Judge types with the same encoding by the values that they hold."""
     if old in _VARINTS and new in _VARINTS:
         before, after = _VARINTS[old], _VARINTS[new]
-        is_wider, is_narrower = (
-            first[0] in second and first[-1] in second for first, second in ((before, after), (after, before))
-        )
+        is_wider = before[0] in after and before[-1] in after
+        is_narrower = after[0] in before and after[-1] in before
         return "code" if before == after else "wider" if is_wider else "narrower" if is_narrower else "bytes"
     return "wider" if (old, new) in _WIDER_TYPES else "narrower" if (new, old) in _WIDER_TYPES else None
 
@@ -310,35 +302,36 @@ def _judge_new_field(field: Field) -> Finding:
     """An option can refuse the empty value, which is what programs with the old version send."""
     if field.label == "required":
         return f"{field.name} is new and required", "refused"
-    for name, values in _read_options(field.options).items():
-        if _DEMAND.search(f"{name} {values}") and values != ["false"] and field.label != "optional" and not field.oneof:
-            return f"{field.name} is new, and {name[:80]} may demand a value", "unknown"
+    options = " ".join(f"{name} {values}" for name, values in _read_options(field.options).items())
+    if _DEMAND.search(options) and "ignore" not in options and field.label != "optional" and not field.oneof:
+        return f"{field.name} is new, and its options may demand a value", "unknown"
     return f"{field.name} is new", "none"
 
 
 def _collect_options(declared: Message | Enum) -> Options:
-    if isinstance(declared, Enum):
-        return declared.options
-    of_oneofs = [
-        replace(option, name=(oneof.name, *option.name)) for oneof in declared.oneofs for option in oneof.options
-    ]
-    return (*declared.options, *declared.range_options, *of_oneofs)
+    options = [*declared.options, *getattr(declared, "range_options", ())]
+    for oneof in getattr(declared, "oneofs", ()):
+        options += [replace(option, name=(*option.name, oneof.name)) for option in oneof.options]
+    return options
 
 
 def _compare_options(label: str, old: Options, new: Options) -> Iterator[Finding]:
     before, after = _read_options(old), _read_options(new)
     for name in list_changed_keys(before, after):
-        if _is_limit_tightened(name, before.get(name, []), after.get(name, [])):
-            yield f"{label} now has {name[:80]} {after[name][0]} instead of {before[name][0]}", "refused"
-        else:
-            yield f"{label} changed in {name[:80]}", "unknown"
+        old_value, new_value = (", ".join(values.get(name, ())) for values in (before, after))
+        harm = _judge_constraint(name, old_value, new_value)
+        values = f" from {old_value[:80] or 'none'} to {new_value[:80] or 'none'}" if harm != "unknown" else ""
+        yield f"{label} changed in {name[:80]}{values}", harm
 
 
-def _is_limit_tightened(name: str, old: list[str], new: list[str]) -> bool:
-    match = _LIMIT.fullmatch(name)
-    if not match or not len(old) == len(new) == 1 or not re.fullmatch(r"\d{1,20} \d{1,20}", f"{old[0]} {new[0]}"):
-        return False
-    return int(new[0]) < int(old[0]) if match[1] else int(new[0]) > int(old[0])
+def _judge_constraint(name: str, old: str, new: str) -> Harm:
+    """Judge an option of protovalidate or protoc-gen-validate."""
+    match = _CONSTRAINT.fullmatch(name[:300])
+    if match and {old, new} & {"", "false"}:
+        return "allowed" if new in ("", "false") else "refused"
+    if not match or not (match["upper"] or match["lower"]) or not re.fullmatch(r"\d{1,20} \d{1,20}", f"{old} {new}"):
+        return "unknown"
+    return "refused" if (int(new) < int(old)) == bool(match["upper"]) else "allowed"
 
 
 def _read_options(options: Options) -> dict[str, list[str]]:
@@ -346,7 +339,8 @@ def _read_options(options: Options) -> dict[str, list[str]]:
     values: dict[str, list[str]] = {}
     for option in options:
         for steps, value in _iter_block(option) if option.kind == "block" else [(option.name, option.value)]:
-            if steps[0] not in _JUDGED_OPTIONS and all(map(has_effect, steps)):
+            is_documentation = _DOCUMENTING_OPTION.match(steps[0][:300]) or not all(map(has_effect, steps))
+            if steps[0] not in _JUDGED_OPTIONS and not is_documentation:
                 values.setdefault(".".join(steps), []).append(value)
     return values
 
@@ -364,10 +358,6 @@ def _iter_block(option: Option) -> Iterator[tuple[tuple[str, ...], str]]:
             steps.pop()
         elif word not in (":", ",", ";", "[", "]"):
             yield tuple(steps[:MAX_OPTION_DEPTH]), re.sub(r"""^["']|["'] ["']|["'] ?$""", "", word)
-
-
-def _select_options(options: Options, name: str) -> set[tuple[str, str]]:
-    return {(option.full_name, "".join(option.value.split())) for option in options if option.name[0] == name}
 
 
 def _compare_oneof(old: Field, new: Field, old_message: Message, new_message: Message) -> Iterator[Finding]:
@@ -400,13 +390,10 @@ def _compare_values(old: Enum, new: Enum) -> Iterator[Finding]:
     if old.values and new.values and old.values[0].number != new.values[0].number:
         yield f"the first value, which is the default, is now {new.values[0].name}", "bytes"
     for name, number in after.items():
-        if name not in before:
-            is_reserved = any(number in numbers for numbers in old.reserved.ranges)
-            yield (
-                (f"{name} uses the reserved number {number}", "bytes")
-                if is_reserved
-                else (f"the value {name} is new", "none")
-            )
+        if name not in before and any(number in numbers for numbers in old.reserved.ranges):
+            yield f"{name} uses the reserved number {number}", "bytes"
+        elif name not in before:
+            yield f"the value {name} is new", "none"
 
 
 def _compare_reservations(old: Message | Enum, new: Message | Enum) -> Iterator[Finding]:
@@ -420,5 +407,7 @@ def _compare_reservations(old: Message | Enum, new: Message | Enum) -> Iterator[
                 first_free = other.end + 1 if first_free in other else first_free
             if first_free <= numbers.end:
                 yield f"the number {first_free} is no longer {label}", "code"
+    if len(new.reserved.ranges) + len(new.reserved.names) > len(old.reserved.ranges) + len(old.reserved.names):
+        yield "more numbers or names are reserved", "none"
     for name in sorted(dict(old.reserved.names).keys() - dict(new.reserved.names).keys()):
         yield f"the name {name} is no longer reserved", "code"

@@ -222,7 +222,7 @@ def _list_broken_references(shapes: Shapes, shape: Shape) -> set[str]:
 
 
 def _measure_similarity(writer: Shape, reader: Shape) -> float:
-    if writer.parts[:1] == reader.parts[:1]:
+    if writer.parts[:1] == reader.parts[:1] or (writer.values and writer.values == reader.values):
         return 3
     names = writer.properties.keys() | reader.properties.keys()
     equal = sum(writer.properties.get(name) == reader.properties.get(name) for name in names)

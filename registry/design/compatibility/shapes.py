@@ -42,6 +42,8 @@ class Shape:
                 if keyword == "format" and isinstance(value, str):
                     keyword, value = _NEWER_WORDS.get(value, (keyword, value))
                 self.keywords.setdefault(keyword, []).append(value)
+        if "file" in self.get_all("type"):
+            self.keywords.setdefault("contentMediaType", [_NEWER_WORDS["binary"][1]])
 
     def get_all(self, keyword: str) -> list[Any]:
         return self.keywords.get(keyword, [])

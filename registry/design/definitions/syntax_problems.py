@@ -15,6 +15,8 @@ class Position(NamedTuple):
 
 
 START = Position()
+Problem = tuple[Position, str, str]
+"""The fields of a SyntaxProblem."""
 
 
 @dataclass(frozen=True, slots=True, order=True)

@@ -14,7 +14,7 @@ from google.protobuf.descriptor_pb2 import (
 from google.protobuf.descriptor_pool import DescriptorPool
 
 from .parse import parse
-from .tree import SCALARS, Enum, Field, Message, ProtoFile, to_camel_case
+from .tree import SCALARS, Enum, Field, Message, ProtoFile
 
 MAIN_FILE = "(main)"
 CONFLUENT_FILES = {
@@ -117,7 +117,7 @@ def _describe_field(field: Field) -> FieldDescriptorProto:
 
 def _describe_map_entry(field: Field) -> DescriptorProto:
     entry = DescriptorProto(
-        name=to_camel_case(f"_{field.name}_entry"),
+        name=field.entry_name,
         field=[_describe_field(Field("key", field.key, 1)), _describe_field(Field("value", field.type, 2))],
     )
     entry.options.map_entry = True

@@ -4,9 +4,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Literal
 
-from ..syntax_problems import Position, SyntaxProblem, quote_short
+from ..syntax_problems import Position, Problem, quote_short
 from . import wellknown
-from .tree import Enum, Field, Message, ProtoFile
+from .tree import Enum, Field, Message, ProtoFile, Scope
 
 Kind = Literal["package", "message", "enum", "value", "field", "extension", "oneof", "service", "method"]
 Node = Message | Enum | Field | None
@@ -39,24 +39,18 @@ class Symbols:
 
     def __init__(self, file: ProtoFile) -> None:
         self.package = file.package
-        self.missing = tuple(import_ for import_ in file.imports if import_.name not in wellknown.FILES)
-        """Imported files whose declarations are unknown."""
-        self.problems: list[SyntaxProblem] = []
+        self.has_missing_imports = any(import_.name not in wellknown.FILES for import_ in file.imports)
+        self.problems: list[Problem] = []
         self._by_name: dict[str, Symbol] = {}
         for import_ in file.imports:
-            for name, is_enum in wellknown.FILES.get(import_.name, ()):
-                self._by_name[name] = Symbol("enum" if is_enum else "message", name)
-                self._by_name["google"] = Symbol("package", "google")
-                self._by_name["google.protobuf"] = Symbol("package", "google.protobuf")
-        self._add_packages(file)
-        for symbol, position in _iter_symbols(file):
-            self._add(symbol, position)
-
-    def _add_packages(self, file: ProtoFile) -> None:
+            for name, descriptor in wellknown.load_types(import_.name).items():
+                self._by_name[name] = Symbol("enum" if hasattr(descriptor, "values") else "message", name)
+                self._by_name |= {package: Symbol("package", package) for package in ("google", "google.protobuf")}
         steps = file.package.split(".") if file.package else []
         for end in range(1, len(steps) + 1):
-            name = ".".join(steps[:end])
-            self._add(Symbol("package", name), file.package_position)
+            self._add(Symbol("package", ".".join(steps[:end])), file.package_position)
+        for symbol, position in _iter_symbols(file, file.package):
+            self._add(symbol, position)
 
     def _add(self, symbol: Symbol, position: Position) -> None:
         existing = self._by_name.get(symbol.name)
@@ -67,7 +61,7 @@ class Symbols:
             message = f"{quote_short(name)} is declared already, as {existing.kind_description}"
             if symbol.kind == "value":
                 message += "; values of an enum share the names around it"
-            self.problems.append(SyntaxProblem(position, message, "Rename one of the two."))
+            self.problems.append((position, message, "Rename one of the two."))
 
     def qualify(self, name: str) -> str:
         """Return a name in this file with its package."""
@@ -92,45 +86,28 @@ class Symbols:
 
     def may_be_elsewhere(self, name: str, scope: str) -> bool:
         """Whether an unresolved name may be declared in an unknown file."""
-        if not self.missing:
+        if not self.has_missing_imports:
             return False
         first = name.lstrip(".").partition(".")[0]
         holder = self._by_name.get(first) if name.startswith(".") else self.find(first, scope)
         return holder is None or holder.kind == "package"
 
 
-def _iter_symbols(file: ProtoFile) -> Iterator[tuple[Symbol, Position]]:
-    package = f"{file.package}." if file.package else ""
-    for message in file.messages:
-        yield from _iter_message_symbols(message, package)
-    for enum in file.enums:
-        yield from _iter_enum_symbols(enum, package)
-    for service in file.services:
-        yield Symbol("service", package + service.name), service.at
-        for method in service.methods:
-            yield Symbol("method", f"{package}{service.name}.{method.name}"), method.at
-    for field in file.extends:
-        yield Symbol("extension", package + field.name, field), field.name_at
-
-
-def _iter_message_symbols(message: Message, package: str) -> Iterator[tuple[Symbol, Position]]:
-    full_name = package + message.name
-    yield Symbol("message", full_name, message), message.at
-    for oneof in message.oneofs:
-        yield Symbol("oneof", f"{full_name}.{oneof.name}"), oneof.at
-    for field in message.fields:
-        yield Symbol("field", f"{full_name}.{field.name}", field), field.name_at
-    for inner in message.messages:
-        yield from _iter_message_symbols(inner, package)
-    for enum in message.enums:
-        yield from _iter_enum_symbols(enum, package)
-    for field in message.extends:
-        yield Symbol("extension", f"{full_name}.{field.name}", field), field.name_at
-
-
-def _iter_enum_symbols(enum: Enum, package: str) -> Iterator[tuple[Symbol, Position]]:
-    full_name = package + enum.name
-    yield Symbol("enum", full_name, enum), enum.at
-    scope = full_name.rpartition(".")[0]
-    for value in enum.values:
-        yield Symbol("value", f"{scope}.{value.name}" if scope else value.name), value.at
+def _iter_symbols(scope: Scope, full_name: str) -> Iterator[tuple[Symbol, Position]]:
+    prefix = f"{full_name}." if full_name else ""
+    for oneof in getattr(scope, "oneofs", ()):
+        yield Symbol("oneof", prefix + oneof.name), oneof.at
+    for field in getattr(scope, "fields", ()):
+        yield Symbol("field", prefix + field.name, field), field.name_at
+    for message in scope.messages:
+        name = prefix + message.name.rpartition(".")[2]
+        yield Symbol("message", name, message), message.at
+        yield from _iter_symbols(message, name)
+    for enum in scope.enums:
+        yield Symbol("enum", prefix + enum.name.rpartition(".")[2], enum), enum.at
+        yield from ((Symbol("value", prefix + value.name), value.at) for value in enum.values)
+    for service in getattr(scope, "services", ()):
+        yield Symbol("service", prefix + service.name), service.at
+        yield from ((Symbol("method", f"{prefix}{service.name}.{rpc.name}"), rpc.at) for rpc in service.methods)
+    for field in scope.extends:
+        yield Symbol("extension", prefix + field.name, field), field.name_at

@@ -1,30 +1,18 @@
 """The declarations in a .proto source as written, with unresolved names."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from ..syntax_problems import START, Position
+from ..syntax_problems import START, Position, quote_short
 
-SCALARS = frozenset(
-    [
-        "double",
-        "float",
-        "int32",
-        "int64",
-        "uint32",
-        "uint64",
-        "sint32",
-        "sint64",
-        "fixed32",
-        "fixed64",
-        "sfixed32",
-        "sfixed64",
-        "bool",
-        "string",
-        "bytes",
-    ]
-)
+INTEGERS = {
+    **dict.fromkeys(("int32", "sint32", "sfixed32"), range(-(2**31), 2**31)),
+    **dict.fromkeys(("uint32", "fixed32"), range(2**32)),
+    **dict.fromkeys(("int64", "sint64", "sfixed64"), range(-(2**63), 2**63)),
+    **dict.fromkeys(("uint64", "fixed64"), range(2**64)),
+}
+SCALARS = frozenset({*INTEGERS, "double", "float", "bool", "string", "bytes"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,8 +31,12 @@ class Option:
     def full_name(self) -> str:
         return ".".join(self.name)
 
+    @property
+    def quoted_name(self) -> str:
+        return quote_short(self.full_name)
 
-Options = tuple[Option, ...]
+
+Options = Sequence[Option]
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,8 +51,25 @@ class Range:
         return self.start <= number <= self.end
 
 
-@dataclass(frozen=True, slots=True)
-class Field:
+@dataclass(slots=True, kw_only=True)
+class Declaration:
+    """The parser fills the lists of a declaration. Parsed files are cached, so nothing else may change them."""
+
+    doc: str = field(default="", compare=False)
+    options: list[Option] = field(default_factory=list, compare=False)
+    at: Position = field(default=START, compare=False)
+
+    def find_option(self, *name: str) -> Option | None:
+        return next((option for option in self.options if option.name == name), None)
+
+    def get_value(self, *name: str) -> str:
+        """Return the value of an option, or "" if it isn't set."""
+        option = self.find_option(*name)
+        return option.value if option else ""
+
+
+@dataclass(slots=True)
+class Field(Declaration):
     """A field of a message. `label` is "repeated", "optional", "required", "map" or empty."""
 
     name: str
@@ -73,9 +82,6 @@ class Field:
     extends: str = ""
     """For an extension, the name of the extended message."""
     is_group: bool = False
-    doc: str = field(default="", compare=False)
-    options: Options = field(default=(), compare=False)
-    at: Position = field(default=START, compare=False)
     name_at: Position = field(default=START, compare=False)
     number_at: Position = field(default=START, compare=False)
 
@@ -85,13 +91,14 @@ class Field:
             return f"map<{self.key}, {self.type}>"
         return f"{self.label} {self.type}" if self.label == "repeated" else self.type
 
-    def find_option(self, name: str) -> Option | None:
-        return next((option for option in self.options if option.name == (name,)), None)
-
     @property
     def is_deprecated(self) -> bool:
-        option = self.find_option("deprecated")
-        return option is not None and option.value == "true"
+        return self.get_value("deprecated") == "true"
+
+    @property
+    def entry_name(self) -> str:
+        """The name of the message that protoc generates for a map."""
+        return to_camel_case(f"_{self.name}_entry")
 
     @property
     def json_name(self) -> str:
@@ -99,102 +106,87 @@ class Field:
         return option.value if option is not None else to_camel_case(self.name)
 
 
-@dataclass(frozen=True, slots=True)
-class Value:
+@dataclass(slots=True)
+class Value(Declaration):
     name: str
     number: int
-    doc: str = field(default="", compare=False)
-    options: Options = field(default=(), compare=False)
-    at: Position = field(default=START, compare=False)
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Reservations:
     """Numbers and names that must not be used."""
 
-    ranges: tuple[Range, ...] = ()
-    names: tuple[tuple[str, Position], ...] = ()
+    ranges: list[Range] = field(default_factory=list)
+    names: list[tuple[str, Position]] = field(default_factory=list)
 
 
-@dataclass(frozen=True, slots=True)
-class Enum:
+@dataclass(slots=True)
+class Enum(Declaration):
     """An enum with its values. The name of a nested enum has the form Outer.Inner."""
 
     name: str
-    values: tuple[Value, ...] = ()
-    reserved: Reservations = Reservations()
-    doc: str = field(default="", compare=False)
-    options: Options = field(default=(), compare=False)
-    at: Position = field(default=START, compare=False)
+    values: list[Value] = field(default_factory=list)
+    reserved: Reservations = field(default_factory=Reservations)
 
 
-@dataclass(frozen=True, slots=True)
-class Oneof:
+@dataclass(slots=True)
+class Oneof(Declaration):
     """A group of fields of which only one can be set."""
 
     name: str
-    options: Options = ()
-    at: Position = START
 
 
-@dataclass(frozen=True, slots=True)
-class Message:
+@dataclass(slots=True, kw_only=True)
+class Scope(Declaration):
+    """A file or a message."""
+
+    messages: list["Message"] = field(default_factory=list)
+    enums: list[Enum] = field(default_factory=list)
+    extends: list[Field] = field(default_factory=list)
+    """The extensions of other messages that are declared here."""
+
+    def walk(self) -> Iterator["Message"]:
+        """Yield every message in it, followed by those nested in that."""
+        for message in self.messages:
+            yield message
+            yield from message.walk()
+
+
+@dataclass(slots=True)
+class Message(Scope):
     """A message with its fields. The name of a nested message has the form Outer.Inner."""
 
     name: str
-    fields: tuple[Field, ...] = ()
-    messages: tuple["Message", ...] = ()
-    enums: tuple[Enum, ...] = ()
-    oneofs: tuple[Oneof, ...] = ()
-    extends: tuple[Field, ...] = ()
-    """Extensions of other messages that are declared in this message."""
-    reserved: Reservations = Reservations()
-    extensible: tuple[Range, ...] = ()
-    range_options: Options = ()
+    fields: list[Field] = field(default_factory=list)
+    oneofs: list[Oneof] = field(default_factory=list)
+    reserved: Reservations = field(default_factory=Reservations)
+    extensible: list[Range] = field(default_factory=list)
+    range_options: list[Option] = field(default_factory=list)
     """The options of all extension ranges."""
-    doc: str = field(default="", compare=False)
-    options: Options = field(default=(), compare=False)
-    at: Position = field(default=START, compare=False)
-
-    def walk(self) -> Iterator["Message"]:
-        """Yield this message and all messages nested in it."""
-        yield self
-        for nested in self.messages:
-            yield from nested.walk()
 
 
-@dataclass(frozen=True, slots=True)
-class Method:
+@dataclass(slots=True)
+class Method(Declaration):
     name: str
     request: str
     response: str
     request_streams: bool = False
     response_streams: bool = False
-    doc: str = field(default="", compare=False)
-    options: Options = field(default=(), compare=False)
-    at: Position = field(default=START, compare=False)
     request_at: Position = field(default=START, compare=False)
     response_at: Position = field(default=START, compare=False)
 
     @property
     def kind(self) -> str:
         """Which sides stream, in a word or two."""
-        streams = (self.request_streams, self.response_streams)
-        return {
-            (False, False): "one answer",
-            (True, False): "client streams",
-            (False, True): "server streams",
-            (True, True): "both stream",
-        }[streams]
+        if self.request_streams:
+            return "both stream" if self.response_streams else "client streams"
+        return "server streams" if self.response_streams else "one answer"
 
 
-@dataclass(frozen=True, slots=True)
-class Service:
+@dataclass(slots=True)
+class Service(Declaration):
     name: str
-    methods: tuple[Method, ...] = ()
-    doc: str = field(default="", compare=False)
-    options: Options = field(default=(), compare=False)
-    at: Position = field(default=START, compare=False)
+    methods: list[Method] = field(default_factory=list)
 
 
 @dataclass(frozen=True, slots=True)
@@ -203,26 +195,17 @@ class Import:
     at: Position = START
 
 
-@dataclass(frozen=True, slots=True)
-class ProtoFile:
+@dataclass(slots=True)
+class ProtoFile(Scope):
     """The declarations in a .proto source. `syntax` is "proto2", "proto3" or an edition such as "2023"."""
 
     syntax: str = "proto2"
     package: str = ""
-    imports: tuple[Import, ...] = ()
-    services: tuple[Service, ...] = ()
-    messages: tuple[Message, ...] = ()
-    enums: tuple[Enum, ...] = ()
-    extends: tuple[Field, ...] = ()
-    options: Options = ()
+    imports: list[Import] = field(default_factory=list)
+    services: list[Service] = field(default_factory=list)
     package_position: Position = START
     path: str = ""
     """Empty for the main file."""
-
-    def walk(self) -> Iterator[Message]:
-        """Yield every message, followed by those nested in it."""
-        for message in self.messages:
-            yield from message.walk()
 
     def iter_enums(self) -> Iterator[Enum]:
         """Yield every enum, including those nested in messages."""

@@ -1,7 +1,9 @@
 """Each format's changes are described in sentences, with what they reach."""
 
+import pytest
 import yaml
 
+from registry.design import compatibility
 from registry.design.record import documents
 from registry.design.rules import check
 from registry.formats import importers
@@ -161,3 +163,71 @@ def test_plain_message_is_exported_without_an_envelope():
     exported = write_asyncapi(documents.parse(imported.document), Cover("Shop", "1.0", "", "", ""))
     assert "specversion" not in exported
     assert yaml.safe_load(exported)["channels"]["shipped"]["messages"]["Shipped"]["contentType"] == "application/json"
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "mode"),
+    [
+        ("int64", "int32", "backward"),
+        ("int32", "int64", "forward"),
+        ("bytes", "string", "backward"),
+        ("repeated string", "string", "backward"),
+        ("int32", "uint32", "full"),
+        ("fixed32", "sfixed32", "full"),
+    ],
+)
+def test_proto_event_breaks_the_readers_that_lose_values(old, new, mode):
+    sources = (f'syntax = "proto3"; message Shipped {{ {kind} count = 1; }}' for kind in (old, new))
+    assert [(effect.verdict, effect.mode) for effect in compare_texts(*sources, "a.proto")] == [("breaking", mode)]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "verdicts"),
+    [
+        ("(validate.rules).string.max_len = 5", "(validate.rules).string = {max_len: 5}", []),
+        ("(validate.rules).string.max_len = 5", "(validate.rules).string = {max_len: 9}", ["harmless"]),
+        ("(buf.validate.field).string.min_len = 1", "(buf.validate.field).string.min_len = 2", ["breaking"]),
+        ("deprecated = false", "(buf.validate.field).required = true", ["breaking"]),
+        ('(validate.rules).string.pattern = "a"', '(validate.rules).string.pattern = "b"', ["not_compared"]),
+        ("(google.api.field_behavior) = OPTIONAL", "(google.api.field_behavior) = REQUIRED", ["not_compared"]),
+        ('(a.field) = {description: "One" " {"}', '(a.field) = {description: "Two"}', []),
+    ],
+)
+def test_proto_option_is_judged_or_not_compared(old, new, verdicts):
+    sources = (PROTO.replace("id = 1", f"id = 1 [{option}]") for option in (old, new))
+    assert [effect.verdict for effect in compare_texts(*sources, "a.proto")] == verdicts
+
+
+def test_new_proto_field_that_may_be_demanded_is_not_compared():
+    new = PROTO.replace("id = 1;", "id = 1; string shop = 2 [(google.api.field_behavior) = REQUIRED];")
+    assert [effect.verdict for effect in compare_texts(PROTO, new, "a.proto")] == ["not_compared"]
+
+
+def test_proto_type_of_another_package_counts_as_long_as_its_file_is_imported():
+    def read(main, flags):
+        files = {"a.proto": main.encode(), "flags.proto": f'syntax = "proto3"; package flags; {flags}'.encode()}
+        build_api = importers.read_folder(importers.Folder(files, main="a.proto")).build_api
+        assert build_api is not None
+        return build_api().interface
+
+    importing = PROTO.replace("package shop;", 'package shop; import "flags.proto";')
+    old = read(importing, "message Flags {}")
+    assert summarize(compatibility.compare(old, read(importing, ""))) == [
+        ("breaking", "flags.Flags: the type was removed")
+    ]
+    assert compatibility.compare(old, read(PROTO, "")) == []
+
+
+def test_swagger_rewritten_as_openapi_is_no_change():
+    docks = {"name": "docks", "in": "query"}
+    texts = {"type": "array", "items": {"type": "string"}}
+    old_response = {"headers": {"Left": {"type": "integer"}}, "schema": {"type": "file"}}
+    old_get = {"produces": ["image/png"], "parameters": [docks | texts], "responses": {"200": old_response}}
+    old = {"swagger": "2.0", "host": "a.example.com", "schemes": ["https"], "paths": {"/a/{id}": {"get": old_get}}}
+    parameters = [
+        docks | {"explode": False, "schema": texts},
+        {"name": "id", "in": "path", "schema": {"type": "string"}},
+    ]
+    response = {"headers": {"Left": {"schema": {"type": "integer"}}}, "content": {"image/png": {}}}
+    get = {"parameters": parameters, "responses": {"200": response}}
+    assert compare_texts(old, build_api({"/a/{id}": {"get": get}}, servers=[{"url": "https://a.example.com"}])) == []

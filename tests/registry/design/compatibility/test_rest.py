@@ -18,8 +18,8 @@ VERSIONS = {"openapi", "swagger", "asyncapi", "$schema", "bindingVersion"}
 NAMES_NOT_SENT = re.compile(r"messages?/(\w+/)?name$|put/parameters/0/name$")
 SAME_MEANING = re.compile(r"(size|parameters/1)/type$|schemaFormat$|/channel/\w{6}$|ask/action$")
 """A type that `items` implies, a version of a format, a keyword beside a reference, and the default action."""
-NAMES = ("callbacks", "done", "variables", "parameters", "operations", "dependentRequired")
-"""The keys in these objects are names, so an unknown one with a number as its value declares nothing."""
+NAMES = ("paths", "callbacks", "done", "variables", "parameters", "operations", "dependentRequired")
+"""The keys in these objects are names, so an unknown one with a meaningless value declares nothing."""
 CATALOGUES = re.compile(
     r"(^|/)(components(/\w+)?|definitions|\$defs|securityDefinitions)/\w+$|(flows/\w+|Definitions/\w+)/scopes"
 )

@@ -75,6 +75,10 @@ def test_change_is_described_and_breaks_its_directions(old, new, what, broken):
         ({"items": {"$ref": "#text"}, "$defs": {"A": TEXT | {"$anchor": "text"}}}, {"items": TEXT | {"title": "A"}}),
         ({"items": [TEXT], "additionalItems": False}, {"prefixItems": [TEXT], "items": False}),
         ({"anyOf": [CAT, DOG]}, {"anyOf": [DOG, CAT]}),
+        ({"items": TEXT}, {"type": "array", "items": TEXT}),
+        ({"type": "number"}, {"type": "number", "format": "double"}),
+        (TEXT | {"format": "byte"}, TEXT | {"contentEncoding": "base64"}),
+        (TEXT | {"x-examples": ["a"], "x-beta": True}, TEXT),
     ],
 )
 def test_same_meaning_written_another_way_is_no_change(old, new):
@@ -84,6 +88,29 @@ def test_same_meaning_written_another_way_is_no_change(old, new):
 @pytest.mark.parametrize(("old", "new"), [({"$ref": "a.json"}, {"$ref": "b.json"}), ({}, {"divisibleBy": 2})])
 def test_missing_target_and_unknown_keyword_are_not_compared(old, new):
     assert find_worst(compare(old, new, REQUEST)) == "not_compared"
+
+
+def tagged(kind):
+    return {"type": "object", "required": ["kind"], "properties": {"kind": {"const": kind}}}
+
+
+def with_fields(*names, required=()):
+    return {"type": "object", "properties": dict.fromkeys(names, TEXT), "required": list(required)}
+
+
+@pytest.mark.parametrize(
+    ("old", "added", "verdict"),
+    [
+        (tagged("cat"), tagged("dog"), "harmless"),
+        (with_fields("a", required="a"), with_fields("b", required="b"), "harmless"),
+        (with_fields("a", "b", required="a"), with_fields("a", "b", required="b"), "not_compared"),
+        (with_fields("a", required="a"), with_fields("a", "b"), "breaking"),
+        (TEXT, TEXT | {"maxLength": 3}, "not_compared"),
+    ],
+)
+def test_new_alternative_of_one_of_must_not_match_what_was_sent(old, added, verdict):
+    assert find_worst(compare({"oneOf": [old]}, {"oneOf": [old, added]}, REQUEST)) == verdict
+    assert find_worst(compare({"anyOf": [old]}, {"anyOf": [old, added]}, REQUEST)) == "harmless"
 
 
 def test_schema_beyond_the_limits_is_not_compared(monkeypatch):

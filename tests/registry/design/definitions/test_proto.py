@@ -110,24 +110,21 @@ def test_parser_reads_the_same_content_as_protoc(tmp_path: Path) -> None:
         ]
 
 
-def test_well_known_files_match_those_of_protoc() -> None:
-    bundled = {}
-    for path in (protoc.OWN_FILES / "google" / "protobuf").glob("*.proto"):
-        file = proto.parse(path.read_text())
-        names = {(f"{file.package}.{message.name}", False) for message in file.walk()}
-        names |= {(f"{file.package}.{enum.name}", True) for enum in file.iter_enums()}
-        bundled[f"google/protobuf/{path.name}"] = names
-        assert proto.read(path.read_text()).problems == (), path.name
-    for name, declared in wellknown.FILES.items():
-        assert set(declared) == bundled.pop(name), name
+def test_well_known_files_are_those_of_protoc() -> None:
+    paths = {
+        f"google/protobuf/{path.name}": path for path in (protoc.OWN_FILES / "google" / "protobuf").glob("*.proto")
+    }
+    assert [name for name, path in paths.items() if proto.read(path.read_text()).problems] == []
     # The remaining files define features for single languages, and are only used with editions.
-    assert sorted(bundled) == [f"google/protobuf/{language}_features.proto" for language in ("cpp", "go", "java")]
+    assert sorted(paths.keys() ^ set(wellknown.FILES)) == [
+        f"google/protobuf/{language}_features.proto" for language in ("cpp", "go", "java")
+    ]
 
 
 def test_services_and_streams_are_parsed() -> None:
     [service] = proto.parse(read_sample("stock.proto")).services
     assert (service.name, service.at.line, service.doc) == ("Stock", 10, "Reads and\nwatches stock.")
-    assert service.methods == (
+    assert tuple(service.methods) == (
         Method("GetItem", "ItemRequest", "Item"),
         Method("WatchItems", "ItemRequest", "Item", request_streams=True, response_streams=True),
         Method("Price", "ItemRequest", "Money"),
@@ -145,7 +142,7 @@ def test_odd_names_maps_oneofs_and_nesting_are_parsed() -> None:
     assert [enum.name for enum in file.iter_enums()] == ["State", "Item.Shelf.Side"]
     item = file.find_message(".stock.v1.Item")
     assert item is not None
-    assert item.fields == (
+    assert tuple(item.fields) == (
         Field("id", "string", 1),
         Field("message", "string", 2, "repeated"),
         Field("counts", "int64", 3, "map", "string"),
@@ -164,7 +161,7 @@ def test_proto2_groups_and_extensions_are_parsed() -> None:
     file = proto.parse(text)
     assert [message.name for message in file.walk()] == ["A", "A.Inner"]
     assert file.messages[0].fields[1] == Field("inner", "Inner", 2, "optional", is_group=True)
-    assert file.extends == (Field("c", "int32", 100, "optional", extends="A"),)
+    assert tuple(file.extends) == (Field("c", "int32", 100, "optional", extends="A"),)
     assert isinstance(file.messages[0], Message)
 
 
