@@ -82,19 +82,13 @@ def _find_problems(kind: str, text: str) -> Iterator[tuple[str, str]]:
                 yield from _find_problems("date", directive)
         case "date" if text.lstrip("%-_") not in _DIRECTIVE_LETTERS or text == "%":
             yield f"{text} is not a date format code", "Write %Y, %m, %d, %H, %M or %S; %% is a percent sign."
-        case _:
-            pass
 
 
 def list_examples(pattern: str, now: datetime) -> list[str]:
     """Return two example names, for today and tomorrow, or one if the pattern has no variable parts."""
-    parsed = read(pattern)
-    names = [
-        "".join(
-            _render_part(kind, text, now + timedelta(days=day_offset), day_offset + 1) for kind, text in parsed.parts
-        )
-        for day_offset in (0, 1)
-    ]
+    parts = read(pattern).parts
+    days = enumerate((now, now + timedelta(days=1)), start=1)
+    names = ["".join(_render_part(kind, text, day, count) for kind, text in parts) for count, day in days]
     return list(dict.fromkeys(names))
 
 

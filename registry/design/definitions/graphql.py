@@ -3,58 +3,14 @@
 import contextlib
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import cached_property, lru_cache
 from typing import Any
 
-from graphql import GraphQLError, GraphQLSchema, GraphQLSyntaxError, Source, build_ast_schema, parse
-from graphql.language import (
-    DefinitionNode,
-    DirectiveNode,
-    DocumentNode,
-    EnumTypeDefinitionNode,
-    ExecutableDefinitionNode,
-    FieldDefinitionNode,
-    FieldNode,
-    InputValueDefinitionNode,
-    NamedTypeNode,
-    NameNode,
-    Node,
-    ObjectTypeDefinitionNode,
-    ObjectTypeExtensionNode,
-    OperationDefinitionNode,
-    ParallelVisitor,
-    ScalarTypeDefinitionNode,
-    SchemaDefinitionNode,
-    StringValueNode,
-    TypeDefinitionNode,
-    TypeNode,
-    UnionTypeDefinitionNode,
-    VariableDefinitionNode,
-    print_ast,
-    visit,
-)
+from graphql import GraphQLError, GraphQLSchema, GraphQLSyntaxError, Source, build_ast_schema, parse, validation
+from graphql import language as ast
+from graphql.language import DocumentNode, Node, print_ast
 from graphql.type.validate import SchemaValidationContext
-from graphql.utilities import TypeInfo, TypeInfoVisitor
-from graphql.validation import (
-    ASTValidationRule,
-    KnownDirectivesRule,
-    KnownFragmentNamesRule,
-    LoneAnonymousOperationRule,
-    NoFragmentCyclesRule,
-    NoUndefinedVariablesRule,
-    NoUnusedFragmentsRule,
-    NoUnusedVariablesRule,
-    OverlappingFieldsCanBeMergedRule,
-    SDLValidationContext,
-    UniqueArgumentNamesRule,
-    UniqueFragmentNamesRule,
-    UniqueInputFieldNamesRule,
-    UniqueOperationNamesRule,
-    UniqueVariableNamesRule,
-    ValidationContext,
-    specified_rules,
-)
 from graphql.validation.specified_rules import specified_sdl_rules
 
 from .syntax_problems import MAX_PROBLEMS, START, ParseError, Position, SyntaxProblem, locate, refuse
@@ -75,21 +31,21 @@ APPSYNC_SCALARS = frozenset(
 ROOTS = {"query": "Query", "mutation": "Mutation", "subscription": "Subscription"}
 _BRACKETS = re.compile(r'"""(?:[^"]|"(?!""))*"""|"(?:[^"\\\n]|\\.)*"|#[^\n]*|[\[{(]|[\]})]')
 _DEFAULT_FIX = "Fix the GraphQL there."
-_Object = ObjectTypeDefinitionNode | ObjectTypeExtensionNode
-_SCHEMA_RULES = tuple(rule for rule in specified_sdl_rules if rule is not KnownDirectivesRule)
+_Object = ast.ObjectTypeDefinitionNode | ast.ObjectTypeExtensionNode
+_SCHEMA_RULES = tuple(rule for rule in specified_sdl_rules if rule is not validation.KnownDirectivesRule)
 """Unknown directives are allowed, because other tools define them, for example for federation and authorization."""
-_RULES_WITHOUT_SCHEMA: tuple[type[ASTValidationRule], ...] = (
-    KnownFragmentNamesRule,
-    LoneAnonymousOperationRule,
-    NoFragmentCyclesRule,
-    NoUndefinedVariablesRule,
-    NoUnusedFragmentsRule,
-    NoUnusedVariablesRule,
-    UniqueArgumentNamesRule,
-    UniqueFragmentNamesRule,
-    UniqueInputFieldNamesRule,
-    UniqueOperationNamesRule,
-    UniqueVariableNamesRule,
+_RULES_WITHOUT_SCHEMA: tuple[type[validation.ASTValidationRule], ...] = (
+    validation.KnownFragmentNamesRule,
+    validation.LoneAnonymousOperationRule,
+    validation.NoFragmentCyclesRule,
+    validation.NoUndefinedVariablesRule,
+    validation.NoUnusedFragmentsRule,
+    validation.NoUnusedVariablesRule,
+    validation.UniqueArgumentNamesRule,
+    validation.UniqueFragmentNamesRule,
+    validation.UniqueInputFieldNamesRule,
+    validation.UniqueOperationNamesRule,
+    validation.UniqueVariableNamesRule,
 )
 """The rules that can check operations without their schema."""
 _NO_QUERY = "Query root type must be provided."
@@ -217,12 +173,12 @@ def _check_depth(text: str) -> None:
 
 def _find_problems(document: DocumentNode) -> Iterator[SyntaxProblem]:
     schema_document = _extract_schema(document)
-    executables = [node for node in document.definitions if isinstance(node, ExecutableDefinitionNode)]
+    executables = [node for node in document.definitions if isinstance(node, ast.ExecutableDefinitionNode)]
     schema: GraphQLSchema | None = None
     if schema_document.definitions:
-        errors = _apply_rules(schema_document, _SCHEMA_RULES)
+        errors = _find_definition_errors(schema_document)
         if not errors:
-            schema = build_ast_schema(schema_document, assume_valid_sdl=True)
+            schema = build_ast_schema(schema_document, assume_valid=True)
             errors = _find_schema_errors(schema)
         yield from map(_to_problem, errors)
         if errors:
@@ -255,34 +211,24 @@ def _find_schema_errors(schema: GraphQLSchema) -> list[GraphQLError]:
 
 
 def _find_operation_problems(
-    executables: Sequence[ExecutableDefinitionNode], schema: GraphQLSchema | None
+    executables: Sequence[ast.ExecutableDefinitionNode], schema: GraphQLSchema | None
 ) -> Iterator[SyntaxProblem]:
     selection_count = sum(_count_selections(node) for node in executables)
     if selection_count > MAX_SELECTIONS:
         message = f"selects {selection_count:,} fields; {MAX_SELECTIONS:,} are checked"
         yield SyntaxProblem(_get_position(executables[0]), message, "Keep the operations this integration uses.")
         return
-    document = DocumentNode(definitions=tuple(map(_strip_descriptions, executables)))
+    rules: Sequence[type[validation.ASTValidationRule]] = validation.specified_rules
     if schema is None or schema.query_type is None:
-        yield from map(_to_problem, _apply_rules(document, _RULES_WITHOUT_SCHEMA, GraphQLSchema(assume_valid=True)))
-        return
-    is_small = selection_count <= MAX_COMPARED
-    rules = [rule for rule in specified_rules if is_small or rule is not OverlappingFieldsCanBeMergedRule]
-    yield from map(_to_problem, _apply_rules(document, rules, schema))
+        schema, rules = GraphQLSchema(assume_valid=True), _RULES_WITHOUT_SCHEMA
+    elif selection_count > MAX_COMPARED:
+        rules = [rule for rule in rules if rule is not validation.OverlappingFieldsCanBeMergedRule]
+    errors = validation.validate(schema, DocumentNode(definitions=tuple(executables)), rules, MAX_PROBLEMS)
+    yield from map(_to_problem, errors[:MAX_PROBLEMS])
 
 
-def _strip_descriptions(node: Any) -> Any:
-    """Remove descriptions from an operation and its variables, since the library treats them as variables' values."""
-    if not isinstance(node, OperationDefinitionNode):
-        return node
-    variables = tuple(replace(variable, description=None) for variable in node.variable_definitions or ())
-    return replace(node, description=None, variable_definitions=variables)
-
-
-def _apply_rules(
-    document: DocumentNode, rules: Sequence[type[Any]], schema: GraphQLSchema | None = None
-) -> list[GraphQLError]:
-    """Apply rules to a document, or to a schema if `schema` is None. Stops after the maximum number of errors."""
+def _find_definition_errors(document: DocumentNode) -> list[GraphQLError]:
+    """Unlike the library's function, this stops after the maximum number of errors."""
     errors: list[GraphQLError] = []
 
     def add_error(error: GraphQLError) -> None:
@@ -290,14 +236,9 @@ def _apply_rules(
         if len(errors) == MAX_PROBLEMS:
             raise _TooManyErrors
 
+    context = validation.SDLValidationContext(document, None, add_error)
     with contextlib.suppress(_TooManyErrors):
-        if schema is None:
-            sdl_context = SDLValidationContext(document, None, add_error)
-            visit(document, ParallelVisitor([rule(sdl_context) for rule in rules]))
-        else:
-            type_info = TypeInfo(schema)
-            context = ValidationContext(schema, document, type_info, add_error)
-            visit(document, TypeInfoVisitor(type_info, ParallelVisitor([rule(context) for rule in rules])))
+        ast.visit(document, ast.ParallelVisitor([rule(context) for rule in _SCHEMA_RULES]))
     return errors
 
 
@@ -317,20 +258,20 @@ def _extract_schema(document: DocumentNode) -> DocumentNode:
     """Return the schema in a document. A root type that is only extended counts as declared, since it may be in another
     file.
     """
-    nodes = [node for node in document.definitions if not isinstance(node, ExecutableDefinitionNode)]
-    names = {node.name.value for node in nodes if isinstance(node, TypeDefinitionNode)}
-    definitions: list[DefinitionNode] = []
+    nodes = [node for node in document.definitions if not isinstance(node, ast.ExecutableDefinitionNode)]
+    names = {node.name.value for node in nodes if isinstance(node, ast.TypeDefinitionNode)}
+    definitions: list[ast.DefinitionNode] = []
     for node in nodes:
-        if isinstance(node, ObjectTypeExtensionNode) and node.name.value in set(ROOTS.values()) - names:
+        if isinstance(node, ast.ObjectTypeExtensionNode) and node.name.value in set(ROOTS.values()) - names:
             names.add(node.name.value)
-            node = ObjectTypeDefinitionNode(
+            node = ast.ObjectTypeDefinitionNode(
                 name=node.name, interfaces=node.interfaces, directives=node.directives, fields=node.fields, loc=node.loc
             )
         definitions.append(node)
     source = document.loc.source.body if document.loc and definitions else ""
     for name in sorted(APPSYNC_SCALARS - names):
         if name in source:
-            definitions.append(ScalarTypeDefinitionNode(name=NameNode(value=name), directives=()))
+            definitions.append(ast.ScalarTypeDefinitionNode(name=ast.NameNode(value=name), directives=()))
     return DocumentNode(definitions=tuple(definitions))
 
 
@@ -360,11 +301,13 @@ def iter_operations(document: DocumentNode) -> Iterator[Operation]:
             _get_position(field),
         )
     for node in document.definitions:
-        if isinstance(node, OperationDefinitionNode):
+        if isinstance(node, ast.OperationDefinitionNode):
             variables = node.variable_definitions or ()
             arguments = tuple(_build_argument(f"${variable.variable.name.value}", variable) for variable in variables)
             field_names = [
-                selection.name.value for selection in node.selection_set.selections if isinstance(selection, FieldNode)
+                selection.name.value
+                for selection in node.selection_set.selections
+                if isinstance(selection, ast.FieldNode)
             ]
             name = node.name.value if node.name else node.operation.value
             yield Operation(
@@ -372,7 +315,7 @@ def iter_operations(document: DocumentNode) -> Iterator[Operation]:
             )
 
 
-def iter_root_fields(document: DocumentNode) -> Iterator[tuple[str, FieldDefinitionNode]]:
+def iter_root_fields(document: DocumentNode) -> Iterator[tuple[str, ast.FieldDefinitionNode]]:
     """Yield the fields of the query, mutation and subscription types, each with the kind of operation."""
     kinds = {name: kind for kind, name in _get_root_names(document).items()}
     for node in document.definitions:
@@ -382,7 +325,7 @@ def iter_root_fields(document: DocumentNode) -> Iterator[tuple[str, FieldDefinit
 
 def _get_root_names(document: DocumentNode) -> dict[str, str]:
     for node in document.definitions:
-        if isinstance(node, SchemaDefinitionNode):
+        if isinstance(node, ast.SchemaDefinitionNode):
             return {root.operation.value: root.type.name.value for root in node.operation_types}
     return ROOTS
 
@@ -391,21 +334,21 @@ def iter_types(document: DocumentNode) -> Iterator[Type]:
     """Yield the types of a schema in order, without the root types."""
     roots = set(_get_root_names(document).values())
     for node in document.definitions:
-        if isinstance(node, TypeDefinitionNode) and node.name.value not in roots:
+        if isinstance(node, ast.TypeDefinitionNode) and node.name.value not in roots:
             yield Type(_get_kind(node), node.name.value, _build_fields(node), _list_values(node), _get_doc(node))
 
 
-def _get_kind(node: TypeDefinitionNode) -> str:
+def _get_kind(node: ast.TypeDefinitionNode) -> str:
     return node.kind.removesuffix("_type_definition").replace("_object", "").replace("object", "type")
 
 
-def _build_fields(node: TypeDefinitionNode) -> tuple[Field, ...]:
-    field_nodes: Iterable[FieldDefinitionNode | InputValueDefinitionNode] = getattr(node, "fields", None) or ()
+def _build_fields(node: ast.TypeDefinitionNode) -> tuple[Field, ...]:
+    field_nodes: Iterable[ast.FieldDefinitionNode | ast.InputValueDefinitionNode] = getattr(node, "fields", None) or ()
     return tuple(
         Field(
             field.name.value,
             _format_type(field),
-            _build_arguments(field.arguments or ()) if isinstance(field, FieldDefinitionNode) else (),
+            _build_arguments(field.arguments or ()) if isinstance(field, ast.FieldDefinitionNode) else (),
             _get_doc(field),
             _is_deprecated(field.directives or ()),
         )
@@ -413,34 +356,34 @@ def _build_fields(node: TypeDefinitionNode) -> tuple[Field, ...]:
     )
 
 
-def _format_type(node: FieldDefinitionNode | InputValueDefinitionNode) -> str:
-    default = node.default_value if isinstance(node, InputValueDefinitionNode) else None
+def _format_type(node: ast.FieldDefinitionNode | ast.InputValueDefinitionNode) -> str:
+    default = node.default_value if isinstance(node, ast.InputValueDefinitionNode) else None
     return print_ast(node.type) + (f" = {print_ast(default)}" if default is not None else "")
 
 
-def _list_values(node: TypeDefinitionNode) -> tuple[str, ...]:
-    if isinstance(node, EnumTypeDefinitionNode):
+def _list_values(node: ast.TypeDefinitionNode) -> tuple[str, ...]:
+    if isinstance(node, ast.EnumTypeDefinitionNode):
         return tuple(value.name.value for value in node.values or ())
-    if isinstance(node, UnionTypeDefinitionNode):
+    if isinstance(node, ast.UnionTypeDefinitionNode):
         return tuple(member.name.value for member in node.types or ())
     return ()
 
 
-def _build_arguments(nodes: Iterable[InputValueDefinitionNode]) -> tuple[Argument, ...]:
+def _build_arguments(nodes: Iterable[ast.InputValueDefinitionNode]) -> tuple[Argument, ...]:
     return tuple(_build_argument(node.name.value, node) for node in nodes)
 
 
-def _build_argument(name: str, node: InputValueDefinitionNode | VariableDefinitionNode) -> Argument:
+def _build_argument(name: str, node: ast.InputValueDefinitionNode | ast.VariableDefinitionNode) -> Argument:
     default = print_ast(node.default_value) if node.default_value else ""
     return Argument(name, print_ast(node.type), default, _get_doc(node))
 
 
 def _get_doc(node: Node) -> str:
     description = getattr(node, "description", None)
-    return description.value.strip() if isinstance(description, StringValueNode) else ""
+    return description.value.strip() if isinstance(description, ast.StringValueNode) else ""
 
 
-def _is_deprecated(directives: Iterable[DirectiveNode]) -> bool:
+def _is_deprecated(directives: Iterable[ast.DirectiveNode]) -> bool:
     return any(directive.name.value == "deprecated" for directive in directives)
 
 
@@ -450,8 +393,8 @@ def format_signature(operation: Operation) -> str:
     return f"{operation.name}{f'({arguments})' if arguments else ''}: {operation.returns}"
 
 
-def get_type_name(type_: TypeNode) -> str:
+def get_type_name(type_: ast.TypeNode) -> str:
     """Return the name of the innermost type, which is Article for `[Article!]!`."""
-    while not isinstance(type_, NamedTypeNode):
+    while not isinstance(type_, ast.NamedTypeNode):
         type_ = type_.type  # type: ignore[attr-defined]
     return type_.name.value

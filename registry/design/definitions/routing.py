@@ -30,18 +30,12 @@ def _check_key(key: str, kind: str | None) -> Iterator[tuple[str, str, str]]:
     elif kind == "headers":
         yield "routing_key", "A headers exchange routes by headers, not by the key.", "Remove it, and list the headers."
     elif kind == "direct" and re.search(r"(?:^|\.)[*#](?:\.|$)", key):
-        yield (
-            "routing_key",
-            f"{key[:80]} is a pattern, but a direct exchange compares keys literally.",
-            ("Write the key itself, or use a topic exchange."),
-        )
+        fix = "Write the key itself, or use a topic exchange."
+        yield "routing_key", f"{key[:80]} is a pattern, but a direct exchange compares keys literally.", fix
     for word in key.split(".") if kind != "direct" else ():
         if word not in ("*", "#") and not _WORD.fullmatch(word):
-            yield (
-                "routing_key",
-                f"“{word[:40]}” in {key[:80]} is no word.",
-                ("Words between dots; * stands for one word, # for any number of words."),
-            )
+            fix = "Words between dots; * stands for one word, # for any number of words."
+            yield "routing_key", f"“{word[:40]}” in {key[:80]} is no word.", fix
             return
 
 
@@ -49,11 +43,8 @@ def _check_headers(definition: Definition) -> Iterator[tuple[str, str, str]]:
     headers = {header.name: header.value for header in definition.message_headers if header.name}
     match = headers.pop("x-match", None)
     if not headers:
-        yield (
-            "message_headers",
-            "A headers exchange routes messages by their headers, but none is listed.",
-            "List them.",
-        )
+        message = "A headers exchange routes messages by their headers, but none is listed."
+        yield "message_headers", message, "List them."
     if match is not None and match not in _MATCHES:
         yield "message_headers", f"x-match is {match[:40]}.", f"Write {' or '.join(_MATCHES)}."
 
@@ -78,10 +69,8 @@ def list_examples(key: str) -> tuple[list[str], list[str]]:
     longer = ".".join({"*": "a", "#": "a.b"}.get(word, word) for word in words)
     shorter = ".".join("a" if word == "*" else word for word in words if word != "#")
     variants = dict.fromkeys([filled, longer, shorter, f"{filled}.z", f"z.{filled}", filled.rpartition(".")[0]])
-    keys = [variant for variant in variants if variant]
-    return [example for example in keys if matches(key, example)], [
-        example for example in keys if not matches(key, example)
-    ]
+    matching = [variant for variant in variants if variant and matches(key, variant)]
+    return matching, [variant for variant in variants if variant and variant not in matching]
 
 
 def matches(pattern: str, key: str) -> bool:

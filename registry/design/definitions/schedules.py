@@ -1,5 +1,6 @@
 """Parses schedules in cron syntax, as ISO 8601 intervals or in words, and calculates the next times."""
 
+import contextlib
 import heapq
 import itertools
 import re
@@ -48,6 +49,8 @@ _DAYS = {name: number for number, names in enumerate(
 ) for name in names.split()}  # fmt: skip
 _DAY = r"(?:" + "|".join(sorted(_DAYS, key=len, reverse=True)) + r")"
 _COUNTS = {"two": 2, "three": 3, "2": 2, "3": 3}
+_Step = tuple[int, timedelta]
+"""The months and the remaining duration of an interval."""
 NextTimes = Callable[[datetime], Iterator[datetime]]
 """Returns the times after a given one. All times are in UTC."""
 
@@ -77,9 +80,7 @@ def read(text: str) -> Schedule:
     """Parse one or several schedules, separated by semicolons. A time zone that is named once applies to all."""
     without_zone, zone, unknown_zone = _split_zone(text)
     if unknown_zone:
-        return Schedule(
-            problems=((f"{unknown_zone} is not a time zone", "Write one such as Europe/Amsterdam, or UTC."),)
-        )
+        return _refuse(f"{unknown_zone} is not a time zone", "Write one such as Europe/Amsterdam, or UTC.")
     parts = [part for piece in without_zone.split(";") if (part := re.sub(r"^(?:also|and)\s+", "", piece.strip(" ,.")))]
     schedules = [_parse_part(part_text, ZoneInfo(zone or "UTC")) for part_text in parts]
     if not schedules or not all(schedule.is_understood for schedule in schedules):
@@ -91,6 +92,10 @@ def read(text: str) -> Schedule:
         problems=tuple(itertools.chain.from_iterable(schedule.problems for schedule in schedules)),
         runs=tuple(itertools.chain.from_iterable(schedule.runs for schedule in schedules)),
     )
+
+
+def _refuse(problem: str, fix: str) -> Schedule:
+    return Schedule(problems=((problem, fix),))
 
 
 def _split_zone(text: str) -> tuple[str, str, str]:
@@ -139,7 +144,7 @@ def _parse_long_cron(text: str, zone: ZoneInfo) -> Schedule:
         return Schedule(is_understood=False)
     if re.search(r"(?<![#/A-Z])\d", weekday):
         fix = "Write the day's name, such as MON."
-        return Schedule(problems=((f"{weekday} is a different day of the week in Quartz and AWS than in Spring", fix),))
+        return _refuse(f"{weekday} is a different day of the week in Quartz and AWS than in Spring", fix)
     if not seconds.isdigit() or years not in ([], ["*"]) or re.search("[LW#]", weekday):
         return Schedule(is_understood=False)
     return _parse_cron(" ".join("*" if field == "?" else field for field in (minute, hour, day, month, weekday)), zone)
@@ -155,22 +160,19 @@ def _parse_cron(expression: str, zone: ZoneInfo) -> Schedule:
     for step, maximum, unit in ((minute, 59, "hour"), (hour, 23, "day")):
         if (every := re.fullmatch(r"\*/(\d{1,4})", step)) and int(every[1]) > maximum:
             fix = f"Write 0 for once {'an' if unit == 'hour' else 'a'} {unit}, or an interval such as PT90M."
-            return Schedule(problems=((f"{step} is longer than the {unit}, so it runs once each {unit}", fix),))
+            return _refuse(f"{step} is longer than the {unit}, so it runs once each {unit}", fix)
     try:
         croniter(expression, datetime(2024, 1, 1)).get_next()  # noqa: DTZ001 - any moment will do
     except CroniterBadDateError:
-        return Schedule(problems=((f"{expression} never occurs", "Choose days that the months have."),))
+        return _refuse(f"{expression} never occurs", "Choose days that the months have.")
     except (CroniterBadCronError, ValueError, LookupError, TypeError, AttributeError):
-        return Schedule(problems=((f"{expression} is not a cron expression", _CRON_FIX),))
+        return _refuse(f"{expression} is not a cron expression", _CRON_FIX)
     runs = (_build_cron_times(expression, zone),)
     return Schedule(_describe_cron(expression), is_by_clock=_has_fixed_times(expression), runs=runs)
 
 
 def _describe_cron(expression: str) -> str:
-    options = Options()
-    options.use_24hour_time_format = True
-    options.verbose = True
-    options.locale_code = "en_US"
+    options = Options(use_24hour_time_format=True, verbose=True, locale_code="en_US")
     try:
         return str(get_description(expression, options))
     except (FormatError, ValueError, IndexError):
@@ -181,20 +183,17 @@ def _has_fixed_times(expression: str) -> bool:
     return not re.match(r"\S+ (?:\*|\*/\d+) \* \* \*$", expression)
 
 
-def _build_cron_times(
-    expression: str, zone: ZoneInfo, *, condition: Callable[[datetime], bool] = lambda day: True
-) -> NextTimes:
+def _build_cron_times(expression: str, zone: ZoneInfo, last_days: int = 0) -> NextTimes:
+    """`last_days` limits the times to that many days at the end of each month."""
+
     def iter_times(start: datetime) -> Iterator[datetime]:
         # Calculated in local time, so that a time that occurs twice when the clocks change counts once.
         ticks = croniter(expression, start.astimezone(zone).replace(tzinfo=None))
-        try:
-            while True:
-                tick: datetime = ticks.get_next(datetime)
+        with contextlib.suppress(CroniterBadDateError, OverflowError):
+            for tick in ticks.all_next(datetime):
                 exact = tick.replace(tzinfo=zone).astimezone(UTC)
-                if condition(tick) and exact > start:
+                if exact > start and (not last_days or (tick + timedelta(days=last_days)).month != tick.month):
                     yield exact
-        except (CroniterBadDateError, OverflowError):
-            return
 
     return iter_times
 
@@ -209,22 +208,22 @@ def _parse_interval(text: str) -> Schedule:
     length = match[3] if match else text
     step = _parse_step(length)
     if step is None:
-        return Schedule(problems=((f"{length[:40]} is not a duration", fix),))
-    description = f"Every {_describe_length(length)}"
+        return _refuse(f"{length[:40]} is not a duration", fix)
+    description = f"Every {_describe_step(step)}"
     if not match:
-        return Schedule(description, runs=_repeat_from_midnight(length))
+        return Schedule(description, runs=_repeat_from_midnight(step))
     try:
         start = datetime.fromisoformat(match[2])
     except ValueError:
-        return Schedule(problems=((f"{match[2][:40]} is not a date and time", fix),))
+        return _refuse(f"{match[2][:40]} is not a date and time", fix)
     start = (start if start.tzinfo else start.replace(tzinfo=UTC)).astimezone(UTC)
     times = int(match[1]) if match[1] else None
     description += f" from {start:%d %b %Y, %H:%M} UTC" + (f", {times} times" if times else "")
-    return Schedule(description, runs=(_build_interval_times(start, length, times),))
+    return Schedule(description, runs=(_build_interval_times(start, step, times),))
 
 
-def _parse_step(length: str) -> tuple[int, timedelta] | None:
-    """Return the months and the remaining duration, or None if the text is invalid or the duration is zero."""
+def _parse_step(length: str) -> _Step | None:
+    """Return None if the text is invalid or the duration is zero."""
     calendar = _LENGTH.fullmatch(length)
     if calendar is None:
         return None
@@ -239,9 +238,8 @@ def _parse_step(length: str) -> tuple[int, timedelta] | None:
     return (months, step) if months or step else None
 
 
-def _describe_length(length: str) -> str:
-    step = _parse_step(length)
-    months, rest = step if step else (0, timedelta())
+def _describe_step(step: _Step) -> str:
+    months, rest = step
     years, months = divmod(months, 12)
     parts = [f"{count} {unit}" if count == 1 else f"{count} {unit}s"
              for count, unit in ((years, "year"), (months, "month")) if count]  # fmt: skip
@@ -250,33 +248,25 @@ def _describe_length(length: str) -> str:
     return " ".join(parts).removeprefix("1 ") if len(parts) == 1 else " ".join(parts)
 
 
-def _repeat_from_midnight(length: str) -> tuple[NextTimes, ...]:
-    """Return the times of an interval without a start. They are only known if the interval divides a day into whole
-    minutes.
-    """
-    step = _parse_step(length)
-    minutes, rest = divmod(step[1].total_seconds(), 60) if step and not step[0] else (0, 1)
-    if rest or not minutes or 1_440 % minutes:
+def _repeat_from_midnight(step: _Step) -> tuple[NextTimes, ...]:
+    """The times of an interval without a start are only known if it divides a day into whole minutes."""
+    months, length = step
+    if months or not length or length % timedelta(minutes=1) or timedelta(days=1) % length:
         return ()
-    midnight = datetime(2024, 1, 1, tzinfo=UTC)
-    return (_build_interval_times(midnight, length, None),)
+    return (_build_interval_times(datetime(2024, 1, 1, tzinfo=UTC), step, None),)
 
 
-def _build_interval_times(start: datetime, length: str, times: int | None) -> NextTimes:
+def _build_interval_times(start: datetime, step: _Step, times: int | None) -> NextTimes:
+    months, length = step
+
     def iter_times(since: datetime) -> Iterator[datetime]:
-        months, step = _parse_step(length) or (0, timedelta())
-        min_step_seconds = max(months * 28 * 86_400 + step.total_seconds(), 1)
-        first = max(int((since - start).total_seconds() // (min_step_seconds * 1.12)) - 1, 0) if months else (
-            max((since - start) // step, 0))  # fmt: skip
-        for count in itertools.count(first):
-            if times is not None and count >= times:
-                return
-            try:
-                exact = _add_months(start, months * count) + step * count
-            except (OverflowError, ValueError):
-                return
-            if exact > since:
-                yield exact
+        # No month is longer than 31 days, so no time after `since` is skipped.
+        first = int((since - start).total_seconds() // (months * 31 * 86_400 + length.total_seconds()))
+        counts = itertools.count(max(first, 0)) if times is None else range(max(first, 0), times)
+        with contextlib.suppress(OverflowError, ValueError):
+            for count in counts:
+                if (exact := _add_months(start, months * count) + length * count) > since:
+                    yield exact
 
     return iter_times
 
@@ -298,19 +288,15 @@ def _parse_words(text: str, zone: ZoneInfo) -> Schedule:
     every = re.fullmatch(r"every\s+(?:(\d{1,4})\s+)?(minute|hour)s?", text)
     if every or text == "hourly":
         count, unit = (int(every[1] or 1), every[2]) if every else (1, "hour")
-        interval = f"PT{count}H" if unit == "hour" else f"PT{count}M"
-        runs = _repeat_from_midnight(interval) if count else ()
-        return Schedule(runs=runs, is_understood=bool(count))
+        return Schedule(runs=_repeat_from_midnight((0, timedelta(**{f"{unit}s": count}))), is_understood=bool(count))
     clocks = [_parse_clock(match) for match in _CLOCK.finditer(text)]
     days = re.sub(r"[\s,]+", " ", _CLOCK.sub(" ", text)).strip()
     days = re.sub(r"(?: and| at| on)+$|^(?:at|on|and) ", "", re.sub(r"^(?:and )+", "", days)).strip()
     rule = _parse_day_rule(days)
     if rule is None or not clocks or None in clocks:
         return Schedule(is_understood=False)
-    fields, condition = rule
-    runs = tuple(
-        _build_cron_times(f"{clock[1]} {clock[0]} {fields}", zone, condition=condition) for clock in clocks if clock
-    )
+    fields, last_days = rule
+    runs = tuple(_build_cron_times(f"{clock[1]} {clock[0]} {fields}", zone, last_days) for clock in clocks if clock)
     return Schedule(is_by_clock=True, runs=runs)
 
 
@@ -325,22 +311,22 @@ def _parse_clock(match: re.Match[str]) -> tuple[int, int] | None:
     return (hour, minute)
 
 
-DayRule = tuple[str, Callable[[datetime], bool]]
+DayRule = tuple[str, int]
 _EVERY_DAY = r"(?:daily|nightly|every day|each day|every night|each night|)"
 _WORKING = r"(?:on |every |each )?(?:weekdays?|working days?|workdays?|business days?)"
 _MONTH = r"(?:of )?(?:a|the|each|every)? ?month"
 
 
 def _parse_day_rule(text: str) -> DayRule | None:
-    """Return the day of the month, month and day of the week in cron syntax, and an additional condition."""
+    """Return the day of the month, month and day of the week in cron syntax, and `last_days`."""
     if re.fullmatch(_EVERY_DAY, text):
-        return "* * *", _accept_any_day
+        return "* * *", 0
     if re.fullmatch(_WORKING, text):
-        return "* * 1-5", _accept_any_day
+        return "* * 1-5", 0
     if re.fullmatch(r"(?:on |every |each )?weekends?", text):
-        return "* * 0,6", _accept_any_day
+        return "* * 0,6", 0
     if weekdays := _parse_weekdays(text):
-        return f"* * {weekdays}", _accept_any_day
+        return f"* * {weekdays}", 0
     return _parse_day_of_month(text)
 
 
@@ -359,18 +345,13 @@ def _parse_weekdays(text: str) -> str:
 def _parse_day_of_month(text: str) -> DayRule | None:
     match = re.fullmatch(rf"(?:monthly )?(?:on )?(?:the )?last (?:(two|three|2|3) )?days? {_MONTH}", text)
     if match:
-        count = _COUNTS.get(match[1] or "", 1)
-        return "28-31 * *" if count == 1 else "26-31 * *", lambda day: (day + timedelta(days=count)).month != day.month
+        return "26-31 * *", _COUNTS.get(match[1] or "", 1)
     match = re.fullmatch(rf"(?:monthly )?(?:on )?(?:the )?first day {_MONTH}|monthly", text)
     if match:
-        return "1 * *", _accept_any_day
+        return "1 * *", 0
     match = re.fullmatch(
         rf"(?:monthly )?(?:on )?(?:the )?(?:day )?(\d{{1,2}})(?:st|nd|rd|th)?(?: day)?(?: {_MONTH})?", text
     )
     if match and 1 <= int(match[1]) <= 31:
-        return f"{int(match[1])} * *", _accept_any_day
+        return f"{int(match[1])} * *", 0
     return None
-
-
-def _accept_any_day(day: datetime) -> bool:
-    return True

@@ -32,6 +32,7 @@ from .environments import guess_environment
 from .interfaces import MessageApiBuilder
 from .messages import Messages, Use
 from .schemas import Schemas
+from .servers import expand_url
 
 SOCKET_PROTOCOLS = ("ws", "wss", "http", "https")
 AUTHENTICATIONS = {
@@ -166,9 +167,7 @@ class _AsyncApiReader:
         contact_text = to_line(contact.get("email")) or to_line(contact.get("url")) or to_line(contact.get("name"))
         guess: Role = "provider" if sends else "consumer"
         role = self.options.sides.described or guess
-        reason = (
-            "This system sends, so it is the provider." if sends else "This system only reads, so it is the consumer."
-        )
+        reason = f"This system {'sends' if sends else 'only reads'}, so it is the {guess}."
         note = reason if role == guess else "From your answer."
         self.report.note_guessed(("info", "title"), f"parties[{self.app}]", f"{self.app}: {note}")
         yield {"role": role, "system": self.app, "contact": contact_text}
@@ -322,10 +321,8 @@ class _AsyncApiReader:
             topic["producer"] = self.app
         traits = as_list(use.operation.get("traits"))
         holders = [use.operation, *(as_dict(self.schemas.follow(trait, (*use.path, "traits"))[0]) for trait in traits)]
-        group = next(
-            (group_name for holder in holders if (group_name := get_consumer_group(as_dict(holder.get("bindings"))))),
-            None,
-        )
+        groups = (get_consumer_group(as_dict(holder.get("bindings"))) for holder in holders)
+        group = next(filter(None, groups), None)
         if not use.sends and (group or self.app) not in topic["consumer_groups"]:
             topic["consumer_groups"].append(group or self.app)
             target = f"topics[{topic['name']}].consumer_groups"
@@ -435,13 +432,8 @@ def _convert_security_scheme(scheme: dict[str, Any]) -> dict[str, Any]:
         kind = {"basic": "userPassword"}.get(as_text(scheme.get("scheme")).lower(), "openIdConnect")
     flow = as_dict(as_dict(scheme.get("flows")).get("clientCredentials"))
     if flow:
-        scopes = as_dict(flow.get("scopes") or flow.get("availableScopes"))
-        endpoint = to_url(flow.get("tokenUrl"))
-        return {
-            "type": "oauth2_client_credentials",
-            "scopes": [to_line(scope) for scope in scopes],
-            "token_endpoint": endpoint,
-        }
+        scopes = list(map(to_line, as_dict(flow.get("scopes") or flow.get("availableScopes"))))
+        return {"type": "oauth2_client_credentials", "scopes": scopes, "token_endpoint": to_url(flow.get("tokenUrl"))}
     if kind not in AUTHENTICATIONS:
         return {}
     auth_type = AUTHENTICATIONS[kind]
@@ -450,10 +442,8 @@ def _convert_security_scheme(scheme: dict[str, Any]) -> dict[str, Any]:
 
 
 def _get_host(server: dict[str, Any]) -> str:
-    address = as_text(server.get("host")) or as_text(server.get("url"))
-    for name, variable in as_dict(server.get("variables")).items():
-        address = address.replace("{" + name + "}", as_text(as_dict(variable).get("default")))[:500]
-    return re.sub("^[a-z+]{1,20}://", "", address)
+    address = expand_url(server | {"url": as_text(server.get("host")) or server.get("url")})
+    return re.sub("^[a-z+]{1,20}://", "", address[:500])
 
 
 ASYNCAPI = Importer("asyncapi", "AsyncAPI 2 or 3", accept_nothing, read, (("asyncapi",),), MAX_FILE_SIZE)

@@ -81,9 +81,8 @@ class _AvroConverter:
             case "map":
                 return {"type": "object", "additionalProperties": self.convert_type(schema.get("values"), depth + 1)}
             case "enum":
-                return self.keep(
-                    schema, {"enum": [symbol for symbol in _require_list(schema, "symbols") if isinstance(symbol, str)]}
-                )
+                symbols = [symbol for symbol in _require_list(schema, "symbols") if isinstance(symbol, str)]
+                return self.keep(schema, {"enum": symbols})
             case "fixed":
                 return self.keep(schema, {"type": "string"})
             case "record" | "error":

@@ -10,7 +10,6 @@ from registry.design.quantities import format_iso
 from ..coercion import as_dict, pick_value, to_duration, to_line
 
 QUEUES = ("amqp", "amqp1", "sqs", "jms", "ibmmq", "anypointmq")
-IGNORED_KEYS = ("bindingVersion",)
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,11 +24,11 @@ class Fact:
 def read_channel_facts(bindings: dict[str, Any], channel: dict[str, Any]) -> Iterator[Fact]:
     """Yield all facts about the topic. The protocol's bindings come before extensions."""
     for protocol, settings in bindings.items():
-        if protocol in IGNORED_KEYS or settings is None:
+        if protocol == "bindingVersion" or settings is None:
             continue
-        if protocol in READERS and isinstance(settings, dict):
+        if protocol in (*READERS, *WITHOUT_SETTINGS) and isinstance(settings, dict):
             place = ("bindings", protocol)
-            for fact in READERS[protocol](settings):
+            for fact in READERS[protocol](settings) if protocol in READERS else ():
                 yield Fact((*place, *fact.place), fact.field, fact.value)
             if protocol in QUEUES and settings.get("destinationType") != "topic":
                 yield Fact(place, "kind", "queue")
@@ -103,14 +102,8 @@ def _read_jms(settings: dict[str, Any]) -> Iterator[Fact]:
 
 
 def _read_ibmmq(settings: dict[str, Any]) -> Iterator[Fact]:
-    queue = as_dict(settings.get("queue"))
-    topic = as_dict(settings.get("topic"))
+    queue, topic = as_dict(settings.get("queue")), as_dict(settings.get("topic"))
     yield Fact((), "name", to_line(queue.get("objectName")) or to_line(topic.get("string")))
-
-
-def _read_nothing(settings: dict[str, Any]) -> Iterator[Fact]:
-    """Yield nothing, for protocols whose channel bindings are not settings of a topic."""
-    return iter(())
 
 
 READERS: dict[str, Callable[[dict[str, Any]], Iterator[Fact]]] = {
@@ -121,26 +114,14 @@ READERS: dict[str, Callable[[dict[str, Any]], Iterator[Fact]]] = {
     "pulsar": _read_pulsar,
     "jms": _read_jms,
     "ibmmq": _read_ibmmq,
-    "mqtt": _read_nothing,
-    "nats": _read_nothing,
 }
-
-
+WITHOUT_SETTINGS = ("mqtt", "nats")
+"""The channel bindings of these protocols are not settings of a topic."""
 _EXTENSION_FIELDS = {
-    "deadletter": "dead_letter",
-    "deadletterqueue": "dead_letter",
-    "deadlettertopic": "dead_letter",
-    "dlq": "dead_letter",
-    "dlt": "dead_letter",
-    "retention": "retention",
-    "partitions": "partitions",
-    "replicas": "replication_factor",
-    "replicationfactor": "replication_factor",
-    "key": "key",
-    "partitionkey": "key",
-    "messagekey": "key",
-    "broker": "broker",
-    "producer": "producer",
+    **dict.fromkeys(("deadletter", "deadletterqueue", "deadlettertopic", "dlq", "dlt"), "dead_letter"),
+    **dict.fromkeys(("replicas", "replicationfactor"), "replication_factor"),
+    **dict.fromkeys(("key", "partitionkey", "messagekey"), "key"),
+    **{name: name for name in ("retention", "partitions", "broker", "producer")},
 }
 
 

@@ -1,6 +1,4 @@
-"""Adds what CloudEvents require if a file does not state it: a guessed type and source, and an envelope around the
-data.
-"""
+"""Adds what CloudEvents require if a file doesn't state it: a guessed type and source, and an envelope."""
 
 import re
 from typing import Any
@@ -19,9 +17,8 @@ _HOST = re.compile(r"^(?:[a-z+]+://)?(?:[^@/]*@)?([a-z0-9.-]{1,253})(?::|/|$)", 
 
 def guess_domain(mail: Any, hosts: list[str]) -> str:
     """Return the publisher's domain in reverse order, such as `com.example`, or an empty string if unknown."""
-    return next(
-        (domain for address in [as_text(mail).rpartition("@")[2], *hosts] if (domain := _reverse_domain(address))), ""
-    )
+    addresses = [as_text(mail).rpartition("@")[2], *hosts]
+    return next(filter(None, map(_reverse_domain, addresses)), "")
 
 
 def _reverse_domain(address: str) -> str:
@@ -81,8 +78,6 @@ def generate_example(event: dict[str, Any]) -> str | None:
     # Not validated here. Values that are invalid in a record are removed at the end of the import.
     event_part = Event.model_construct(type=event["type"], source=event["source"], data_schema=schema)
     example = examples.generate(event_part) if schema else None
-    return (
-        None
-        if example is None or len(example) > MAX_EXAMPLE_LENGTH or find_example_problem(schema, example, "data")
-        else example
-    )
+    if example is None or len(example) > MAX_EXAMPLE_LENGTH or find_example_problem(schema, example, "data"):
+        return None
+    return example

@@ -33,7 +33,7 @@ class ErrorResponses:
         self.credential = credential
         self.schemas = schemas
         self.report = report
-        self.failures: Counter[tuple[str, str]] = Counter()
+        self.meanings: dict[str, Counter[str]] = {}
         self.paths: dict[str, Path] = {}
         self.codes: dict[str, set[str]] = {}
         self.with_retry_after: set[str] = set()
@@ -41,7 +41,7 @@ class ErrorResponses:
 
     def add(self, status: str, response: dict[str, Any], path: Path) -> None:
         self.paths.setdefault(status, path)
-        self.failures[status, to_line(response.get("description")) or ""] += 1
+        self.meanings.setdefault(status, Counter())[to_line(response.get("description")) or ""] += 1
         if any(as_text(header).lower() == "retry-after" for header in as_dict(response.get("headers"))):
             self.with_retry_after.add(status)
         for media in list(as_dict(response.get("content")).values())[:1]:
@@ -49,12 +49,9 @@ class ErrorResponses:
 
     def _find_codes(self, media: dict[str, Any]) -> Iterator[str]:
         """Yield the provider's own error codes, from examples and from the values that the schema allows."""
-        examples = [
-            media.get("example"),
-            *(as_dict(entry).get("value") for entry in as_dict(media.get("examples")).values()),
-        ]
+        examples = [as_dict(entry).get("value") for entry in as_dict(media.get("examples")).values()]
         schema = as_dict(self.schemas.follow(media.get("schema"), ())[0]) if media.get("schema") else {}
-        examples += [schema.get("example"), *as_list(schema.get("examples"))]
+        examples += [media.get("example"), schema.get("example"), *as_list(schema.get("examples"))]
         for example in examples:
             inner = as_dict(as_dict(example).get("error")) or as_dict(example)
             yield from (text for name in CODE_FIELDS if (text := _to_error_code(inner.get(name))))
@@ -67,22 +64,13 @@ class ErrorResponses:
     def iter_rows(self) -> Iterator[dict[str, Any]]:
         """Yield the rows of the error table, with the usual action for each status."""
         for status in sorted(self.paths):
-            meanings = [(count, text) for (code_status, text), count in self.failures.items() if code_status == status]
             target = f"{self.at}.errors[{status}]"
-            action = (
-                "back_off_retry_after"
-                if status in self.with_retry_after and status[0] == "5"
-                else self._choose_action(status)
-            )
             self.report.note_guessed(self.paths[status], target, f"{status}: the usual action for this status.")
+            _, meaning = max((count, text) for text, count in self.meanings[status].items())
             codes = self.codes.get(status, set())
             code = codes.pop() if len(codes) == 1 else None
-            yield {
-                "status": status,
-                "code": code,
-                "action": action,
-                "notes": self._build_notes(status, max(meanings)[1]),
-            }
+            notes = self._build_notes(status, meaning)
+            yield {"status": status, "code": code, "action": self._choose_action(status), "notes": notes}
         for status in ("4xx", "5xx"):
             if self.default_path and status not in self.paths:
                 text = f"“default” covers every other failure: {status}, with the usual action."
@@ -91,6 +79,8 @@ class ErrorResponses:
 
     def _choose_action(self, status: str) -> str:
         """Return the usual action. After a 401, only a token can be refreshed."""
+        if status in self.with_retry_after and status[0] == "5":
+            return "back_off_retry_after"
         if status == "401" and self.credential.get("type") in ("api_key", "basic", "mtls", "none"):
             return "alert_and_stop"
         return ACTIONS.get(status) or ("fix_request" if status.startswith("4") else "retry_with_backoff")

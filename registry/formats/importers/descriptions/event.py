@@ -26,6 +26,7 @@ GENERIC_WORDS = ("api", "avro", "data", "event", "events", "message", "messages"
 """Parts of names that do not identify the publisher."""
 SCHEMA_NAMES = ("$defs", "allOf", "anyOf", "definitions", "enum", "oneOf", "properties", "type")
 BODY_ADVICE = "If it is the body of a call, paste it into the operation under Contracts instead."
+_VERSION = re.compile(r"v?\d*")
 _AVRO_TYPES: WeakKeyDictionary[Folder, dict[str, tuple[str, Any]]] = WeakKeyDictionary()
 
 
@@ -110,9 +111,8 @@ class _EventReader:
         return value
 
     def build_avro_event(self, value: dict[str, Any], schema: dict[str, Any], names: set[str]) -> dict[str, Any]:
-        namespace, _, name = f"{as_text(value.get('namespace'))}.{as_text(value.get('name'))}".strip(".").rpartition(
-            "."
-        )
+        full_name = f"{as_text(value.get('namespace'))}.{as_text(value.get('name'))}"
+        namespace, _, name = full_name.strip(".").rpartition(".")
         self.report.note_guessed((), "events", "Converted from Avro to JSON Schema.")
         domain = ".".join(namespace.split(".")[:2]) if namespace.count(".") else ""
         event = self.build_event(make_unique(to_line(name) or "event", names), schema, domain, namespace.split(".")[2:])
@@ -180,12 +180,8 @@ class _EventReader:
 
     def guess_system(self, name_parts: list[str]) -> None:
         """Guess the system that publishes from a namespace or an address, unless it is already known."""
-        candidates = (
-            to_slug(part)
-            for part in name_parts
-            if part.lower() not in GENERIC_WORDS and not re.fullmatch(r"v?\d*", part)
-        )
-        if not self.own and (system := next(filter(None, candidates), None)):
+        candidates = [part for part in name_parts if part.lower() not in GENERIC_WORDS and not _VERSION.fullmatch(part)]
+        if not self.own and (system := next(filter(None, map(to_slug, candidates)), None)):
             self.own = system
             self.report.note_guessed((), f"parties[{system}]", f"{system} publishes, by its name in the file.")
 
@@ -217,16 +213,6 @@ def _split_source(source: str) -> list[str]:
     return match[1].split(".")[:-2] if match and match[1].count(".") > 1 else re.split("[/:]", source)[:5]
 
 
-EVENT = Importer(
-    "event",
-    "One event: Avro, JSON Schema or CloudEvents",
-    accept_nothing,
-    read,
-    (
-        ("specversion", "type"),
-        ("type", "name", "fields"),
-        ("$schema",),
-        ("type", "properties"),
-        ("properties", "required"),
-    ),
-)
+_SCHEMA_SIGNS = (("$schema",), ("type", "properties"), ("properties", "required"))
+NAMES = (("specversion", "type"), ("type", "name", "fields"), *_SCHEMA_SIGNS)
+EVENT = Importer("event", "One event: Avro, JSON Schema or CloudEvents", accept_nothing, read, NAMES)

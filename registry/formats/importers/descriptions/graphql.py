@@ -3,8 +3,9 @@
 import itertools
 import re
 from collections.abc import Iterator
+from typing import Any
 
-from graphql.language import DocumentNode, Node, TypeDefinitionNode, print_ast
+from graphql.language import DocumentNode, TypeDefinitionNode, print_ast
 
 from registry.design.compatibility.graphql import GraphqlApi
 from registry.design.definitions import graphql
@@ -43,9 +44,8 @@ def read(text: str, options: ImportOptions) -> ImportResult:
         report.note_left_out((rest[0].at.line, rest[0].kind, rest[0].name), note, pointer)
     source = text.strip()
     if graphql.read(source).document is None:
-        source = _write_excerpt(
-            document, {(operation.kind, operation.name) for operation in selected[:MAX_LIST_LENGTH]}
-        )
+        names = {(operation.kind, operation.name) for operation in selected[:MAX_LIST_LENGTH]}
+        source = _write_excerpt(document, names)
         note = "The schema is too long for a record, which only gets its operations. The whole schema is compared."
         report.note_left_out((1, "file"), note, f"{pointer}.definition.graphql")
     else:
@@ -79,9 +79,7 @@ def _write_excerpt(document: DocumentNode, selected: set[tuple[str, str]]) -> st
             arguments = ", ".join(f"{value.name.value}: {print_ast(value.type)}" for value in field.arguments or ())
             signature = f"{field.name.value}({arguments})" if arguments else field.name.value
             lines_by_root.setdefault(graphql.ROOTS[kind], []).append(f"  {signature}: {print_ast(field.type)}\n")
-            type_names |= set(
-                map(graphql.get_type_name, [field.type, *(value.type for value in field.arguments or ())])
-            )
+            type_names.update(_list_type_names(field))
     roots = [f"type {root} {{\n{''.join(lines)}}}" for root, lines in lines_by_root.items()]
     scalars = [f"scalar {name}" for name in sorted(type_names - graphql.BUILT_IN - lines_by_root.keys())]
     return "\n\n".join([EXCERPT_COMMENT, *roots, "\n".join(scalars)]).strip()
@@ -145,16 +143,14 @@ def _report_unknown_types(document: DocumentNode, report: ImportReport) -> None:
     declared |= graphql.BUILT_IN | graphql.APPSYNC_SCALARS
     for node in document.definitions:
         for field in getattr(node, "fields", None) or ():
-            types = [field.type, *(argument.type for argument in getattr(field, "arguments", None) or ())]
-            for name in map(graphql.get_type_name, types):
+            for name in _list_type_names(field):
                 if name not in declared:
-                    report.note_left_out(
-                        _build_path(field, field.name.value), f"The type {name[:100]} is not declared in this file."
-                    )
+                    path = (field.loc.start_token.line if field.loc else 1, field.name.value)
+                    report.note_left_out(path, f"The type {name[:100]} is not declared in this file.")
 
 
-def _build_path(node: Node, *names: str) -> Path:
-    return (node.loc.start_token.line if node.loc else 1, *names)
+def _list_type_names(field: Any) -> list[str]:
+    return [graphql.get_type_name(holder.type) for holder in (field, *(getattr(field, "arguments", None) or ()))]
 
 
 def _accepts(filename: str, head: str) -> bool:

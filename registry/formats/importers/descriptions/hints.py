@@ -1,6 +1,4 @@
-"""Reads resilience settings from extensions of OpenAPI: retries, rate limits and timeouts in the formats of common
-tools.
-"""
+"""Reads retries, rate limits and timeouts from the extensions that common tools add to OpenAPI."""
 
 import re
 from collections.abc import Iterator
@@ -33,21 +31,14 @@ def _read_retries(value: Any) -> Iterator[Hint]:
     attempts = _get_integer(flat, "maxattempts", "attempts", "maxtries")
     retries = _get_integer(flat, "maxretries", "retries", "retrycount", "max", "count", "limit")
     yield "retry", "max_retries", attempts - 1 if attempts else retries
-    strategy = as_text(flat.get("strategy") or flat.get("backoff") or flat.get("backofftype")).lower()
+    strategy = as_text(_get_first(flat, "strategy", "backoff", "backofftype")).lower()
     strategies = {"backoff": "exponential", "exponential": "exponential", "fixed": "fixed", "constant": "fixed"}
     yield "retry", "strategy", strategies.get(strategy)
-    yield (
-        "retry",
-        "base_delay_ms",
-        _get_wait_ms(flat, "initialinterval", "basedelay", "initialdelay", "delay", "interval"),
-    )
+    base_delay_ms = _get_wait_ms(flat, "initialinterval", "basedelay", "initialdelay", "delay", "interval")
+    yield "retry", "base_delay_ms", base_delay_ms
     yield "retry", "max_delay_ms", _get_wait_ms(flat, "maxinterval", "maxdelay")
     yield "retry", "multiplier", _get_decimal(flat, "exponent", "multiplier", "factor", "backoffmultiplier")
-    yield (
-        "retry",
-        "retry_on_statuses",
-        _read_statuses(flat.get("statuscodes") or flat.get("statuses") or flat.get("retryon")),
-    )
+    yield "retry", "retry_on_statuses", _read_statuses(_get_first(flat, "statuscodes", "statuses", "retryon"))
     network = flat.get("retryconnectionerrors", flat.get("retryonnetworkerrors"))
     yield "retry", "retry_on_network_errors", network if isinstance(network, bool) else None
     yield "timeouts", "total_ms", _get_wait_ms(flat, "maxelapsedtime", "maxduration")
@@ -56,19 +47,14 @@ def _read_retries(value: Any) -> Iterator[Hint]:
 def _read_limits(value: Any) -> Iterator[Hint]:
     """Read the provider's limits: `100/minute`, 600, or `{limit: 100, period: minute, burst: 20}`."""
     flat = _flatten(value) if isinstance(value, dict) else {"limit": value}
-    count = next(
-        (setting for name in ("limit", "requests", "count", "rate", "max", "quota") if (setting := flat.get(name))), ""
-    )
-    period = next((setting for name in ("period", "window", "unit", "per") if (setting := flat.get(name))), "minute")
+    count = _get_first(flat, "limit", "requests", "count", "rate", "max", "quota")
+    period = _get_first(flat, "period", "window", "unit", "per") or "minute"
     rates = parse_rate(as_text(count)) or parse_rate(f"{as_text(count)} per {as_text(period)}")
     if len(rates) == 1 and rates[0] > 0:
         yield "rate_limit", "provider_requests_per_minute", max(1, int(rates[0] * 60))
     yield "rate_limit", "provider_requests_per_minute", _get_integer(flat, "requestsperminute", "rpm", "perminute")
-    yield (
-        "rate_limit",
-        "burst_per_second",
-        _get_integer(flat, "burst", "burstlimit", "requestspersecond", "rps", "persecond"),
-    )
+    burst = _get_integer(flat, "burst", "burstlimit", "requestspersecond", "rps", "persecond")
+    yield "rate_limit", "burst_per_second", burst
     yield "rate_limit", "daily_quota", _get_integer(flat, "dailyquota", "requestsperday", "perday", "daily")
 
 
@@ -112,6 +98,10 @@ def _flatten(value: dict[str, Any], depth: int = 0) -> dict[str, Any]:
         elif isinstance(name, str):
             flat[re.sub("[^a-z]", "", name.lower())] = setting
     return flat
+
+
+def _get_first(flat: dict[str, Any], *names: str) -> Any:
+    return next(filter(None, map(flat.get, names)), None)
 
 
 def _get_integer(flat: dict[str, Any], *names: str) -> int | None:

@@ -3,6 +3,7 @@
 import itertools
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Any
 
 from registry.design.compatibility.access import Credential, Security, expand_address
@@ -45,9 +46,8 @@ def build_http_api(source: Source, operations: list[Operation], only: tuple[str,
     unselected = set()
     for operation in operations:
         converted.append(parent := _convert_operation(operation, source))
-        converted += [
-            _convert_operation(callback, source, parent.name) for callback in iter_callbacks(operation, schemas, report)
-        ]
+        callbacks = iter_callbacks(operation, schemas, report)
+        converted += [_convert_operation(callback, source, parent.name) for callback in callbacks]
         if id(operation) not in selected_ids:
             unselected.add(parent.name)
     return DescribedApi(HttpApi(_build_document(source), converted, _collect_http_rest(source)), frozenset(unselected))
@@ -59,7 +59,7 @@ def _collect_http_rest(source: Source) -> dict[str, Any]:
         del rest["schemes"]  # It is part of the address.
     for path, raw in as_dict(source.value.get("paths")).items():
         item = as_dict(source.follow(raw))
-        rest |= {} if path.startswith("/") else {path: raw}
+        rest |= {path: raw} if path.startswith("x-") or not isinstance(raw, dict) else {}
         rest |= {f"{verb} of {path}": item[verb] for verb in _UNREAD_OPERATIONS if verb in item}
     return rest
 
@@ -111,12 +111,8 @@ def _read_security(requirements: Any, source: Source) -> Security:
             name = as_text(requirement.get("$ref")).rpartition("/")[2] or scheme["type"]
             ways.append([Credential(name, scheme, _to_set(scheme.get("scopes")))])
         else:
-            ways.append(
-                [
-                    Credential(name, as_dict(source.follow(schemes.get(name))), _to_set(scopes))
-                    for name, scopes in requirement.items()
-                ]
-            )
+            named = {name: as_dict(source.follow(schemes.get(name))) for name in requirement}
+            ways.append([Credential(name, named[name], _to_set(scopes)) for name, scopes in requirement.items()])
     return ways
 
 
@@ -161,11 +157,7 @@ class MessageApiBuilder:
             | _collect_rest("the reply", [self._document.follow(operation.get("reply"))], _USE),
         )
         first = self._channels.setdefault((address, action), channel)
-        if first is not channel and (channel.bindings, channel.security, channel.rest) != (
-            first.bindings,
-            first.security,
-            first.rest,
-        ):
+        if replace(channel, messages=first.messages) != first:
             first.rest.setdefault("a further operation", []).append([channel.bindings, securities[0], channel.rest])
         directions = ((WEBHOOK if use.sends else REQUEST),) if is_socket else EVENT
         for raw, raw_path in use.messages:
@@ -187,9 +179,8 @@ class MessageApiBuilder:
         name = self._messages.events.get(path, {}).get("name") or choose_name(message, path, use)
         holder = self._document.follow_object(message.get("payload"))
         message |= _collect_rest("the payload", [holder] if "schemaFormat" in holder else [], _PAYLOAD)
-        message |= _collect_rest(
-            "the correlation ID", [self._document.follow(message.get("correlationId"))], {"location": str}
-        )
+        correlation = self._document.follow(message.get("correlationId"))
+        message |= _collect_rest("the correlation ID", [correlation], {"location": str})
         key = as_text(message.get("name") or message.get("messageId")) or "".join(map(str, path[-1:]))
         return key, name, message, self._messages.find_payload(message, path)[0]
 
@@ -208,17 +199,15 @@ class MessageApiBuilder:
         merged: dict[str, Any] = {}
         for layer in layers:
             for protocol, binding in self._document.follow_object(layer).items():
-                merged[protocol] = merged.get(protocol, {}) | (
-                    self._document.follow_object(binding) if isinstance(binding, dict) else {"binding": binding}
-                )
+                settings = self._document.follow_object(binding) if isinstance(binding, dict) else {"binding": binding}
+                merged[protocol] = merged.get(protocol, {}) | settings
         return merged
 
 
 def _read_parameter(parameter: dict[str, Any]) -> Any:
     """In AsyncAPI 3, every parameter is a string."""
-    return parameter.get("schema") or {"type": "string"} | {
-        name: parameter[name] for name in ("enum", "default") if name in parameter
-    }
+    limits = {name: parameter[name] for name in ("enum", "default") if name in parameter}
+    return parameter.get("schema") or {"type": "string", **limits}
 
 
 def _list_addresses(server: dict[str, Any]) -> Iterator[str]:

@@ -62,16 +62,10 @@ class Messages:
             return None, message_path
         for trait in as_list(message.get("traits")):
             added = as_dict(self.schemas.follow(trait, (*message_path, "traits"))[0])
-            headers = (
-                as_dict(self.schemas.follow(added.get("headers"), message_path)[0]) if added.get("headers") else {}
-            )
-            message_headers = as_dict(message.get("headers"))
-            merged_headers = {
-                **headers,
-                **message_headers,
-                "properties": {**as_dict(headers.get("properties")), **as_dict(message_headers.get("properties"))},
-            }
-            message = {**added, **message, "headers": merged_headers}
+            headers = as_dict(self.schemas.follow(added.get("headers"), message_path)[0])
+            own_headers = as_dict(message.get("headers"))
+            properties = as_dict(headers.get("properties")) | as_dict(own_headers.get("properties"))
+            message = added | message | {"headers": headers | own_headers | {"properties": properties}}
         return message, message_path
 
     def add(self, message: dict[str, Any], path: Path, use: Use, topic: dict[str, Any]) -> None:

@@ -94,11 +94,8 @@ class OpenApiReader:
         callbacks = self.list_callbacks(selected)
         reverse_operations = [] if self.calls else [*self.select(self.webhooks), *callbacks]
         if reverse_operations:
-            contracts.append(
-                _ContractReader(
-                    self, f"{self.name}-webhooks", reverse_operations, reverse_operations, {}
-                ).read_contract("consumer")
-            )
+            second = _ContractReader(self, f"{self.name}-webhooks", reverse_operations, reverse_operations, {})
+            contracts.append(second.read_contract("consumer"))
         self.leave_rest()
         document = {
             "overview": self.read_overview(is_both_ways=len(contracts) > 1),
@@ -191,15 +188,13 @@ class _ContractReader:
         self.failures = ErrorResponses(self.at, self.credential, self.schemas, self.report)
 
     def read_contract(self, role: Role) -> dict[str, Any]:
-        contract = {
+        return {
             "name": self.name,
             "protocol": "rest",
             role: self.system,
             "authentication": self.credential,
             "base_urls": list(read_base_urls(self.root, self.selected, self.at, self.report)),
             "operations": list(self.iter_operations()),
-        }
-        return contract | {
             "errors": list(self.failures.iter_rows()),
             **self.read_idempotency(),
             "policy": self.read_policy(),
@@ -241,14 +236,10 @@ class _ContractReader:
     def _find_required_schemes(self) -> dict[str, tuple[str, ...]]:
         """Return the names of the security schemes with their scopes. The one for the whole API comes first."""
         scopes_by_scheme: dict[str, tuple[str, ...]] = {}
-        securities = [self.root.get("security")]
-        securities += [operation.get("security") for operation in self.index_operations().values()]
-        for security in securities:
-            for requirement in as_list(security):
+        for holder in (self.root, *self.index_operations().values()):
+            for requirement in as_list(holder.get("security")):
                 for name, scopes in as_dict(requirement).items():
-                    scopes_by_scheme.setdefault(
-                        name, tuple(filter(None, (to_line(scope) for scope in as_list(scopes))))
-                    )
+                    scopes_by_scheme.setdefault(name, tuple(filter(None, map(to_line, as_list(scopes)))))
         return scopes_by_scheme
 
     def index_operations(self) -> dict[Path, dict[str, Any]]:
@@ -269,23 +260,20 @@ class _ContractReader:
             )
 
     def _read_operation(self, source_operation: Operation, used_names: set[str]) -> dict[str, Any]:
-        verb = source_operation.verb
-        operation = source_operation.value
-        path = source_operation.path
+        verb, operation, path = source_operation.verb, source_operation.value, source_operation.path
         label = source_operation.name or source_operation.template
-        name = make_unique(
-            to_kebab_case(operation.get("operationId")) or to_slug(f"{verb}-{label}") or verb, used_names
-        )
-        fields: dict[str, Any] = {"name": name, "method": verb.upper(), "path": to_line(source_operation.template)}
+        base_name = to_kebab_case(operation.get("operationId")) or to_slug(f"{verb}-{label}") or verb
+        name = make_unique(base_name, used_names)
         is_converted = not {"openapi", "swagger"} & self.source.value.keys()
         operation_id = None if is_converted else to_line(operation.get("operationId"))
+        parameters = source_operation.list_parameters(self.source)
+        fields: dict[str, Any] = {"name": name, "method": verb.upper(), "path": to_line(source_operation.template)}
         fields["operation_id"] = None if operation_id == name else operation_id
         fields["webhook"] = to_line(source_operation.name)
-        parameters = source_operation.list_parameters(self.source)
         fields["parameters"] = list(self._read_parameters(parameters))
         fields["summary"] = to_line(operation.get("summary")) or to_line(operation.get("description"))
         fields["headers"] = list(self._read_headers(path, parameters))
-        fields |= self._request(path, operation)
+        fields |= self._read_request(path, operation)
         fields["responses"] = list(self._read_responses(path, operation))
         self.report.note_taken(path, f"{self.at}.operations[{name}]", f"{verb.upper()} {label[:200]}")
         if source_operation.name and operation.get("callbacks"):
@@ -374,7 +362,7 @@ class _ContractReader:
                     )
         return policy
 
-    def _request(self, path: Path, operation: dict[str, Any]) -> dict[str, Any]:
+    def _read_request(self, path: Path, operation: dict[str, Any]) -> dict[str, Any]:
         if "requestBody" not in operation:
             return {}
         body, body_path = self.schemas.follow(operation["requestBody"], (*path, "requestBody"))
@@ -426,17 +414,19 @@ class _ContractReader:
 
     def _read_example(self, media: dict[str, Any], schema: str | None, path: Path) -> str | None:
         """Return the first stated example, if it is valid for the schema."""
-        examples: list[tuple[Any, Path]] = [(media["example"], (*path, "example"))] if "example" in media else []
-        for name, raw in list(as_dict(media.get("examples")).items())[:1]:
-            value = as_dict(self.schemas.follow(raw, (*path, "examples", name))[0])
-            examples += [(value["value"], (*path, "examples", name))] if "value" in value else []
-        for value, example_path in examples[:1]:
-            text = self.schemas.dump_value(self.source.follow(value), example_path, "example")
-            mismatch = find_example_problem(schema, text) if text else ""
-            if not mismatch:
-                return text
-            self.report.note_left_out(example_path, f"Example does not match its schema: {mismatch[:200]}.")
-        return None
+        if "example" in media:
+            value, path = media["example"], (*path, "example")
+        else:
+            name, raw = next(iter(as_dict(media.get("examples")).items()), ("", None))
+            path = (*path, "examples", name)
+            if "value" not in (example := as_dict(self.schemas.follow(raw, path)[0])):
+                return None
+            value = example["value"]
+        text = self.schemas.dump_value(self.source.follow(value), path, "example")
+        if text and (mismatch := find_example_problem(schema, text)):
+            self.report.note_left_out(path, f"Example does not match its schema: {mismatch[:200]}.")
+            return None
+        return text
 
 
 def _convert_security_scheme(scheme: dict[str, Any], scopes: tuple[str, ...]) -> dict[str, Any]:

@@ -141,10 +141,8 @@ class _PostmanConverter:
             scheme = {"type": "apiKey", "in": values.get("in", "header"), "name": values.get("key", "Authorization")}
         elif kind == "oauth2":
             flow = "clientCredentials" if values.get("grant_type") == "client_credentials" else "authorizationCode"
-            scheme = {
-                "type": "oauth2",
-                "flows": {flow: {"tokenUrl": self.expand_variables(values.get("accessTokenUrl", ""))}},
-            }
+            token_url = self.expand_variables(values.get("accessTokenUrl", ""))
+            scheme = {"type": "oauth2", "flows": {flow: {"tokenUrl": token_url}}}
         self.schemes.setdefault(kind, scheme)
         self.source.moved.setdefault(("components", "securitySchemes", kind), entry.path)
         return [{kind: values.get("scope", "").split()}]

@@ -21,7 +21,6 @@ MAX_TOTAL_NODES = 150_000
 MAX_DEPTH = 60
 MAX_TOTAL_LENGTH = 1_500_000
 """The maximum length, in characters, of all schemas and examples of one import. A record can have 2,000,000 bytes."""
-BACKSLASH = "\\"
 _STRING_CONTENT = re.compile(r'(?:[^"\\]++|\\.)++')
 DROPPED = ("xml", "discriminator", "externalDocs", "nullable", "x-nullable", "x-parser-schema-id")
 
@@ -92,7 +91,7 @@ def mask_secrets(text: str) -> str:
 
 def _mask_from_secret(text: str) -> str:
     secret = SECRET.search(text)
-    return f"{text[: secret.start()].rstrip(BACKSLASH)}<secret>" if secret else text
+    return text[: secret.start()].rstrip("\\") + "<secret>" if secret else text
 
 
 def describe_broken_reference(reference: str) -> str:
@@ -186,10 +185,7 @@ class _Inliner:
 
     def _register_name(self, reference: str) -> str:
         if reference not in self._names:
-            short = "".join(
-                character if character.isalnum() or character in "._-" else "_"
-                for character in reference.split("/")[-1]
-            )
+            short = re.sub(r"[^\w.-]", "_", reference.rpartition("/")[2])
             self._names[reference] = make_unique(short[:100] or "root", self._used_names)
             self._pending.append(reference)
         return self._names[reference]
@@ -227,9 +223,7 @@ def _upgrade_keywords(schema: dict[str, Any], *, nullable: bool) -> dict[str, An
     for limit, exclusive in (("minimum", "exclusiveMinimum"), ("maximum", "exclusiveMaximum")):
         if isinstance(schema.get(exclusive), bool) and schema.pop(exclusive) and limit in schema:
             schema[exclusive] = schema.pop(limit)
-    if nullable:
-        return _allow_null(schema)
-    return schema
+    return _allow_null(schema) if nullable else schema
 
 
 def _allow_null(schema: dict[str, Any]) -> dict[str, Any]:
