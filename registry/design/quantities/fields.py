@@ -51,7 +51,8 @@ class Quantity:
         ambiguous.
         """
         text = " ".join(text.split())
-        if len(text) > MAX_LENGTH:
+        # Normalizing would turn 10⁶ into 106.
+        if len(text) > MAX_LENGTH or any(sign.isnumeric() and not sign.isdecimal() for sign in text):
             return None
         text = unicodedata.normalize("NFKC", text)
         if self.can_be_none and _NONE.fullmatch(text):

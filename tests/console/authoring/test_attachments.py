@@ -118,6 +118,11 @@ def test_the_pictures_of_a_word_file_are_only_stored_when_the_import_is_confirme
     assert attachment.sha256 == AttachedFile.objects.get().pk == PNG_DIGEST
 
 
+def test_the_preview_names_what_the_conversion_lost(catalog, ann):
+    preview = upload_file(browse(ann), b"<h1>Link</h1><p>Daily.</p><p hidden>Not on Sundays</p>", "link.html")
+    assert "Hidden text is not imported: “Not on Sundays”" in text(preview)
+
+
 def test_each_selected_heading_becomes_an_integration_with_the_shared_text(catalog, ann):
     browser = browse(ann)
     preview = upload_file(browser, AGREEMENT, "agreement.md")

@@ -33,14 +33,14 @@ def write_pdf(record: DesignRecord, cover: Cover) -> bytes:
     except typst.TypstError as error:
         messages = "".join(line for line in error.diagnostic.splitlines() if line.startswith("error"))
     missing = {*messages, *(chr(int(code, 16)) for code in re.findall(r"\\u\{(\w+)\}", messages))}
-    names = {character: _name_character(character) for character in missing if not character.isascii()}
+    names = {ord(character): _name_character(character) for character in missing if not character.isascii()}
     try:
-        return _typeset(replace(document, blocks=[build_paragraph(NO_FONT), *blocks]), cover, names | SIMILAR_SIGNS)
+        return _typeset(replace(document, blocks=[build_paragraph(NO_FONT), *blocks]), cover, names)
     except typst.TypstError as error:
         raise CannotExport(f"The PDF can't be written: {error.message}.", "Print the web page instead.") from None
 
 
-def _typeset(document: Document, cover: Cover, substitutes: dict[str, str]) -> bytes:
+def _typeset(document: Document, cover: Cover, substitutes: dict[int, str]) -> bytes:
     files: dict[str, bytes] = {}
 
     def name_picture(picture: bytes) -> str:
@@ -50,8 +50,7 @@ def _typeset(document: Document, cover: Cover, substitutes: dict[str, str]) -> b
         return name
 
     content = asdict(document) | {"date": cover.date, "author": cover.author}
-    text = json.dumps(content, default=name_picture, ensure_ascii=False)
-    text = text.translate({ord(character): name for character, name in substitutes.items()})
+    text = json.dumps(content, default=name_picture, ensure_ascii=False).translate(substitutes)
     return compile_source(LAYOUT.read_bytes(), files, sys_inputs={"document": text}, pdf_standards=["a-2b"])
 
 
@@ -65,5 +64,5 @@ def _replace_if_unprintable(block: Block) -> list[Block]:
 
 
 def _name_character(character: str) -> str:
-    is_symbol = unicodedata.category(character) == "So"
-    return f"[{unicodedata.name(character).lower()}]" if is_symbol else f"[U+{ord(character):04X}]"
+    name = unicodedata.name(character).lower() if unicodedata.category(character) == "So" else f"U+{ord(character):04X}"
+    return SIMILAR_SIGNS.get(character, f"[{name}]")

@@ -122,9 +122,7 @@ class Landscape:
             if value and target.setdefault(field_name, value) != value:
                 self.note(place, f"{name} already has another {field_name}. The first one is kept.")
 
-    def _add(
-        self, entries: dict[str, dict[str, Any]], slug: str, name: str, place: Place, values: dict[str, str]
-    ) -> str:
+    def _add(self, entries: dict[str, Any], slug: str, name: str, place: Place, values: dict[str, str]) -> str:
         self.fill(entries.setdefault(slug, {"name": to_title(name)}), values, slug, place)
         if len(entries) > MAX_NAMES:
             place.refuse(f"there are more than {MAX_NAMES:,} systems or teams", "Import the file in parts.")

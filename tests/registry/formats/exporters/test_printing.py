@@ -108,8 +108,8 @@ def test_diagrams_are_drawn_with_limited_memory(monkeypatch):
     assert not pictures.draw_mermaid(["graph LR\n A --> B"])
 
 
-def test_boxes_are_printed():
-    assert "☐☑☒" in extract_text("pdf", export("pdf", {"overview": {"project": "☐☑☒"}}))
+def test_boxes_are_printed_and_emoji_do_not_stop_the_pdf():
+    assert "☐☑☒" in extract_text("pdf", export("pdf", {"overview": {"project": "☐☑☒ ✔️ 1️⃣ 👩‍💻"}}))
 
 
 def test_powers_are_not_printed_as_digits():

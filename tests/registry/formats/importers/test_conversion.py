@@ -214,6 +214,13 @@ def test_html_keeps_its_meaning(page, expected):
     assert convert(page.encode("ascii", "xmlcharrefreplace")) == (expected, [])
 
 
+@pytest.mark.parametrize(("count", "is_read"), [("10", True), ("1<sup>0</sup>", False), ("<s>10</s>", False)])
+def test_a_power_or_a_struck_number_fills_no_field(count, is_read):
+    page = f"<h2>3. Service Contracts</h2><h3>3.1 stock</h3><h4>Retry Policy</h4><p>Max retries: {count}"
+    [contract] = read_folder(Folder.from_upload(page.encode(), "a.html")).document["contracts"]
+    assert ("policy" in contract) == is_read
+
+
 def test_the_page_shows_the_numbers_of_the_source():
     page = b"<ol start=0><li>a<li value=5>b<ol start=3><li>c</ol><li>d</ol><p> </p><ol><li>e</ol>"
     shown = render_note(convert(page)[0], {}, heading_level=1)
