@@ -21,6 +21,8 @@ _DOCUMENTING_OPTION = re.compile(r"\(.*(openapi|gnostic|\b(alpha|beta|experiment
 _CONSTRAINT = re.compile(
     r"\(\.?(buf\.)?validate\..*\.((?P<upper>max_\w+|lte?)|(?P<lower>min_\w+|gte?)|pattern|required)"
 )
+_NEWER_NAMES = {"(validate.rules)": "(buf.validate.field)", "(validate.required)": "(buf.validate.oneof).required"}
+"""What protovalidate calls the options of protoc-gen-validate."""
 _DEMAND = re.compile(r"required|\.(min_\w+|len|gte?|const|pattern)\b", re.IGNORECASE)
 MAX_RENAMED_TYPES = 100
 MAX_OPTION_DEPTH = 20
@@ -311,7 +313,7 @@ def _judge_new_field(field: Field) -> Finding:
 def _collect_options(declared: Message | Enum) -> Options:
     options = [*declared.options, *getattr(declared, "range_options", ())]
     for oneof in getattr(declared, "oneofs", ()):
-        options += [replace(option, name=(*option.name, oneof.name)) for option in oneof.options]
+        options += [replace(option, name=(*option.name, f"(of {oneof.name})")) for option in oneof.options]
     return options
 
 
@@ -336,13 +338,14 @@ def _judge_constraint(name: str, old: str, new: str) -> Harm:
 
 def _read_options(options: Options) -> dict[str, list[str]]:
     """Return the values that no other rule reads by their full names, so that `(a) = {b: 1}` is `(a).b = 1`."""
-    values: dict[str, list[str]] = {}
+    values: dict[str, dict[str, None]] = {}
     for option in options:
         for steps, value in _iter_block(option) if option.kind == "block" else [(option.name, option.value)]:
             is_documentation = _DOCUMENTING_OPTION.match(steps[0][:300]) or not all(map(has_effect, steps))
             if steps[0] not in _JUDGED_OPTIONS and not is_documentation:
-                values.setdefault(".".join(steps), []).append(value)
-    return values
+                name = ".".join((_NEWER_NAMES.get(steps[0], steps[0]), *steps[1:]))
+                values.setdefault(name.replace(".message.required", ".required"), {})[value] = None
+    return {name: list(distinct) for name, distinct in values.items()}
 
 
 def _iter_block(option: Option) -> Iterator[tuple[tuple[str, ...], str]]:

@@ -174,7 +174,10 @@ class SchemaComparison:
                 continue
             if other in origins and _may_match(writer, origins[other], self._old, self._old):
                 continue
-            if self._is_safe(self._get_pair(writer, other, direction, is_alternative=True)):
+            # Alternatives that overlapped before are often meant as anyOf.
+            others = (form for form, _ in matches if form is not writer)
+            was_exact = not any(_may_match(writer, form, self._old, self._old) for form in others)
+            if was_exact and self._is_safe(self._get_pair(writer, other, direction, is_alternative=True)):
                 yield Difference("now matches more than one alternative of oneOf", narrows=True)
             else:
                 yield Difference("has alternatives that may overlap", unknown="oneOf refuses a value that matches two")

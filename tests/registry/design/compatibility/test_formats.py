@@ -177,14 +177,15 @@ def test_plain_message_is_exported_without_an_envelope():
     ],
 )
 def test_proto_event_breaks_the_readers_that_lose_values(old, new, mode):
-    sources = (f'syntax = "proto3"; message Shipped {{ {kind} count = 1; }}' for kind in (old, new))
-    assert [(effect.verdict, effect.mode) for effect in compare_texts(*sources, "a.proto")] == [("breaking", mode)]
+    before, after = (f'syntax = "proto3"; message Shipped {{ {kind} count = 1; }}' for kind in (old, new))
+    assert [(effect.verdict, effect.mode) for effect in compare_texts(before, after, "a.proto")] == [("breaking", mode)]
 
 
 @pytest.mark.parametrize(
     ("old", "new", "verdicts"),
     [
         ("(validate.rules).string.max_len = 5", "(validate.rules).string = {max_len: 5}", []),
+        ("(validate.rules).message.required = true", "(buf.validate.field).required = true", []),
         ("(validate.rules).string.max_len = 5", "(validate.rules).string = {max_len: 9}", ["harmless"]),
         ("(buf.validate.field).string.min_len = 1", "(buf.validate.field).string.min_len = 2", ["breaking"]),
         ("deprecated = false", "(buf.validate.field).required = true", ["breaking"]),
@@ -194,8 +195,8 @@ def test_proto_event_breaks_the_readers_that_lose_values(old, new, mode):
     ],
 )
 def test_proto_option_is_judged_or_not_compared(old, new, verdicts):
-    sources = (PROTO.replace("id = 1", f"id = 1 [{option}]") for option in (old, new))
-    assert [effect.verdict for effect in compare_texts(*sources, "a.proto")] == verdicts
+    before, after = (PROTO.replace("id = 1", f"id = 1 [{option}]") for option in (old, new))
+    assert [effect.verdict for effect in compare_texts(before, after, "a.proto")] == verdicts
 
 
 def test_new_proto_field_that_may_be_demanded_is_not_compared():

@@ -113,6 +113,14 @@ def test_new_alternative_of_one_of_must_not_match_what_was_sent(old, added, verd
     assert find_worst(compare({"anyOf": [old]}, {"anyOf": [old, added]}, REQUEST)) == "harmless"
 
 
+def test_further_overlap_of_alternatives_that_overlapped_before_is_not_compared():
+    pets = [with_fields("name", pet) for pet in ("cat", "dog")]
+    assert (
+        find_worst(compare({"oneOf": pets}, {"oneOf": [*pets, with_fields("name", "cat", "dog")]}, REQUEST))
+        == "not_compared"
+    )
+
+
 def test_schema_beyond_the_limits_is_not_compared(monkeypatch):
     combinations = {"allOf": [{"anyOf": [{"required": [f"a{n}"]}, {"required": [f"b{n}"]}]} for n in range(20)]}
     assert find_worst(compare(combinations, combinations, REQUEST)) == "not_compared"
