@@ -1,1 +1,1 @@
-"""How often the verdict on a change agrees with the test data of other tools."""
+"""How often the verdict on a change agrees with other tools."""

@@ -4,12 +4,14 @@ import argparse
 import sys
 import time
 from collections import Counter
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 
 from registry.design import compatibility
 from registry.design.record.findings import InvalidRecord
 from registry.formats import importers
 
+from .histories import HISTORIES
 from .peers import PEERS, Pair
 from .policies import find_policy
 
@@ -34,16 +36,17 @@ def classify(pair: Pair) -> tuple[str, str]:
     return "missed" if pair.is_breaking else "flagged", f"{' '.join(pair.reasons)} / {details}"
 
 
-def measure_verdicts(folder: Path) -> bool:
+def measure_verdicts(folder: Path, sources: Iterable[tuple[str, str, Callable[[Path], Iterator[Pair]]]]) -> bool:
     total, policies = Counter[str](), Counter[str]()
     print(f"| format, peer | {' | '.join(COLUMNS)} |\n|{'---|' * (len(COLUMNS) + 1)}")
-    for title, repository, read in PEERS:
+    for title, repository, read in sources:
         counts = Counter[str]()
         for pair in read(folder / repository):
             column, details = classify(pair)
             counts[column] += 1
             if column == "other policy":
                 policies[details] += 1
+                print(f"{column}: {pair.name[:200]}: {details}", file=sys.stderr)
                 continue
             counts["breaking" if pair.is_breaking else "harmless"] += 1
             if column:
@@ -53,8 +56,8 @@ def measure_verdicts(folder: Path) -> bool:
     print(f"| all | {' | '.join(str(total[column]) for column in COLUMNS)} |\n")
     print(*(f"{count} {policy}" for policy, count in policies.most_common()), sep="\n")
     return (
-        total["missed"] <= 0.02 * total["breaking"]
-        and total["flagged"] <= 0.05 * total["harmless"]
+        total["missed"] <= 0.01 * total["breaking"]
+        and total["flagged"] <= 0.02 * total["harmless"]
         and total["not compared"] <= 0.05 * (total["breaking"] + total["harmless"])
     )
 
@@ -74,9 +77,13 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m bench.verdicts", description=__doc__)
     source = parser.add_mutually_exclusive_group(required=True)
     source.add_argument("folder", nargs="?", type=Path, help="contains the peers' repositories")
+    source.add_argument("--history", type=Path, metavar="FOLDER", help="contains the repositories of public APIs")
     source.add_argument("--time", nargs=2, type=Path, metavar=("OLD", "NEW"))
     args = parser.parse_args()
-    return int(not (measure_time(args.time) if args.time else measure_verdicts(args.folder)))
+    if args.time:
+        return int(not measure_time(args.time))
+    histories = [(history.title, history.repository, history.read) for history in HISTORIES]
+    return int(not measure_verdicts(args.history or args.folder, histories if args.history else PEERS))
 
 
 if __name__ == "__main__":

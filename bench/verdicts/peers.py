@@ -33,10 +33,12 @@ class Pair:
     """The peer's names for what breaks."""
 
 
-def judge_files(old: Path, new: Path) -> list[Effect]:
+def judge_files(old: Path, new: Path, main: str = "") -> list[Effect]:
+    """Compare two files, or the file `main` of two folders."""
     interfaces = []
     for path in (old, new):
-        folder = importers.Folder({path.name: path.read_bytes()}, partial(_read_neighbour, path.parent), main=path.name)
+        root, name = (path, main) if main else (path.parent, path.name)
+        folder = importers.Folder({name: (root / name).read_bytes()}, partial(_read_neighbour, root), main=name)
         build_api = importers.read_folder(folder).build_api
         assert build_api is not None
         interfaces.append(build_api().interface)

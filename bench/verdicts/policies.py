@@ -1,4 +1,4 @@
-"""Where the registry decides differently than a peer on purpose, as docs/reference/verdicts.md explains."""
+"""Where the registry decides differently than a peer on purpose."""
 
 import re
 
@@ -19,7 +19,6 @@ MORE_LENIENT = {
     "names that are not sent may change": (
         r"incompatible_operation_id|body_any_of_media_type|Detect incompatible field type change"
     ),
-    "options for one language are not judged": r"FILE_SAME_(?!PACKAGE|SYNTAX)|CPP_STRING_TYPE|JSTYPE|JAVA_UTF8",
 }
 """Patterns for the peers' names of pairs and changes that the registry calls harmless."""
 STRICTER = {
