@@ -81,5 +81,7 @@ def test_every_guide_has_a_picture_that_the_command_takes() -> None:
     pages = [PROJECT / "README.md", *(PROJECT / "docs" / "guides").glob("*.md")]
     names_by_page = {page.name: re.findall(r"images/([\w-]+)\.png", page.read_text(encoding="utf-8")) for page in pages}
     assert [page for page, names in names_by_page.items() if not names] == []
+    feature_texts = (page.read_text(encoding="utf-8") for page in (PROJECT / "docs" / "features").glob("*.md"))
     used_names = {name for names in names_by_page.values() for name in names}
+    used_names |= {name for text in feature_texts for name in re.findall(r"images/([\w-]+)\.png", text)}
     assert used_names == {picture.name for picture in pictures.PICTURES}
