@@ -1,4 +1,4 @@
-"""Prepares attached pictures and diagrams for a page, and runs Typst."""
+"""Prepares attached pictures and diagrams for a page."""
 
 import html
 import io
@@ -6,13 +6,9 @@ import json
 import re
 import subprocess
 import sys
-import tempfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from functools import cache
-from pathlib import Path
-from typing import Any
 
-import typst
 from PIL import Image, ImageOps
 
 from registry.design.attached_files import DOWNLOAD, SVG, detect_media_type
@@ -20,6 +16,7 @@ from registry.design.record.characters import reveal_hidden
 
 from ..html_page import CSS
 from .blocks import Block, build_code, build_paragraph
+from .typesetting import TypesettingError, compile_source
 
 PORTRAIT_MM, LANDSCAPE_MM = (178, 225), (265, 150)
 MM_PER_PIXEL = 25.4 / 96
@@ -46,8 +43,6 @@ for source in json.load(sys.stdin):
     except BaseException:  # A panic in Rust is no Exception.
         print('""', flush=True)
 """
-_load_fonts = cache(typst.Fonts)
-"""The fonts of Typst cover Latin, Greek and Cyrillic. The system's fonts are used for other scripts."""
 _VIEW_BOX = re.compile(r'viewBox="[-\d.]+ [-\d.]+ ([\d.]+) ([\d.]+)"')
 
 
@@ -60,7 +55,7 @@ def build_picture(content: bytes, description: str) -> Block | None:
         raster = render_png(content.decode(errors="replace")) if media_type == SVG else content
         with Image.open(io.BytesIO(raster)) as original:
             picture = ImageOps.exif_transpose(original).convert("RGB" if media_type == "image/jpeg" else "RGBA")
-    except (OSError, ValueError, typst.TypstError):
+    except (OSError, ValueError, TypesettingError):
         return None
     size = _fit(picture.width * MM_PER_PIXEL, picture.height * MM_PER_PIXEL, PORTRAIT_MM)
     picture.thumbnail((MAX_PIXELS, MAX_PIXELS))
@@ -98,19 +93,8 @@ def write_as_text(diagram: str) -> list[Block]:
     return [build_paragraph("This diagram could not be drawn. Its text:", is_caption=True), build_code(diagram)]
 
 
-def compile_source(source: bytes, files: Mapping[str, bytes], **options: Any) -> bytes:
-    """Raises TypstError. Only `files` can be read, because an SVG may name any path."""
-    with tempfile.TemporaryDirectory() as folder:
-        for name, content in files.items():
-            Path(folder, name).write_bytes(content)
-        settings: dict[str, Any] = {"root": folder, "font_paths": _load_fonts(), **options}
-        output = typst.compile(source, None, **settings)
-    assert isinstance(output, bytes)
-    return output
-
-
 def render_png(svg: str) -> bytes:
-    """Raises TypstError."""
+    """Raises TypesettingError."""
     return compile_source(_SVG_PAGE, {}, sys_inputs={"svg": svg}, format="png", ppi=200)
 
 

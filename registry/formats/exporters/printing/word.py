@@ -7,7 +7,6 @@ from datetime import datetime
 from typing import Any
 
 import docx
-import typst
 from docx.document import Document as WordDocument
 from docx.enum.section import WD_ORIENT
 from docx.enum.style import WD_STYLE_TYPE
@@ -26,6 +25,7 @@ from ..markdown import Cover
 from .blocks import Block, Cell
 from .document import Document, build_document
 from .pictures import render_png
+from .typesetting import TypesettingError
 
 TEXT_WIDTH = Mm(178)
 CODE_STYLE = "macro"
@@ -140,7 +140,7 @@ def _add_block(document: WordDocument, block: Block, number: int) -> None:
 def _add_picture(document: WordDocument, block: Block) -> None:
     try:
         raster = render_png(_to_xml_text(block.picture.decode())) if block.picture.startswith(b"<") else block.picture
-    except typst.TypstError:
+    except TypesettingError:
         document.add_paragraph(_to_xml_text(f"This could not be drawn. {block.text}"), CODE_STYLE)
         return
     paragraph = document.add_paragraph()
