@@ -58,13 +58,15 @@ def prepare_for_serving() -> int:
 
 def wants_demo() -> bool:
     """Whether to run the demo. A registry that was started empty never gets its data and well-known passwords."""
+    is_wanted = env_flag("DEMO", default=True)
+    return is_wanted and (get_demo_marker().exists() or not was_started_empty())
+
+
+def was_started_empty() -> bool:
     from registry.models import Organisation, Person
     from registry.services.set_up.organisation import FIRST_USERNAME
 
-    if not env_flag("DEMO", default=True):
-        return False
-    is_own = Organisation.objects.exists() or Person.objects.filter(username=FIRST_USERNAME).exists()
-    return get_demo_marker().exists() or not is_own
+    return Organisation.objects.exists() or Person.objects.filter(username=FIRST_USERNAME).exists()
 
 
 def print_first_link() -> None:

@@ -4,8 +4,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import Any
 
-from registry.design.record.findings import Finding
-from registry.design.rules.landscape import MAX_OTHERS
+from registry.design.record.findings import MAX_OTHERS, Finding
 from registry.models import Integration
 
 from .statements import get_restricted_user

@@ -10,7 +10,7 @@ from django.apps import apps
 from django.db.models import Model
 from django.db.models.expressions import RawSQL
 
-from registry.design.rules.landscape import MAX_OTHERS
+from registry.design.record.findings import MAX_OTHERS
 from registry.models import DeadLetterSource, Integration, Person
 
 _OWN_INTEGRATIONS = """

@@ -3,6 +3,9 @@
 from dataclasses import dataclass, field
 from enum import StrEnum
 
+MAX_OTHERS = 8
+"""The maximum number of integrations that a finding names. A topic may have hundreds."""
+
 
 class Severity(StrEnum):
     """An error blocks submission, a warning needs a justification, and a hint is optional."""

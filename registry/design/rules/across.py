@@ -9,11 +9,11 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from ..record import DesignRecord
-from ..record.findings import Finding, RelatedPlace, Severity
+from ..record.findings import MAX_OTHERS, Finding, RelatedPlace, Severity
 from . import cross_rules  # noqa: F401  (the import registers the rules)
 from .base import Rule, sort_findings
 from .facts import Fact, Facts, to_related_place
-from .landscape import CROSS_RULES, MAX_OTHERS, MIRRORS, Landscape, Remark
+from .landscape import CROSS_RULES, MIRRORS, Landscape, Remark
 
 
 def check_across(landscape: Landscape, facts: Facts, record: DesignRecord) -> list[Finding]:

@@ -3,10 +3,10 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from ..record.findings import RelatedPlace
+from ..record.findings import MAX_OTHERS, RelatedPlace
 from .chains import LIMITLESS, Network, WorstChain
 from .facts import EVERYWHERE, Call, Event, Fact, Facts, Topic, to_related_place
-from .landscape import MAX_OTHERS, Landscape, format_owners, format_route
+from .landscape import Landscape, format_owners, format_route
 from .retry import join_with_and
 
 MAX_CALLS = 30

@@ -12,8 +12,6 @@ from .chains import Chain, Network
 from .facts import EVERYWHERE, Call, Event, Fact, Facts, Topic
 from .retry import join_with_and
 
-MAX_OTHERS = 8
-"""The maximum number of integrations that a finding names. A topic may have hundreds."""
 MAX_NAMED = 3
 
 

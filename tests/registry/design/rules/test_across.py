@@ -10,9 +10,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from registry.design.record import DesignRecord, documents, pointers
-from registry.design.record.findings import Finding, RelatedPlace, Severity
+from registry.design.record.findings import MAX_OTHERS, Finding, RelatedPlace, Severity
 from registry.design.rules import CROSS_RULES, RULES, Facts, Landscape, Owner, check_across, collect_facts, survey
-from registry.design.rules.landscape import MAX_OTHERS, MIRRORS
+from registry.design.rules.landscape import MIRRORS
 from tests.strategies import records
 
 W, H = Severity.WARNING, Severity.HINT
