@@ -253,7 +253,7 @@ def build_split_previews(preview: Preview) -> list[Preview]:
 
 def suggest_slug(name: str) -> str:
     """Return a slug made from a name, or the name itself if it is a valid slug."""
-    return name if is_slug(name) else names.slugify(name)
+    return name if is_slug(name) else names.derive_slug(name)
 
 
 def _read(upload: Upload, answers: Answers, systems: Mapping[str, Mapping[str, str]] | None = None) -> ImportResult:

@@ -26,7 +26,8 @@ from registry.support import names
     ],
 )
 def test_slug_is_transliterated_or_empty(title: str, name: str) -> None:
-    assert names.slugify(title) == suggest_slug(title) == name
+    assert names.slugify(title) == name
+    assert suggest_slug(title) == (name or names.derive_slug(title))
     assert names.slugify(unicodedata.normalize("NFD", title)) == name
 
 

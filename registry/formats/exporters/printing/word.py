@@ -156,6 +156,9 @@ def _add_table(document: WordDocument, block: Block) -> None:
     for side in ("top", "bottom", "insideH"):
         borders.append(_build_element(side, val="single", sz="4", color=RULE_COLOR))
     table._tbl.tblPr.find(qn("w:tblLayout")).addprevious(borders)
+    margins = _build_element("tblCellMar")  # Word's own are so wide that they break the words of many columns
+    margins.extend(_build_element(side, w="50", type="dxa") for side in ("left", "right"))
+    table._tbl.tblPr.find(qn("w:tblLayout")).addnext(margins)
     for column, share in zip(table.columns, block.widths, strict=True):
         column.width = Emu(round(TEXT_WIDTH * share))
     for number, cells in enumerate(block.rows):

@@ -141,8 +141,11 @@ class _Converter(MarkdownConverter):
     def convert_li(self, element: Tag, text: str, parent_tags: Any) -> str:
         """The next number and the last marker are kept, so that an item needn't count those before it."""
         parent: Any = element.parent
+        if parent.has_attr("reversed") and not parent.has_attr("start"):
+            parent["start"] = str(len(parent.find_all("li", recursive=False)))
         number = read_number(element, "value", read_number(parent, "start"))
-        parent["start"], depth = str(number + 1), len(element.find_parents(("ul", "ol")))
+        parent["start"] = str(number - 1 if parent.has_attr("reversed") else number + 1)
+        depth = len(element.find_parents(("ul", "ol")))
         styles = (letter for name, letter in LIST_STYLES.items() if name in parent.get("style", ""))
         label = f"{format_number(number, next(styles, parent.get('type', '')))}." if parent.name == "ol" else ""
         if "inline-task-list" in parent.get_attribute_list("class"):

@@ -221,6 +221,10 @@ def test_a_power_or_a_struck_number_fills_no_field(count, is_read):
     assert ("policy" in contract) == is_read
 
 
+def test_reversed_list_counts_down():
+    assert re.findall(r"\d", convert(b"<ol reversed><li>a<li>b<li>c</ol>")[0]) == ["3", "2", "1"]
+
+
 def test_the_page_shows_the_numbers_of_the_source():
     page = b"<ol start=0><li>a<li value=5>b<ol start=3><li>c</ol><li>d</ol><p> </p><ol><li>e</ol>"
     shown = render_note(convert(page)[0], {}, heading_level=1)
