@@ -18,7 +18,9 @@ RELEASED = "307f565"
 MAX_RATIO = 1.3
 BASE = "/integrations/orders-to-payments"
 SAME_PAGES = {
+    "an API read": f"/api/v1{BASE}",
     "integrations": "/integrations/",
+    "overview": f"{BASE}/",
     "design": f"{BASE}/design/",
     "live settings": f"{BASE}/live/",
     "editor of contracts": "{draft}/edit/contracts/",
