@@ -196,9 +196,10 @@ def _meets_limits(writer: Shape, reader: Shape) -> bool:
 
 def _compare_forms(old: Shape, new: Shape, types: frozenset[str]) -> Iterator[Difference]:
     labels = (_TEXT_FORMS if "string" in types else {}) | ({"format": "format"} if types - {"null"} else {})
+    hints = {"password"} if types - {"null"} == {"string"} else _HINTS  # a string with `int64` must be digits
     for keyword, label in labels.items():
         before, after = ({str(value) for value in shape.get_all(keyword) if value} for shape in (old, new))
-        if before == after or (keyword == "format" and not (before and after) and before | after <= _HINTS):
+        if before == after or (keyword == "format" and not (before and after) and before | after <= hints):
             continue
         what = _describe_transition(label, sorted(before), sorted(after))
         step = (min(before, default=""), min(after, default=""))

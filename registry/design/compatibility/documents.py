@@ -34,6 +34,13 @@ class Document:
         self._resolve = resolve
         self._targets: dict[str, Any] = {}
 
+    @cached_property
+    def is_modern(self) -> bool | None:
+        """Whether its schemas are those of JSON Schema 2019 or later. None if it doesn't say."""
+        root = as_object(self._root)
+        version = root.get("openapi") or root.get("swagger") or root.get("$schema")
+        return bool(re.search(r"^3\.[1-9]|/draft/20", str(version))) if version else None
+
     def find_target(self, reference: str) -> Any:
         """Return the target of a reference, or None if it is not in the document."""
         if reference not in self._targets:

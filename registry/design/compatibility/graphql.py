@@ -55,12 +55,20 @@ def compare_graphql(old: GraphqlApi, new: GraphqlApi) -> Iterator[Effect]:
         is_breaking = isinstance(change, BreakingChange) or change.type.name == "ARG_DEFAULT_VALUE_CHANGE"
         yield effect if is_breaking else effect.to_harmless()
     old_facts, new_facts = _list_facts(old.document, before), _list_facts(new.document, after)
-    for kind in graphql.ROOTS:
-        if f"the {kind} type" in old_facts.keys() - new_facts.keys():
-            yield Effect("breaking", "Schema", f"the {kind} type was removed", REASON)
+    yield from _compare_roots(before, after)
     for coordinate, facts in old_facts.items():
         if new_facts.get(coordinate, facts) != facts:
             yield from _compare_facts(coordinate, facts, new_facts[coordinate], *usage.locate(coordinate))
+
+
+def _compare_roots(old: GraphQLSchema, new: GraphQLSchema) -> Iterator[Effect]:
+    for kind in graphql.ROOTS:
+        old_root, new_root = getattr(old, f"{kind}_type"), getattr(new, f"{kind}_type")
+        if old_root and not new_root:
+            yield Effect("breaking", "Schema", f"the {kind} type was removed", REASON)
+        elif old_root and old_root.name != new_root.name:
+            for name in sorted(old_root.fields.keys() - new_root.fields.keys()):
+                yield Effect("breaking", "Schema", f"the new {kind} type has no field {name}", REASON, (name,))
 
 
 def _compare_facts(

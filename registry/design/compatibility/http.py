@@ -123,6 +123,9 @@ class _OperationComparer:
         if old.value.get("$ref") != new.value.get("$ref"):
             yield self._report_missing("the operation")
             return
+        old_names, new_names = _PLACEHOLDER.findall(old.path), _PLACEHOLDER.findall(new.path)
+        if any(name in old_names and name != former for former, name in zip(old_names, new_names, strict=False)):
+            yield self._judge(f"the path is now {new.path}, in another order", self.request, narrows=True)
         yield from self._compare_values(_index_parameters(old), _index_parameters(new), self.request)
         yield from self._compare_request_body()
         yield from self._compare_responses()

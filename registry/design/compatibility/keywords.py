@@ -116,6 +116,9 @@ class KeywordComparer:
         yield Difference("was removed", narrows, was_required or not is_still_described)
 
     def _compare_other_properties(self, old: Shape, new: Shape) -> Iterator[Difference | Inner]:
+        for name in sorted((old.refused_names ^ new.refused_names) & old.properties.keys() & new.properties.keys()):
+            is_refused = name in new.refused_names
+            yield Difference(f"{'now' if is_refused else 'no longer'} refuses its field {name}", narrows=is_refused)
         before, after = _find_additional(old), _find_additional(new)
         was_closed, is_closed = False in before, False in after
         if was_closed != is_closed:

@@ -387,6 +387,7 @@ def _compare_values(old: Enum, new: Enum) -> Iterator[Finding]:
             yield f"the value {name} was removed", "code"
         elif after[name] != number:
             yield f"{name} is now {after[name]} instead of {number}", "bytes"
+    yield from _compare_aliases(old, new)
     new_options = {value.name: value.options for value in new.values}
     for value in old.values:
         yield from _compare_options(value.name, value.options, new_options.get(value.name, value.options))
@@ -397,6 +398,14 @@ def _compare_values(old: Enum, new: Enum) -> Iterator[Finding]:
             yield f"{name} uses the reserved number {number}", "bytes"
         elif name not in before:
             yield f"the value {name} is new", "none"
+
+
+def _compare_aliases(old: Enum, new: Enum) -> Iterator[Finding]:
+    """JSON has the first name of a number."""
+    before, after = ({value.number: value.name for value in reversed(enum.values)} for enum in (old, new))
+    for value in new.values:
+        if before.get(value.number) == value.name != after[value.number]:
+            yield f"JSON now has the alias {after[value.number]} instead of {value.name}", "code"
 
 
 def _compare_reservations(old: Message | Enum, new: Message | Enum) -> Iterator[Finding]:

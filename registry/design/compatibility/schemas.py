@@ -121,6 +121,9 @@ class SchemaComparison:
         old, new = pair.old, pair.new
         if len(self._pairs) > MAX_PAIRS:
             raise TooComplex
+        if {self._old.document.is_modern, self._new.document.is_modern} == {True, False}:
+            for keyword in sorted(old.version_dependent_keywords & new.version_dependent_keywords):
+                yield Difference(f"still has {keyword}", unknown="One of the two versions of the format ignores it")
         before, after = _list_broken_references(self._old, old), _list_broken_references(self._new, new)
         if before != after:
             yield Difference(f"refers to {format_list(sorted(before ^ after))}", unknown="The target is missing")

@@ -100,6 +100,19 @@ class Shape:
     def properties(self) -> dict[str, list[Any]]:
         return self.collect_named("properties")
 
+    @cached_property
+    def refused_names(self) -> set[str]:
+        """Properties that one part of `allOf` declares, and that another refuses because it only knows its own."""
+        closed = [part for part in self.parts if part.get("additionalProperties") is False]
+        known_names = [as_object(part.get("properties")) for part in closed if "patternProperties" not in part]
+        return {name for names in known_names for name in self.properties if name not in names}
+
+    @property
+    def version_dependent_keywords(self) -> set[str]:
+        """JSON Schema 2019 and OpenAPI 3.1 ignore `nullable`. Older versions ignore what stands beside `$ref`."""
+        siblings = {key for part in self.parts if "$ref" in part for key in part if has_effect(key)} - {"$ref"}
+        return siblings | ({"nullable"} if self.has_flag("nullable") else set())
+
     def collect_named(self, keyword: str) -> dict[str, list[Any]]:
         by_name: dict[str, list[Any]] = {}
         for named in self.get_all(keyword):
