@@ -20,7 +20,7 @@ from registry.models import (
 )
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.validation import MAX_REMARK_LENGTH, Validator
+from registry.services.validation import clean_remark, clean_text
 from registry.support.errors import Conflict
 
 MAX_NOTE_LENGTH = 5_000
@@ -170,9 +170,7 @@ def assign(source: DeadLetterSource, keys: Iterable[int], *, to: Person | None, 
 @transaction.atomic
 def add_note(letter: DeadLetter, *, text: str, by: Person) -> LetterNote:
     permissions.require_letter_editor(by)
-    validator = Validator()
-    text = validator.clean_text("text", text, max_length=MAX_NOTE_LENGTH)
-    validator.raise_if_invalid()
+    text = clean_text("text", text, max_length=MAX_NOTE_LENGTH)
     locks.lock_owner(letter.source)
     letter_note = LetterNote.objects.create(letter=letter, by=by, at=timezone.now(), text=text)
     # A note may quote hidden values, and the audit log is never deleted: log only the note's hash.
@@ -218,10 +216,7 @@ def _move_letters(
 
 def _validate_reason(reason: str, by: Person) -> str:
     permissions.require_letter_editor(by)
-    validator = Validator()
-    reason = validator.clean_line("why", reason, max_length=MAX_REMARK_LENGTH)
-    validator.raise_if_invalid()
-    return reason
+    return clean_remark("why", reason, required=True)
 
 
 def _record_event(kind: str, source: DeadLetterSource, keys: list[int], *, by: Person, **extra_data: object) -> None:

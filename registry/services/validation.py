@@ -60,12 +60,25 @@ class Validator:
             raise Invalid(self.problems)
 
 
-def clean_remark(path: str, value: str) -> str:
-    """Validate the optional one-line note on an operation. Raises Invalid."""
+def clean_line(path: str, value: str, *, max_length: int = MAX_LINE_LENGTH, required: bool = True) -> str:
+    """Validate a line that is the only input. Raises Invalid."""
     validator = Validator()
-    text = validator.clean_line(path, value, max_length=MAX_REMARK_LENGTH, required=False)
+    text = validator.clean_line(path, value, max_length=max_length, required=required)
     validator.raise_if_invalid()
     return text
+
+
+def clean_text(path: str, value: str, *, max_length: int = MAX_PROSE_LENGTH, required: bool = True) -> str:
+    """Validate a text that is the only input. Raises Invalid."""
+    validator = Validator()
+    text = validator.clean_text(path, value, max_length=max_length, required=required)
+    validator.raise_if_invalid()
+    return text
+
+
+def clean_remark(path: str, value: str, *, required: bool = False) -> str:
+    """Validate the one-line note on an operation. Raises Invalid."""
+    return clean_line(path, value, max_length=MAX_REMARK_LENGTH, required=required)
 
 
 def normalize_like_browser(value: str) -> str:

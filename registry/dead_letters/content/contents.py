@@ -14,7 +14,7 @@ from registry.dead_letters.content.masking import MaskedPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.decoding import DecodedPayload
 from registry.models import DeadLetter, DeadLetterSource, Person
-from registry.services.validation import MAX_REMARK_LENGTH, Validator, normalize_like_browser, truncate
+from registry.services.validation import clean_remark, normalize_like_browser, truncate
 from registry.support.errors import Conflict, NotAllowed
 from registry.support.sealing import SourceCipher
 
@@ -123,7 +123,4 @@ def download_unmasked(letter: DeadLetter, *, by: Person) -> bytes:
 
 def _validate_reveal(reason: str, by: Person) -> str:
     permissions.require_revealer(by)
-    validator = Validator()
-    reason = validator.clean_line("reason", reason, max_length=MAX_REMARK_LENGTH)
-    validator.raise_if_invalid()
-    return reason
+    return clean_remark("reason", reason, required=True)

@@ -228,7 +228,7 @@ def cancel(job: RedriveJob, *, reason: str, by: Person) -> RedriveJob:
     """
     locked_job = lock_job(job)
     permissions.require_redrive_canceller(by, locked_job)
-    reason = validate_reason(reason)
+    reason = clean_remark("why", reason, required=True)
     if locked_job.state in ENDED:
         raise Conflict(f"It is {locked_job.get_state_display().lower()} already.", "There is nothing to cancel.")
     now = timezone.now()
@@ -360,13 +360,6 @@ def _lock_for_control(job: RedriveJob, by: Person) -> RedriveJob:
 def _require_state(job: RedriveJob, *states: str) -> None:
     if job.state not in states:
         raise Conflict(f"This redrive is {job.get_state_display().lower()} now.", "Reload the page.")
-
-
-def validate_reason(reason: str) -> str:
-    validator = Validator()
-    reason = validator.clean_line("why", reason, max_length=MAX_REMARK_LENGTH)
-    validator.raise_if_invalid()
-    return reason
 
 
 def _get_resume_state(job: RedriveJob) -> str:

@@ -12,7 +12,7 @@ from registry.dead_letters.redrives.jobs import WAVES
 from registry.dead_letters.redrives.leases import Lease, renew
 from registry.design.quantities.plurals import format_count
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob
-from registry.services.validation import truncate
+from registry.services.validation import clean_remark, truncate
 from registry.support.errors import Conflict
 
 BATCH = 50
@@ -158,7 +158,7 @@ def is_wait_skippable(job: RedriveJob) -> bool:
 def skip_wait(job: RedriveJob, *, reason: str, by: Person) -> None:
     """Continue without waiting for the messages sent so far. They aren't presumed processed any sooner."""
     permissions.require_redrive_controller(by)
-    reason = jobs.validate_reason(reason)
+    reason = clean_remark("why", reason, required=True)
     locked_job = jobs.lock_job(job)
     if not is_wait_skippable(locked_job):
         raise Conflict("This redrive isn't waiting for its messages now.", "Reload the page.")

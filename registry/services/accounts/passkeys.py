@@ -11,7 +11,7 @@ from django.utils import timezone
 from registry.models import Passkey, Person
 from registry.services import locks
 from registry.services.accounts import attempts, passwords, second_factors
-from registry.services.validation import Validator
+from registry.services.validation import clean_line
 from registry.support.errors import NotAllowed
 
 if TYPE_CHECKING:
@@ -40,9 +40,7 @@ def start_registration(site: str, *, by: Person) -> Challenge:
 @transaction.atomic
 def add(site: str, state: dict[str, Any], answer: str, *, name: str, by: Person) -> list[str]:
     """Store the passkey from the browser's answer. Return any new recovery codes."""
-    validator = Validator()
-    name = validator.clean_line("name", name, max_length=100)
-    validator.raise_if_invalid()
+    name = clean_line("name", name, max_length=100)
     try:
         proof = _build_server(site).register_complete(state, json.loads(answer))
     except FIDO_ERRORS:

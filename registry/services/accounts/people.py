@@ -18,7 +18,7 @@ from registry.services import locks
 from registry.services.accounts import links, mails, second_factors, sessions
 from registry.services.audit import events
 from registry.services.notifications import notices
-from registry.services.validation import Validator
+from registry.services.validation import Validator, clean_line
 from registry.support.errors import Conflict, Invalid, NotAllowed
 
 ADMINISTRATORS = "administrators"
@@ -142,9 +142,7 @@ def invite_again(person: Person, *, by: Person) -> None:
 
 
 def create(*, username: str, name: str, email: str) -> Person:
-    validator = Validator()
-    first, _, last = validator.clean_line("name", name, max_length=150, required=False).partition(" ")
-    validator.raise_if_invalid()
+    first, _, last = clean_line("name", name, max_length=150, required=False).partition(" ")
     person = Person(username=Person.normalize_username(username), first_name=first, last_name=last, email=email)
     person.set_unusable_password()
     try:

@@ -12,7 +12,7 @@ from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import indexing, revisions
 from registry.services.deletion import delete_row
-from registry.services.validation import Validator
+from registry.services.validation import clean_line
 from registry.support.errors import Conflict
 
 
@@ -20,9 +20,7 @@ from registry.support.errors import Conflict
 def rename(integration: Integration, name: str, *, by: Person) -> None:
     """Change the name. It isn't part of the record, so signatures and served settings stay."""
     permissions.require_writer(by, integration)
-    validator = Validator()
-    name = validator.clean_line("name", name)
-    validator.raise_if_invalid()
+    name = clean_line("name", name)
     integration = locks.lock_integration(integration.pk)
     if name != integration.name:
         change = {"before": {"name": integration.name}, "after": {"name": name}}

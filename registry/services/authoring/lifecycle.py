@@ -15,9 +15,10 @@ from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import indexing, review_dates
 from registry.services.notifications import notices
-from registry.services.validation import Validator
+from registry.services.validation import clean_text
 from registry.support.errors import Conflict, Invalid, NotAllowed
 
+MAX_REASON_LENGTH = 2_000
 RECENT_USE_WINDOW = timedelta(hours=1)
 MAX_DEPRECATION = timedelta(days=3_653)
 DAYS_BEFORE_END = (90, 30, 7, 1, -1)
@@ -61,7 +62,7 @@ def deprecate(integration: Integration, *, by: Person, reason: str = "", ends_on
     `ends_on` is its last day. For an integration that is deprecated already, that day is changed.
     """
     locked_integration = _lock_for_state_change(integration, by=by)
-    reason = _validate_reason(reason, required=False)
+    reason = clean_text("reason", reason, max_length=MAX_REASON_LENGTH, required=False)
     today = timezone.now().date()
     if ends_on and not today <= ends_on <= today + MAX_DEPRECATION:
         raise Invalid([Problem("ends_on", "is not within the next ten years", "Choose a day from today on.")])
@@ -108,7 +109,7 @@ def retire(integration: Integration, *, by: Person, reason: str) -> Integration:
     For a critical integration this is only a request, which an approver has to confirm.
     """
     locked_integration = _lock_for_state_change(integration, by=by)
-    reason = _validate_reason(reason, required=True)
+    reason = clean_text("reason", reason, max_length=MAX_REASON_LENGTH)
     if locked_integration.state == Integration.State.RETIRED:
         raise Conflict(f"{locked_integration.name} is retired already.")
     if not needs_second_person(locked_integration):
@@ -169,13 +170,6 @@ def _lock_with_request(integration: Integration) -> Integration:
     if locked_integration.reviews.open().exists():
         raise Conflict(f"{locked_integration.name} has an open review.", "Withdraw the review first.")
     return locked_integration
-
-
-def _validate_reason(text: str, *, required: bool) -> str:
-    validator = Validator()
-    reason = validator.clean_text("reason", text, max_length=2_000, required=required)
-    validator.raise_if_invalid()
-    return reason
 
 
 def _retire(integration: Integration, reason: str, *, by: Person, **extra_data: str) -> None:

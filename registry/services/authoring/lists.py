@@ -7,7 +7,7 @@ from registry.design.record.findings import Problem
 from registry.models import ListPreference, Person, SavedView
 from registry.models.authoring.lists import LISTS, MAX_QUERY_LENGTH
 from registry.services.audit import events
-from registry.services.validation import Validator
+from registry.services.validation import clean_line
 from registry.support.errors import Conflict, Invalid, NotAllowed
 
 MAX_VIEWS = 100
@@ -19,7 +19,7 @@ def save(*, page: str, name: str, query: str, is_shared: bool = False, by: Perso
     """Save the current filters of a list under a name. A view of the same name is replaced."""
     if is_shared:
         permissions.require_changer(by)
-    name = _validate_name(name)
+    name = clean_line("name", name, max_length=MAX_NAME_LENGTH)
     if page not in LISTS or len(query) > MAX_QUERY_LENGTH:
         raise Invalid([Problem("query", "can't be saved as a view", "Use fewer filters.")])
     own_views = SavedView.objects.filter(owner=by, page=page)
@@ -40,7 +40,7 @@ def change(view: SavedView, *, name: str, is_shared: bool, by: Person) -> SavedV
         permissions.require_changer(by)
     locked_view = _lock_own_view(view, by=by)
     before = _describe_view(locked_view)
-    locked_view.name = _validate_name(name)
+    locked_view.name = clean_line("name", name, max_length=MAX_NAME_LENGTH)
     locked_view.is_shared = is_shared
     try:
         with transaction.atomic():
@@ -78,13 +78,6 @@ def _lock_own_view(view: SavedView, *, by: Person) -> SavedView:
     if view.owner_id != by.pk:
         raise NotAllowed(f"Only {view.owner.name} can change this view.", "Save a copy as your own view.")
     return SavedView.objects.select_for_update().get(pk=view.pk)
-
-
-def _validate_name(text: str) -> str:
-    validator = Validator()
-    name = validator.clean_line("name", text, max_length=MAX_NAME_LENGTH)
-    validator.raise_if_invalid()
-    return name
 
 
 def _finish_change(view: SavedView, before: dict[str, object] | None, *, by: Person) -> None:

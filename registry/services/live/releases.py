@@ -17,7 +17,7 @@ from registry.models import Environment, Integration, Override, Person, Release,
 from registry.services import locks, outbox
 from registry.services.audit import events
 from registry.services.notifications import notices
-from registry.services.validation import MAX_REMARK_LENGTH, Validator, clean_remark
+from registry.services.validation import MAX_REMARK_LENGTH, clean_remark
 from registry.support import signing
 from registry.support.errors import Conflict
 
@@ -69,9 +69,7 @@ def promote(
 def roll_back(release: Release, *, by: Person, reason: str, seen_release: int | None = None) -> Release:
     """Release the version of an older release again, under a new number."""
     permissions.require_releaser(by)
-    validator = Validator()
-    reason = validator.clean_line("reason", reason, max_length=MAX_REMARK_LENGTH)
-    validator.raise_if_invalid()
+    reason = clean_remark("reason", reason, required=True)
     integration, revision = locks.lock_revision(release.revision_id)
     require_not_retired(integration)
     before = require_seen_in_force(integration, release.environment, seen_release)
@@ -86,13 +84,8 @@ def return_to(
 ) -> Release:
     """Make and announce the release of a roll-back. If an alert caused it, the event's actor is the registry."""
     [release] = issue(revision, [environment], kind=Release.Kind.ROLLED_BACK, by=by, at=timezone.now(), reason=reason)
-    record_event(
-        _EVENTS[Release.Kind.ROLLED_BACK],
-        release,
-        before,
-        by=None if alert else by,
-        **({"alert": alert} if alert else {}),
-    )
+    cause = {"alert": alert} if alert else {}
+    record_event("release.rolled_back", release, before, by=None if alert else by, **cause)
     notices.notify_rolled_back(release, before, is_automatic=bool(alert))
     return release
 
@@ -145,22 +138,12 @@ def issue(
         override.environment_id: override
         for override in Override.objects.running().filter(integration=revision.integration)
     }
-    releases = []
-    for environment in sorted_environments:
-        override = running.get(environment.pk)
-        overlay = _apply_override(revision, environment, override, at=at) if override else None
-        release = _issue(
-            revision,
-            environment,
-            override if overlay else None,
-            overlay,
-            kind=kind,
-            by=by,
-            at=at,
-            reason=reason,
-            rollout=rollout,
+    releases = [
+        _issue(
+            revision, environment, running.get(environment.pk), kind=kind, by=by, at=at, reason=reason, rollout=rollout
         )
-        releases.append(release)
+        for environment in sorted_environments
+    ]
     outbox.put("release.published", *map(_build_hint, releases))
     return releases
 
@@ -192,7 +175,6 @@ def _issue(
     revision: Revision,
     environment: Environment,
     override: Override | None,
-    overlay: OverriddenRecord | None,
     *,
     kind: Release.Kind,
     by: Person,
@@ -200,6 +182,8 @@ def _issue(
     reason: str,
     rollout: dict[str, Any] | None,
 ) -> Release:
+    overlay = _apply_override(revision, environment, override, at=at) if override else None
+    override = override if overlay else None
     counter = _increment_counter(environment)
     record, forced = (overlay.record, overlay.forced) if overlay else (revision.record, {})
     body = to_canonical_bytes(
@@ -290,8 +274,6 @@ def require_seen_in_force(
 _EVENTS = {
     Release.Kind.PUBLISHED: "release.published",
     Release.Kind.PROMOTED: "release.promoted",
-    Release.Kind.ROLLED_BACK: "release.rolled_back",
-    Release.Kind.SCHEDULED: "release.published",
 }
 
 

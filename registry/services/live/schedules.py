@@ -84,13 +84,8 @@ def cancel_older(revision: Revision, environments: list[Environment], *, by: Per
         environment__in=environments, revision__number__lt=revision.number
     )
     for scheduled_release in older.select_related("integration", "environment", "revision"):
-        _finish(
-            scheduled_release,
-            ScheduledRelease.State.CANCELLED,
-            f"{revision.version} was approved in the meantime.",
-            by=by,
-            at=at,
-        )
+        note = f"{revision.version} was approved in the meantime."
+        _finish(scheduled_release, ScheduledRelease.State.CANCELLED, note, by=by, at=at)
         _record_event("release.schedule_cancelled", scheduled_release, by=by)
 
 

@@ -6,7 +6,7 @@ from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 
 from django.db import connection
-from django.db.models import Count
+from django.db.models import Count, QuerySet
 from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
@@ -131,12 +131,7 @@ def load(integration: Integration, environment: Environment, period: Period, all
     now_seconds = int(timezone.now().timestamp())
     last_start = datetime.fromtimestamp(now_seconds - now_seconds % period.step_seconds, UTC)
     starts = [last_start - step * age for age in reversed(range(period.length // step))]
-    points = HealthPoint.objects.filter(
-        integration=integration,
-        environment=environment,
-        step_seconds=period.step_seconds,
-        starts_at__range=(starts[0] - step, last_start),
-    )
+    points = _select_points(integration, environment, period).filter(starts_at__range=(starts[0] - step, last_start))
     points_by_start = {point.starts_at: point for point in points}
     values_by_time = {
         start: _compute_values(points_by_start.get(start), points_by_start.get(start - step), allowed_share)
@@ -147,15 +142,16 @@ def load(integration: Integration, environment: Environment, period: Period, all
 
 def list_measured(integration: Integration, environment: Environment, period: Period) -> set[str]:
     """Return the columns of health points that have a value in the period, without reading the points."""
-    points = HealthPoint.objects.filter(
-        integration=integration,
-        environment=environment,
-        step_seconds=period.step_seconds,
-        starts_at__gt=timezone.now() - period.length,
-    )
+    points = _select_points(integration, environment, period).filter(starts_at__gt=timezone.now() - period.length)
     columns = ("calls", "latency", "month_calls", "open_breakers", "consumer_lag", "dead_letters")
     counts = points.aggregate(**{f"{column}_count": Count(column) for column in columns})
     return {column for column in columns if counts[f"{column}_count"]}
+
+
+def _select_points(integration: Integration, environment: Environment, period: Period) -> QuerySet[HealthPoint]:
+    return HealthPoint.objects.filter(
+        integration=integration, environment=environment, step_seconds=period.step_seconds
+    )
 
 
 def _compute_values(point: HealthPoint | None, previous: HealthPoint | None, allowed_share: Decimal | None) -> Values:

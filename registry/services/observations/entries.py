@@ -16,7 +16,7 @@ from registry.services import locks
 from registry.services.audit import events
 from registry.services.notifications import notices
 from registry.services.observations.rows import upsert
-from registry.services.validation import MAX_REMARK_LENGTH, Validator
+from registry.services.validation import clean_remark
 from registry.support.errors import Conflict
 
 State = Observation.State
@@ -79,9 +79,7 @@ def accept(observation: Observation, *, days: int, reason: str, by: Person) -> N
     if observation.integration is None or observation.ended_at:
         raise Conflict("This entry is no longer listed.", "Reload the page.")
     permissions.require_writer(by, observation.integration)
-    validator = Validator()
-    reason = validator.clean_line("reason", reason, max_length=MAX_REMARK_LENGTH, required=bool(days))
-    validator.raise_if_invalid()
+    reason = clean_remark("reason", reason, required=bool(days))
     locks.lock_integration(observation.integration.pk)
     until = timezone.now() + timedelta(days=days)
     Observation.objects.filter(pk=observation.pk).update(accepted_until=until, accepted_because=f"{by.name}: {reason}")

@@ -36,7 +36,7 @@ from registry.services.live import releases, schedules
 from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.notifications import notices
 from registry.services.review import pending, submitting
-from registry.services.validation import Validator
+from registry.services.validation import clean_text
 from registry.support import signing
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
 
@@ -102,9 +102,7 @@ def carry_over(
 @transaction.atomic
 def request_changes(review: Review, *, by: Person, comment: str) -> Review:
     """Return the version to its author as a draft. Signatures given so far become void."""
-    validator = Validator()
-    comment = validator.clean_text("comment", comment)
-    validator.raise_if_invalid()
+    comment = clean_text("comment", comment)
     integration, revision, locked_review = locks.lock_review(review.pk)
     _require_open(locked_review)
     permissions.require_change_requester(by, locked_review)
@@ -118,9 +116,7 @@ def request_changes(review: Review, *, by: Person, comment: str) -> Review:
 @transaction.atomic
 def withdraw(review: Review, *, by: Person, reason: str) -> Review:
     """Withdraw the version from review to continue editing. Signatures given so far become void."""
-    validator = Validator()
-    reason = validator.clean_text("reason", reason)
-    validator.raise_if_invalid()
+    reason = clean_text("reason", reason)
     integration, revision, locked_review = locks.lock_review(review.pk)
     _require_open(locked_review)
     permissions.require_withdrawer(by, locked_review)
@@ -167,9 +163,7 @@ def restart(review: Review, *, by: Person, reason: str) -> Review:
     Signatures become void. Their signers can carry them over.
     """
     permissions.require_review_restarter(by)
-    validator = Validator()
-    reason = validator.clean_text("reason", reason, max_length=2_000)
-    validator.raise_if_invalid()
+    reason = clean_text("reason", reason, max_length=2_000)
     integration, revision, old_round = locks.lock_review(review.pk)
     _require_open(old_round)
     pending.send(revision, by=by)

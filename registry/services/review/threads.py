@@ -14,7 +14,7 @@ from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring.revisions import format_subject, parse
 from registry.services.notifications import notices
-from registry.services.validation import Validator
+from registry.services.validation import clean_text
 from registry.support.errors import Conflict, Invalid
 
 MISSING = object()
@@ -110,9 +110,7 @@ def require_sendable(revision: Revision, *, path: str, text: str, proposal: Any,
 
 
 def _validate_comment(revision: Revision, path: str, text: str, proposal: Any) -> str:
-    validator = Validator()
-    text = validator.clean_text("text", text, max_length=5_000, required=proposal is MISSING)
-    validator.raise_if_invalid()
+    text = clean_text("text", text, max_length=5_000, required=proposal is MISSING)
     if proposal is not MISSING:
         _require_valid_proposal(revision, path, proposal)
     return text
