@@ -80,8 +80,7 @@ class ListQuery:
         order = query.get("order", "")
         is_known = order.removeprefix("-") in listing.orders
         columns = listing.pick_columns(query.get("columns", "").split(","))
-        cursor = clean_param(query.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
-        return cls(listing, filters, order if is_known else "name", columns, cursor)
+        return cls(listing, filters, order if is_known else "name", columns, read_cursor(query))
 
     @property
     def field(self) -> str:
@@ -148,13 +147,7 @@ def apply_preferences(request: PageRequest, list_query: ListQuery, by: Person) -
     if not request.GET and default_query is not None:
         preferred = ListQuery.parse(list_query.listing, QueryDict(default_query))
     if "columns" not in request.GET and not preferred.column_names and columns:
-        preferred = ListQuery(
-            preferred.listing,
-            preferred.filters,
-            preferred.order,
-            list_query.listing.pick_columns(columns),
-            preferred.cursor,
-        )
+        preferred = replace(preferred, columns=list_query.listing.pick_columns(columns))
     if preferred.query == list_query.query:
         return None
     return f"{preferred.query}&{urlencode({'cursor': list_query.cursor})}" if list_query.cursor else preferred.query
@@ -171,6 +164,10 @@ def build_head_context(list_query: ListQuery, by: Person) -> dict[str, Any]:
 
 def clean_param(text: str, max_length: int = MAX_VALUE_LENGTH) -> str:
     return text.replace("\x00", "").strip()[:max_length]
+
+
+def read_cursor(query: QueryDict) -> str:
+    return clean_param(query.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
 
 
 def _describe_filter(name: str, value: str) -> str:

@@ -21,7 +21,7 @@ VIEWS = {"": "Personal"} | {name: labels.format_choice(name) for name in FILTER_
 
 def flows(request: PageRequest) -> HttpResponse:
     view, classifications = _parse_view(request)
-    cursor = listings.clean_param(request.GET.get("cursor", ""), max_length=listings.MAX_CURSOR_LENGTH)
+    cursor = listings.read_cursor(request.GET)
     page = paginate(data_flows.select_integrations(classifications), order="name", cursor=cursor)
     context = {
         "page": page,

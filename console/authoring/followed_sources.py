@@ -51,14 +51,8 @@ def follow(request: PageRequest, slug: str) -> HttpResponse:
     integration = subject.find(slug)
     by = get_user(request)
     permissions.require_writer(by, integration)
-    existing_source = next(
-        (
-            candidate
-            for candidate in integration.followed_sources.all()
-            if str(candidate.pk) == request.GET.get("source")
-        ),
-        None,
-    )
+    sources_by_key = {str(source.pk): source for source in integration.followed_sources.all()}
+    existing_source = sources_by_key.get(request.GET.get("source", ""))
     form = SourceForm(
         request.POST or None,
         initial=vars(existing_source) | {"only": ", ".join(existing_source.only)} if existing_source else None,

@@ -1,7 +1,6 @@
 """The list of all integrations, with search, filters, sorting, columns, saved views and pagination."""
 
 import functools
-from collections.abc import Sequence
 from typing import Any, get_args
 
 from django.http import HttpResponse
@@ -54,15 +53,11 @@ def _label_choices(values: tuple[str, ...]) -> list[Choice]:
     return [(value, labels.format_choice(value)) for value in values]
 
 
-def _list_state_choices(states: Any) -> Sequence[Choice]:
-    return list(states.choices)
-
-
 def _build_menus() -> list_pages.Menus:
     load_choices = functools.cache(lambda: choices.read("tags", "owners", "teams", "systems", limit=MAX_CHOICES + 1))
     return (
-        ("state", "State", lambda: _list_state_choices(Integration.State)),
-        ("revision_state", "Latest version", lambda: _list_state_choices(Revision.State)),
+        ("state", "State", lambda: Integration.State.choices),
+        ("revision_state", "Latest version", lambda: Revision.State.choices),
         ("type", "Type", lambda: _label_choices(get_args(IntegrationType))),
         ("criticality", "Criticality", lambda: _label_choices(get_args(Criticality))),
         ("findings", "Findings", lambda: [("error", "Errors"), ("warning", "Warnings"), ("none", "Neither")]),

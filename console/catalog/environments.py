@@ -8,7 +8,7 @@ from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 
 from console.current_user import get_user
-from console.listings import MAX_CURSOR_LENGTH, clean_param
+from console.listings import read_cursor
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Environment, Integration, Page, Release, count_capped, paginate
@@ -24,7 +24,7 @@ def environments(request: PageRequest) -> HttpResponse:
             served=count_capped(served, up_to=MAX_COUNT)
         )
     )
-    cursor = clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
+    cursor = read_cursor(request.GET)
     context = {
         "environments": all_environments,
         "counted_up_to": MAX_COUNT,
@@ -37,7 +37,7 @@ def environments(request: PageRequest) -> HttpResponse:
 def environment(request: PageRequest, slug: str) -> HttpResponse:
     env = get_object_or_404(Environment.objects.select_related("counter", "promoted_from"), slug=slug)
     show = "releases" if request.GET.get("show") == "releases" else "served"
-    cursor = clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
+    cursor = read_cursor(request.GET)
     context = {
         "environment": env,
         "show": show,
@@ -61,12 +61,9 @@ def _build_matrix(columns: Sequence[Environment], cursor: str) -> dict[str, Any]
 
 
 def _build_history(environment: Environment, cursor: str) -> dict[str, Any]:
-    releases = Release.objects.filter(environment=environment).defer("body")
-    rows = (
-        releases.with_actor()
-        .select_related("integration", "revision", "released_by")
-        .defer("body", "revision__document", "integration__search_text")
-    )
+    releases = Release.objects.filter(environment=environment).with_actor()
+    rows = releases.select_related("integration", "revision", "released_by")
+    rows = rows.defer("body", "revision__document", "integration__search_text")
     return {"page": paginate(rows, order="-id", cursor=cursor)}
 
 

@@ -123,13 +123,8 @@ class TeamForm(forms.Form):
     @staticmethod
     def build_initial(team: Team) -> dict[str, Any]:
         memberships = list(Membership.objects.filter(team=team))
-        return {
-            "name": team.name,
-            "slug": team.slug,
-            "contact": team.contact,
-            "is_platform": team.is_platform,
-            "is_privacy": team.is_privacy,
-            "is_security": team.is_security,
+        names = ("name", "slug", "contact", "is_platform", "is_privacy", "is_security")
+        return {name: getattr(team, name) for name in names} | {
             "leads": [membership.person_id for membership in memberships if membership.is_lead],
             "members": [membership.person_id for membership in memberships if not membership.is_lead],
         }

@@ -12,6 +12,7 @@ from console.catalog import landscape_health, landscape_selection
 from console.catalog import landscape_map as maps
 from console.catalog.landscape_observed import add_observed_lines
 from console.list_pages import Menu
+from console.listings import clean_param
 from console.requests import PageRequest
 from registry.design.record import labels
 from registry.design.record.overview import Criticality, IntegrationType
@@ -83,7 +84,7 @@ def _parse_filters(request: PageRequest) -> MapFilters:
 
 
 def _get_param(request: PageRequest, name: str) -> str:
-    return request.GET.get(name, "").replace("\x00", "").strip()[:MAX_LENGTH]
+    return clean_param(request.GET.get(name, ""), MAX_LENGTH)
 
 
 def _build_menus(filters: MapFilters) -> list[Menu]:

@@ -42,12 +42,8 @@ def cause(request: PageRequest, source: int, group: int) -> HttpResponse:
     letters: Any = DeadLetter.objects.filter(pk__in=_select_newest_per_state(letter_group)).select_related("source")
     newest = letters.annotate(**route.build_failure_annotations()).order_by("-died_at", "-pk").first()
     clause = route.find_clause(newest.failed_status, newest.failed_code) if newest else None
-    if newest:
-        content = _read_content(newest, by)
-        may_read = content is not None
-    else:
-        content = None
-        may_read = permissions.may_read_messages(by, letter_source.pk)
+    content = _read_content(newest, by) if newest else None
+    may_read = content is not None if newest else permissions.may_read_messages(by, letter_source.pk)
     quiet_for = timezone.now() - letter_group.last_at
     context = {
         "source": letter_source,

@@ -116,11 +116,8 @@ def edit(request: PageRequest, letter: int) -> HttpResponse:
     start = edits.start(
         dead_letter, base=edits.ORIGINAL if requested_base == "original" else parse_number(requested_base), by=by
     )
-    return render(
-        request,
-        EDIT_TEMPLATE,
-        _build_form_context(dead_letter, start, seen=start.newest.pk if start.newest else edits.ORIGINAL),
-    )
+    seen = start.newest.pk if start.newest else edits.ORIGINAL
+    return render(request, EDIT_TEMPLATE, _build_form_context(dead_letter, start, seen=seen))
 
 
 def _save_edit(request: PageRequest, dead_letter: DeadLetter, by: Person) -> HttpResponse:
@@ -143,13 +140,9 @@ def _save_edit(request: PageRequest, dead_letter: DeadLetter, by: Person) -> Htt
     except EditedMeanwhile as conflict:
         theirs = edits.start(dead_letter, base=conflict.newest.pk, by=by)
         rows = edit_diffs.build_rows(edits.compare_input(theirs, body, headers))
-        extra_context = {"clash": conflict, "theirs": theirs, "rows": rows, "problems": []}
-        context = (
-            _build_form_context(
-                dead_letter, edits.start(dead_letter, base=base, by=by), seen=conflict.newest.pk, posted=posted
-            )
-            | extra_context
-        )
+        start = edits.start(dead_letter, base=base, by=by)
+        context = _build_form_context(dead_letter, start, seen=conflict.newest.pk, posted=posted)
+        context |= {"clash": conflict, "theirs": theirs, "rows": rows, "problems": []}
         return render(request, EDIT_TEMPLATE, context, status=get_status(conflict))
     except DomainError as error:
         context = _build_form_context(dead_letter, edits.start(dead_letter, base=base, by=by), seen=seen, posted=posted)

@@ -23,7 +23,7 @@ from console.current_user import get_user
 from console.dead_letters import grouping, letter_filters, letters_export, statuses
 from console.dead_letters.letter_filters import LetterFilters
 from console.error_pages import get_status, list_problems, render_error
-from console.listings import MAX_CURSOR_LENGTH, clean_param
+from console.listings import read_cursor
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
@@ -99,7 +99,7 @@ def source(request: PageRequest, source: int) -> HttpResponse:
     """Show one source: how it is read, its number of messages, their causes, and its redrives."""
     by = get_user(request)
     letter_source = get_object_or_404(select_sources(), pk=source)
-    cursor = clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
+    cursor = read_cursor(request.GET)
     column = request.GET.get("by", "")
     is_by_time = request.GET.get("sort") == "latest"
     newest = DeadLetter.objects.filter(group=OuterRef("pk"), state=State.OPEN).order_by("-died_at", "-pk").values("pk")
@@ -155,7 +155,7 @@ def letter_list(request: PageRequest, source: int) -> HttpResponse:
         except DomainError as error:
             refusal = error
     filters = LetterFilters.from_query(request.GET, letter_source)
-    cursor = clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
+    cursor = read_cursor(request.GET)
     listing = _load_listing(letter_source, filters, by, cursor)
     group = None
     may_redrive = permissions.may_redrive(by)

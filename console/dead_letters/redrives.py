@@ -15,7 +15,7 @@ from django.views.decorators.http import require_http_methods
 from console.current_user import get_user
 from console.dead_letters import redrive_progress
 from console.error_pages import describe_error, get_status
-from console.listings import MAX_CURSOR_LENGTH, clean_param
+from console.listings import read_cursor
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
@@ -73,11 +73,10 @@ def all_redrives(request: PageRequest) -> HttpResponse:
     all_jobs = RedriveJob.objects.listing()
     waiting_for_me = list(all_jobs.waiting_for(by).order_by("requested_at", "pk")[:MAX_ACTIVE])
     active = all_jobs.under_way().exclude(pk__in=[job.pk for job in waiting_for_me])
-    cursor = clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
     context = {
         "to_second": waiting_for_me,
         "moving": active.order_by("-requested_at", "-pk")[:MAX_ACTIVE],
-        "page": paginate(all_jobs.ended(), order="-requested_at", cursor=cursor),
+        "page": paginate(all_jobs.ended(), order="-requested_at", cursor=read_cursor(request.GET)),
     }
     return render(request, "console/dead_letters/redrives/list.html", context)
 
@@ -134,12 +133,7 @@ def _build_status_context(request: PageRequest, job: RedriveJob, by: Person) -> 
         "show": show,
         "filter_label": labels.get(show, ""),
         "has_edited": awaits_approval and edited.exists(),
-        "page": paginate(
-            items,
-            order="position",
-            cursor=clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH),
-            size=ITEMS_PER_PAGE,
-        ),
+        "page": paginate(items, order="position", cursor=read_cursor(request.GET), size=ITEMS_PER_PAGE),
     }
 
 

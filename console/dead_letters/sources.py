@@ -1,6 +1,5 @@
 """The sources of an integration's dead letters: those defined, those its design proposes, and their settings."""
 
-from collections.abc import Sequence
 from dataclasses import dataclass
 
 from django.contrib import messages
@@ -164,12 +163,6 @@ def _list_mode_options(source: DeadLetterSource, posted: QueryDict) -> list[Mode
 
 def _list_proposals(integration: Integration) -> list[tuple[Environment, list[SourceProposal]]]:
     """Return the proposed sources by environment, without environments that have none."""
-    by_environment = [
-        (environment, designs.propose_sources(integration, environment))
-        for environment in _list_environments_with_brokers()
-    ]
+    environments = Environment.objects.filter(brokers__is_active=True).distinct()
+    by_environment = [(environment, designs.propose_sources(integration, environment)) for environment in environments]
     return [(environment, proposals) for environment, proposals in by_environment if proposals]
-
-
-def _list_environments_with_brokers() -> Sequence[Environment]:
-    return list(Environment.objects.filter(brokers__is_active=True).distinct())

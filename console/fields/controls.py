@@ -18,12 +18,33 @@ MAX_TABLE_COLUMNS = 7
 
 
 @dataclass(frozen=True, slots=True)
-class Control:
-    """A form field."""
+class Node:
+    """What controls, groups and lists have in common."""
 
     spec: Spec
     name: str
     pointer: str
+
+    @property
+    def id(self) -> str:
+        """The element's ID. Related elements add a suffix."""
+        return build_element_id(self.name)
+
+    @property
+    def label(self) -> str:
+        return self.spec.label
+
+    @property
+    def heading(self) -> str:
+        """The HTML element of a heading, one level lower for each part that the field is nested in."""
+        section, *steps = self.name.split(".")
+        return f"h{min(2 + len(steps) - _is_inline(section), 6)}"
+
+
+@dataclass(frozen=True, slots=True)
+class Control(Node):
+    """A form field."""
+
     text: str
     problem: Problem | None = None
     findings: tuple[Finding, ...] = ()
@@ -39,15 +60,6 @@ class Control:
     def is_stated(self) -> bool:
         """Whether the field has a value."""
         return bool(self.text.strip())
-
-    @property
-    def id(self) -> str:
-        """The element's ID. Related elements add a suffix."""
-        return build_element_id(self.name)
-
-    @property
-    def label(self) -> str:
-        return self.spec.label
 
     @property
     def kind(self) -> Kind:
@@ -101,12 +113,9 @@ class Control:
 
 
 @dataclass(frozen=True, slots=True)
-class Group:
+class Group(Node):
     """A group of related fields. As an item of a list, it has an index and can be moved."""
 
-    spec: Spec
-    name: str
-    pointer: str
     fields: tuple["Field", ...]
     findings: tuple[Finding, ...] = ()
     problem: Problem | None = None
@@ -118,10 +127,6 @@ class Group:
     act_focused: str = ""
     picture: Picture | None = None
     """The worst case, if the group is a contract's policy."""
-
-    @property
-    def id(self) -> str:
-        return build_element_id(self.name)
 
     @property
     def label(self) -> str:
@@ -205,11 +210,6 @@ class Group:
         return _get_worst_severity(self)
 
     @property
-    def heading(self) -> str:
-        """The HTML element of the heading."""
-        return _get_heading_tag(self.name)
-
-    @property
     def needs_attention(self) -> bool:
         """Whether the group contains an invalid value or an open comment."""
         return any(field.problem or getattr(field, "threads", ()) for field in walk(self))
@@ -246,25 +246,14 @@ class ListMessage:
 
 
 @dataclass(frozen=True, slots=True)
-class Items:
+class Items(Node):
     """A list of items, shown as a table if each item has only a few short fields, or else as blocks."""
 
-    spec: Spec
-    name: str
-    pointer: str
     items: tuple[Group, ...]
     findings: tuple[Finding, ...] = ()
     problem: Problem | None = None
     last_action: ListMessage | None = None
     add_focused: bool = False
-
-    @property
-    def id(self) -> str:
-        return build_element_id(self.name)
-
-    @property
-    def label(self) -> str:
-        return self.spec.label
 
     @property
     def one(self) -> str:
@@ -276,11 +265,6 @@ class Items:
     def worst(self) -> str:
         """The highest severity of its problems and findings."""
         return _get_worst_severity(self)
-
-    @property
-    def heading(self) -> str:
-        """The HTML element of the heading."""
-        return _get_heading_tag(self.name)
 
     @property
     def hiding_classes(self) -> str:
@@ -349,12 +333,6 @@ def _get_worst_severity(field: Field) -> str:
         return "error"
     severities = [finding.severity for node in descendants for finding in node.findings]
     return min(severities, key=list(Severity).index, default=Severity.HINT).value
-
-
-def _get_heading_tag(name: str) -> str:
-    """Return the HTML element of a heading, one level lower for each part that the field is nested in."""
-    section, *steps = name.split(".")
-    return f"h{min(2 + len(steps) - _is_inline(section), 6)}"
 
 
 def _is_inline(name: str) -> bool:

@@ -74,12 +74,7 @@ def find_focus(section: str, value: Any, pointer: str) -> str:
     """Return the field to focus for `pointer`, or the nearest one that can have the focus."""
     spec = get_section_spec(section)
     name = _find_nearest(pointer, dict(_walk_pointers(spec, value, section, section))) or section
-    for step in name.split(".")[1:]:
-        spec = (
-            replace(spec, kind="group")
-            if step.isdigit()
-            else next(child for child in get_specs(spec.inner) if child.name == step)
-        )
+    spec = _find_spec(spec, name)
     while spec.kind == "group":
         spec = get_specs(spec.inner)[0]
         name = f"{name}.{spec.name}"
@@ -92,13 +87,19 @@ def find_control(section: str, value: Any, pointer: str) -> tuple[Spec, str] | N
     name = dict(_walk_pointers(spec, value, section, section)).get(pointer)
     if name is None:
         return None
+    spec = _find_spec(spec, name)
+    return None if spec.kind in ("group", "items") else (spec, name)
+
+
+def _find_spec(spec: Spec, name: str) -> Spec:
+    """Descend from a section to the field with this name."""
     for step in name.split(".")[1:]:
         spec = (
             replace(spec, kind="group")
             if step.isdigit()
             else next(child for child in get_specs(spec.inner) if child.name == step)
         )
-    return None if spec.kind in ("group", "items") else (spec, name)
+    return spec
 
 
 def _build_control_name(location: tuple[int | str, ...]) -> str:

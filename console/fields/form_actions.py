@@ -1,6 +1,7 @@
 """Actions on the lists of a form: adding, copying, moving and deleting items."""
 
 from collections.abc import Callable, Mapping
+from copy import deepcopy
 from dataclasses import dataclass
 from typing import Any
 
@@ -146,7 +147,7 @@ def _fit_to_spec(spec: Spec, item: Mapping[str, Text]) -> dict[str, Text]:
 
 
 def _duplicate(spec: Spec, items: list[Text], name: str, index: int) -> ActionResult:
-    copy = _deep_copy(items[index])
+    copy = deepcopy(items[index])
     if isinstance(copy, dict) and spec.inner.KEY:
         copy[spec.inner.KEY] = ""
     items.insert(index + 1, {**copy, OPEN: "1"} if isinstance(copy, dict) else copy)
@@ -154,12 +155,6 @@ def _duplicate(spec: Spec, items: list[Text], name: str, index: int) -> ActionRe
     return ActionResult(
         name, focus, f"Duplicated. Give the copy its own {labels.format_field(spec.inner.KEY or 'values').lower()}."
     )
-
-
-def _deep_copy(text: Text) -> Text:
-    if isinstance(text, dict):
-        return {name: _deep_copy(child) for name, child in text.items()}
-    return [_deep_copy(child) for child in text] if isinstance(text, list) else text
 
 
 def _move_up(spec: Spec, items: list[Text], name: str, index: int) -> ActionResult:

@@ -104,14 +104,8 @@ def _build_alert_context(integration: Integration, selected: EnvironmentStatus |
     """Return the firing alerts, and the release that one in the shown environment followed."""
     firing = Alert.objects.firing().filter(integration=integration).select_related("environment", "integration")
     alerts = list(firing[:MAX_ALERTS])
-    alert = next(
-        (
-            candidate
-            for candidate in reversed(alerts)
-            if selected and candidate.environment_id == selected.environment.pk
-        ),
-        None,
-    )
+    own_alerts = [alert for alert in alerts if selected and alert.environment_id == selected.environment.pk]
+    alert = own_alerts[-1] if own_alerts else None
     suspicion = safeguard.find_suspicion(alert) if alert else None
     return {
         "alerts": alerts,

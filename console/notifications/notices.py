@@ -12,7 +12,7 @@ from django.views.decorators.http import require_POST, require_safe
 
 from console.action_rows import NEWS, ActionRow
 from console.current_user import get_user
-from console.listings import MAX_CURSOR_LENGTH, clean_param
+from console.listings import read_cursor
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.models import Notice, Person, paginate
@@ -39,8 +39,7 @@ def describe(notice: Notice) -> ActionRow:
 
 def build_history_context(request: PageRequest) -> dict[str, Any]:
     """Return the context for the inbox with all of the user's notices, newest first."""
-    cursor = clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
-    page = paginate(Notice.objects.filter(person=get_user(request)), order="-id", cursor=cursor)
+    page = paginate(Notice.objects.filter(person=get_user(request)), order="-id", cursor=read_cursor(request.GET))
     return {"shows_earlier": True, "page": page, "rows": [describe(notice) for notice in page.rows]}
 
 

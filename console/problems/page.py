@@ -12,7 +12,7 @@ from django.views.decorators.http import require_safe
 
 from console.action_rows import ActionRow
 from console.current_user import get_user
-from console.listings import MAX_CURSOR_LENGTH, clean_param
+from console.listings import clean_param, read_cursor
 from console.numbers import parse_number
 from console.problems import coverage, rows
 from console.requests import PageRequest
@@ -45,7 +45,7 @@ class Sources:
     def __init__(self, request: PageRequest, *, size: int) -> None:
         self.by = get_user(request)
         self.size = size
-        self.cursor = clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
+        self.cursor = read_cursor(request.GET)
         self.filters = {name: clean_param(request.GET.get(name, "")) for name in ("rule", "severity", "environment")}
 
     def read_outages(self) -> Results:

@@ -1,6 +1,7 @@
 """The form of an approval rule."""
 
 import re
+from collections.abc import Callable, Iterable
 from typing import Any, get_args
 
 from django import forms
@@ -37,6 +38,13 @@ class SlugListField(forms.CharField):
         return re.findall(r"[^,\s]+", super().clean(value).lower())
 
 
+def _build_checkboxes(label: str, values: Iterable[str], describe: Callable[[str], str], help_text: str) -> forms.Field:
+    choices = [(value, describe(value)) for value in values]
+    return forms.MultipleChoiceField(
+        choices=choices, required=False, widget=forms.CheckboxSelectMultiple, label=label, help_text=help_text
+    )
+
+
 class ApprovalRuleForm(forms.Form):
     """Conditions, and the number of signatures that a review needs from each role if they apply."""
 
@@ -47,44 +55,26 @@ class ApprovalRuleForm(forms.Form):
         initial=100,
         help_text="If several rules match, the one with the highest weight applies.",
     )
-    criticalities = forms.MultipleChoiceField(
-        choices=[(value, labels.format_choice(value)) for value in get_args(Criticality)],
-        required=False,
-        widget=forms.CheckboxSelectMultiple,
-        label="Criticality",
-        help_text="None selected: any.",
-    )
-    types = forms.MultipleChoiceField(
-        choices=[(value, labels.format_choice(value)) for value in get_args(IntegrationType)],
-        required=False,
-        widget=forms.CheckboxSelectMultiple,
-        label="Type",
-        help_text="None selected: any.",
-    )
+    criticalities = _build_checkboxes("Criticality", get_args(Criticality), labels.format_choice, "None selected: any.")
+    types = _build_checkboxes("Type", get_args(IntegrationType), labels.format_choice, "None selected: any.")
     systems = SlugListField(label="Systems", help_text="One of them is a party. Short names, with commas.")
     teams = SlugListField(label="Teams", help_text="One of them signs for a party. Short names, with commas.")
     tags = SlugListField(label="Tags", help_text="The integration has one of them.")
-    classifications = forms.MultipleChoiceField(
-        choices=[(value, labels.format_choice(value)) for value in FILTER_VALUES],
-        required=False,
-        widget=forms.CheckboxSelectMultiple,
-        label="Data classification",
-        help_text="A contract or an event has one of them. None selected: any.",
+    classifications = _build_checkboxes(
+        "Data classification",
+        FILTER_VALUES,
+        labels.format_choice,
+        "A contract or an event has one of them. None selected: any.",
     )
     has_external_party = forms.BooleanField(required=False, label="Only if a party is another company's system")
-    touches = forms.MultipleChoiceField(
-        choices=[(section, labels.format_field(section)) for section in SECTIONS],
-        required=False,
-        widget=forms.CheckboxSelectMultiple,
-        label="The change affects one of",
-        help_text="None selected: any section.",
+    touches = _build_checkboxes(
+        "The change affects one of", SECTIONS, labels.format_field, "None selected: any section."
     )
-    within = forms.MultipleChoiceField(
-        choices=[(section, labels.format_field(section)) for section in SECTIONS],
-        required=False,
-        widget=forms.CheckboxSelectMultiple,
-        label="The change affects only",
-        help_text="None selected: no limit. For rules that ask less of small changes.",
+    within = _build_checkboxes(
+        "The change affects only",
+        SECTIONS,
+        labels.format_field,
+        "None selected: no limit. For rules that ask less of small changes.",
     )
     threads_block = forms.BooleanField(
         required=False,

@@ -11,7 +11,7 @@ from django.views.decorators.http import require_POST
 from console import form_pages
 from console.current_user import get_user
 from console.form_pages import FormData
-from console.listings import MAX_CURSOR_LENGTH, clean_param
+from console.listings import read_cursor
 from console.requests import PageRequest
 from console.set_up.forms import OrganisationForm, SetUpForm
 from console.uploads import read_upload
@@ -70,7 +70,7 @@ def edit(request: PageRequest) -> HttpResponse:
             "may_manage": may_manage,
             "needs_set_up": needs_set_up,
             "fields": CustomField.objects.all(),
-            "page": _paginate_tags(clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)),
+            "page": _paginate_tags(read_cursor(request.GET)),
             "counted_up_to": MAX_COUNT,
         }
 

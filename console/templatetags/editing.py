@@ -9,22 +9,13 @@ from django import template
 from django.urls import reverse
 from django.utils.safestring import SafeString
 
-from console.fields import Control, Group, html
+from console.fields import Control, html
 from registry.formats.importers.base import Note
 from registry.models import Integration, Upload
 
 register = template.Library()
-
-
-@register.simple_tag
-def control(field: Control) -> SafeString:
-    """Render a field of the editor with its label, help, problems and findings."""
-    return html.render_control(field)
-
-
-@register.simple_tag
-def fold_head(group: Group, *, is_update: bool = False) -> SafeString:
-    return html.render_fold_head(group, is_update=is_update)
+register.simple_tag(html.render_control, name="control")
+register.simple_tag(html.render_fold_head, name="fold_head")
 
 
 @register.simple_tag
