@@ -5,6 +5,7 @@ from typing import Any
 from django.http import Http404
 from django.shortcuts import get_object_or_404
 from rest_framework.permissions import BasePermission
+from rest_framework.request import Request
 from rest_framework.response import Response
 from rest_framework.views import APIView
 
@@ -22,6 +23,12 @@ class Endpoint(APIView):
     metadata_class = None
     saves_nothing = False
     """Whether read-only tokens may POST to it."""
+
+    def finalize_response(self, request: Request, response: Any, *args: Any, **kwargs: Any) -> Response:
+        """A method returns its shape, unless it sets the status or headers."""
+        if isinstance(response, shapes.Shape):
+            response = build_json_response(response)
+        return super().finalize_response(request, response, *args, **kwargs)
 
 
 def build_json_response(shape: shapes.Shape, *, status: int = 200, headers: dict[str, str] | None = None) -> Response:
@@ -45,7 +52,8 @@ def get_revision(slug: str, version: str) -> Revision:
     elif version == "draft":
         lookup = {"integration__slug": slug, "state__in": ("draft", "in_review")}
     else:
-        lookup = {"integration__slug": slug, **parse_version(version)}
+        major, minor = map(int, version.split("."))
+        lookup = {"integration__slug": slug, "major": major, "minor": minor}
     row = Revision.objects.select_related("integration").filter(**lookup).first()
     if row is None:
         raise Http404
@@ -60,8 +68,3 @@ def get_version(integration: Integration, name: str) -> Version:
     if version is None:
         raise Http404
     return version
-
-
-def parse_version(version: str) -> dict[str, Any]:
-    major, _, minor = version.partition(".")
-    return {"major": int(major), "minor": int(minor)}

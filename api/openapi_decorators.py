@@ -12,38 +12,30 @@ from api.problems import KINDS, MEDIA_TYPE
 Endpoint = TypeVar("Endpoint", bound=Callable[..., Any])
 Responses = dict[Any, Any]
 
-ETAG = OpenApiParameter(
-    "ETag",
-    str,
-    OpenApiParameter.HEADER,
-    response=[200],
-    description="Identifies this representation. Send it back in If-None-Match or If-Match.",
-)
-IF_NONE_MATCH = OpenApiParameter(
-    "If-None-Match", str, OpenApiParameter.HEADER, description="Returns 304 if one of these ETags is current."
-)
-IF_MATCH = OpenApiParameter(
-    "If-Match",
-    str,
-    OpenApiParameter.HEADER,
-    required=False,
-    description="The ETag of the version you changed. Without it the response is 428; with an"
-    " outdated one 412 and the current document.",
-)
-
-
-PAGING_HELP = {
-    "cursor": "A place in the list, as given in `next` and `previous`.",
-    "size": "How many items a page has, from 1 to 200. Default: 50.",
-}
-"""The query parameters of all paginated lists."""
-
 
 def query_parameter(name: str, description: str, choices: tuple[str, ...] = ()) -> OpenApiParameter:
     return OpenApiParameter(name, str, OpenApiParameter.QUERY, description=description, enum=choices or None)
 
 
-PAGING_PARAMETERS = tuple(query_parameter(name, text) for name, text in PAGING_HELP.items())
+def request_header(name: str, description: str) -> OpenApiParameter:
+    return OpenApiParameter(name, str, OpenApiParameter.HEADER, description=description)
+
+
+def response_header(name: str, description: str, statuses: tuple[int, ...] = (200,)) -> OpenApiParameter:
+    return OpenApiParameter(name, str, OpenApiParameter.HEADER, response=list(statuses), description=description)
+
+
+ETAG = response_header("ETag", "Identifies this representation. Send it back in If-None-Match or If-Match.")
+IF_NONE_MATCH = request_header("If-None-Match", "Returns 304 if one of these ETags is current.")
+IF_MATCH = request_header(
+    "If-Match",
+    "The ETag of the version you changed. Without it the response is 428; with an outdated one 412 and the current"
+    " document.",
+)
+PAGING_PARAMETERS = (
+    query_parameter("cursor", "A place in the list, as given in `next` and `previous`."),
+    query_parameter("size", "How many items a page has, from 1 to 200. Default: 50."),
+)
 
 
 def describe(
@@ -66,7 +58,7 @@ def describe(
         problems += ("stale", "if-match-needed")
     responses: Responses = {status: OpenApiResponse(description="Done.")}
     if response_type:
-        summary = _get_summary(response_type)
+        summary = (response_type.__doc__ or response_type.__name__).splitlines()[0]
         responses = {(status, media): OpenApiResponse(response_type, summary) for media in media_types}
     if not_modified:
         responses[304] = OpenApiResponse(description="Not modified.")
@@ -74,7 +66,3 @@ def describe(
         kind = KINDS[name]
         responses[(kind.status, MEDIA_TYPE)] = OpenApiResponse(shapes.Problem, kind.title)
     return extend_schema(request=request, responses=responses, parameters=list(parameters), **kwargs)
-
-
-def _get_summary(response_type: type[BaseModel]) -> str:
-    return (response_type.__doc__ or response_type.__name__).splitlines()[0]

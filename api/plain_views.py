@@ -15,7 +15,7 @@ from api.auth import TokenAuthentication
 from api.converters import PATH_TYPES
 from api.live import shapes as live_shapes
 from api.live.access import MAX_WAIT_S
-from api.openapi_decorators import ETAG, IF_NONE_MATCH, describe
+from api.openapi_decorators import ETAG, IF_NONE_MATCH, describe, query_parameter, request_header, response_header
 from api.problems import KINDS, MEDIA_TYPE
 from registry.formats.dialects import DIALECTS
 
@@ -29,16 +29,12 @@ DIALECT = OpenApiParameter(
     enum=[dialect.name for dialect in DIALECTS],
     description="The library or proxy.",
 )
-CONTRACT = OpenApiParameter("contract", str, OpenApiParameter.QUERY, description="Only this contract.")
-LINK = OpenApiParameter(
-    "Link", str, OpenApiParameter.HEADER, response=[200], description="A link to the list of differences."
-)
-CACHE_CONTROL = OpenApiParameter(
+CONTRACT = query_parameter("contract", "Only this contract.")
+LINK = response_header("Link", "A link to the list of differences.")
+CACHE_CONTROL = response_header(
     "Cache-Control",
-    str,
-    OpenApiParameter.HEADER,
-    response=[200, 304],
-    description="Request it before each use. While the registry is down, keep using the last response for up to a day.",
+    "Request it before each use. While the registry is down, keep using the last response for up to a day.",
+    (200, 304),
 )
 AFTER = OpenApiParameter(
     "after", int, OpenApiParameter.QUERY, description="The release you have. The response is a newer one, or 304."
@@ -49,26 +45,11 @@ WAIT = OpenApiParameter(
     OpenApiParameter.QUERY,
     description="How many seconds to wait for a newer one before answering 304.",
 )
-KEY_ID = OpenApiParameter(
-    "X-Settings-Key-Id",
-    str,
-    OpenApiParameter.HEADER,
-    response=[200],
-    description="The ID of the key that signed the body. `/api/v1/keys` has the public key.",
+KEY_ID = response_header(
+    "X-Settings-Key-Id", "The ID of the key that signed the body. `/api/v1/keys` has the public key."
 )
-SIGNATURE = OpenApiParameter(
-    "X-Settings-Signature",
-    str,
-    OpenApiParameter.HEADER,
-    response=[200],
-    description="The Ed25519 signature of the body's exact bytes, in base64.",
-)
-LAST_EVENT_ID = OpenApiParameter(
-    "Last-Event-ID",
-    str,
-    OpenApiParameter.HEADER,
-    description="The last event ID you received. Newer releases are sent first.",
-)
+SIGNATURE = response_header("X-Settings-Signature", "The Ed25519 signature of the body's exact bytes, in base64.")
+LAST_EVENT_ID = request_header("Last-Event-ID", "The last event ID you received. Newer releases are sent first.")
 READ_PARAMETERS = (AFTER, WAIT, IF_NONE_MATCH, ETAG, CACHE_CONTROL)
 ERROR_RESPONSES = {
     (KINDS[name].status, MEDIA_TYPE): OpenApiResponse(shapes.Problem, KINDS[name].title)

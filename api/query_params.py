@@ -1,9 +1,10 @@
 """Query parameters, and the pages of lists."""
 
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import Any, TypeVar
 from urllib.parse import urlencode
 
+from drf_spectacular.utils import OpenApiParameter
 from rest_framework.request import Request
 
 from api.problems import ApiError
@@ -27,6 +28,10 @@ def parse(request: Request, choices: Mapping[str, Collection[str]]) -> dict[str,
     if problems:
         raise ApiError("invalid", "The query asks for something that does not exist.", errors=problems)
     return {name: params.get(name, "") for name in choices}
+
+
+def to_choices(parameters: Iterable[OpenApiParameter]) -> Choices:
+    return {parameter.name: tuple(parameter.enum or ()) for parameter in parameters}
 
 
 def parse_size(text: str, *, default: int, limit: int) -> int:

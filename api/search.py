@@ -1,11 +1,10 @@
 """Search over all contents of the registry."""
 
 from rest_framework.request import Request
-from rest_framework.response import Response
 
 from api import query_params, shapes
 from api.auth import get_person
-from api.endpoints import Endpoint, build_integration_url, build_json_response
+from api.endpoints import Endpoint, build_integration_url
 from api.openapi_decorators import describe, query_parameter
 from registry.models import Revision
 from registry.search import finder, question
@@ -25,7 +24,7 @@ class Search(Endpoint):
     """Search."""
 
     @describe(shapes.SearchAnswer, "invalid", parameters=PARAMETERS, operation_id="search")
-    def get(self, request: Request) -> Response:
+    def get(self, request: Request) -> shapes.SearchAnswer:
         """Search integrations and their latest documents, the catalog, people, versions, releases and the audit log.
 
         `q` never causes an error. Filters that were not recognized are listed in `problems`.
@@ -33,19 +32,15 @@ class Search(Endpoint):
         params = query_params.parse(request, {"q": (), "size": ()})
         size = query_params.parse_size(params["size"], default=finder.PER_KIND, limit=finder.MAX_OF_ONE_KIND)
         results = finder.find(question.parse(params["q"]), by=get_person(request), per_kind=size)
-        return build_json_response(
-            shapes.SearchAnswer(
-                groups=[shapes.Hits.model_validate(_serialize_group(group)) for group in results.groups],
-                instead={word: list(near) for word, near in results.instead.items()},
-                problems=list(results.question.problems),
-                took_too_long=results.took_too_long,
-            )
+        return shapes.SearchAnswer(
+            groups=[
+                shapes.Hits.from_attributes(group, items=list(map(_serialize_hit, group.hits)))
+                for group in results.groups
+            ],
+            instead={word: list(near) for word, near in results.instead.items()},
+            problems=list(results.question.problems),
+            took_too_long=results.took_too_long,
         )
-
-
-def _serialize_group(group: finder.Group) -> dict[str, object]:
-    items = [_serialize_hit(hit) for hit in group.hits]
-    return {"kind": group.kind, "count": group.count, "is_bounded": group.is_bounded, "items": items}
 
 
 def _serialize_hit(hit: finder.Hit) -> shapes.Hit:

@@ -9,7 +9,6 @@ from django.shortcuts import get_object_or_404
 from drf_spectacular.types import OpenApiTypes
 from pydantic import Field, RootModel
 from rest_framework.request import Request
-from rest_framework.response import Response
 
 from api import query_params
 from api.auth import get_person
@@ -17,7 +16,7 @@ from api.authoring import imports
 from api.authoring.exports import FormatFromPath
 from api.authoring.record_responses import serialize_effects
 from api.authoring.shapes import Effect
-from api.endpoints import Endpoint, build_integration_url, build_json_response, get_integration, get_version
+from api.endpoints import Endpoint, build_integration_url, get_integration, get_version
 from api.openapi_decorators import describe, query_parameter
 from api.shapes import Shape
 from registry.access import permissions
@@ -97,11 +96,9 @@ class DescriptionList(Endpoint):
     """API descriptions of an integration."""
 
     @describe(ApiDescriptions, "not-found", "invalid", parameters=(VERSION,), operation_id="list_descriptions")
-    def get(self, request: Request, slug: str) -> Response:
+    def get(self, request: Request, slug: str) -> ApiDescriptions:
         """List the API descriptions of a version."""
-        return build_json_response(
-            _serialize_descriptions(_get_revision(slug, query_params.parse(request, {"version": ()})["version"]))
-        )
+        return _serialize_descriptions(_get_revision(slug, query_params.parse(request, {"version": ()})["version"]))
 
     @describe(
         DescriptionUpdate,
@@ -121,7 +118,7 @@ class DescriptionList(Endpoint):
         ),
         operation_id="update_description",
     )
-    def post(self, request: Request, slug: str) -> Response:
+    def post(self, request: Request, slug: str) -> DescriptionUpdate:
         """Send an API description as a file or zip archive. If it has changed, the change is saved to a draft."""
         by = get_person(request)
         owner = get_integration(slug)
@@ -136,10 +133,8 @@ class DescriptionList(Endpoint):
         )
         incoming = description_updates.read(owner, folder, selection)
         draft = description_updates.apply(owner, incoming, by=by, force=params["force"] == "true")
-        return build_json_response(
-            DescriptionUpdate(
-                **dict(_serialize_descriptions(draft or _get_revision(slug, ""))), changed=draft is not None
-            )
+        return DescriptionUpdate(
+            **dict(_serialize_descriptions(draft or _get_revision(slug, ""))), changed=draft is not None
         )
 
 
@@ -209,9 +204,4 @@ def _serialize_descriptions(revision: Revision) -> ApiDescriptions:
 
 
 def _serialize_consumer(consumer: consumers.Consumer) -> AffectedConsumer:
-    return AffectedConsumer(
-        integration=consumer.slug or None,
-        teams=list(consumer.teams),
-        verdict=consumer.verdict,
-        uses=list(consumer.uses),
-    )
+    return AffectedConsumer.from_attributes(consumer, integration=consumer.slug or None)

@@ -6,11 +6,10 @@ from typing import Literal
 from django.shortcuts import get_object_or_404
 from pydantic import Field
 from rest_framework.request import Request
-from rest_framework.response import Response
 
 from api import bodies
 from api.auth import get_person
-from api.endpoints import Endpoint, build_json_response, get_integration
+from api.endpoints import Endpoint, get_integration
 from api.openapi_decorators import describe
 from api.shapes import Shape, Text
 from registry.access import permissions
@@ -64,15 +63,10 @@ class FollowedSourceList(Endpoint):
     """Sources of an integration."""
 
     @describe(FollowedSources, "not-found", operation_id="list_followed_sources")
-    def get(self, request: Request, slug: str) -> Response:
+    def get(self, request: Request, slug: str) -> FollowedSources:
         """List the sources that an integration follows."""
-        return build_json_response(
-            FollowedSources(
-                items=[
-                    FollowedSource.from_attributes(source) for source in get_integration(slug).followed_sources.all()
-                ]
-            )
-        )
+        sources = get_integration(slug).followed_sources.all()
+        return FollowedSources(items=[FollowedSource.from_attributes(source) for source in sources])
 
     @describe(
         FollowedSource,
@@ -81,7 +75,7 @@ class FollowedSourceList(Endpoint):
         request=NewFollowedSource,
         operation_id="follow_source",
     )
-    def post(self, request: Request, slug: str) -> Response:
+    def post(self, request: Request, slug: str) -> FollowedSource:
         """Read a source and follow it. If the address is already followed, its settings and credential are replaced."""
         by = get_person(request)
         owner = get_integration(slug)
@@ -91,27 +85,25 @@ class FollowedSourceList(Endpoint):
         source = followed_sources.follow(
             owner, url=body.url, credential=body.credential, schedule=body.schedule, selection=selection, by=by
         )
-        return build_json_response(FollowedSource.from_attributes(source))
+        return FollowedSource.from_attributes(source)
 
 
 class FollowedSourceDetail(Endpoint):
     """A source."""
 
     @describe(FollowedSource, "not-found", operation_id="unfollow_source")
-    def delete(self, request: Request, slug: str, key: int) -> Response:
+    def delete(self, request: Request, slug: str, key: int) -> FollowedSource:
         """Stop following a source. What was imported from it stays."""
         source = get_object_or_404(get_integration(slug).followed_sources, pk=key)
         followed_sources.unfollow(source, by=get_person(request))
-        return build_json_response(FollowedSource.from_attributes(source))
+        return FollowedSource.from_attributes(source)
 
 
 class ReadFollowedSource(Endpoint):
     """Read a source."""
 
     @describe(FollowedSource, "not-found", operation_id="read_source")
-    def post(self, request: Request, slug: str, key: int) -> Response:
+    def post(self, request: Request, slug: str, key: int) -> FollowedSource:
         """Read a source now. A change is saved to a draft. The request has no body."""
         source = get_object_or_404(get_integration(slug).followed_sources, pk=key)
-        return build_json_response(
-            FollowedSource.from_attributes(followed_sources.read_now(source, by=get_person(request)))
-        )
+        return FollowedSource.from_attributes(followed_sources.read_now(source, by=get_person(request)))

@@ -5,11 +5,10 @@ from base64 import b64encode
 from django.http import HttpRequest
 from drf_spectacular.types import OpenApiTypes
 from rest_framework.request import Request
-from rest_framework.response import Response
 
 from api import bodies, query_params
 from api.authoring import shapes
-from api.endpoints import Endpoint, build_json_response
+from api.endpoints import Endpoint
 from api.openapi_decorators import describe, query_parameter
 from api.problems import ApiError
 from registry.formats.importers import IMPORTERS, MAX_FILE_SIZE, ImportOptions, Note
@@ -48,7 +47,7 @@ class Import(Endpoint):
         parameters=PARAMETERS,
         operation_id="import_file",
     )
-    def post(self, request: Request) -> Response:
+    def post(self, request: Request) -> shapes.ImportedFile:
         """Convert a file to a design record, and report line by line what was read and what was left out. Nothing is
         saved.
 
@@ -64,17 +63,13 @@ class Import(Endpoint):
             )
         except Invalid as error:
             raise ApiError("malformed", "The file cannot be read.", errors=error.problems) from None
-        return build_json_response(
-            shapes.ImportedFile(
-                format=imported.format,
-                title=imported.title,
-                sha256=uploads.compute_digest(content),
-                document=imported.document,
-                understood=[serialize_note(note) for note in imported.understood],
-                left_out=[serialize_note(note) for note in imported.left_out],
-                groups=[shapes.ImportGroup(name=group.name, count=group.count) for group in imported.groups],
-                attachments={digest: b64encode(file).decode() for digest, file in imported.attachments.items()},
-            )
+        return shapes.ImportedFile.from_attributes(
+            imported,
+            sha256=uploads.compute_digest(content),
+            understood=[serialize_note(note) for note in imported.understood],
+            left_out=[serialize_note(note) for note in imported.left_out],
+            groups=[shapes.ImportGroup.from_attributes(group) for group in imported.groups],
+            attachments={digest: b64encode(file).decode() for digest, file in imported.attachments.items()},
         )
 
 

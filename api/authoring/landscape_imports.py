@@ -4,12 +4,11 @@ from dataclasses import asdict
 
 from drf_spectacular.types import OpenApiTypes
 from rest_framework.request import Request
-from rest_framework.response import Response
 
 from api import bodies, query_params
 from api.auth import get_person
 from api.authoring import imports
-from api.endpoints import Endpoint, build_json_response
+from api.endpoints import Endpoint
 from api.openapi_decorators import describe, query_parameter
 from api.shapes import Shape
 from registry.access import permissions
@@ -55,7 +54,7 @@ class LandscapeImport(Endpoint):
         parameters=(imports.FILENAME, query_parameter("apply", "Whether to save the result. Default: false", BOOLEANS)),
         operation_id="import_landscape",
     )
-    def post(self, request: Request) -> Response:
+    def post(self, request: Request) -> ImportedLandscape:
         """Read a CSV file, an Excel workbook, a Backstage catalog or a zip archive of these, and create what is new."""
         by = get_person(request)
         permissions.require_landscape_importer(by)
@@ -69,8 +68,6 @@ class LandscapeImport(Endpoint):
             [LandscapeItem(**asdict(entry)) for entry in items]
             for items in (plan.teams, plan.systems, plan.integrations)
         )
-        return build_json_response(
-            ImportedLandscape(
-                applied=applied, teams=teams, systems=systems, integrations=integrations, notes=plan.notes
-            )
+        return ImportedLandscape(
+            applied=applied, teams=teams, systems=systems, integrations=integrations, notes=plan.notes
         )

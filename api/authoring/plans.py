@@ -179,11 +179,11 @@ class Plan(Endpoint):
     saves_nothing = True
 
     @describe(RecordPlan, *PROBLEMS, request=RecordFiles, operation_id="plan_records")
-    def post(self, request: Request) -> Response:
+    def post(self, request: Request) -> RecordPlan:
         """Check design records and configuration, and compare them with the registry. Nothing is saved."""
         body = bodies.parse_body(request, RecordFiles, max_size=MAX_BODY_SIZE)
         plan, steps = folders.build_plan(_build_folder(body), by=get_person(request))
-        return build_json_response(_serialize_plan(plan, steps, is_applied=False))
+        return _serialize_plan(plan, steps, is_applied=False)
 
 
 class Apply(Endpoint):
@@ -217,13 +217,9 @@ def _build_folder(body: RecordFiles) -> folders.Folder:
 
 def _serialize_plan(plan: configuration_plans.Plan, steps: list[plans.Step], *, is_applied: bool) -> RecordPlan:
     changes = [
-        ConfigurationChange(
-            subject=change.subject,
+        ConfigurationChange.from_attributes(
+            change,
             list=change.resource.name,
-            key=list(change.key),
-            action=change.action,
-            before=change.before,
-            after=change.after,
             note=change.delay,
             issues_secret=bool(change.secret),
             secret=change.secret if is_applied else "",
@@ -239,15 +235,8 @@ def _serialize_plan(plan: configuration_plans.Plan, steps: list[plans.Step], *, 
 
 def _serialize_step(step: plans.Step) -> PlanStep:
     findings = [
-        FileFinding(
-            line=line,
-            code=finding.code,
-            severity=finding.severity.value,
-            path=finding.path,
-            message=finding.message,
-            fix=finding.fix,
-            is_checklist=finding.is_checklist,
-            justification=step.justifications.get(finding.key, ""),
+        FileFinding.from_attributes(
+            finding, line=line, severity=finding.severity.value, justification=step.justifications.get(finding.key, "")
         )
         for line, finding in step.findings
     ]

@@ -47,15 +47,12 @@ def serialize_difference(
     old: Version | None, after: DesignRecord, number: str, verdict: verdicts.Verdict
 ) -> record_shapes.Difference:
     before = old.record if old else None
-    changes = compare(before, after)
     change_data = [
-        {name: getattr(change, name) for name in record_shapes.FieldChange.model_fields if name != "breaking"}
-        | {"breaking": verdict.get_for_change(change) == "breaking"}
-        for change in changes
+        record_shapes.FieldChange.from_attributes(change, breaking=verdict.get_for_change(change) == "breaking")
+        for change in compare(before, after)
     ]
     consequences = [
-        {name: getattr(consequence, name) for name in record_shapes.Consequence.model_fields if name != "sentence"}
-        | {"sentence": str(consequence)}
+        record_shapes.Consequence.from_attributes(consequence, sentence=str(consequence))
         for consequence in assess(before, after, verdict.definition_effects)
     ]
     return record_shapes.Difference.model_validate(
@@ -77,25 +74,10 @@ def serialize_effects(effects: list[Effect]) -> list[record_shapes.Effect]:
 
 
 def serialize_review(row: Review) -> record_shapes.Review:
-    return record_shapes.Review.model_validate(
-        {
-            "version": row.version,
-            "round": row.round,
-            "state": row.state,
-            "content_hash": row.content_hash,
-            "change_note": row.change_note,
-            "findings": scoping.redact_stored(row.findings),
-            "justifications": row.justifications,
-            "dispute": row.dispute,
-            "submitted_by": row.submitted_by.username,
-            "submitted_at": row.submitted_at,
-            "due_at": row.due_at,
-            "ended_at": row.ended_at,
-            "ended_by": row.ended_by and row.ended_by.username,
-            "outcome_note": row.outcome_note,
-            "sign_offs": [
-                {name: getattr(sign_off, name) for name in record_shapes.Signature.model_fields}
-                for sign_off in row.sign_offs.all()
-            ],
-        }
+    return record_shapes.Review.from_attributes(
+        row,
+        findings=scoping.redact_stored(row.findings),
+        submitted_by=row.submitted_by.username,
+        ended_by=row.ended_by and row.ended_by.username,
+        sign_offs=[record_shapes.Signature.from_attributes(sign_off) for sign_off in row.sign_offs.all()],
     )

@@ -1,9 +1,7 @@
 """Integrations and their versions: read, save, check, compare and submit."""
 
 from dataclasses import asdict
-from typing import TypeVar
 
-from django.db.models import QuerySet
 from django.http import Http404, HttpResponse
 from django.http.response import HttpResponseBase
 from rest_framework.request import Request
@@ -26,9 +24,8 @@ from api.endpoints import (
     get_revision,
     get_version,
 )
-from api.openapi_decorators import ETAG, IF_MATCH, IF_NONE_MATCH, PAGING_HELP, describe, query_parameter
+from api.openapi_decorators import ETAG, IF_MATCH, IF_NONE_MATCH, PAGING_PARAMETERS, describe, query_parameter
 from api.problems import ApiError
-from api.query_params import Choices
 from registry.access import permissions
 from registry.design.record import DesignRecord
 from registry.design.record.upgrades import upgrade
@@ -43,41 +40,33 @@ ORDERS = {
     "created": "created_at",
     "updated": "updated_at",
 }
-FILTERS: Choices = {
-    "q": (),
-    "state": tuple(Integration.State.values),
-    "revision_state": tuple(Revision.State.values),
-    "type": ("synchronous", "asynchronous", "bidirectional", "file_based"),
-    "criticality": ("critical", "high", "medium", "low"),
-    "findings": ("error", "warning", "none"),
-    "finding": (),
-    "tag": (),
-    "custom_field": (),
-    "owner": (),
-    "team": (),
-    "system": (),
-    "role": ("consumer", "provider"),
-    "order": tuple(f"{sign}{name}" for name in ORDERS for sign in ("", "-")),
-    **query_params.PAGING,
-}
-FILTER_HELP = {
-    "q": "Words that must all occur in the name, purpose, systems, contracts, events or topics.",
-    "state": "The integration's state.",
-    "revision_state": "The state of its latest version.",
-    "type": "The type of its latest version.",
-    "criticality": "The criticality of its latest version.",
-    "findings": "The most severe rule finding, or `none` for neither errors nor warnings.",
-    "finding": "The code of a rule with a finding.",
-    "tag": "One of its tags.",
-    "custom_field": "The slug of a custom field and its value, such as `cost-centre:4711`.",
-    "owner": f"The username of its owner; `{NOBODY}` for those without one.",
-    "team": "The slug of a team that is a party.",
-    "system": "The slug of a system that is a party.",
-    "role": "The role of `team` and `system`. Default: any",
-    "order": "The sort order; a minus reverses it. Default: `name`",
-    **PAGING_HELP,
-}
-FILTER_PARAMETERS = tuple(query_parameter(name, FILTER_HELP[name], FILTERS[name]) for name in FILTERS)
+FILTER_PARAMETERS = (
+    query_parameter("q", "Words that must all occur in the name, purpose, systems, contracts, events or topics."),
+    query_parameter("state", "The integration's state.", tuple(Integration.State.values)),
+    query_parameter("revision_state", "The state of its latest version.", tuple(Revision.State.values)),
+    query_parameter(
+        "type", "The type of its latest version.", ("synchronous", "asynchronous", "bidirectional", "file_based")
+    ),
+    query_parameter("criticality", "The criticality of its latest version.", ("critical", "high", "medium", "low")),
+    query_parameter(
+        "findings",
+        "The most severe rule finding, or `none` for neither errors nor warnings.",
+        ("error", "warning", "none"),
+    ),
+    query_parameter("finding", "The code of a rule with a finding."),
+    query_parameter("tag", "One of its tags."),
+    query_parameter("custom_field", "The slug of a custom field and its value, such as `cost-centre:4711`."),
+    query_parameter("owner", f"The username of its owner; `{NOBODY}` for those without one."),
+    query_parameter("team", "The slug of a team that is a party."),
+    query_parameter("system", "The slug of a system that is a party."),
+    query_parameter("role", "The role of `team` and `system`. Default: any", ("consumer", "provider")),
+    query_parameter(
+        "order",
+        "The sort order; a minus reverses it. Default: `name`",
+        tuple(f"{sign}{name}" for name in ORDERS for sign in ("", "-")),
+    ),
+    *PAGING_PARAMETERS,
+)
 DOCUMENT_TYPES = ("application/json", "application/yaml")
 
 
@@ -85,9 +74,9 @@ class IntegrationList(Endpoint):
     """Integrations."""
 
     @describe(record_shapes.IntegrationPage, "invalid", parameters=FILTER_PARAMETERS, operation_id="list_integrations")
-    def get(self, request: Request) -> Response:
+    def get(self, request: Request) -> record_shapes.IntegrationPage:
         """List integrations, with the same filters and sort orders as the console."""
-        params = query_params.parse(request, FILTERS)
+        params = query_params.parse(request, query_params.to_choices(FILTER_PARAMETERS))
         cursor, size = query_params.pop_paging(params)
         order = params.pop("order") or "name"
         field = ("-" if order.startswith("-") else "") + ORDERS[order.removeprefix("-")]
@@ -97,9 +86,7 @@ class IntegrationList(Endpoint):
             search=params.pop("q"), custom_values=custom_values, **params
         ).with_tags()
         page = paginate(queryset, order=field, cursor=cursor, size=size)
-        return build_json_response(
-            record_shapes.IntegrationPage(**query_params.serialize_page(request, page, serialize_integration))
-        )
+        return record_shapes.IntegrationPage(**query_params.serialize_page(request, page, serialize_integration))
 
     @describe(
         record_shapes.Integration,
@@ -123,9 +110,9 @@ class IntegrationDetail(Endpoint):
     """An integration."""
 
     @describe(record_shapes.Integration, "not-found", operation_id="get_integration")
-    def get(self, request: Request, slug: str) -> Response:
+    def get(self, request: Request, slug: str) -> record_shapes.Integration:
         """Get an integration with its latest version and the version in force."""
-        return build_json_response(serialize_integration(get_integration(slug)))
+        return serialize_integration(get_integration(slug))
 
     @describe(
         record_shapes.Integration,
@@ -133,7 +120,7 @@ class IntegrationDetail(Endpoint):
         request=record_shapes.NewName,
         operation_id="rename_integration",
     )
-    def patch(self, request: Request, slug: str) -> Response:
+    def patch(self, request: Request, slug: str) -> record_shapes.Integration:
         """Rename an integration. Its slug, its signatures and its served settings stay."""
         by, integration = get_person(request), get_integration(slug)
         permissions.require_writer(by, integration)
@@ -151,11 +138,11 @@ class RevisionList(Endpoint):
     """Versions of an integration."""
 
     @describe(record_shapes.Revisions, "not-found", operation_id="list_revisions")
-    def get(self, request: Request, slug: str) -> Response:
+    def get(self, request: Request, slug: str) -> record_shapes.Revisions:
         """List the versions of an integration, newest first, without their documents."""
         owner = get_integration(slug)
-        rows = defer_documents(owner.revisions.order_by("-number"))
-        return build_json_response(record_shapes.Revisions(items=[serialize_revision(slug, row) for row in rows]))
+        rows = owner.revisions.select_related("created_by", "based_on").defer("document", "based_on__document")
+        return record_shapes.Revisions(items=[serialize_revision(slug, row) for row in rows.order_by("-number")])
 
     @describe(record_shapes.Revision, "not-found", "conflict", status=201, operation_id="start_draft")
     def post(self, request: Request, slug: str) -> Response:
@@ -219,23 +206,16 @@ class RevisionFindings(Endpoint):
     """Findings of a version."""
 
     @describe(record_shapes.Findings, "not-found", operation_id="list_findings")
-    def get(self, request: Request, slug: str, version: str) -> Response:
+    def get(self, request: Request, slug: str, version: str) -> record_shapes.Findings:
         """List the findings of a version: errors, warnings and suggestions, with how to fix them."""
         target = get_revision(slug, version)
         items = [
-            record_shapes.Finding(
-                key=finding.key,
-                code=finding.code,
-                severity=finding.severity.value,
-                path=finding.path,
-                message=finding.message,
-                fix=finding.fix,
-                is_checklist=finding.is_checklist,
-                others=[record_shapes.Elsewhere.model_validate(asdict(other)) for other in finding.others],
+            record_shapes.Finding.from_attributes(
+                finding, severity=finding.severity.value, mend=finding.fix, others=list(map(asdict, finding.others))
             )
             for finding in revisions.list_findings(target)
         ]
-        return build_json_response(record_shapes.Findings(version=target.version, etag=target.etag, items=items))
+        return record_shapes.Findings(version=target.version, etag=target.etag, items=items)
 
 
 class RevisionSubmit(Endpoint):
@@ -321,7 +301,7 @@ class Diff(Endpoint):
         ),
         operation_id="compare_versions",
     )
-    def get(self, request: Request, slug: str) -> Response:
+    def get(self, request: Request, slug: str) -> record_shapes.Difference:
         """Compare two versions field by field, and describe the impact in words and numbers.
 
         A version is a saved version, or one that was submitted under its own number and edited afterwards.
@@ -332,20 +312,18 @@ class Diff(Endpoint):
             raise Http404
         old = get_version(owner, params["from"]) if params["from"] else find_version(owner, "in-force")
         new = get_version(owner, params["to"] or owner.current.version)
-        return build_json_response(serialize_difference(old, new.record, new.number, verdicts.judge(old, new)))
+        return serialize_difference(old, new.record, new.number, verdicts.judge(old, new))
 
 
 class ReviewList(Endpoint):
     """Reviews of an integration."""
 
     @describe(record_shapes.Reviews, "not-found", operation_id="list_reviews")
-    def get(self, request: Request, slug: str) -> Response:
+    def get(self, request: Request, slug: str) -> record_shapes.Reviews:
         """List all review rounds with their signatures, newest first."""
         rounds = get_integration(slug).reviews.select_related("submitted_by", "ended_by").prefetch_related("sign_offs")
-        return build_json_response(
-            record_shapes.Reviews(
-                items=[serialize_review(review) for review in rounds.order_by("-submitted_at", "-id")]
-            )
+        return record_shapes.Reviews(
+            items=[serialize_review(review) for review in rounds.order_by("-submitted_at", "-id")]
         )
 
 
@@ -371,11 +349,3 @@ def build_document_headers(request: Request, slug: str, revision: Revision) -> d
         "Content-Location": f"{build_integration_url(slug)}/revisions/{revision.version}",
         "Link": '</api/schemas/design-record.json>; rel="describedby"',
     }
-
-
-Rows = TypeVar("Rows", bound=Revision)
-
-
-def defer_documents(queryset: QuerySet[Rows]) -> QuerySet[Rows]:
-    """Defer the documents, which lists don't show."""
-    return queryset.select_related("created_by", "based_on").defer("document", "based_on__document")

@@ -2,99 +2,81 @@
 
 from django.http import Http404
 from rest_framework.request import Request
-from rest_framework.response import Response
 
 from api import query_params
 from api.catalog import shapes
-from api.endpoints import Endpoint, build_integration_url, build_json_response
-from api.openapi_decorators import PAGING_HELP, describe, query_parameter
-from api.query_params import PAGING, Choices
+from api.endpoints import Endpoint, build_integration_url
+from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
 from registry.models import IndexedEvent, IndexedTopic, Revision, topics
 from registry.models.topics import Declaration
 
-TOPIC_FILTERS: Choices = {"q": (), "kind": ("topic", "queue"), "broker": (), "producer": (), **PAGING}
-TOPIC_HELP = {
-    "q": "Text that its name must contain.",
-    "kind": "Type.",
-    "broker": "The broker's name in design records.",
-    "producer": "The system that writes it.",
-    **PAGING_HELP,
-}
-EVENT_FILTERS: Choices = {"q": (), "publisher": (), "consumer": (), **PAGING}
-EVENT_HELP = {
-    "q": "Text that its type must contain.",
-    "publisher": "The slug of the system that publishes it.",
-    "consumer": "The slug of a system that reads it.",
-    **PAGING_HELP,
-}
+TOPIC_PARAMETERS = (
+    query_parameter("q", "Text that its name must contain."),
+    query_parameter("kind", "Type.", ("topic", "queue")),
+    query_parameter("broker", "The broker's name in design records."),
+    query_parameter("producer", "The system that writes it."),
+    *PAGING_PARAMETERS,
+)
+EVENT_PARAMETERS = (
+    query_parameter("q", "Text that its type must contain."),
+    query_parameter("publisher", "The slug of the system that publishes it."),
+    query_parameter("consumer", "The slug of a system that reads it."),
+    *PAGING_PARAMETERS,
+)
 
 
 class TopicList(Endpoint):
     """Topics and queues."""
 
-    @describe(
-        shapes.TopicPage,
-        "invalid",
-        parameters=tuple(query_parameter(name, TOPIC_HELP[name], TOPIC_FILTERS[name]) for name in TOPIC_FILTERS),
-        operation_id="list_topics",
-    )
-    def get(self, request: Request) -> Response:
+    @describe(shapes.TopicPage, "invalid", parameters=TOPIC_PARAMETERS, operation_id="list_topics")
+    def get(self, request: Request) -> shapes.TopicPage:
         """List the topics and queues of active integrations by name."""
-        params = query_params.parse(request, TOPIC_FILTERS)
+        params = query_params.parse(request, query_params.to_choices(TOPIC_PARAMETERS))
         cursor, size = query_params.pop_paging(params)
         page = topics.paginate_topics(params, cursor=cursor, size=size)
         fields = query_params.serialize_page(request, page, shapes.TopicInBrief.from_attributes)
-        return build_json_response(shapes.TopicPage(**fields))
+        return shapes.TopicPage(**fields)
 
 
 class TopicDetail(Endpoint):
     """One topic or queue."""
 
     @describe(shapes.DeclaredTopic, "not-found", operation_id="get_topic")
-    def get(self, request: Request, topic: str) -> Response:
+    def get(self, request: Request, topic: str) -> shapes.DeclaredTopic:
         """Get the description of a topic in each design record, and the differences."""
         declarations = topics.list_declarations(topic)
         if not declarations:
             raise Http404
-        return build_json_response(
-            shapes.DeclaredTopic(
-                name=topic, declarations=[_serialize_topic(declaration) for declaration in declarations]
-            )
+        return shapes.DeclaredTopic(
+            name=topic, declarations=[_serialize_topic(declaration) for declaration in declarations]
         )
 
 
 class EventList(Endpoint):
     """Event types."""
 
-    @describe(
-        shapes.EventPage,
-        "invalid",
-        parameters=tuple(query_parameter(name, EVENT_HELP[name], EVENT_FILTERS[name]) for name in EVENT_FILTERS),
-        operation_id="list_events",
-    )
-    def get(self, request: Request) -> Response:
+    @describe(shapes.EventPage, "invalid", parameters=EVENT_PARAMETERS, operation_id="list_events")
+    def get(self, request: Request) -> shapes.EventPage:
         """List the event types of active integrations."""
-        params = query_params.parse(request, EVENT_FILTERS)
+        params = query_params.parse(request, query_params.to_choices(EVENT_PARAMETERS))
         cursor, size = query_params.pop_paging(params)
         page = topics.paginate_events(params, cursor=cursor, size=size)
         fields = query_params.serialize_page(request, page, shapes.EventInBrief.from_attributes)
-        return build_json_response(shapes.EventPage(**fields))
+        return shapes.EventPage(**fields)
 
 
 class EventDetail(Endpoint):
     """An event type."""
 
     @describe(shapes.DeclaredEvent, "not-found", operation_id="get_event")
-    def get(self, request: Request, event: str) -> Response:
+    def get(self, request: Request, event: str) -> shapes.DeclaredEvent:
         """Get the description of an event type in each design record. Different values of `schema_hash` mean different
         schemas."""
         declarations = topics.list_event_declarations(event)
         if not declarations:
             raise Http404
-        return build_json_response(
-            shapes.DeclaredEvent(
-                type=event, declarations=[_serialize_event(declaration) for declaration in declarations]
-            )
+        return shapes.DeclaredEvent(
+            type=event, declarations=[_serialize_event(declaration) for declaration in declarations]
         )
 
 

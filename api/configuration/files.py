@@ -1,12 +1,11 @@
 """The whole configuration as files."""
 
 from rest_framework.request import Request
-from rest_framework.response import Response
 
 from api.auth import get_person
 from api.bodies import YamlRenderer
 from api.configuration.shapes import ConfigurationFiles
-from api.endpoints import Endpoint, build_json_response
+from api.endpoints import Endpoint
 from api.openapi_decorators import describe
 from registry.configuration.files import dump_list
 from registry.configuration.resources import RESOURCES
@@ -17,7 +16,7 @@ class Configuration(Endpoint):
     """The configuration."""
 
     @describe(ConfigurationFiles, operation_id="read_configuration")
-    def get(self, request: Request) -> Response:
+    def get(self, request: Request) -> ConfigurationFiles:
         """Get teams, systems, people and all other lists as the files that `plan` and `apply` take, without secrets."""
         texts = {}
         not_allowed = []
@@ -28,4 +27,4 @@ class Configuration(Endpoint):
                 not_allowed.append(name)
             else:
                 texts[name] = YamlRenderer().render(dump_list(resource)).decode()
-        return build_json_response(ConfigurationFiles(files=texts, not_allowed=not_allowed))
+        return ConfigurationFiles(files=texts, not_allowed=not_allowed)

@@ -4,9 +4,11 @@ here.
 
 from collections.abc import Callable, Mapping
 from dataclasses import asdict
+from functools import partial
 from typing import Any
 
 from django.http import Http404
+from django.shortcuts import get_object_or_404
 from drf_spectacular.utils import OpenApiParameter
 from rest_framework.permissions import BasePermission
 from rest_framework.request import Request
@@ -88,36 +90,30 @@ ACTIONS: dict[str, Callable[[RedriveJob, Person, str], object]] = {
 }
 
 
+describe_letters = partial(describe, tags=["dead letters"])
+
+
 class SourceList(Endpoint):
     """Sources of dead letters."""
 
-    @describe(
-        shapes.SourcePage,
-        "invalid",
-        parameters=PAGING_PARAMETERS,
-        operation_id="list_dead_letter_sources",
-        tags=["dead letters"],
+    @describe_letters(
+        shapes.SourcePage, "invalid", parameters=PAGING_PARAMETERS, operation_id="list_dead_letter_sources"
     )
-    def get(self, request: Request) -> Response:
+    def get(self, request: Request) -> shapes.SourcePage:
         """List sources with the number of messages at the last check."""
         cursor, size = query_params.pop_paging(query_params.parse(request, query_params.PAGING))
         queryset = DeadLetterSource.objects.select_related("integration", "team", "broker__environment")
         page = paginate(queryset, order="id", cursor=cursor, size=size)
-        return build_json_response(shapes.SourcePage(**query_params.serialize_page(request, page, serialize_source)))
+        return shapes.SourcePage(**query_params.serialize_page(request, page, serialize_source))
 
 
 class LetterList(Endpoint):
     """Dead letters of a source."""
 
-    @describe(
-        shapes.LetterPage,
-        "not-found",
-        "invalid",
-        parameters=FILTER_PARAMETERS,
-        operation_id="list_dead_letters",
-        tags=["dead letters"],
+    @describe_letters(
+        shapes.LetterPage, "not-found", "invalid", parameters=FILTER_PARAMETERS, operation_id="list_dead_letters"
     )
-    def get(self, request: Request, key: int) -> Response:
+    def get(self, request: Request, key: int) -> shapes.LetterPage:
         """List the dead letters of a source, the latest failure first, without bodies and headers."""
         by = get_person(request)
         source = get_source(key)
@@ -128,26 +124,20 @@ class LetterList(Endpoint):
         selector = build_selector(request, params, source, by)
         search = selector.find_search(source)
         page = selector.load_page(source, search=search, state=params["state"], cursor=cursor, size=size)
-        return build_json_response(
-            shapes.LetterPage(
-                **query_params.serialize_page(request, page, get_letter_fields),
-                search=shapes.LetterSearch.from_attributes(search) if search else None,
-                not_indexed=selector.count_unindexed(source),
-            )
+        return shapes.LetterPage(
+            **query_params.serialize_page(request, page, get_letter_fields),
+            search=shapes.LetterSearch.from_attributes(search) if search else None,
+            not_indexed=selector.count_unindexed(source),
         )
 
 
 class SearchControl(Endpoint):
     """Searches in the content of dead letters."""
 
-    @describe(
-        shapes.LetterSearch,
-        *PROBLEMS,
-        request=shapes.SearchAct,
-        operation_id="act_on_dead_letter_search",
-        tags=["dead letters"],
+    @describe_letters(
+        shapes.LetterSearch, *PROBLEMS, request=shapes.SearchAct, operation_id="act_on_dead_letter_search"
     )
-    def post(self, request: Request, key: int) -> Response:
+    def post(self, request: Request, key: int) -> shapes.LetterSearch:
         """Stop or continue the search that listing dead letters with `body` has started."""
         by = get_person(request)
         source = get_source(key)
@@ -159,19 +149,17 @@ class SearchControl(Endpoint):
             raise Http404
         content_search.set_running(search, action.act == "continue", by=by)
         search.refresh_from_db()
-        return build_json_response(shapes.LetterSearch.from_attributes(search))
+        return shapes.LetterSearch.from_attributes(search)
 
 
 class LetterDetail(Endpoint):
     """A dead letter."""
 
-    @describe(shapes.WholeLetter, "not-found", operation_id="get_dead_letter", tags=["dead letters"])
-    def get(self, request: Request, key: int) -> Response:
+    @describe_letters(shapes.WholeLetter, "not-found", operation_id="get_dead_letter")
+    def get(self, request: Request, key: int) -> shapes.WholeLetter:
         """Get a dead letter with its body and headers as text. Masked values stay masked."""
         readable = permissions.select_readable_letters(get_person(request))
-        letter = readable.select_related("source", "assignee").filter(pk=key).first()
-        if letter is None:
-            raise Http404
+        letter = get_object_or_404(readable.select_related("source", "assignee"), pk=key)
         content = contents.get_masked_content(letter, by=get_person(request))
         payload = shapes.LetterPayload(
             form=content.form,
@@ -185,21 +173,16 @@ class LetterDetail(Endpoint):
                 for header in content.headers
             ],
         )
-        return build_json_response(shapes.WholeLetter(**get_letter_fields(letter), payload=payload))
+        return shapes.WholeLetter(**get_letter_fields(letter), payload=payload)
 
 
 class RedriveList(Endpoint):
     """Redrives of a source."""
 
-    @describe(
-        shapes.Redrives,
-        "not-found",
-        "invalid",
-        parameters=PAGING_PARAMETERS,
-        operation_id="list_redrives",
-        tags=["dead letters"],
+    @describe_letters(
+        shapes.Redrives, "not-found", "invalid", parameters=PAGING_PARAMETERS, operation_id="list_redrives"
     )
-    def get(self, request: Request, key: int) -> Response:
+    def get(self, request: Request, key: int) -> shapes.Redrives:
         """List the redrives of a source with their current progress, newest first."""
         source = get_source(key)
         params = query_params.parse(request, query_params.PAGING)
@@ -208,16 +191,9 @@ class RedriveList(Endpoint):
         page = paginate(queryset, order="-requested_at", cursor=cursor, size=size)
         progress_by_job = jobs.load_progress(page.rows)
         fields = query_params.serialize_page(request, page, lambda job: serialize_redrive(job, progress_by_job[job.pk]))
-        return build_json_response(shapes.Redrives(**fields))
+        return shapes.Redrives(**fields)
 
-    @describe(
-        shapes.Redrive,
-        *PROBLEMS,
-        status=201,
-        request=shapes.NewRedrive,
-        operation_id="draft_redrive",
-        tags=["dead letters"],
-    )
+    @describe_letters(shapes.Redrive, *PROBLEMS, status=201, request=shapes.NewRedrive, operation_id="draft_redrive")
     def post(self, request: Request, key: int) -> Response:
         """Create a redrive. `plan` says what it will do. Nothing is sent until you start it. On-call engineers only."""
         by = get_person(request)
@@ -249,22 +225,20 @@ class RedriveList(Endpoint):
 class RedriveDetail(Endpoint):
     """A redrive."""
 
-    @describe(shapes.Redrive, "not-found", operation_id="get_redrive", tags=["dead letters"])
-    def get(self, request: Request, key: int) -> Response:
+    @describe_letters(shapes.Redrive, "not-found", operation_id="get_redrive")
+    def get(self, request: Request, key: int) -> shapes.Redrive:
         """Get a redrive with its current progress."""
-        return build_json_response(serialize_redrive(get_redrive(key)))
+        return serialize_redrive(get_redrive(key))
 
-    @describe(
-        shapes.Redrive, *PROBLEMS, request=shapes.RedriveAct, operation_id="act_on_redrive", tags=["dead letters"]
-    )
-    def post(self, request: Request, key: int) -> Response:
+    @describe_letters(shapes.Redrive, *PROBLEMS, request=shapes.RedriveAct, operation_id="act_on_redrive")
+    def post(self, request: Request, key: int) -> shapes.Redrive:
         """Start, approve, pause, resume or cancel a redrive."""
         by = get_person(request)
         job = get_redrive(key)
         permissions.require_redrive_canceller(by, job)
         body = bodies.parse_body(request, shapes.RedriveAct)
         ACTIONS[body.act](job, by, body.reason)
-        return build_json_response(serialize_redrive(get_redrive(key)))
+        return serialize_redrive(get_redrive(key))
 
 
 class ResolvedReports(APIView):
@@ -273,13 +247,7 @@ class ResolvedReports(APIView):
     permission_classes: list[type[BasePermission]] = [IsService]
     metadata_class = None
 
-    @describe(
-        shapes.ResolvedTaken,
-        *PROBLEMS,
-        request=shapes.Resolved,
-        operation_id="report_resolved",
-        tags=["dead letters"],
-    )
+    @describe_letters(shapes.ResolvedTaken, *PROBLEMS, request=shapes.Resolved, operation_id="report_resolved")
     def post(self, request: Request) -> Response:
         """Report redriven messages as processed. Without a report, they count as processed after a while.
 
@@ -299,10 +267,7 @@ class ResolvedReports(APIView):
 
 
 def get_source(key: int) -> DeadLetterSource:
-    """Return the source with this ID, or raise Http404."""
-    if (source := DeadLetterSource.objects.with_related().filter(pk=key).first()) is None:
-        raise Http404
-    return source
+    return get_object_or_404(DeadLetterSource.objects.with_related(), pk=key)
 
 
 def build_selector(request: Request, params: Mapping[str, str], source: DeadLetterSource, by: Person) -> Selector:
@@ -315,11 +280,8 @@ def build_selector(request: Request, params: Mapping[str, str], source: DeadLett
 
 
 def get_redrive(key: int) -> RedriveJob:
-    """Return the redrive with this ID, or raise Http404."""
     queryset = RedriveJob.objects.select_related("requested_by", "approved_by", "source__integration")
-    if (job := queryset.filter(pk=key).first()) is None:
-        raise Http404
-    return job
+    return get_object_or_404(queryset, pk=key)
 
 
 def serialize_source(source: DeadLetterSource) -> shapes.DeadLetterSource:
@@ -334,12 +296,8 @@ def serialize_source(source: DeadLetterSource) -> shapes.DeadLetterSource:
 
 
 def get_letter_fields(letter: DeadLetter) -> dict[str, object]:
-    relations = {"parent", "assignee"}
-    field_names = (set(shapes.Letter.model_fields) - relations) & {
-        field.name for field in DeadLetter._meta.get_fields()
-    }
-    values = {name: getattr(letter, name) for name in field_names}
-    return values | {"parent": letter.parent_id, "assignee": letter.assignee.username if letter.assignee else None}
+    fields = {name: getattr(letter, name) for name in shapes.Letter.model_fields if name not in ("parent", "assignee")}
+    return fields | {"parent": letter.parent_id, "assignee": letter.assignee.username if letter.assignee else None}
 
 
 def serialize_redrive(job: RedriveJob, progress: Progress | None = None) -> shapes.Redrive:

@@ -10,9 +10,10 @@ from django.utils.decorators import method_decorator
 from django.views import View
 from django.views.decorators.csrf import csrf_exempt
 
-from api.live import protocol_clients
-from registry.delivery import wire
+from api.live import access, protocol_clients
 from registry.delivery.settings_query import Grant, ServedRelease
+
+VARY = "Authorization, X-API-Key"
 
 
 class Evaluation(View):
@@ -28,7 +29,7 @@ class Evaluation(View):
         try:
             grant = protocol_clients.load_grant(protocol_clients.hash_request_token(request, "X-API-Key"))
         except protocol_clients.AccessError as error:
-            challenge = {"WWW-Authenticate": 'Bearer realm="registry"'} if error.status == 401 else {}
+            challenge = access.CHALLENGE if error.status == 401 else {}
             return build_error_response(error.status, error.detail, headers=challenge, **place)
         try:
             body = protocol_clients.parse_body(request)
@@ -105,14 +106,11 @@ def build_flag(key: str, value: Any, release: ServedRelease, settings: dict[str,
 
 
 def respond(request: HttpRequest, grant: Grant, body: bytes) -> HttpResponse:
-    tag = wire.compute_document_etag(protocol_clients.get_newest_number(grant), body)
-    return protocol_clients.respond(request, grant, body, "application/json", tag, {"Vary": "Authorization, X-API-Key"})
+    return protocol_clients.respond(request, grant, body, "application/json", headers={"Vary": VARY})
 
 
 def build_error_response(
     status: int, detail: str, *, code: str = "GENERAL", headers: dict[str, str] | None = None, **place: str
 ) -> HttpResponse:
     """Return an error in the protocol's format, with the flag's key if the request named one."""
-    body = protocol_clients.dump_json({**place, "errorCode": code, "errorDetails": detail})
-    response_headers = {"Cache-Control": "private, no-store", "Vary": "Authorization, X-API-Key", **(headers or {})}
-    return HttpResponse(body, status=status, content_type="application/json", headers=response_headers)
+    return protocol_clients.refuse(status, {**place, "errorCode": code, "errorDetails": detail}, VARY, headers)

@@ -84,16 +84,22 @@ def respond(
     grant: Grant,
     body: bytes,
     content_type: str,
-    tag: str,
+    tag: str = "",
     headers: Mapping[str, str] | None = None,
 ) -> HttpResponse:
     """Return the body with its ETag, or 304 if the client has it. The use of the token is recorded after
     the response.
     """
+    tag = tag or wire.compute_document_etag(get_newest_number(grant), body)
     response_headers = {**wire.build_headers(tag), **(headers or {})}
     if is_unchanged(request.headers.get("If-None-Match"), tag):
         return signed_settings.respond_not_modified(grant, response_headers)
     return signed_settings.full_response(request, grant, body, content_type, response_headers)
+
+
+def refuse(status: int, body: dict[str, Any], vary: str, headers: Mapping[str, str] | None = None) -> HttpResponse:
+    all_headers = {**access.ERROR_HEADERS, "Vary": vary, **(headers or {})}
+    return HttpResponse(dump_json(body), status=status, content_type="application/json", headers=all_headers)
 
 
 def dump_json(value: Any) -> bytes:

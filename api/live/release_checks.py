@@ -4,10 +4,9 @@ from dataclasses import asdict
 from typing import Literal
 
 from rest_framework.request import Request
-from rest_framework.response import Response
 
 from api import query_params
-from api.endpoints import Endpoint, build_json_response, get_integration, get_version
+from api.endpoints import Endpoint, get_integration, get_version
 from api.live.releases import get_environment
 from api.openapi_decorators import describe, query_parameter
 from api.shapes import Shape
@@ -72,7 +71,7 @@ class CanRelease(Endpoint):
     """Whether a version can be released."""
 
     @describe(ReleaseChecks, "not-found", "invalid", parameters=PARAMETERS, operation_id="can_release")
-    def get(self, request: Request, slug: str) -> Response:
+    def get(self, request: Request, slug: str) -> ReleaseChecks:
         """Check approval, promotion, instances, circuit breakers, alerts, dead letters and overrides.
 
         Nothing is released. CI can use `python -m integration_registry can-release`, which is part of the SDK.
@@ -83,13 +82,11 @@ class CanRelease(Endpoint):
         revision = get_version(owner, params["version"]).revision if params["version"] else owner.current
         assert revision is not None
         checks = release_checks.check_release(owner, revision, target_environment)
-        return build_json_response(
-            ReleaseChecks(
-                can_release=release_checks.is_possible(checks),
-                version=revision.version,
-                environment=target_environment.slug,
-                checks=[ReleaseCheck(**asdict(check)) for check in checks],
-            )
+        return ReleaseChecks(
+            can_release=release_checks.is_possible(checks),
+            version=revision.version,
+            environment=target_environment.slug,
+            checks=[ReleaseCheck(**asdict(check)) for check in checks],
         )
 
 
@@ -97,12 +94,10 @@ class CanRetire(Endpoint):
     """Whether an integration can be retired."""
 
     @describe(RetirementChecks, "not-found", operation_id="can_retire")
-    def get(self, request: Request, slug: str) -> Response:
+    def get(self, request: Request, slug: str) -> RetirementChecks:
         """Check for open reviews, instances that still use the settings, and open dead letters."""
         checks = release_checks.check_retirement(get_integration(slug))
-        return build_json_response(
-            RetirementChecks(
-                can_retire=release_checks.is_possible(checks),
-                checks=[ReleaseCheck(**asdict(check)) for check in checks],
-            )
+        return RetirementChecks(
+            can_retire=release_checks.is_possible(checks),
+            checks=[ReleaseCheck(**asdict(check)) for check in checks],
         )

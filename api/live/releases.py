@@ -1,8 +1,6 @@
 """Releases, overrides and live status of an integration, for scripts, with the same functions as the console."""
 
-from typing import Any
-
-from django.http import Http404
+from django.shortcuts import get_object_or_404
 from rest_framework.request import Request
 from rest_framework.response import Response
 
@@ -14,11 +12,10 @@ from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
 from api.problems import ApiError
 from registry.access import permissions
 from registry.design.record.findings import Problem
-from registry.models import Environment, Integration, Override, Release, ScheduledRelease, paginate
+from registry.models import Environment, Override, Release, ScheduledRelease, paginate
 from registry.services.live import board, overrides, releases
 from registry.services.live.board import EnvironmentStatus
 
-FILTERS: dict[str, tuple[str, ...]] = {"environment": (), **query_params.PAGING}
 FILTER_PARAMETERS = (
     query_parameter("environment", "The environment's slug. Default: all."),
     *PAGING_PARAMETERS,
@@ -30,17 +27,17 @@ class ReleaseList(Endpoint):
     """Releases of an integration."""
 
     @describe(shapes.ReleasePage, "not-found", "invalid", parameters=FILTER_PARAMETERS, operation_id="list_releases")
-    def get(self, request: Request, slug: str) -> Response:
+    def get(self, request: Request, slug: str) -> shapes.ReleasePage:
         """List releases, newest first, without the settings."""
         owner = get_integration(slug)
-        params = query_params.parse(request, FILTERS)
+        params = query_params.parse(request, query_params.to_choices(FILTER_PARAMETERS))
         queryset = Release.objects.filter(integration=owner)
         if params["environment"]:
             queryset = queryset.filter(environment=get_environment(params["environment"]))
         with_related = queryset.select_related("revision", "released_by", "environment", "integration")
         cursor, size = query_params.pop_paging(params)
         page = paginate(with_related.defer("body", "revision__document"), order="-id", cursor=cursor, size=size)
-        return build_json_response(shapes.ReleasePage(**query_params.serialize_page(request, page, serialize_release)))
+        return shapes.ReleasePage(**query_params.serialize_page(request, page, serialize_release))
 
 
 class RollBack(Endpoint):
@@ -53,16 +50,14 @@ class RollBack(Endpoint):
         owner = get_integration(slug)
         permissions.require_releaser(by)
         body = bodies.parse_body(request, shapes.RollBack)
-        target = select_releases(owner, get_environment(body.environment)).filter(number=body.to).first()
+        environment = get_environment(body.environment)
+        candidates = Release.objects.filter(integration=owner, environment=environment, number=body.to)
+        target = candidates.select_related("environment").first()
         if target is None:
-            raise ApiError(
-                "invalid",
-                errors=[
-                    Problem(
-                        "to", "is not a release of this integration in this environment", "See the list of releases."
-                    )
-                ],
+            problem = Problem(
+                "to", "is not a release of this integration in this environment", "See the list of releases."
             )
+            raise ApiError("invalid", errors=[problem])
         release = releases.roll_back(target, by=by, reason=body.reason, seen_release=body.seen)
         return build_json_response(serialize_release(release), status=201)
 
@@ -87,12 +82,10 @@ class OverrideList(Endpoint):
     """Overrides of an integration."""
 
     @describe(shapes.Overrides, "not-found", operation_id="list_overrides")
-    def get(self, request: Request, slug: str) -> Response:
+    def get(self, request: Request, slug: str) -> shapes.Overrides:
         """List the last hundred overrides, newest first."""
         queryset = Override.objects.filter(integration=get_integration(slug)).select_related(*OVERRIDE_RELATIONS)
-        return build_json_response(
-            shapes.Overrides(items=[serialize_override(override) for override in queryset[:100]])
-        )
+        return shapes.Overrides(items=[serialize_override(override) for override in queryset[:100]])
 
     @describe(shapes.Override, *PROBLEMS, status=201, request=shapes.NewOverride, operation_id="begin_override")
     def post(self, request: Request, slug: str) -> Response:
@@ -121,30 +114,26 @@ class EndOverride(Endpoint):
     """End an override."""
 
     @describe(shapes.Override, *PROBLEMS, request=shapes.EndOfOverride, operation_id="end_override")
-    def post(self, request: Request, slug: str, key: int) -> Response:
+    def post(self, request: Request, slug: str, key: int) -> shapes.Override:
         """End an override early. On-call engineers and approvers only."""
         by = get_person(request)
-        override = Override.objects.filter(integration__slug=slug, pk=key).first()
-        if override is None:
-            raise Http404
+        override = get_object_or_404(Override, integration__slug=slug, pk=key)
         permissions.require_override_ender(by)
         body = bodies.parse_body(request, shapes.EndOfOverride)
         overrides.end(override, by=by, note=body.note)
-        return build_json_response(serialize_override(Override.objects.select_related(*OVERRIDE_RELATIONS).get(pk=key)))
+        return serialize_override(Override.objects.select_related(*OVERRIDE_RELATIONS).get(pk=key))
 
 
 class Board(Endpoint):
     """Live status of an integration."""
 
     @describe(shapes.Board, "not-found", operation_id="get_board")
-    def get(self, request: Request, slug: str) -> Response:
+    def get(self, request: Request, slug: str) -> shapes.Board:
         """Get the release that each environment serves, and the releases that instances use."""
         owner = get_integration(slug)
-        return build_json_response(
-            shapes.Board(
-                approved=owner.in_force.version if owner.in_force else None,
-                environments=[serialize_board_line(row) for row in board.list_environment_statuses(owner)],
-            )
+        return shapes.Board(
+            approved=owner.in_force.version if owner.in_force else None,
+            environments=[serialize_board_line(row) for row in board.list_environment_statuses(owner)],
         )
 
 
@@ -157,10 +146,6 @@ def get_environment(slug: str) -> Environment:
     if environment is None:
         raise ApiError("invalid", errors=[Problem("environment", "is none", "See /api/v1/environments.")])
     return environment
-
-
-def select_releases(integration: Integration, environment: Environment) -> Any:
-    return Release.objects.filter(integration=integration, environment=environment).select_related("environment")
 
 
 def serialize_board_line(row: EnvironmentStatus) -> shapes.BoardLine:

@@ -21,10 +21,10 @@ class RolloutList(Endpoint):
     """Rollouts of an integration."""
 
     @describe(shapes.Rollouts, "not-found", operation_id="list_rollouts")
-    def get(self, request: Request, slug: str) -> Response:
+    def get(self, request: Request, slug: str) -> shapes.Rollouts:
         """List the last hundred rollouts, newest first."""
         queryset = Rollout.objects.filter(integration=get_integration(slug)).with_related().without_documents()
-        return build_json_response(shapes.Rollouts(items=[_serialize_rollout(rollout) for rollout in queryset[:100]]))
+        return shapes.Rollouts(items=[_serialize_rollout(rollout) for rollout in queryset[:100]])
 
     @describe(shapes.Rollout, *PROBLEMS, status=201, request=shapes.NewRollout, operation_id="start_rollout")
     def post(self, request: Request, slug: str) -> Response:
@@ -53,41 +53,35 @@ class RolloutDetail(Endpoint):
     """A rollout."""
 
     @describe(shapes.Rollout, "not-found", operation_id="get_rollout")
-    def get(self, request: Request, slug: str, key: int) -> Response:
+    def get(self, request: Request, slug: str, key: int) -> shapes.Rollout:
         """Get the state of a rollout, and the errors with both versions."""
-        return build_json_response(_serialize_rollout(_get_rollout(slug, key)))
+        return _serialize_rollout(_get_rollout(slug, key))
 
 
 class CompleteRollout(Endpoint):
     """Complete a rollout."""
 
     @describe(shapes.Rollout, *PROBLEMS, request=shapes.EndOfRollout, operation_id="complete_rollout")
-    def post(self, request: Request, slug: str, key: int) -> Response:
+    def post(self, request: Request, slug: str, key: int) -> shapes.Rollout:
         """Release the version to all instances now. Approvers only."""
         by = get_person(request)
         rollout = _get_rollout(slug, key)
         permissions.require_releaser(by)
-        return build_json_response(
-            _serialize_rollout(
-                rollouts.complete(rollout, by=by, note=bodies.parse_body(request, shapes.EndOfRollout).note)
-            )
-        )
+        body = bodies.parse_body(request, shapes.EndOfRollout)
+        return _serialize_rollout(rollouts.complete(rollout, by=by, note=body.note))
 
 
 class RollBackRollout(Endpoint):
     """Roll back a rollout."""
 
     @describe(shapes.Rollout, *PROBLEMS, request=shapes.EndOfRollout, operation_id="roll_back_rollout")
-    def post(self, request: Request, slug: str, key: int) -> Response:
+    def post(self, request: Request, slug: str, key: int) -> shapes.Rollout:
         """Return all instances to the previous version. On-call engineers and approvers only."""
         by = get_person(request)
         rollout = _get_rollout(slug, key)
         permissions.require_rollout_stopper(by)
-        return build_json_response(
-            _serialize_rollout(
-                rollouts.roll_back(rollout, by=by, note=bodies.parse_body(request, shapes.EndOfRollout).note)
-            )
-        )
+        body = bodies.parse_body(request, shapes.EndOfRollout)
+        return _serialize_rollout(rollouts.roll_back(rollout, by=by, note=body.note))
 
 
 def _get_rollout(slug: str, key: int) -> Rollout:

@@ -11,12 +11,11 @@ from functools import wraps
 
 from django.http import HttpRequest, HttpResponse
 from django.http.response import HttpResponseBase
-from django.views.decorators.csrf import csrf_exempt
 
 from api.bearer import parse_token
 from api.etags import is_unchanged
 from api.live import access
-from api.problems import problem_response, token_needed_response
+from api.problems import problem_response, read_only, token_needed_response
 from registry.delivery import settings_query, wire
 from registry.delivery.settings_query import Grant
 from registry.design.record.findings import Problem
@@ -38,11 +37,9 @@ class TokenUseResponse(HttpResponse):
 def settings_view(view: View) -> View:
     """Restrict a view to GET and HEAD, and prevent that its responses are cached for other tokens."""
 
-    @csrf_exempt
+    @read_only
     @wraps(view)
     def wrapper(request: HttpRequest, **kwargs: str) -> HttpResponseBase:
-        if request.method not in ("GET", "HEAD"):
-            return problem_response(request, "method-not-allowed", headers={"Allow": "GET, HEAD"})
         response = view(request, **kwargs) if "Authorization" in request.headers else token_needed_response(request)
         for name, value in access.ERROR_HEADERS.items():
             response.headers.setdefault(name, value)

@@ -4,8 +4,9 @@ import hashlib
 import json
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 import yaml
@@ -14,22 +15,13 @@ from django.http.response import HttpResponseBase
 from django.views.decorators.csrf import csrf_exempt
 
 from api.live import protocol_clients
-from registry.delivery import wire
 from registry.delivery.settings_query import Grant, ServedRelease
 from registry.formats.dialects import resilience4j
 
 WITH_ORIGINS = "application/vnd.spring-cloud.config-server.v2+json"
 PREFIX = "registry"
+VARY = "Authorization, X-Config-Token"
 MEDIA_TYPES = {"yml": "text/plain", "yaml": "text/plain", "properties": "text/plain", "json": "application/json"}
-
-
-@dataclass(frozen=True, slots=True)
-class ConfigRequest:
-    """A client's request: the applications, and the profiles and label that the response repeats."""
-
-    names: list[str]
-    profiles: list[str]
-    label: str | None
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,11 +37,8 @@ class Source:
 @csrf_exempt
 def environment(request: HttpRequest, name: str, profiles: str, label: str = "") -> HttpResponseBase:
     """Return the property sources of an application, the one with the highest precedence first."""
-    config_request = ConfigRequest(_split_names(name), _split_names(profiles), _restore_slashes(label) or None)
     return _handle(
-        request,
-        [config_request.names],
-        lambda grant, sources: _respond_with_environment(request, grant, sources, config_request, name),
+        request, [_split_names(name)], partial(_respond_with_environment, name=name, profiles=profiles, label=label)
     )
 
 
@@ -58,11 +47,7 @@ def file(request: HttpRequest, joined: str, form: str, label: str = "") -> HttpR
     """Return the same properties as one file. Its name joins application and profile with a hyphen:
     orders-to-payments-production.yml.
     """
-    return _handle(
-        request,
-        list(_list_candidate_names(joined)),
-        lambda grant, sources: _respond_with_file(request, grant, sources, form),
-    )
+    return _handle(request, list(_list_candidate_names(joined)), partial(_respond_with_file, form=form))
 
 
 @csrf_exempt
@@ -73,7 +58,9 @@ def not_found(request: HttpRequest, rest: str) -> HttpResponseBase:
     return _error_response(request, 404, "Ask for /spring/{application}/{profile}, or for a file such as .yml.", {})
 
 
-def _handle(request: HttpRequest, candidate_names: list[list[str]], build_response: Any) -> HttpResponseBase:
+def _handle(
+    request: HttpRequest, candidate_names: list[list[str]], build_response: Callable[..., HttpResponse]
+) -> HttpResponseBase:
     if request.method not in ("GET", "HEAD"):
         return _error_response(request, 405, "This URL is read-only.", {"Allow": "GET, HEAD"})
     try:
@@ -83,8 +70,7 @@ def _handle(request: HttpRequest, candidate_names: list[list[str]], build_respon
         return _error_response(request, error.status, error.detail, challenge)
     for names in candidate_names:
         if sources := _find_sources(grant, names):
-            response: HttpResponseBase = build_response(grant, sources)
-            return response
+            return build_response(request, grant, sources)
     return _error_response(request, 404, "This token can't read settings under this name.", {})
 
 
@@ -147,14 +133,14 @@ def _escape_placeholders(value: Any) -> Any:
 
 
 def _respond_with_environment(
-    request: HttpRequest, grant: Grant, sources: list[Source], config_request: ConfigRequest, name: str
+    request: HttpRequest, grant: Grant, sources: list[Source], name: str, profiles: str, label: str
 ) -> HttpResponse:
     with_origins = WITH_ORIGINS in request.headers.get("Accept", "")
     body = protocol_clients.dump_json(
         {
             "name": name,
-            "profiles": config_request.profiles,
-            "label": config_request.label,
+            "profiles": _split_names(profiles),
+            "label": _restore_slashes(label) or None,
             "version": ",".join(dict.fromkeys(str(source.settings["revision"]) for source in sources)),
             "state": _hash_state(sources),
             "propertySources": [
@@ -273,13 +259,8 @@ def _restore_slashes(text: str) -> str:
 
 
 def _respond(request: HttpRequest, grant: Grant, body: bytes, content_type: str) -> HttpResponse:
-    tag = wire.compute_document_etag(protocol_clients.get_newest_number(grant), body)
-    return protocol_clients.respond(
-        request, grant, body, content_type, tag, {"Vary": "Authorization, X-Config-Token, Accept"}
-    )
+    return protocol_clients.respond(request, grant, body, content_type, headers={"Vary": f"{VARY}, Accept"})
 
 
 def _error_response(request: HttpRequest, status: int, detail: str, headers: dict[str, str]) -> HttpResponse:
-    body = protocol_clients.dump_json({"status": status, "error": detail, "path": request.path})
-    response_headers = {"Cache-Control": "private, no-store", "Vary": "Authorization, X-Config-Token", **headers}
-    return HttpResponse(body, status=status, content_type="application/json", headers=response_headers)
+    return protocol_clients.refuse(status, {"status": status, "error": detail, "path": request.path}, VARY, headers)

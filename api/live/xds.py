@@ -12,7 +12,7 @@ from django.utils.decorators import method_decorator
 from django.views import View
 from django.views.decorators.csrf import csrf_exempt
 
-from api.live import protocol_clients, xds_sent
+from api.live import access, protocol_clients, xds_sent
 from registry.delivery import wire
 from registry.delivery.settings_query import Grant, ServedRelease
 from registry.formats.dialects import envoy
@@ -62,8 +62,7 @@ class Discovery(View):
                 or protocol_clients.hash_token(_get_metadata(body, "registry_token"))
             )
         except protocol_clients.AccessError as error:
-            challenge = {"WWW-Authenticate": 'Bearer realm="registry"'} if error.status == 401 else {}
-            return build_error_response(error.status, error.detail, challenge)
+            return build_error_response(error.status, error.detail, access.CHALLENGE if error.status == 401 else None)
         resources = _build_resources(grant, kind, discovery.authorities)
         digest = hashlib.sha256(protocol_clients.dump_json(resources)).hexdigest()
         version = f"{protocol_clients.get_newest_number(grant)}-{digest[:16]}"
@@ -212,10 +211,4 @@ def _load_last_reports(grant: Grant, name: str) -> dict[str, IntegrationReport]:
 
 def build_error_response(status: int, detail: str, headers: dict[str, str] | None = None) -> HttpResponse:
     """Return an error with a message, which Envoy logs."""
-    response_headers = {"Cache-Control": "private, no-store", "Vary": "Authorization", **(headers or {})}
-    return HttpResponse(
-        protocol_clients.dump_json({"message": detail}),
-        status=status,
-        content_type="application/json",
-        headers=response_headers,
-    )
+    return protocol_clients.refuse(status, {"message": detail}, "Authorization", headers)

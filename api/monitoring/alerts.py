@@ -5,11 +5,10 @@ from typing import Annotated, Any, Literal
 
 from pydantic import AwareDatetime, ConfigDict, Field
 from rest_framework.request import Request
-from rest_framework.response import Response
 
 from api import bodies
 from api.auth import get_person
-from api.endpoints import Endpoint, build_json_response, get_integration
+from api.endpoints import Endpoint, get_integration
 from api.openapi_decorators import describe
 from api.shapes import Shape, Text, Total
 from registry.access import permissions
@@ -116,7 +115,7 @@ class AlertWebhook(Endpoint):
         request=AlertmanagerMessage,
         operation_id="receive_alerts",
     )
-    def post(self, request: Request) -> Response:
+    def post(self, request: Request) -> AlertsReceived:
         """Store alerts of integrations, from Alertmanager's webhook receiver.
 
         Needs a personal token of an administrator or of someone on call, as `authorization` in the receiver's
@@ -126,28 +125,23 @@ class AlertWebhook(Endpoint):
         permissions.require_alert_reporter(by)
         received_alerts = bodies.parse_body(request, AlertmanagerMessage).alerts
         stored = alerts.receive([_convert_alert(alert) for alert in received_alerts], by=by)
-        return build_json_response(AlertsReceived(stored=stored, ignored=len(received_alerts) - stored))
+        return AlertsReceived(stored=stored, ignored=len(received_alerts) - stored)
 
 
 class AlertList(Endpoint):
     """Alerts of an integration."""
 
     @describe(IntegrationAlerts, "not-found", operation_id="list_alerts")
-    def get(self, request: Request, slug: str) -> Response:
+    def get(self, request: Request, slug: str) -> IntegrationAlerts:
         """List the last hundred alerts, newest first."""
         queryset: Any = (
             Alert.objects.with_state().filter(integration=get_integration(slug)).select_related("environment")
         )
-        return build_json_response(
-            IntegrationAlerts(
-                items=[
-                    IntegrationAlert.from_attributes(
-                        alert, environment=alert.environment.slug if alert.environment else None
-                    )
-                    for alert in queryset[:100]
-                ]
-            )
-        )
+        items = [
+            IntegrationAlert.from_attributes(alert, environment=alert.environment.slug if alert.environment else None)
+            for alert in queryset[:100]
+        ]
+        return IntegrationAlerts(items=items)
 
 
 def _convert_alert(alert: AlertmanagerAlert) -> alerts.AlertReport:

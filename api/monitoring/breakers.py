@@ -85,7 +85,3 @@ class BreakerCollector(Collector):
         for *labels, count in rows:
             gauge.add_metric(labels, count)
         yield gauge
-
-    def describe(self) -> Iterator[Metric]:
-        """Return nothing, so that registering the collector doesn't query the database."""
-        return iter(())

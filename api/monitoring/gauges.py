@@ -27,10 +27,6 @@ class ContentCollector(Collector):
         text = "Seconds since a worker last reported."
         yield GaugeMetricFamily("registry_worker_silent_seconds", text, value=heartbeat.get_silent_seconds())
 
-    def describe(self) -> Iterator[Metric]:
-        """Return nothing, so that registering the collector doesn't query the database."""
-        return iter(())
-
 
 SOURCE_LABELS = ("integration", "environment", "place")
 

@@ -18,7 +18,8 @@ from registry.support import origin
 
 PROXY_HEADERS = ("Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP")
 
-CONTENTS = CollectorRegistry()
+# Without `auto_describe`, registering a collector doesn't query the database.
+CONTENTS = CollectorRegistry(auto_describe=False)
 CONTENTS.register(ContentCollector())
 CONTENTS.register(TrafficCollector())
 CONTENTS.register(BreakerCollector())

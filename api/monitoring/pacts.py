@@ -3,10 +3,9 @@
 from django.http import Http404, HttpResponse
 from pydantic import BaseModel, ConfigDict, Field
 from rest_framework.request import Request
-from rest_framework.response import Response
 
 from api import query_params
-from api.endpoints import Endpoint, build_integration_url, build_json_response, get_integration, get_version
+from api.endpoints import Endpoint, build_integration_url, get_integration, get_version
 from api.openapi_decorators import describe, query_parameter
 from api.shapes import Shape
 from registry.formats.exporters.pact import PactFile, build_pacts
@@ -49,7 +48,7 @@ class PactList(Endpoint):
     """Pact files of an integration."""
 
     @describe(Pacts, "not-found", "invalid", parameters=VERSION, operation_id="list_pacts")
-    def get(self, request: Request, slug: str) -> Response:
+    def get(self, request: Request, slug: str) -> Pacts:
         """List the Pact files, which describe what each consumer expects of its provider."""
         version, pact_files = _load_pacts(request, slug)
         summaries = [
@@ -62,7 +61,7 @@ class PactList(Endpoint):
             )
             for pact in pact_files
         ]
-        return build_json_response(Pacts(version=version.number, pacts=summaries))
+        return Pacts(version=version.number, pacts=summaries)
 
 
 class PactDetail(Endpoint):

@@ -13,10 +13,11 @@ from api.endpoints import Endpoint
 from api.openapi_decorators import ETAG, IF_NONE_MATCH, describe
 from api.problems import ApiError
 from registry.design.record.base import is_slug
+from registry.design.record.findings import Problem
 from registry.formats import monitoring
 from registry.models import Environment
 from registry.services.monitoring import designs
-from registry.services.validation import Validator
+from registry.support.errors import Invalid
 
 MEDIA_TYPES = ("application/yaml", "application/json")
 SHARED_SLACK = OpenApiParameter(
@@ -110,17 +111,13 @@ class CombinedMonitoringFile(MonitoringFileEndpoint):
 
 def _parse_shared_slack(request: Request) -> bool:
     choice = request.query_params.get(SHARED_SLACK.name, "true")
-    validator = Validator()
     if choice not in ("true", "false"):
-        validator.add_error(SHARED_SLACK.name, "is not a valid value", "Use true or false.")
-    validator.raise_if_invalid()
+        raise Invalid([Problem(SHARED_SLACK.name, "is not a valid value", "Use true or false.")])
     return choice == "true"
 
 
 def _parse_environment(request: Request) -> str:
     slug = request.query_params.get(ENVIRONMENT.name, "")
-    validator = Validator()
     if slug and not (is_slug(slug) and Environment.objects.filter(slug=slug).exists()):
-        validator.add_error(ENVIRONMENT.name, "is not an environment", "Use the slug of one, such as staging.")
-    validator.raise_if_invalid()
+        raise Invalid([Problem(ENVIRONMENT.name, "is not an environment", "Use the slug of one, such as staging.")])
     return slug

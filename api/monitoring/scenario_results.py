@@ -7,15 +7,15 @@ from django.http import Http404
 from pydantic import Field
 from rest_framework.permissions import BasePermission
 from rest_framework.request import Request
-from rest_framework.response import Response
 
 from api import bodies, query_params
 from api.auth import ServiceCaller, get_person
-from api.endpoints import Endpoint, build_json_response, get_integration, get_version
+from api.endpoints import Endpoint, get_integration, get_version
 from api.openapi_decorators import describe, query_parameter
 from api.permissions import IsPersonOrReportingService
 from api.problems import ApiError
 from api.shapes import Shape, Text
+from registry import models
 from registry.access import permissions
 from registry.models import Integration, Person, System, Version
 from registry.services.monitoring import scenario_results
@@ -87,12 +87,10 @@ class ScenarioResultList(Endpoint):
         ),
         operation_id="list_scenario_results",
     )
-    def get(self, request: Request, slug: str) -> Response:
+    def get(self, request: Request, slug: str) -> ScenarioResults:
         """List all test scenarios of a version, each with its last result."""
         owner = get_integration(slug)
-        return build_json_response(
-            _serialize_results(_get_version(owner, query_params.parse(request, {"version": ()})["version"]))
-        )
+        return _serialize_results(_get_version(owner, query_params.parse(request, {"version": ()})["version"]))
 
     @describe(
         ScenarioResults,
@@ -100,7 +98,7 @@ class ScenarioResultList(Endpoint):
         request=ScenarioReport,
         operation_id="report_scenario_results",
     )
-    def post(self, request: Request, slug: str) -> Response:
+    def post(self, request: Request, slug: str) -> ScenarioResults:
         """Report results of test scenarios. If one of them is invalid, none is stored.
 
         Needs a personal token of a team member, architect or approver, or a service token of a system that takes part
@@ -118,7 +116,7 @@ class ScenarioResultList(Endpoint):
         version = _get_version(owner, report.version)
         results = [Reported(**new_result.model_dump()) for new_result in report.results]
         scenario_results.report(owner, version, results, by=by)
-        return build_json_response(_serialize_results(version))
+        return _serialize_results(version)
 
 
 def _get_reporter(request: Request) -> Person | System:
@@ -136,22 +134,14 @@ def _get_version(owner: Integration, name: str) -> Version:
 
 def _serialize_results(version: Version) -> ScenarioResults:
     last_results = scenario_results.load_last_results(version)
-    scenarios = []
-    for title in scenario_results.list_titles(version):
-        last = last_results.get(title)
-        by = None
-        if last and last.person:
-            by = last.person.username
-        elif last and last.system:
-            by = last.system.slug
-        scenarios.append(
-            ScenarioResult(
-                scenario=title,
-                outcome=last.outcome if last else "not_checked",
-                detail=last.detail if last else "",
-                url=last.url if last else "",
-                reported_by=by or None,
-                reported_at=last.reported_at if last else None,
-            )
-        )
+    scenarios = [_serialize_result(title, last_results.get(title)) for title in scenario_results.list_titles(version)]
     return ScenarioResults(version=version.number, scenarios=scenarios)
+
+
+def _serialize_result(title: str, last: models.ScenarioResult | None) -> ScenarioResult:
+    if last is None:
+        return ScenarioResult(
+            scenario=title, outcome="not_checked", detail="", url="", reported_by=None, reported_at=None
+        )
+    reporter = last.person.username if last.person else last.system and last.system.slug
+    return ScenarioResult.from_attributes(last, reported_by=reporter)

@@ -4,13 +4,13 @@ from datetime import datetime
 from typing import Literal
 
 from django.http import Http404
+from django.shortcuts import get_object_or_404
 from pydantic import Field
 from rest_framework.request import Request
-from rest_framework.response import Response
 
 from api import bodies
 from api.auth import get_person
-from api.endpoints import Endpoint, build_json_response, get_integration
+from api.endpoints import Endpoint, get_integration
 from api.openapi_decorators import describe
 from api.shapes import Shape, Text
 from registry.access import permissions
@@ -86,15 +86,13 @@ class SyntheticCheckList(Endpoint):
     """Synthetic checks of an integration."""
 
     @describe(SyntheticChecks, "not-found", operation_id="list_synthetic_checks")
-    def get(self, request: Request, slug: str) -> Response:
+    def get(self, request: Request, slug: str) -> SyntheticChecks:
         """List the synthetic checks with their results and outages."""
         owner = get_integration(slug)
         record = owner.in_force.record if owner.in_force else DesignRecord()
-        return build_json_response(
-            SyntheticChecks(
-                checks=[_serialize_result(target) for target in synthetic_checks.list_targets(owner, record)],
-                outages=[_serialize_outage(outage) for outage in synthetic_checks.list_outages(owner)],
-            )
+        return SyntheticChecks(
+            checks=[_serialize_result(target) for target in synthetic_checks.list_targets(owner, record)],
+            outages=[_serialize_outage(outage) for outage in synthetic_checks.list_outages(owner)],
         )
 
 
@@ -108,7 +106,7 @@ class SyntheticCheckDetail(Endpoint):
         request=NewSyntheticCheck,
         operation_id="start_synthetic_check",
     )
-    def put(self, request: Request, slug: str, environment: str, contract: str) -> Response:
+    def put(self, request: Request, slug: str, environment: str, contract: str) -> SyntheticCheckResult:
         """Start a check, or change its path and secret. Administrators and leads of the integration's teams only."""
         by = get_person(request)
         owner = get_integration(slug)
@@ -118,20 +116,18 @@ class SyntheticCheckDetail(Endpoint):
             raise Http404
         body = bodies.parse_body(request, NewSyntheticCheck)
         synthetic_checks.start(owner, target_environment, contract, path=body.path, secret=body.secret, by=by)
-        return build_json_response(_load_result(owner, environment, contract))
+        return _load_result(owner, environment, contract)
 
     @describe(SyntheticCheckResult, "not-found", operation_id="stop_synthetic_check")
-    def delete(self, request: Request, slug: str, environment: str, contract: str) -> Response:
+    def delete(self, request: Request, slug: str, environment: str, contract: str) -> SyntheticCheckResult:
         """Stop a check. Its results are kept. Administrators and leads of the integration's teams only."""
         by = get_person(request)
         owner = get_integration(slug)
         permissions.require_check_keeper(by, owner)
         checks = SyntheticCheck.objects.select_related("integration")
-        check = checks.filter(integration=owner, environment__slug=environment, contract=contract).first()
-        if check is None:
-            raise Http404
+        check = get_object_or_404(checks, integration=owner, environment__slug=environment, contract=contract)
         synthetic_checks.stop(check, by=by)
-        return build_json_response(_load_result(owner, environment, contract))
+        return _load_result(owner, environment, contract)
 
 
 def _load_result(owner: Integration, environment: str, contract: str) -> SyntheticCheckResult:

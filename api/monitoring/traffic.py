@@ -61,7 +61,3 @@ class TrafficCollector(Collector):
                 counts = list(zip(limits, accumulate(buckets), strict=True))
                 histogram.add_metric(row[: len(LABELS)], counts, sum_ms)
         yield histogram
-
-    def describe(self) -> Iterator[Metric]:
-        """Return nothing, so that registering the collector doesn't query the database."""
-        return iter(())

@@ -4,27 +4,20 @@ from datetime import datetime
 from typing import Any, Literal
 
 from rest_framework.request import Request
-from rest_framework.response import Response
 
 from api import query_params
 from api.auth import get_person
-from api.endpoints import Endpoint, build_json_response
-from api.openapi_decorators import PAGING_HELP, describe, query_parameter
+from api.endpoints import Endpoint
+from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
 from api.shapes import Shape
 from registry.models import Environment, Observation, paginate
 
-FILTERS: query_params.Choices = {
-    "state": tuple(Observation.State.values),
-    "environment": (),
-    "integration": (),
-    **query_params.PAGING,
-}
-HELP = {
-    "state": "One of the lists. Default: all of them.",
-    "environment": "The slug of an environment.",
-    "integration": "The slug of an integration.",
-    **PAGING_HELP,
-}
+PARAMETERS = (
+    query_parameter("state", "One of the lists. Default: all of them.", tuple(Observation.State.values)),
+    query_parameter("environment", "The slug of an environment."),
+    query_parameter("integration", "The slug of an integration."),
+    *PAGING_PARAMETERS,
+)
 
 
 class ObservationEntry(Shape):
@@ -95,16 +88,10 @@ class ObservationPage(Shape):
 class ObservationList(Endpoint):
     """Designs compared with what runs."""
 
-    @describe(
-        ObservationPage,
-        "invalid",
-        parameters=tuple(query_parameter(name, HELP[name], FILTERS[name]) for name in FILTERS),
-        operation_id="list_observations",
-        tags=["monitoring"],
-    )
-    def get(self, request: Request) -> Response:
+    @describe(ObservationPage, "invalid", parameters=PARAMETERS, operation_id="list_observations", tags=["monitoring"])
+    def get(self, request: Request) -> ObservationPage:
         """List where designs and telemetry or brokers disagree, the most traffic first."""
-        params = query_params.parse(request, FILTERS)
+        params = query_params.parse(request, query_params.to_choices(PARAMETERS))
         cursor, size = query_params.pop_paging(params)
         lookups = {"state": "state", "environment": "environment__slug", "integration": "integration__slug"}
         entries = Observation.objects.current().filter(**{lookups[name]: text for name, text in params.items() if text})
@@ -112,11 +99,9 @@ class ObservationList(Endpoint):
         environments = (
             () if get_person(request).is_restricted else Environment.objects.select_related("telemetry_server")
         )
-        return build_json_response(
-            ObservationPage(
-                telemetry=[_serialize_state(environment) for environment in environments],
-                **query_params.serialize_page(request, page, _serialize_entry),
-            )
+        return ObservationPage(
+            telemetry=[_serialize_state(environment) for environment in environments],
+            **query_params.serialize_page(request, page, _serialize_entry),
         )
 
 

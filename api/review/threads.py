@@ -96,7 +96,7 @@ class ThreadList(Endpoint):
         parameters=(query_parameter("state", "Default: all.", STATES), *PAGING_PARAMETERS),
         operation_id="list_threads",
     )
-    def get(self, request: Request, slug: str, version: str) -> Response:
+    def get(self, request: Request, slug: str, version: str) -> ThreadPage:
         """List the threads of a version with their comments, from all rounds of its review."""
         params = query_params.parse(request, {"state": STATES, **query_params.PAGING})
         cursor, size = query_params.pop_paging(params)
@@ -104,7 +104,7 @@ class ThreadList(Endpoint):
         if params["state"]:
             rows = rows.filter(resolved_at__isnull=params["state"] == "open")
         page = paginate(rows, order="id", cursor=cursor, size=size)
-        return build_json_response(ThreadPage(**query_params.serialize_page(request, page, _serialize_thread)))
+        return ThreadPage(**query_params.serialize_page(request, page, _serialize_thread))
 
     @describe(CommentThread, *PROBLEMS, status=201, request=NewThread, operation_id="open_thread")
     def post(self, request: Request, slug: str, version: str) -> Response:
@@ -135,10 +135,10 @@ class Resolve(Endpoint):
     """Resolve a thread."""
 
     @describe(CommentThread, "not-found", "conflict", operation_id="resolve_thread")
-    def post(self, request: Request, slug: str, key: int) -> Response:
+    def post(self, request: Request, slug: str, key: int) -> CommentThread:
         """Resolve a thread, as the user who opened it or as an approver who is not an author."""
         threads.resolve(_get_thread(slug, key), by=get_person(request))
-        return build_json_response(_serialize_thread(_get_thread(slug, key)))
+        return _serialize_thread(_get_thread(slug, key))
 
 
 def _select_threads(slug: str) -> QuerySet[Thread]:
@@ -152,15 +152,8 @@ def _get_thread(slug: str, key: int) -> Thread:
 
 
 def _serialize_thread(thread: Thread) -> CommentThread:
-    return CommentThread(
-        id=thread.pk,
-        path=thread.path,
-        resolved_at=thread.resolved_at,
+    return CommentThread.from_attributes(
+        thread,
         resolved_by=thread.resolved_by.name if thread.resolved_by else None,
-        comments=[_serialize_comment(comment) for comment in thread.comments.all()],
+        comments=[ThreadComment.from_attributes(comment, by=comment.by.name) for comment in thread.comments.all()],
     )
-
-
-def _serialize_comment(comment: Comment) -> ThreadComment:
-    fields = {name: getattr(comment, name) for name in ("id", "at", "text", "proposes", "proposal", "outcome")}
-    return ThreadComment(by=comment.by.name, **fields)

@@ -5,10 +5,9 @@ from collections.abc import Iterable
 from django.http import HttpRequest, JsonResponse
 from django.urls import reverse
 from rest_framework.request import Request
-from rest_framework.response import Response
 
 from api import shapes
-from api.endpoints import Endpoint, build_json_response
+from api.endpoints import Endpoint
 from api.openapi_decorators import describe
 from api.problems import ApiError, read_only
 from registry.services.review import verification
@@ -20,35 +19,29 @@ class Verify(Endpoint):
     """Verify a document or release."""
 
     @describe(shapes.Verification, "not-found", operation_id="verify")
-    def get(self, request: Request, digest: str) -> Response:
+    def get(self, request: Request, digest: str) -> shapes.Verification:
         """Verify all signatures for a content hash, a release hash or a release's ETag."""
         verified = verification.verify(verification.extract_hash(digest))
         if not verified.is_known:
             raise ApiError("not-found", "No review or release has this hash.")
-        return build_json_response(
-            shapes.Verification(
-                content_hash=verified.content_hash,
-                genuine=verified.is_genuine,
-                approved=verified.is_approved,
-                reviews=[_serialize_review(review) for review in verified.reviews],
-                releases=[_serialize_release(release) for release in verified.releases],
-                page=reverse("verify", args=[verified.content_hash]),
-            )
+        return shapes.Verification(
+            content_hash=verified.content_hash,
+            genuine=verified.is_genuine,
+            approved=verified.is_approved,
+            reviews=[_serialize_review(review) for review in verified.reviews],
+            releases=[_serialize_release(release) for release in verified.releases],
+            page=reverse("verify", args=[verified.content_hash]),
         )
 
 
 @read_only
 def keys(request: HttpRequest) -> JsonResponse:
     """Return the public Ed25519 keys by ID, as 64 hex digits, the current one first. They are public by design."""
-    return JsonResponse(
-        {
-            "keys": [
-                {"id": key_id, "algorithm": "Ed25519", "key": key}
-                for key_id, key in signing.export_public_keys().items()
-            ]
-        },
-        headers={"Cache-Control": "public, max-age=300", "Access-Control-Allow-Origin": "*"},
-    )
+    public_keys = [
+        {"id": key_id, "algorithm": "Ed25519", "key": key} for key_id, key in signing.export_public_keys().items()
+    ]
+    headers = {"Cache-Control": "public, max-age=300", "Access-Control-Allow-Origin": "*"}
+    return JsonResponse({"keys": public_keys}, headers=headers)
 
 
 def _serialize_review(verified: verification.VerifiedReview) -> shapes.VerifiedReview:
