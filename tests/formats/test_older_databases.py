@@ -44,6 +44,11 @@ for page in ("", "review/", "changes/", "live/", "dead-letters/", "edit/overview
     answer = client.get(f"/integrations/{integration.slug}/{page}")
     assert answer.status_code == 200, (page, answer.status_code)
 print("all pages open")
+from django.db import connection
+from django.db.migrations.loader import MigrationLoader
+from registry.services.operations.backups import REMOVED_MIGRATIONS
+loader = MigrationLoader(connection)
+assert {*loader.applied_migrations} <= {*loader.disk_migrations, *REMOVED_MIGRATIONS}, "its backup would be refused"
 """
 FINISH_REVIEW = """
 from django.core.management import call_command

@@ -19,6 +19,8 @@ from registry.support.errors import Conflict
 
 KIND = "backup"
 DUMP = "pg-database.dump"
+REMOVED_MIGRATIONS = {("registry", "0001_squashed_0044_pending_comments")}
+"""Databases of 0.2.0 and 0.3.0 still list these as applied."""
 
 
 def write(folder: Path) -> dict[str, Any]:
@@ -43,7 +45,8 @@ def restore(folder: Path) -> dict[str, Any]:
         raise Conflict(
             "The backup was made with another SECRET_KEY.", "Set that key: it decrypts messages and secrets."
         )
-    if unknown := set(map(tuple, manifest["migrations"])) - set(MigrationLoader(None).disk_migrations):
+    known_migrations = {*MigrationLoader(None).disk_migrations, *REMOVED_MIGRATIONS}
+    if unknown := set(map(tuple, manifest["migrations"])) - known_migrations:
         raise Conflict(f"The backup is from a newer version, with {'.'.join(max(unknown))}.", "Use that version.")
     if connection.introspection.table_names():
         name = connection.settings_dict["NAME"]
@@ -82,4 +85,5 @@ def _run(tool: str, *arguments: str) -> None:
     command = [program, "--no-password", f"--dbname={make_conninfo(**connection_params)}", *arguments]
     process = subprocess.run(command, env=os.environ | secret, capture_output=True, text=True, check=False)
     if process.returncode:
-        raise Conflict(f"{tool} failed: {process.stderr.strip()[-2_000:]}", "")
+        fix = "Set PG_BIN to the programs of a newer PostgreSQL." if "version" in process.stderr else ""
+        raise Conflict(f"{tool} failed: {process.stderr.strip()[-2_000:]}", fix)
