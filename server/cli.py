@@ -7,21 +7,14 @@ import tomllib
 from pathlib import Path
 from typing import NoReturn
 
-from server.config.environment import BadEnvironment, read_file
+from server.config.environment import BadEnvironment, env, read_file
+from server.launching.processes import StartError
 from server.places import PROJECT
+from server.supervise import PROCESSES, run_own_servers
 
-PROCESSES = {
-    "up": ("server.supervise",),
-    "serve": ("server.serve",),
-    "web": ("server.serve", "--without-front"),
-    "front": ("server.front",),
-    "worker": ("celery", "--app=server.celery", "--quiet", "worker", "--without-mingle"),
-    "beat": ("celery", "--app=server.beat", "--quiet", "beat", "--pidfile="),
-    "sbom": ("server.sbom",),
-}
-"""The module and arguments of each command that is not one of Django."""
 WITH_ARGUMENTS = ("worker", "beat", "sbom")
 NEED_SETTINGS = ("serve", "web", "worker", "beat")
+NEED_DATABASE = ("backup", "restore")
 COMMANDS = """\
 commands:
   up                    run everything on its own PostgreSQL and Valkey, with demo data unless DEMO=0
@@ -49,12 +42,15 @@ def main(arguments: list[str]) -> int:
         parser.error(f"{command} takes no arguments. It reads settings such as PORT from the environment.")
     try:
         _configure(options.env_file, options.state)
+        if command in NEED_DATABASE and not env("DATABASE_URL", "") and env("MODE", "") != "production":
+            with run_own_servers():
+                return _manage(command, extra)
         if command in NEED_SETTINGS or command not in PROCESSES:
             import server.settings  # noqa: F401 - so that a wrong setting gives one sentence, and no traceback
         if command in PROCESSES:
             _exec_module(*PROCESSES[command], *extra)
         return _manage(command, extra)
-    except (BadEnvironment, OSError) as error:
+    except (BadEnvironment, OSError, StartError) as error:
         print(error, file=sys.stderr)
         return 1
 

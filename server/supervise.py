@@ -9,15 +9,14 @@ import socket
 import subprocess
 import sys
 import time
-from collections.abc import Callable
-from contextlib import closing
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, field
 from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 from types import FrameType
 from urllib.parse import urlsplit
 
-from server.cli import PROCESSES
 from server.config.environment import BadEnvironment, env, env_int
 from server.launching.embedded import Postgres, Valkey, find_postgres_bin, find_valkey_server
 from server.launching.processes import (
@@ -45,6 +44,16 @@ from server.places import (
 )
 from server.progress import step
 
+PROCESSES = {
+    "up": ("server.supervise",),
+    "serve": ("server.serve",),
+    "web": ("server.serve", "--without-front"),
+    "front": ("server.front",),
+    "worker": ("celery", "--app=server.celery", "--quiet", "worker", "--without-mingle"),
+    "beat": ("celery", "--app=server.beat", "--quiet", "beat", "--pidfile="),
+    "sbom": ("server.sbom",),
+}
+"""The module and arguments of each command that is not one of Django."""
 FIRST_WAIT_S = 1.0
 MAX_WAIT_S = 30.0
 # After running this long, a process is considered stable, and its next failure starts with a short delay again.
@@ -107,7 +116,6 @@ class Supervisor:
 
     def start(self) -> str:
         """Start everything, and return how to sign in."""
-        self.logs.mkdir(parents=True, exist_ok=True)
         self.environment |= {"STATE_DIR": str(self.state), "PYTHONUNBUFFERED": "1"}
         self.environment.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
         self.start_servers()
@@ -116,6 +124,7 @@ class Supervisor:
         return sign_in_help
 
     def start_servers(self) -> None:
+        self.logs.mkdir(parents=True, exist_ok=True)
         home = get_postgres_home(self.state)
         sockets = get_socket_folder(self.state) if home == self.state else home / "run"
         if not os.environ.get("DATABASE_URL"):
@@ -271,6 +280,21 @@ def lock_state_folder(state: Path) -> None:
         ) from None
     os.ftruncate(descriptor, 0)
     os.write(descriptor, str(os.getpid()).encode())
+
+
+@contextmanager
+def run_own_servers() -> Iterator[None]:
+    """Run the state folder's PostgreSQL and Valkey for one command, unless `up` already does."""
+    supervisor = Supervisor(get_state_folder(), host="", port=0)
+    try:
+        supervisor.state.mkdir(parents=True, exist_ok=True, mode=0o700)
+        with suppress(CannotRun):
+            lock_state_folder(supervisor.state)
+            supervisor.start_servers()
+            os.environ.update(supervisor.environment)
+        yield
+    finally:
+        supervisor.stop()
 
 
 def stop_on_signals() -> None:

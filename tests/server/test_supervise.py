@@ -270,3 +270,21 @@ def try_to_kill(pid: int) -> None:
         os.kill(pid, signal.SIGKILL)
     except ProcessLookupError:
         return
+
+
+def test_backup_of_a_stopped_registry_is_restored_into_a_new_folder(registry: Registry, tmp_path: Path) -> None:
+    inherited = {name: value for name, value in os.environ.items() if name not in TEST_ONLY_VARIABLES}
+
+    def run_command(state: Path, *arguments: str) -> str:
+        command = [sys.executable, "-m", "server", "--state", str(state), *arguments]
+        process = subprocess.run(command, cwd=PROJECT, env=inherited, capture_output=True, text=True, check=False)
+        return process.stdout + process.stderr
+
+    registry.create_tables()
+    backup, new_state = str(tmp_path / "backup"), tmp_path / "new"
+    run_command(registry.state, "backup", backup)
+    assert "copy signing_key and secret_key" in run_command(new_state, "restore", backup, "--drill")
+    for key in ("secret_key", "signing_key"):
+        shutil.copy(registry.state / key, new_state)
+    assert "UTC are restored" in run_command(new_state, "restore", backup, "--drill")
+    assert not [command for _, command, marks in iter_processes() if str(new_state) in marks]

@@ -9,6 +9,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
+from django.conf import settings
 from django.utils import timezone
 
 from registry.support import signing
@@ -63,6 +64,7 @@ def verify(file: Path, kind: str) -> dict[str, Any]:
         raise Conflict(f"{folder} is not a complete {kind}: {error}.", "Check the name of the folder.") from None
     if not is_known:
         fix = "Set the SIGNING_KEY of that time, or add its public key to RETIRED_PUBLIC_KEYS."
+        fix += "" if settings.PRODUCTION else " With `up`, copy signing_key and secret_key from the old state folder."
         raise Conflict(f"{folder} was signed with the unknown key {signature['key_id']}.", fix)
     if not (is_signed and is_same):
         raise Conflict(f"{file if is_signed else folder / MANIFEST} is damaged or was changed.", "Use another copy.")
