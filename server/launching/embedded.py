@@ -13,14 +13,6 @@ from server.launching.processes import StartError, spawn, start_until_ready, sto
 from server.launching.programs import ensure_programs
 from server.launching.unprivileged import create_private_folder, wrap_unprivileged
 
-# Faster settings for tests, whose data does not have to survive a power failure.
-TEST_OPTIONS = (
-    *("fsync=off", "synchronous_commit=off", "full_page_writes=off", "max_connections=400"),
-    *("autovacuum=off", "wal_level=minimal", "max_wal_senders=0"),
-    # Without autovacuum, every search would read up to 4 MB of entries that earlier tests rolled back.
-    "gin_pending_list_limit=64kB",
-)
-
 
 @dataclass
 class Postgres:

@@ -15,7 +15,7 @@ from hypothesis import HealthCheck, Phase, settings
 from hypothesis.internal.conjecture import providers
 from hypothesis.internal.constants_ast import Constants
 
-from server.launching.embedded import TEST_OPTIONS, Postgres, Valkey
+from server.launching.embedded import Postgres, Valkey
 from tests.support import template_database
 
 PLAIN_IMPORT = builtins.__import__
@@ -36,6 +36,14 @@ settings.load_profile("seeded")
 # Hypothesis would also draw from the literals of the loaded modules, which differ between workers and commits.
 providers._get_local_constants = Constants
 NEEDS_NO_SERVER = ("--collect-only", "--help", "-h", "--version", "-V", "--markers", "--fixtures")
+
+# Faster settings for tests, whose data does not have to survive a power failure.
+TEST_OPTIONS = (
+    *("fsync=off", "synchronous_commit=off", "full_page_writes=off", "max_connections=400"),
+    *("autovacuum=off", "wal_level=minimal", "max_wal_senders=0"),
+    # Without autovacuum, every search would read up to 4 MB of entries that earlier tests rolled back.
+    "gin_pending_list_limit=64kB",
+)
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)

@@ -16,20 +16,7 @@ from pydantic_core import ErrorDetails
 from . import FREE_SECTIONS, SECTIONS, DesignRecord, pointers
 from .base import MAX_LIST_LENGTH, Part
 from .findings import InvalidRecord, Problem
-from .upgrades import FORMAT, upgrade
-
-__all__ = [
-    "FORMAT",
-    "build_json_schema",
-    "dump",
-    "hash_content",
-    "hash_sections",
-    "parse",
-    "parse_section",
-    "parse_stored",
-    "replace_value",
-    "to_canonical_bytes",
-]
+from .upgrades import upgrade
 
 MAX_DOCUMENT_SIZE = 2_000_000
 """The maximum size of the canonical JSON in bytes. The largest known real record has 60,000."""

@@ -11,6 +11,7 @@ from registry.access import permissions, scoping
 from registry.design.diff import compare
 from registry.design.record import SECTIONS, DesignRecord, documents
 from registry.design.record.findings import Finding, InvalidRecord, Problem
+from registry.design.record.upgrades import FORMAT
 from registry.design.rules import check, privacy, sort_findings
 from registry.models import Contribution, Event, Integration, Person, Review, Revision, Version
 from registry.models.audit import IMPORTED, SAVED
@@ -233,7 +234,7 @@ def parse(document: Mapping[str, Any]) -> DesignRecord:
 def write(integration: Integration, revision: Revision, record: DesignRecord, *, at: datetime) -> None:
     """Write a record to a version and to the index. The caller saves the integration."""
     revision.document = documents.dump(record)
-    revision.format = documents.FORMAT
+    revision.format = FORMAT
     revision.content_hash = documents.hash_content(record)
     revision.section_hashes = documents.hash_sections(record)
     revision.updated_at = integration.updated_at = at

@@ -6,7 +6,8 @@ from typing import Any
 
 import pytest
 
-from registry.design.record import documents, upgrades
+from registry.design.record import upgrades
+from registry.design.record.upgrades import FORMAT
 from registry.models import Contribution, Event, Integration, Person, Review, Revision, Version, find_version
 from registry.services.authoring import lifecycle, revisions
 from registry.services.review import reviews, submitting
@@ -115,4 +116,4 @@ def test_old_document_format_is_upgraded_on_restore(
     without_triggers("UPDATE registry_revision SET format = 0 WHERE major = 1 AND minor = 0")
     monkeypatch.setitem(upgrades.UPGRADES, 0, lambda old: old | {"sla": {"rto": "PT8H"}})
     draft = revisions.restore(second, get_version(second, "1.0"), by=ann)
-    assert (draft.format, draft.document["sla"]) == (documents.FORMAT, {"rto": "PT8H"})
+    assert (draft.format, draft.document["sla"]) == (FORMAT, {"rto": "PT8H"})
