@@ -104,11 +104,8 @@ def check_alert_never(place: Place[CircuitBreaker]) -> RuleResults:
     """
     open_seconds, alert_seconds = place.part.open_seconds, place.part.alert_after_seconds
     if open_seconds is not None and alert_seconds is not None and alert_seconds > open_seconds:
-        yield (
-            "alert_after_seconds",
-            f"The alert waits for {alert_seconds:,} s, but the breaker is open for {open_seconds:,} s at a time.",
-            f"For alerts of your own, use {open_seconds:,} s or less.",
-        )
+        message = f"The alert waits for {alert_seconds:,} s, but the breaker is open for {open_seconds:,} s at a time."
+        yield "alert_after_seconds", message, f"For alerts of your own, use {open_seconds:,} s or less."
 
 
 @rule("breaker-window-short", Severity.ERROR, "The window is shorter than two attempts", on=Policy)
@@ -123,11 +120,8 @@ def check_window_short(place: Place[Policy]) -> RuleResults:
     """
     window, attempt = place.part.circuit_breaker.window_seconds, place.part.retry.attempt_timeout_ms
     if window is not None and attempt is not None and window * 1_000 < 2 * attempt:
-        yield (
-            "circuit_breaker.window_seconds",
-            f"The window is {window:,} s; two attempts may take {2 * attempt:,} ms.",
-            f"Use {-(-2 * attempt // 1_000):,} s or more.",
-        )
+        message = f"The window is {window:,} s; two attempts may take {2 * attempt:,} ms."
+        yield "circuit_breaker.window_seconds", message, f"Use {-(-2 * attempt // 1_000):,} s or more."
 
 
 @rule("breaker-one-call", Severity.HINT, "A single call can open the breaker", on=Policy)
@@ -141,11 +135,8 @@ def check_one_call(place: Place[Policy]) -> RuleResults:
     """
     attempts, minimum = place.part.retry.attempts, place.part.circuit_breaker.minimum_calls
     if attempts is not None and minimum is not None and 1 < minimum <= attempts:
-        yield (
-            "circuit_breaker.minimum_calls",
-            f"One call makes up to {attempts} attempts; the breaker decides after {minimum}.",
-            f"Use more than {attempts}.",
-        )
+        message = f"One call makes up to {attempts} attempts; the breaker decides after {minimum}."
+        yield "circuit_breaker.minimum_calls", message, f"Use more than {attempts}."
 
 
 @rule("breaker-below-normal", Severity.WARNING, "The breaker opens at a normal error rate", on=CircuitBreaker)
@@ -159,11 +150,8 @@ def check_below_normal(place: Place[CircuitBreaker]) -> RuleResults:
     """
     threshold, normal = place.part.failure_percent, place.record.sla.error_rate_percent
     if threshold is not None and normal is not None and threshold <= Decimal(normal):
-        yield (
-            "failure_percent",
-            f"The breaker opens at {threshold} % of failures, but {normal} % may fail by the service levels.",
-            f"Use much more than {normal} %, or promise a lower error rate.",
-        )
+        message = f"The breaker opens at {threshold} % of failures, but {normal} % may fail by the service levels."
+        yield "failure_percent", message, f"Use much more than {normal} %, or promise a lower error rate."
 
 
 @rule("breaker-slow-unreachable", Severity.WARNING, "No call can be slow", on=Policy)
@@ -177,8 +165,5 @@ def check_slow_unreachable(place: Place[Policy]) -> RuleResults:
     """
     threshold_ms, attempt_ms = place.part.circuit_breaker.slow_call_threshold_ms, place.part.retry.attempt_timeout_ms
     if threshold_ms is not None and attempt_ms is not None and threshold_ms >= attempt_ms:
-        yield (
-            "circuit_breaker.slow_call_threshold_ms",
-            f"A call is slow after {threshold_ms:,} ms, but an attempt ends after {attempt_ms:,} ms.",
-            f"Use less than {attempt_ms:,} ms.",
-        )
+        message = f"A call is slow after {threshold_ms:,} ms, but an attempt ends after {attempt_ms:,} ms."
+        yield "circuit_breaker.slow_call_threshold_ms", message, f"Use less than {attempt_ms:,} ms."

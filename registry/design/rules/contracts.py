@@ -49,11 +49,8 @@ def check_file_contract_missing(place: Place[DesignRecord]) -> RuleResults:
     record = place.record
     protocols = {contract.protocol for contract in record.contracts}
     if record.overview.type == "file_based" and record.contracts and not protocols & {"file", None}:
-        yield (
-            "contracts",
-            "The integration is file-based, but has no contract for files.",
-            "Add one with the protocol file.",
-        )
+        message = "The integration is file-based, but has no contract for files."
+        yield "contracts", message, "Add one with the protocol file."
 
 
 @rule("protocol-unchecked", Severity.HINT, "A protocol whose details are not checked", on=Contract)
@@ -245,11 +242,8 @@ def check_settings_undistinguished(place: Place[Contract]) -> RuleResults:
     environments = [base_url.environment for base_url in place.part.base_urls if base_url.environment]
     is_important = (place.contract.criticality or place.record.overview.criticality) in ("critical", "high")
     if is_important and len(environments) > 1 and not place.part.policy.environments:
-        yield (
-            "policy.environments",
-            f"{join_with_and(environments)} have the same limits and timeouts.",
-            "State the differences, or ignore this if there are none.",
-        )
+        message = f"{join_with_and(environments)} have the same limits and timeouts."
+        yield "policy.environments", message, "State the differences, or ignore this if there are none."
 
 
 @rule("error-rows-overlap", Severity.WARNING, "Two rows for one status", on=Contract)
@@ -292,11 +286,8 @@ def check_error_action_ineffective(place: Place[ErrorRow]) -> RuleResults:
     covered = [code for code in range(400, 600) if place.part.covers(code)]
     client_only = bool(covered) and all(code < 500 and code not in RETRYABLE for code in covered)
     if action in ASK_FOR_RETRY and client_only:
-        yield (
-            "action",
-            f"{status} means that the request is wrong, but it is retried.",
-            "Choose “fix the request” or “escalate”.",
-        )
+        message = f"{status} means that the request is wrong, but it is retried."
+        yield "action", message, "Choose “fix the request” or “escalate”."
     if action == "refresh_credentials_and_retry_once" and 401 not in covered:
         yield "action", f"New credentials do not fix {status}.", "Keep this action for 401."
     if action == "skip_as_duplicate" and not {409, 412} & set(covered):

@@ -57,20 +57,14 @@ def check_quota_below_load(place: Place[RateLimit]) -> RuleResults:
     Raise the quota, or correct the expected calls per minute.
     """
     quota, expected = place.part.daily_quota, place.contract.expected_requests_per_minute
-    if quota is not None and expected is not None and quota < expected * 480:
-        yield (
-            "daily_quota",
-            f"{format_count(expected, 'call')} a minute are {expected * 480:,} in eight hours, "
-            f"more than the quota of {quota:,}.",
-            "Raise the quota, or correct the expected calls.",
-        )
-    elif quota is not None and (measured := place.measured_load) and quota < measured * 480:
-        yield (
-            "daily_quota",
-            f"{format_count(measured, 'measured call')} a minute are {measured * 480:,} in eight hours, "
-            f"more than the quota of {quota:,}.",
-            "Raise the quota.",
-        )
+    for load, noun, fix in (
+        (expected, "call", "Raise the quota, or correct the expected calls."),
+        (place.measured_load, "measured call", "Raise the quota."),
+    ):
+        if quota is not None and load and quota < load * 480:
+            usage = f"{format_count(load, noun)} a minute are {load * 480:,} in eight hours"
+            yield "daily_quota", f"{usage}, more than the quota of {quota:,}.", fix
+            return
 
 
 @rule("limit-below-load", Severity.ERROR, "Ordinary traffic is refused", on=RateLimit)
@@ -139,11 +133,8 @@ def check_limit_unhandled(place: Place[RateLimit]) -> RuleResults:
     contract = place.contract
     rejects = {limit.requests_per_minute_action, limit.burst_action, limit.daily_action} & set(REJECTIONS)
     if rejects and contract.protocol in HTTP and contract.errors and contract.find_error_row(429) is None:
-        yield (
-            "requests_per_minute_action",
-            "Calls beyond the limit get 429, but the error table has no row for it.",
-            "Add 429 with “back off as Retry-After says” to the error table.",
-        )
+        message = "Calls beyond the limit get 429, but the error table has no row for it."
+        yield "requests_per_minute_action", message, "Add 429 with “back off as Retry-After says” to the error table."
 
 
 @rule("wait-above-total", Severity.HINT, "Calls may wait longer than their timeout", on=Policy)
@@ -159,11 +150,8 @@ def check_wait_above_total(place: Place[Policy]) -> RuleResults:
     action = place.part.rate_limit.requests_per_minute_action
     total = place.part.timeouts.total_ms
     if action == "wait" and total is not None and total < 60_000:
-        yield (
-            "rate_limit.requests_per_minute_action",
-            f"A call may wait up to 60,000 ms for a free slot, but may take {total:,} ms in all.",
-            "Reject with Retry-After instead.",
-        )
+        message = f"A call may wait up to 60,000 ms for a free slot, but may take {total:,} ms in all."
+        yield "rate_limit.requests_per_minute_action", message, "Reject with Retry-After instead."
 
 
 @rule("concurrency-below-load", Severity.HINT, "Ordinary traffic may reach the concurrency limit", on=RateLimit)

@@ -43,11 +43,8 @@ def check_latency_alert_never(place: Place[Metric]) -> RuleResults:
     limits = [limit for timeout in timeouts if (limit := timeout.total_ms or timeout.read_ms) is not None]
     threshold = Decimal(metric.threshold) * (1_000 if _get_unit(metric) == "s" else 1)
     if limits and threshold > max(limits):
-        yield (
-            "threshold",
-            f"The alert waits for more than {threshold:,f} ms, but every call ends after {max(limits):,} ms.",
-            f"Use less than {max(limits):,} ms.",
-        )
+        message = f"The alert waits for more than {threshold:,f} ms, but every call ends after {max(limits):,} ms."
+        yield "threshold", message, f"Use less than {max(limits):,} ms."
 
 
 def _is_latency(metric: Metric) -> bool:
@@ -78,11 +75,8 @@ def check_dead_letter_page(place: Place[Metric]) -> RuleResults:
     if not counts_dead_letters or metric.condition != "above" or metric.severity not in ("critical", "high"):
         return
     if metric.threshold is not None and Decimal(metric.threshold) == 0:
-        yield (
-            "threshold",
-            f"A single dead letter raises an alert of severity {metric.severity}.",
-            "Raise the threshold, or lower the severity.",
-        )
+        message = f"A single dead letter raises an alert of severity {metric.severity}."
+        yield "threshold", message, "Raise the threshold, or lower the severity."
 
 
 @rule("error-alert-below-promise", Severity.WARNING, "Alert below the agreed error rate", on=Metric)
@@ -100,11 +94,8 @@ def check_error_alert_below_promise(place: Place[Metric]) -> RuleResults:
         return
     is_error_rate = re.search(r"error|fail", metric.name or "", re.IGNORECASE) is not None
     if is_error_rate and Decimal(metric.threshold) < Decimal(promised):
-        yield (
-            "threshold",
-            f"The alert fires above {metric.threshold} %, but {promised} % may fail by the service levels.",
-            f"Use more than {promised} %.",
-        )
+        message = f"The alert fires above {metric.threshold} %, but {promised} % may fail by the service levels."
+        yield "threshold", message, f"Use more than {promised} %."
 
 
 @rule("alert-after-rto", Severity.WARNING, "Alert later than the recovery time", on=Metric)
@@ -163,11 +154,8 @@ def check_counter_alert(place: Place[Metric]) -> RuleResults:
     """
     metric = place.part
     if metric.type == "counter" and metric.condition == "above" and metric.threshold is not None:
-        yield (
-            "condition",
-            f"The counter exceeds {metric.threshold} eventually and never decreases.",
-            "Alert on its rate, as a gauge.",
-        )
+        message = f"The counter exceeds {metric.threshold} eventually and never decreases."
+        yield "condition", message, "Alert on its rate, as a gauge."
 
 
 @merged_rule(
@@ -214,11 +202,8 @@ def check_metric_of_one_integration(place: Place[Monitoring]) -> RuleResults:
     ]
     if metric_names:
         count = f"{len(metric_names)} metrics carry" if len(metric_names) > 1 else "A metric carries"
-        yield (
-            "metrics",
-            f"{count} a party's name, such as {metric_names[0][:100]}.",
-            "Use one name for all integrations, and a label for each.",
-        )
+        message = f"{count} a party's name, such as {metric_names[0][:100]}."
+        yield "metrics", message, "Use one name for all integrations, and a label for each."
 
 
 def _list_distinctive_words(name: str) -> list[str]:
@@ -271,11 +256,8 @@ def check_nobody_woken(place: Place[DesignRecord]) -> RuleResults:
     record = place.record
     channels = {route.channel for route in record.monitoring.alert_routes if route.channel}
     if record.overview.criticality == "critical" and channels and channels <= {"slack", "email"}:
-        yield (
-            "monitoring.alert_routes",
-            "The integration is critical, but alerts go only to e-mail and chat.",
-            "Add a route by PagerDuty or a webhook.",
-        )
+        message = "The integration is critical, but alerts go only to e-mail and chat."
+        yield "monitoring.alert_routes", message, "Add a route by PagerDuty or a webhook."
 
 
 @rule("alert-target-form", Severity.WARNING, "Invalid alert recipient", on=AlertRoute)

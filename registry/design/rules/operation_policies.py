@@ -28,11 +28,8 @@ def check_unmatched(place: Place[OperationPolicy]) -> RuleResults:
     if overrides.operation is None:
         yield "operation", "The policy names no operation.", "Name one of the contract's operations."
     elif operation is None:
-        yield (
-            "operation",
-            f"The contract has no operation {overrides.operation} with a path.",
-            "Correct the name, or state the path here.",
-        )
+        message = f"The contract has no operation {overrides.operation} with a path."
+        yield "operation", message, "Correct the name, or state the path here."
     elif overrides.path and overrides.path != operation.path:
         yield "path", f"The path of {overrides.operation} is {operation.path}.", "Remove the path here."
 
@@ -85,9 +82,6 @@ def check_base_path_repeated(place: Place[Contract]) -> RuleResults:
         for base_url in contract.base_urls:
             if base_path := find_repeated_base_path(operation, base_url.url or "")[:100]:
                 path = normalize_path(operation)[:100]
-                yield (
-                    "operations",
-                    f"A base URL ends in {base_path}, so {path} is called as {base_path}{path}.",
-                    f"Remove {base_path} from the paths, or from the base URL.",
-                )
+                message = f"A base URL ends in {base_path}, so {path} is called as {base_path}{path}."
+                yield "operations", message, f"Remove {base_path} from the paths, or from the base URL."
                 return

@@ -59,11 +59,8 @@ def check_delays_unused(place: Place[Retry]) -> RuleResults:
     """
     retry = place.part
     if retry.delays_ms and retry.strategy in ("exponential", "fixed"):
-        yield (
-            "delays_ms",
-            f"The strategy is {retry.strategy} and does not use the delays {join_with_and(retry.delays_ms)} ms.",
-            "Remove the delays, or choose the explicit strategy.",
-        )
+        message = f"The strategy is {retry.strategy} and does not use the delays {join_with_and(retry.delays_ms)} ms."
+        yield "delays_ms", message, "Remove the delays, or choose the explicit strategy."
 
 
 @rule("retry-delay-range", Severity.ERROR, "Invalid delay", on=Retry)
@@ -224,11 +221,9 @@ def check_credentials(place: Place[Retry]) -> RuleResults:
     refreshes = row is not None and row.action == "refresh_credentials_and_retry_once"
     if 401 in retry.retry_on_statuses and retry.max_retries and retry.max_retries + refreshes > 1:
         once_more = " and once more with new credentials" if refreshes else "; new credentials are tried once"
-        yield (
-            "retry_on_statuses",
-            f"401 is retried {_format_retry_count(retry)}{once_more}.",
-            "Remove 401 and give it the action “refresh credentials, retry once” in the error table.",
-        )
+        message = f"401 is retried {_format_retry_count(retry)}{once_more}."
+        fix = "Remove 401 and give it the action “refresh credentials, retry once” in the error table."
+        yield "retry_on_statuses", message, fix
 
 
 @rule("retry-fail-fast", Severity.HINT, "Both retried and failing fast", on=Retry)
@@ -247,11 +242,8 @@ def check_fail_fast(place: Place[Retry]) -> RuleResults:
         if (row := place.contract.find_error_row(status)) and row.action == "fail_fast"
     ]
     if statuses:
-        yield (
-            "retry_on_statuses",
-            f"Retried while the breaker is closed, failing at once while it is open: {join_with_and(statuses)}.",
-            "Ignore this if it is intended, or remove them from the list.",
-        )
+        message = f"Retried while the breaker is closed, failing at once while it is open: {join_with_and(statuses)}."
+        yield "retry_on_statuses", message, "Ignore this if it is intended, or remove them from the list."
 
 
 @rule("retry-promised", Severity.WARNING, "The error table promises a retry that never happens", on=Retry)
@@ -269,17 +261,12 @@ def check_promised_retry(place: Place[Retry]) -> RuleResults:
         if row.action not in ASK_FOR_RETRY or row.status is None or not row.status[0].isdigit():
             continue
         if retry.max_retries == 0:
-            yield (
-                "max_retries",
-                f"The error table retries {row.status}, but max retries is 0.",
-                "Allow retries, or change the action.",
-            )
+            message = f"The error table retries {row.status}, but max retries is 0."
+            yield "max_retries", message, "Allow retries, or change the action."
         elif not any(row.covers(status) for status in retry.retry_on_statuses):
-            yield (
-                "retry_on_statuses",
-                f"The error table retries {row.status}, but the list does not contain it.",
-                f"Add {row.status} to the list, or change its action in the error table.",
-            )
+            message = f"The error table retries {row.status}, but the list does not contain it."
+            fix = f"Add {row.status} to the list, or change its action in the error table."
+            yield "retry_on_statuses", message, fix
 
 
 @rule("retry-statuses-without-http", Severity.HINT, "HTTP statuses on a contract without HTTP", on=Retry)

@@ -51,11 +51,8 @@ def check_tiny_timeout(place: Place[Policy]) -> RuleResults:
     }
     for path, value in timeouts.items():
         if value is not None and value < MIN_MS:
-            yield (
-                path,
-                f"{value} ms is below the minimum of common libraries.",
-                f"Use {MIN_MS} ms or more, such as 500.",
-            )
+            message = f"{value} ms is below the minimum of common libraries."
+            yield path, message, f"Use {MIN_MS} ms or more, such as 500."
 
 
 @merged_rule(
@@ -91,11 +88,8 @@ def check_connect_above_read(place: Place[Policy]) -> RuleResults:
     """
     connect, read = place.part.timeouts.connect_ms, place.part.timeouts.read_ms
     if connect is not None and read is not None and connect > read:
-        yield (
-            "timeouts.connect_ms",
-            f"The connect timeout of {connect:,} ms is longer than the read timeout of {read:,} ms.",
-            "Lower it; within one network, 500 ms is enough.",
-        )
+        message = f"The connect timeout of {connect:,} ms is longer than the read timeout of {read:,} ms."
+        yield "timeouts.connect_ms", message, "Lower it; within one network, 500 ms is enough."
 
 
 @rule("attempt-below-read", Severity.WARNING, "The attempt ends before its own timeouts", on=Policy)
@@ -109,11 +103,8 @@ def check_attempt_below_read(place: Place[Policy]) -> RuleResults:
     attempt, timeouts = place.part.retry.attempt_timeout_ms, place.part.timeouts
     for name, value in (("read", timeouts.read_ms), ("connect", timeouts.connect_ms)):
         if attempt is not None and value is not None and attempt < value:
-            yield (
-                "retry.attempt_timeout_ms",
-                f"An attempt ends after {attempt:,} ms, before the {name} timeout of {value:,} ms.",
-                f"Raise it to {value:,} ms or more, or lower the {name} timeout.",
-            )
+            message = f"An attempt ends after {attempt:,} ms, before the {name} timeout of {value:,} ms."
+            yield "retry.attempt_timeout_ms", message, f"Raise it to {value:,} ms or more, or lower the {name} timeout."
 
 
 @merged_rule("Timeout below the agreed latency", on=Policy, warnings="total-below-latency attempt-below-latency")

@@ -72,11 +72,8 @@ def check_dead_letter_itself(place: Place[Topic]) -> RuleResults:
     topic: Topic | None = place.part
     while topic is not None and topic.dead_letter is not None:
         if topic.dead_letter == place.part.name:
-            yield (
-                "dead_letter",
-                f"Circular dead-letter destinations: {' → '.join(map(str, seen))} → {seen[0]}.",
-                "Remove the circular reference.",
-            )
+            message = f"Circular dead-letter destinations: {' → '.join(map(str, seen))} → {seen[0]}."
+            yield "dead_letter", message, "Remove the circular reference."
             return
         if topic.dead_letter in seen:
             return
@@ -129,11 +126,8 @@ def check_replication_below_rpo(place: Place[Topic]) -> RuleResults:
     """
     rpo, factor = place.record.sla.rpo, place.part.replication_factor
     if rpo is not None and factor == 1:
-        yield (
-            "replication_factor",
-            f"There is only one replica, but the RPO is {format_duration(rpo)}.",
-            "Use 3 replicas, or a longer RPO.",
-        )
+        message = f"There is only one replica, but the RPO is {format_duration(rpo)}."
+        yield "replication_factor", message, "Use 3 replicas, or a longer RPO."
 
 
 @rule("retention-below-rto", Severity.ERROR, "Retention shorter than the recovery time", on=Topic)
@@ -170,11 +164,8 @@ def check_ordering_uncovered(place: Place[Topic]) -> RuleResults:
         and record.ordering
         and name not in get_dead_letter_names(record) | {ordering.topic for ordering in record.ordering}
     ):
-        yield (
-            "name",
-            f"Ordering is not stated for {name}.",
-            "Add it to the ordering section, even if the order is none.",
-        )
+        message = f"Ordering is not stated for {name}."
+        yield "name", message, "Add it to the ordering section, even if the order is none."
 
 
 @merged_rule("The key does not keep the order", on=Ordering, errors="strict-without-key strict-scope-differs")
@@ -213,11 +204,8 @@ def check_strict_with_dead_letters(place: Place[Ordering]) -> RuleResults:
     """
     topic = find_topic(place.record, place.part.topic)
     if place.part.guarantee == "strict" and topic is not None and topic.dead_letter and not place.part.notes:
-        yield (
-            "notes",
-            "A redriven message arrives out of order.",
-            "Explain in the notes how this is handled.",
-        )
+        message = "A redriven message arrives out of order."
+        yield "notes", message, "Explain in the notes how this is handled."
 
 
 @rule("strict-on-queue", Severity.WARNING, "Strict order on a queue", on=Ordering)
@@ -230,11 +218,8 @@ def check_strict_on_queue(place: Place[Ordering]) -> RuleResults:
     """
     topic = find_topic(place.record, place.part.topic)
     if place.part.guarantee == "strict" and topic is not None and topic.kind == "queue" and not place.part.notes:
-        yield (
-            "guarantee",
-            f"{topic.name} is a queue; its consumers process messages in parallel.",
-            "Explain in the notes how the order is kept.",
-        )
+        message = f"{topic.name} is a queue; its consumers process messages in parallel."
+        yield "guarantee", message, "Explain in the notes how the order is kept."
 
 
 @rule("fifo-without-order", Severity.HINT, "A FIFO queue without strict order", on=Ordering)
@@ -262,11 +247,8 @@ def check_deduplication_none(place: Place[Deduplication]) -> RuleResults:
     Choose a strategy, or explain when you submit why processing a message twice does no harm.
     """
     if place.part.strategy == "none" and (place.record.topics or place.record.events):
-        yield (
-            "strategy",
-            "A message delivered twice is processed twice.",
-            "Choose a strategy, or explain why this is safe.",
-        )
+        message = "A message delivered twice is processed twice."
+        yield "strategy", message, "Choose a strategy, or explain why this is safe."
 
 
 @rule("deduplication-window-short", Severity.WARNING, "Deduplication window too short", on=Deduplication)
@@ -285,11 +267,8 @@ def check_deduplication_window_short(place: Place[Deduplication]) -> RuleResults
     longest, topic = max(retentions, key=lambda entry: entry[0])
     if to_seconds(window) < longest:
         retention_text = format_duration(topic.retention or "PT0S")
-        yield (
-            "window",
-            f"Ids are kept for {format_duration(window)}, but {topic.name or 'a topic'} for {retention_text}.",
-            f"Use {topic.retention} or more.",
-        )
+        message = f"Ids are kept for {format_duration(window)}, but {topic.name or 'a topic'} for {retention_text}."
+        yield "window", message, f"Use {topic.retention} or more."
 
 
 @rule("deduplication-below-retries", Severity.WARNING, "Deduplication window shorter than retries", on=Deduplication)
@@ -340,11 +319,8 @@ def check_insert_order(place: Place[Deduplication]) -> RuleResults:
             Severity.HINT,
         )
     elif re.search(r"\b(check|select|look)", notes, re.IGNORECASE) and not _is_atomic(notes):
-        yield (
-            "notes",
-            "The ID is looked up first and inserted later: two deliveries can both be processed.",
-            "Insert it first.",
-        )
+        message = "The ID is looked up first and inserted later: two deliveries can both be processed."
+        yield "notes", message, "Insert it first."
 
 
 def _is_atomic(notes: str) -> bool:
@@ -384,11 +360,8 @@ def check_strong_with_lag(place: Place[Consistency]) -> RuleResults:
     if place.part.model != "strong":
         return
     if place.part.max_lag_seconds:
-        yield (
-            "model",
-            f"Strong, but a lag of {place.part.max_lag_seconds:,} s is accepted.",
-            "Choose eventual, or remove the lag.",
-        )
+        message = f"Strong, but a lag of {place.part.max_lag_seconds:,} s is accepted."
+        yield "model", message, "Choose eventual, or remove the lag."
     if place.record.overview.type == "asynchronous":
         yield "model", "Strong cannot hold over asynchronous messages.", "Choose eventual or causal."
 
@@ -405,11 +378,8 @@ def check_lag_below_retries(place: Place[Consistency]) -> RuleResults:
     lag = place.part.max_lag_seconds
     totals = [total for contract in place.record.contracts if (total := contract.policy.timeouts.total_ms) is not None]
     if place.part.model in ("eventual", "causal") and lag is not None and totals and lag * 1_000 < max(totals):
-        yield (
-            "max_lag_seconds",
-            f"A lag of at most {lag:,} s is accepted, but a call may take {max(totals):,} ms.",
-            "Accept a longer lag, or shorten the timeouts.",
-        )
+        message = f"A lag of at most {lag:,} s is accepted, but a call may take {max(totals):,} ms."
+        yield "max_lag_seconds", message, "Accept a longer lag, or shorten the timeouts."
 
 
 @rule("saga-single-step", Severity.HINT, "A saga of one step", on=Saga)
