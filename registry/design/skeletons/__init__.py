@@ -1,17 +1,22 @@
 """Templates for design records, and default settings for values that are not stated. The files are read once."""
 
+import copy
 import functools
-import operator
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, cast
+from typing import Any
 
 import yaml
 
+from .. import diff, rules
 from ..record import DesignRecord, documents, pointers
-from ..record.base import MAX_LIST_LENGTH
+from ..record.base import MAX_LIST_LENGTH, to_seconds
+from ..record.contracts import Contract
+from ..record.findings import Severity
+from ..rules.retry import ASK_FOR_RETRY, FORBID_RETRY
 
 HERE = Path(__file__).parent
 Environments = Mapping[str, bool]
@@ -83,7 +88,7 @@ def _use_environments(record: dict[str, Any], environments: Environments) -> Non
 def apply_defaults(
     document: dict[str, Any], slug: str, questions: Iterable[str] = (), *, environments: Environments | None = None
 ) -> dict[str, Any]:
-    """Add default settings to a document where it states nothing, except at the pointers in `questions`."""
+    """Add default settings to a document where it states nothing, except at `questions` or against its values."""
     defaults = _insert_slug(_load_defaults(), slug)
     kind = document.get("overview", {}).get("type", "")
     default_record = defaults["records"].get(kind, {})
@@ -99,41 +104,85 @@ def apply_defaults(
         filled["monitoring"].setdefault("alert_routes", [route])
     if kind in ("asynchronous", "bidirectional"):
         filled |= _fill_topics(filled, defaults["topics"])
-    original = documents.parse(document)
-    record = documents.parse(filled)
-    filled = documents.dump(record)
+    original, record = documents.parse(document), documents.parse(filled)
     for pointer in questions:
-        _remove_defaults(filled, record, original, pointer)
-    normalized: dict[str, Any] = documents.dump(documents.parse(filled))
+        record = _remove_defaults(record, original, pointer)
+    for pointer in _find_contradictions(_parse_without_schemas(filled), _parse_without_schemas(document)):
+        record = _remove_defaults(record, original, pointer)
+    normalized: dict[str, Any] = documents.dump(record)
     return normalized
 
 
-def _remove_defaults(document: dict[str, Any], record: DesignRecord, original: DesignRecord, pointer: str) -> None:
-    """Set a value of `build_document`, which is the data of `record`, back to the stated one."""
-    try:
-        *steps, last = pointers.to_location(record, pointer)
-        parent = functools.reduce(operator.getitem, steps, cast("Any", document))
-        parent[last] = documents.dump(pointers.resolve(original, pointer))
-    except (KeyError, TypeError, ValueError):
-        # The part has no name or no values, so it has no defaults either.
-        return
+def _remove_defaults(record: DesignRecord, original: DesignRecord, pointer: str) -> DesignRecord:
+    stated = None
+    with suppress(KeyError):
+        stated = documents.dump(pointers.resolve(original, pointer))
+    # A part that has no name or no values has no defaults either.
+    with suppress(KeyError, TypeError, ValueError):
+        return documents.replace_value(record, pointer, stated)
+    return record
+
+
+def _find_contradictions(record: DesignRecord, original: DesignRecord) -> Iterator[str]:
+    """Yield the pointers of the defaults that the rules object to, or without which they find less."""
+    known = _list_findings(original)
+    caused = _list_findings(record) - known
+    paths = [path for _, path in sorted(caused)]
+    added = [change.path for change in reversed(diff.compare(original, record))]
+    for pointer in [*paths, *added]:
+        if not any(path.startswith(pointer.split(".")[0]) for _, path in caused):
+            continue
+        trial = _remove_defaults(record, original, pointer)
+        remaining = _list_findings(trial) - known
+        if pointer in paths or remaining < caused:
+            record, caused = trial, remaining
+            yield pointer
+
+
+def _list_findings(record: DesignRecord) -> set[tuple[str, str]]:
+    """Return the code and path of each error and warning, except those about something that is not stated."""
+    findings = (finding for finding in rules.check(record) if finding.severity != Severity.HINT)
+    return {
+        (finding.code, finding.path)
+        for finding in findings
+        if not rules.RULES[finding.code].is_checklist and finding.code != "topic-incomplete"
+    }
+
+
+def _parse_without_schemas(document: dict[str, Any]) -> DesignRecord:
+    """Schemas make a check slow, and have no defaults."""
+    contracts = [dict(contract) for contract in document.get("contracts", [])]
+    for contract in contracts:
+        operations = contract.get("operations", [])
+        contract["operations"] = [{key: row.get(key) for key in ("name", "method", "path")} for row in operations]
+    return documents.parse(document | {"contracts": contracts, "events": []})
 
 
 def _fill_contract(contract: dict[str, Any], defaults: Mapping[str, Any]) -> dict[str, Any]:
-    """Add the defaults for a contract. Credentials other than tokens cannot be refreshed, so a 401 is not retried with
-    them.
-    """
-    filled: dict[str, Any] = _fill(contract, defaults)
-    if contract.get("errors") and not any("429" in row.get("status", "") for row in contract["errors"]):
-        rate_limit_rows = [row for row in defaults.get("errors", []) if row["status"] == "429"]
+    """Add the defaults for a contract, adapted to what it states."""
+    stated = Contract.model_validate({name: contract[name] for name in ("errors", "policy") if name in contract})
+    filled: dict[str, Any] = _fill(contract, copy.deepcopy(defaults))
+    retry, limits = (filled.get("policy", {}).get(name, {}) for name in ("retry", "rate_limit"))
+    accepted = stated.policy.rate_limit.provider_requests_per_minute
+    if accepted and "requests_per_minute" in limits and stated.policy.rate_limit.requests_per_minute is None:
+        # The provider counts retries too.
+        share = max(accepted // (retry["max_retries"] + 1), 1)
+        limits["requests_per_minute"] = min(limits["requests_per_minute"], share)
+    for status in set(retry.get("retry_on_statuses", ())) - set(stated.policy.retry.retry_on_statuses):
+        if (stated_row := stated.find_error_row(status)) and stated_row.action in FORBID_RETRY:
+            retry["retry_on_statuses"].remove(status)
+    if stated.errors and not any("429" in (row.status or "") for row in stated.errors):
+        rate_limit_rows = [dict(row) for row in defaults.get("errors", []) if row["status"] == "429"]
         filled["errors"] = [*contract["errors"], *rate_limit_rows][:MAX_LIST_LENGTH]
-    if filled.get("authentication", {}).get("type") in ("api_key", "basic", "mtls", "none") and not contract.get(
-        "errors"
-    ):
-        replacements = {"refresh_credentials_and_retry_once": "alert_and_stop"}
-        errors = [row | {"action": replacements.get(row["action"], row["action"])} for row in filled.get("errors", [])]
-        filled |= {"errors": errors} if errors else {}
-    if filled.get("authentication", {}).get("type") == "none":
+    authentication = filled.get("authentication", {}).get("type")
+    retried = retry.get("retry_on_statuses", ()) if retry.get("max_retries") else ()
+    for row in filled.get("errors", [])[len(stated.errors) :]:
+        # Only tokens can be refreshed.
+        if row["action"].startswith("refresh") and authentication in ("api_key", "basic", "mtls", "none"):
+            row["action"] = "alert_and_stop"
+        if row["action"] in ASK_FOR_RETRY and row["status"].isdigit() and int(row["status"]) not in retried:
+            row["action"] = "fail_fast"
+    if authentication == "none":
         filled["authentication"] = contract["authentication"]
     return filled
 
@@ -188,7 +237,9 @@ def _build_dead_letter_topic(
     }
     readers = [party["system"] for party in parties if party.get("system") not in (None, topic.get("producer"))]
     producer = {"producer": readers[0]} if topic.get("producer") and readers else {}
-    return {"name": topic["dead_letter"], **inherited, **defaults, **producer}
+    days = int(to_seconds(topic["retention"])) // 86_400
+    longer = {"retention": f"P{days + 7}D"} if days > 7 else {}
+    return {"name": topic["dead_letter"], **inherited, **defaults, **longer, **producer}
 
 
 def _fill(current: Any, default: Any) -> Any:

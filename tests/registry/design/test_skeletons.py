@@ -4,9 +4,10 @@ from typing import Any
 
 import pytest
 
+from registry.design.diff import compare
 from registry.design.record import documents
 from registry.design.record.findings import Severity
-from registry.design.rules import check
+from registry.design.rules import RULES, check
 from registry.design.rules.completeness import REQUIREMENTS
 from registry.design.skeletons import TEMPLATES, Template, apply_defaults, find_template
 from registry.formats.importers import read
@@ -133,3 +134,39 @@ def get_template(name: str) -> Template:
     match = find_template(name)
     assert match is not None
     return match
+
+
+def build_call(**contract: Any) -> dict[str, Any]:
+    return {"overview": {"type": "synchronous"}, "contracts": [{"name": "call", "protocol": "rest", **contract}]}
+
+
+@pytest.mark.parametrize(
+    "document",
+    [
+        build_call(policy={"rate_limit": {"provider_requests_per_minute": 100}}),
+        build_call(policy={"rate_limit": {"requests_per_minute": 10}}),
+        build_call(policy={"rate_limit": {"daily_quota": 1000}}),
+        build_call(policy={"timeouts": {"total_ms": 5000}, "retry": {"max_retries": 2}}),
+        build_call(policy={"timeouts": {"total_ms": 300}}),
+        build_call(policy={"retry": {"max_retries": 0}}),
+        build_call(policy={"retry": {"retry_on_statuses": [503]}}),
+        build_call(errors=[{"status": "500", "action": "escalate"}]),
+        build_call(expected_requests_per_minute=5000),
+        build_call(idempotent=False, operations=[{"name": "book", "method": "POST", "path": "/parcels"}]),
+        build_call() | {"sla": {"latency_p99_ms": 8000}},
+        {"overview": {"type": "asynchronous"}, "topics": [{"name": "t", "retention": "P90D"}]},
+    ],
+)
+def test_defaults_do_not_contradict_stated_values(document: dict[str, Any]) -> None:
+    stated, filled = documents.parse(document), documents.parse(apply_defaults(document, "a"))
+    assert {change.kind for change in compare(stated, filled)} == {"added"}
+    caused = {finding.code for finding in check(filled) if finding.severity != "hint"}
+    caused -= {finding.code for finding in check(stated)} | {"topic-incomplete"}
+    assert not [code for code in caused if not RULES[code].is_checklist]
+
+
+def test_default_rate_leaves_room_for_retries_within_the_providers_limit() -> None:
+    document = build_call(policy={"rate_limit": {"provider_requests_per_minute": 100}})
+    policy = documents.parse(apply_defaults(document, "a")).contracts[0].policy
+    assert (policy.rate_limit.requests_per_minute, policy.retry.attempts) == (25, 4)
+    assert (policy.rate_limit.daily_quota, policy.timeouts.total_ms) == (None, 10_000)
