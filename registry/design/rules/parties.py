@@ -23,6 +23,9 @@ def get_systems(record: DesignRecord) -> set[str]:
     return {party.system for party in record.parties if party.system}
 
 
+CATALOG_PAGES = {"system": "Systems", "team": "Settings → People and teams", "environment": "Settings → Environments"}
+
+
 @rule("key-twice", Severity.ERROR, "Duplicate name", on=DesignRecord)
 def check_key_twice(place: Place[DesignRecord]) -> RuleResults:
     """Items of a list are identified by their names, which are used for live settings, comments and changes. If two
@@ -182,7 +185,7 @@ def check_name_unknown(place: Place[Part]) -> MergedResults:
     for field, names in (("system", catalog.systems), ("team", catalog.teams), ("environment", catalog.environments)):
         name = getattr(place.part, field, None)
         if name is not None and name not in names:
-            fix = f"Correct the name, or ask an administrator to add the {field}."
+            fix = f"Correct the name. An administrator can add the {field} under {CATALOG_PAGES[field]}."
             yield f"{field}-unknown", field, f"{name} is not in the catalog.", fix
 
 

@@ -1627,7 +1627,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "system-unknown",
                 "parties[order-servcie].system",
                 "order-servcie is not in the catalog.",
-                "Correct the name, or ask an administrator to add the system.",
+                "Correct the name. An administrator can add the system under Systems.",
             )
         ],
     ),
@@ -1638,7 +1638,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "team-unknown",
                 "parties[order-service].team",
                 "chekout is not in the catalog.",
-                "Correct the name, or ask an administrator to add the team.",
+                "Correct the name. An administrator can add the team under Settings → People and teams.",
             )
         ],
     ),
@@ -1666,7 +1666,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "environment-unknown",
                 "contracts[payments-api].base_urls[prod].environment",
                 "prod is not in the catalog.",
-                "Correct the name, or ask an administrator to add the environment.",
+                "Correct the name. An administrator can add the environment under Settings → Environments.",
             )
         ],
     ),
