@@ -32,6 +32,9 @@ class NoteWriter:
             note: BeautifulSoup(render_note(reveal_hidden(note.text or ""), addresses, heading_level=1), "html.parser")
             for note in notes
         }
+        for element in (element for page in self.pages.values() for element in page.find_all(list(MARKS))):
+            element.insert(0, MARKS[element.name][0])
+            element.append(MARKS[element.name][1])
         sources = [code.get_text() for page in self.pages.values() for code in page.find_all(class_=MERMAID_CLASS)]
         self.diagrams = pictures.draw_mermaid(list(dict.fromkeys(sources)))
 
@@ -102,8 +105,6 @@ def _collect_runs(node: PageElement, style: Run = PLAIN, depth: int = 0) -> Cell
         url=address or style.url,
     )
     runs = [run for child in node.children for run in _collect_runs(child, inner_style, depth + 1)]
-    if marks := MARKS.get(node.name):
-        return [Run(marks[0]), *runs, Run(marks[1])]
     return [*runs, Run("\n")] if node.name in (*CONTAINERS, "li", "tr") else runs
 
 

@@ -50,6 +50,14 @@ def test_the_document_is_complete(name):
 
 
 @pytest.mark.parametrize("name", ["pdf", "docx"])
+def test_struck_text_is_marked_wherever_it_stands(name):
+    note = "# 1.2 ~~Old~~\n\n<table><caption><s>Fees</s></caption><tr><td>1</table>\n\n<pre>a\n<del>30</del></pre>"
+    text = extract_text(name, export(name, {"notes": [{"title": "Paths", "text": note}]}))
+    assert [word for word in ("Old", "Fees", "30") if f"[deleted: {word}]" not in text] == []
+    assert text.count("Old") == text.count("[deleted: Old]")
+
+
+@pytest.mark.parametrize("name", ["pdf", "docx"])
 def test_chapters_without_content_are_left_out(name):
     text = extract_text(name, export(name, {"overview": {"purpose": "To pay."}}))
     assert [title for title in ("Overview", "Parties", "Events", "Testing") if title in text] == ["Overview"]
