@@ -15,6 +15,7 @@ _TEMPLATE_TITLE = re.compile(
     rf"integration overview (?:&|and) context|integration topology diagram|service contracts$|{NAMED_HEADING}"
     r"|event-driven integrations$|data consistency patterns$"
 )
+_STRUCK = re.compile(r"\\.|`[^`]*`|(?:~~|<s>|<del>)(.{1,300}?)(?:~~|</s>|</del>)")
 _BARE_HEADING = re.compile(
     r"(?:\*\*)?(?:(\d{1,2}(?:\.\d{1,2}){0,3})\.?\s+[A-Z][^*|]{1,80}?|[A-Z][A-Z &/-]{3,60})(?<![.,:;])(?:\*\*)?"
     r"|\*\*[^*|]{3,80}(?<![.,;])\*\*"
@@ -45,7 +46,9 @@ def follows_template(headings: Sequence[Heading], marked_headings: Sequence[Head
 
 
 def format_title(heading: Heading) -> str:
-    return to_plain_text(f"{heading.number} {heading.title}")
+    """A title is plain text, so it says what is struck in the words of the printed document."""
+    title = _STRUCK.sub(lambda mark: rf"\[deleted: {mark[1]}\]" if mark[1] else mark[0], heading.title)
+    return to_plain_text(f"{heading.number} {title}")
 
 
 def find_title(headings: Sequence[Heading]) -> Heading | None:

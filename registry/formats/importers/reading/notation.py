@@ -10,9 +10,11 @@ SYMBOL_FONTS = {
     | {sign: sign for sign in "0123456789.,:/()%+<=>"},
 }
 FORMULAS = {"sup": "{}^{}", "sub": "{}_{}", "subsup": "{}_{}^{}", "f": "({}/{})", "frac": "({}/{})", "ary": "_{}^{} {}"}
+FORMULAS |= {"ad": "{1}^(1/{0})", "root": "{}^(1/{})"}
 """By the names of the elements of Word and MathML, without the letter in front: sSup and msup are the same."""
 ROMAN_DIGITS = ("", "i", "ii", "iii", "iv", "v", "vi", "vii", "viii", "ix")
 _LETTER = re.compile("[!-ÿ\uf020-\uf0ff]")
+_INDEX_BEFORE_TERM = re.compile(r"([_^][^\W_]+)\x00(?=\w)")
 _SEQUENCE = re.compile(r"omath|e|num|den|su[bp]|deg|lim|fname|func|box|ins|semantics|m(?:row|style|[ino]|text)")
 
 
@@ -32,8 +34,10 @@ def decode_symbols(text: str, font: str) -> str:
 
 
 def format_formula(name: str, operands: list[str]) -> str:
-    """An element without a notation is written as a function."""
-    if (pattern := FORMULAS.get(name[1:] or name)) and pattern.count("{}") == len(operands):
+    """The parts of an element without a notation stand between ⟦ and ⟧, by which the change is found and listed."""
+    if name == "msqrt" or (name == "rad" and not any(operands[:-1])):
+        return f"√({''.join(operands)})"
+    if (pattern := FORMULAS.get(name[1:] or name)) and pattern.count("{") == len(operands):
         return pattern.format(*(term if re.fullmatch(r"\d+|.", term) else f"({term})" for term in operands))
-    function = "root" if name in ("rad", "msqrt") else name
-    return "".join(operands) if _SEQUENCE.fullmatch(name) else f"{function}({', '.join(filter(None, operands))})"
+    sequence = _INDEX_BEFORE_TERM.sub(r"\1 ", "\0".join(operands)).replace("\0", "")
+    return sequence if _SEQUENCE.fullmatch(name) else f"⟦{', '.join(operands)}⟧"

@@ -12,9 +12,10 @@ from registry.formats.html_tables import list_rows, read_number
 from .files import refuse
 from .notation import decode_symbols, format_formula, format_number
 
-MAX_ELEMENTS, MAX_LOSSES = 200_000, 200
-NO_CONTENT = "script, style, head, nav, [role=navigation], #breadcrumbs, .toc-macro, annotation, .katex-html"
-LOSSES = {"word-del": "A tracked deletion", "word-drawing": "A shape, chart or embedded file", "span": "An icon"}
+MAX_ELEMENTS, MAX_LOSSES, MAX_RULES = 200_000, 200, 1_000
+NO_CONTENT = "script, style, head, nav, [role=navigation], #breadcrumbs, .toc-macro, annotation, mspace, .katex-html"
+UNSEEN = {"word-del": "A tracked deletion", "word-prompt": "The prompt of an empty field", "word-hidden": "Hidden text"}
+LOSSES = UNSEEN | {"word-drawing": "A shape, chart or embedded file", "span": "An icon"}
 LIST_STYLES = {"lower-alpha": "a", "upper-alpha": "A", "lower-roman": "i", "upper-roman": "I"}
 EMOTICONS = {"(tick)": "✓", "(error)": "✗"}
 INDEXES = {"^": str.maketrans("0123456789+-−", "⁰¹²³⁴⁵⁶⁷⁸⁹⁺⁻⁻"), "_": str.maketrans("0123456789+-−", "₀₁₂₃₄₅₆₇₈₉₊₋₋")}
@@ -23,7 +24,14 @@ _WITHOUT_MEANING = re.compile(
     r"|o:p|p|h\d|[uod]l|li|d[td]|t[rdh]|t(?:able|head|body|foot)|col\w*|w?br|[abisu]|em|strong|su[bp]|pre|code|meta|link"
 )
 """Elements that mean nothing when they are empty."""
-_SPECIAL = re.compile(r"[\\`*<\[]|^[#>]|~(?=~)|&(?=#?\w+;)", re.MULTILINE)
+_SPECIAL = re.compile(r"[\\`*<\[]|^[#>]|(?<![^\W_])_|~(?=~)|&(?=#?\w+;)", re.MULTILINE)
+_HIDDEN = re.compile(r";(?:display:none|visibility:(?:hidden|collapse)|opacity:[0.]+[;!]|color:transparent)")
+_RAISED = re.compile(r";(?:vertical-align:(?:super|top|text-top|[0.]*[1-9])|top:-|bottom:[0.]*[1-9])")
+_LOWERED = re.compile(r";(?:vertical-align:(?:sub|bottom|text-bottom|-)|bottom:-|top:[0.]*[1-9])")
+_MEANINGFUL = re.compile(f"{_HIDDEN.pattern}|{_RAISED.pattern}|{_LOWERED.pattern}|line-through|font-size|dings|symbol")
+_NAME = re.compile(r"[.#]?[\w-]++|\[[\w=-]++\]")
+_NO_RULE = re.compile(r"(?s)['\"]|/\*.*?(?:\*/|$)|@media(?! screen ?\{)[^{]{0,200}\{(?:[^{}]*+\{[^{}]*+\})*+")
+_CHANGED = re.compile("⟦(?:.{0,200}?⟧(?![,⟧])|.{0,200})")
 _LANGUAGE = re.compile(r"(?:language-|lang-|brush: ?)(\w+)|\b(mermaid)\b")
 
 
@@ -40,7 +48,8 @@ def convert_html(source: str | bytes) -> tuple[str, list[str]]:
     except RecursionError:
         refuse("has elements that are nested too deeply", "Copy the text of the page, and paste it.")
     symbols = [f"A symbol is not recognized: “{place}”" for place in re.findall("[\ufffd\ue000-\uf8ff].{0,40}", text)]
-    losses = list(dict.fromkeys(converter.losses + symbols))
+    formulas = [f"A formula has no plain spelling, and is changed: “{part}”" for part in _CHANGED.findall(text)]
+    losses = list(dict.fromkeys(converter.losses + symbols + formulas))
     losses[MAX_LOSSES:] = ["Further losses are not listed."] if len(losses) > MAX_LOSSES else []
     return f"# {title}\n\n{text}" if title and not page.h1 else text, losses
 
@@ -50,6 +59,15 @@ def _find_language(block: Tag) -> str:
     hints = " ".join(str(value) for element in elements for value in element.attrs.values())
     match = _LANGUAGE.search(hints)
     return match[1] or match[2] if match else ""
+
+
+def _find_index_sign(node: Tag, style: str) -> str:
+    """Offsets also serve the layout, so they only make an index of text that is attached to a word or number."""
+    sign = "^" if _RAISED.search(style) else "_" if _LOWERED.search(style) else ""
+    if sign and "align:su" not in style:
+        before = node.previous_sibling.text[-1:] if node.previous_sibling else ""
+        sign = sign if node.name in ("span", "font", "small", "b", "i") and re.match(r"[\w)]", before) else ""
+    return {"sup": "^", "sub": "_"}.get(node.name, sign)
 
 
 class _Converter(MarkdownConverter):
@@ -64,25 +82,39 @@ class _Converter(MarkdownConverter):
         self.losses: list[str] = []
         self.markers: dict[int, str] = {}
         self.skipped = set(map(id, page.select(NO_CONTENT)))
-        sheets = "".join("".join(sheet.get_text().split()) for sheet in page.find_all("style"))
-        sheets = re.sub(r"@media[^{]{0,200}\{(?:[^{}]*+\{[^{}]*+\})*+", "", sheets)
-        self.class_styles = dict(re.findall(r"(?:^|\})\w*\.([\w-]+)\{([^{}]*)", sheets))
+        self.rules: list[tuple[set[str], set[str], str]] = []
+        sheets = "".join(sheet.get_text() for sheet in page.select("style:not([media=print])"))
+        for selectors, declarations in re.findall(r"(?<![^{};])([^{};]*+)\{([^{}]*+)", _NO_RULE.sub("", sheets)):
+            settings = (f";{setting[:60]};" for setting in "".join(declarations.lower().split()).split(";"))
+            style = "".join(filter(_MEANINGFUL.search, settings))[:300]
+            for selector in map(str.strip, selectors.split(",")) if style else ():
+                # Only the names of the element and of those around it count, because a full match can take very long.
+                *outer, own = re.split(r"[\s>]+", selector)
+                if len(self.rules) < MAX_RULES and re.fullmatch(rf"(?:{_NAME.pattern}|[\s>*]){{1,20}}", selector):
+                    self.rules.append((set(_NAME.findall(own)), set(_NAME.findall(" ".join(outer))), style))
+                elif not re.search(":(?::|before|after|hover)", selector) and re.search("none|hidden|through", style):
+                    self.losses[:] = [f"Some rules that may hide or strike text are not read: “{selector[:200]}”"]
+        self.outer_names = {name for _, outer, _ in self.rules for name in outer if name[0] in ".#["}
 
     def process_tag(self, node: Tag, parent_tags: Any = None) -> str:
         """Whatever yields no text, or has an address that isn't in its text, is a loss, whichever element it is."""
         if id(node) in self.skipped:
             return ""
         classes = node.get_attribute_list("class")
-        styles = [*(self.class_styles.get(name, "") for name in classes), str(node.get("style", ""))]
-        style = "".join(";".join(styles).lower().split())
-        is_hidden = node.has_attr("hidden") or "display:none" in style or "visibility:hidden" in style
-        is_dropped, first_loss = is_hidden or node.name in ("svg", "template", "noscript"), len(self.losses)
-        text = "" if is_dropped else self.convert_element(node, style, parent_tags)
+        names = {node.name, f"#{node.get('id')}", *(f".{name}" for name in classes)}
+        names.update(*((f"[{name}]", f"[{name}={setting}]") for name, setting in node.attrs.items()))
+        styles = [style for own, outer, style in self.rules if own <= names and outer <= parent_tags]
+        style = "".join(f"{''.join(styles[-20:])};{node.get('style', '')};".lower().split())
+        # Some pages hide their body until a script has run.
+        is_hidden = node.name not in ("html", "body") and (node.has_attr("hidden") or _HIDDEN.search(style))
+        is_dropped = is_hidden or node.name in ("svg", "template", "noscript", "mphantom", *UNSEEN)
+        first_loss = len(self.losses)
+        text = "" if is_dropped else self.convert_element(node, style, parent_tags | (names & self.outer_names))
         address = "" if node.name == "img" else str(node.get("src") or node.get("data") or "")
-        is_icon = node.name in ("span", "i") and re.search(r"icon|\bfa-|check", " ".join(classes))
+        is_icon = node.name in ("span", "i", "div") and re.search(r"icon|\bfa-|check", " ".join(classes))
         has_meaning = is_icon or not _WITHOUT_MEANING.fullmatch(node.name) or (is_dropped and node.text.strip())
         if address not in text or (has_meaning and not text):
-            name = LOSSES.get(node.name) if not is_hidden or node.name == "word-del" else "Hidden text"
+            name = "Hidden text" if is_hidden else LOSSES.get(node.name)
             quote = " ".join((address or node.text or str(node.get("title") or " ".join(classes))).split())[:300]
             loss = f"{name or f'The element <{node.name}>'} is not imported"
             self.losses[first_loss:] = [f"{loss}: “{quote}”" if quote else f"{loss}."]
@@ -91,14 +123,22 @@ class _Converter(MarkdownConverter):
     def convert_element(self, node: Tag, style: str, parent_tags: set[str]) -> str:
         if "math" in parent_tags:
             operands = [self.process_tag(child, parent_tags) for child in node.find_all(recursive=False)]
-            return format_formula(node.name, operands or [self.escape(node.text.strip(), ())])
+            name = "stack" if re.fullmatch(r"[0.]+\D*", str(node.get("linethickness"))) else node.name
+            formula = format_formula(name, operands or [node.text.strip()])
+            return self.escape(formula, ()) if node.parent and node.parent.name == "math" else formula
+        box = re.search(r"checkbox-(on|off)\b|aria-checked': '(true|false)", str(node.attrs))
+        if box and not node.text.strip() and not node.input:
+            return "☒ " if box[1] == "on" or box[2] == "true" else "☐ "
         if (font := re.search(r"family:\W?(w\w+dings\d?|symbol)\b", style)) and node.text.strip():
             return decode_symbols(node.text.strip(), font[1])
         # This is passed down to each text, because Markdown can't strike several paragraphs or cells at once.
         struck = {"struck"} if node.name in ("s", "del", "strike") or "line-through" in style else set()
-        text = str(super().process_tag(node, (parent_tags - {"_inline"}) | struck))  # type: ignore[misc]
-        sign = "^" if node.name == "sup" or "align:super" in style else "_"
-        if node.name not in ("sup", "sub") and "vertical-align:su" not in style:
+        tags = (parent_tags - {"_inline"}) | struck
+        # So is a size of zero, which inner elements can replace.
+        for size in re.findall(r";font(?:-size)?:([0.]+(?![\d.])|[\d.]+(?:p[xt]|rem))", style):
+            tags = tags - {"sizeless"} if size.strip("0.") else tags | {"sizeless"}
+        text = str(super().process_tag(node, tags))  # type: ignore[misc]
+        if not (sign := _find_index_sign(node, style)):
             return text
         if re.fullmatch(r"[-+−\d\s]*", text):
             return text.translate(INDEXES[sign])
@@ -107,6 +147,9 @@ class _Converter(MarkdownConverter):
 
     def process_text(self, node: Any, parent_tags: Any = None) -> str:
         text = str(super().process_text(node, parent_tags))  # type: ignore[misc]
+        if text.strip() and "sizeless" in parent_tags:
+            self.losses.append(f"Hidden text is not imported: “{node.strip()[:300]}”")
+            return ""
         if text.strip() and "li" not in parent_tags:
             self.markers.clear()
         return text.replace(text.strip(), f"~~{text.strip()}~~") if "struck" in parent_tags and text.strip() else text

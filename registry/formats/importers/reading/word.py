@@ -20,8 +20,10 @@ PARAGRAPH_TAGS = {"title": "h1", "table of figures": "nav"} | {f"toc {level}": "
 PARAGRAPH_TAGS |= dict.fromkeys(("code", "source code", "html preformatted", "preformatted text", "macro"), "pre")
 RUN_TAGS = {"i": "i", "b": "b", "strike": "s", "dstrike": "s", "superscript": "sup", "subscript": "sub"}
 CHARACTERS = {"tab": "\t", "ptab": "\t", "br": "<br>", "cr": "<br>", "noBreakHyphen": "-", "softHyphen": ""}
-WRAPPERS = {"tbl": "<table>{}</table>", "del": "<word-del hidden>{}</word-del>"}
+WRAPPERS = {"tbl": "<table>{}</table>", "del": "<word-del>{}</word-del>"}
 ON = ("1", "true", "on")
+_OFFSET = re.compile(r"(-?)(?:[3-9]|[1-9]\d|2[.p])")
+"""At least three half points. Less only adjusts the line."""
 _WITHOUT_MEANING = re.compile(
     r".*(?:Pr|PrEx|Ref|Start|End|[sS]eparator)|tblGrid|background|proofErr|moveFrom|lastRen.*"
 )
@@ -46,7 +48,7 @@ def convert_word(content: bytes) -> str:
         refuse("is a Word document that is damaged", "Open it in Word, and save it again.")
     # Word has no element around a list of up to nine levels, or around code, and divides formatted text at will.
     for _ in range(9):
-        page = re.sub(r"</(ul|[bis]|su[bp]|word-hidden|word-del)><\1(?: hidden)?>", "", page)
+        page = re.sub(r"</(ul|[bis]|su[bp]|word-(?:hidden|del|prompt))><\1>", "", page)
     return page.replace("</pre><pre>", "\n").replace("</h1><h1>", " ")
 
 
@@ -64,6 +66,10 @@ class _Writer:
         for element in root.iter():
             element.tag = element.tag.rpartition("}")[2]
             element.attrib = {key.rpartition("}")[2]: value for key, value in element.items()}
+        # The runs of a prompt are marked, because its control may span cells, which have to stay.
+        for control in root.iter("sdt"):
+            for run in control.iter("r") if read_properties(control, "sdtPr").get("showingPlcHdr") in ON else ():
+                run.set("is prompt", "1")
         return root
 
     def write_part(self, name: str) -> str:
@@ -129,12 +135,16 @@ class _Writer:
     def write_run(self, run: Element, inherited: Properties) -> str:
         own = read_properties(run, "rPr")
         # Bold text marks a chosen option, which a bold style of the whole paragraph doesn't.
-        properties = inherited | {"b": "0", "i": "0"} | self.styles.resolve(own.get("rStyle", "")) | own
+        properties = inherited | {"b": "0", "i": "0", "position": "0"} | self.styles.resolve(own.get("rStyle", ""))
+        properties |= own
+        if (offset := _OFFSET.match(properties["position"])) and "script" not in properties.get("vertAlign", ""):
+            properties["vertAlign"] = "subscript" if offset[1] else "superscript"
         content = self.write_children(run, properties)
         for name, tag in RUN_TAGS.items():
             if (properties.get(name) in ON or name == properties.get("vertAlign")) and run.find("t") is not None:
                 content = f"<{tag}>{content}</{tag}>"
-        return f"<word-hidden hidden>{content}</word-hidden>" if properties.get("vanish") in ON and content else content
+        wrapper = "word-hidden" if properties.get("vanish") in ON else run.get("is prompt") and "word-prompt"
+        return f"<{wrapper}>{content}</{wrapper}>" if wrapper and content else content
 
     def write_drawing(self, drawing: Element) -> str:
         """Pictures and the text of text boxes are kept. Shapes, charts and embedded files are not."""
@@ -172,4 +182,5 @@ def _write_formula(element: Element) -> str:
     signs = read_properties(element, f"{element.tag}Pr")
     if element.tag == "d":
         return signs.get("begChr", "(") + signs.get("sepChr", "|").join(operands) + signs.get("endChr", ")")
-    return signs.get("chr", "∫" if element.tag == "nary" else "") + format_formula(element.tag.lower(), operands)
+    name = "stack" if signs.get("type") == "noBar" else element.tag.lower()
+    return signs.get("chr", "∫" if name == "nary" else "") + format_formula(name, operands)

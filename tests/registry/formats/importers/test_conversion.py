@@ -102,7 +102,11 @@ def convert_word(body, **parts):
             "((2x)/(x^2))",
         ),
         (f'<oMath><d><dPr><begChr val="⌈"/><endChr val="⌉"/></dPr><e>{X}</e></d></oMath>', "⌈x⌉"),
-        (f"<oMath><rad><deg/><e>{X}</e></rad><bar><e>{X}</e></bar></oMath>", "root(x)bar(x)"),
+        (f"<oMath><rad><deg/><e>{X}</e></rad></oMath>", "√(x)"),
+        (f"<oMath><rad><deg>{TWO}</deg><e>{X}</e></rad></oMath>", "x^(1/2)"),
+        (run("10") + run("6", '<position val="8"/>') + run(" H") + run("2", '<position val="-4"/>'), "10⁶ H₂"),
+        (f"<oMath><sSup><e>{X}</e><sup>{TWO}</sup></sSup>{X}</oMath>", "x^2 x"),
+        (run("1") + run("0", '<position val="1"/>'), "10"),
         (run("a", "<b/>") + "<bookmarkStart/>" + run("b", "<b/>"), "**ab**"),
         (f"<ins><future>{run('New')}</future></ins>", "New"),
         (run("&gt; 5 ms"), "\\> 5 ms"),
@@ -164,6 +168,10 @@ def test_notes_text_boxes_and_headers_are_kept():
         (run("Se", "<vanish/>") + run("cret", '<rStyle val="Hint"/>'), "Hidden text is not imported: “Secret”"),
         ("<del><r><delText>not</delText></r></del>", "A tracked deletion is not imported: “not”"),
         ('<r><drawing><docPr descr="Load"/></drawing></r>', "A shape, chart or embedded file is not imported: “Load”"),
+        (
+            f"<sdt><sdtPr><showingPlcHdr/></sdtPr><sdtContent>{run('Choose ')}{run('one.')}</sdtContent></sdt>",
+            "The prompt of an empty field is not imported: “Choose one.”",
+        ),
         ("<r><future/></r>", "The element <word-future> is not imported."),
         ("<r><future><inner/></future></r>", "The element <word-inner> is not imported."),
     ],
@@ -190,6 +198,14 @@ def test_a_picture_that_is_shown_very_often_does_not_fill_the_memory(monkeypatch
             "Max retries: 3 (if **safe to**)\n\n```\na\n  b\n```",
         ),
         ("<input type=checkbox checked>A <input type=radio>B <input value=5>", "☒ A ☐ B 5"),
+        ('<ul><li><div class="checkbox checkbox-on"></div>A<li><p class="checkbox-off"></p>B</ul>', "- ☒ A\n- ☐ B"),
+        ('<span role="checkbox" aria-checked="true"></span>A', "☒ A"),
+        ('10<span style="position: relative; top: -.5em">6</span> H<font style="bottom: -3px">2</font>', "10⁶ H₂"),
+        ('<style>.a, p .b { vertical-align: 4pt }</style><p>10<span class="b">6</span>', "10⁶"),
+        ('<p>1</p><p style="top: 4px">2 <span style="vertical-align: top">3</span>', "1\n\n2 3"),
+        ('<div style="font-size: 0"><p style="font-size: 9pt">A <span style="font-size: 0.8em">B</span></div>', "A B"),
+        ("<style>body, i.a, .b .a, .a:hover { display: none }</style><p class=a>A", "A"),
+        ("<math><msqrt><mi>x</mi><mo>+</mo><mn>1</mn></msqrt></math>", "√(x+1)"),
         ("<select><option>REST<option selected>gRPC</select>", "gRPC"),
         ('<ul class="inline-task-list"><li class="checked">A<li>B</ul>', "- ☒ A\n- ☐ B"),
         ('<span class="status-macro">DONE</span> <img alt="(tick)" src="check.svg">', "DONE ✓"),
@@ -221,6 +237,37 @@ def test_a_power_or_a_struck_number_fills_no_field(count, is_read):
     assert ("policy" in contract) == is_read
 
 
+@pytest.mark.parametrize(
+    ("content", "expected"),
+    [
+        (f'<f><fPr><type val="noBar"/></fPr><num>{X}</num><den>{TWO}</den></f>', "⟦x, 2⟧"),
+        (f"<m><mr><e>{X}</e><e>{TWO}</e></mr></m>", "⟦⟦x, 2⟧⟧"),
+        (f"<future><e>{X}</e></future>", "⟦x⟧"),
+        ('<math><mfrac linethickness="0px"><mi>n</mi><mi>k</mi></mfrac></math>', "⟦n, k⟧"),
+        ("<math><menclose><mn>5</mn></menclose></math>", "⟦5⟧"),
+    ],
+)
+def test_a_formula_without_a_plain_spelling_is_listed_as_changed(content, expected):
+    source = content.encode() if "<math>" in content else build_word(paragraph(f"<oMath>{content}</oMath>"))
+    assert convert(source) == (expected, [f"A formula has no plain spelling, and is changed: “{expected}”"])
+
+
+def test_underscores_stay_text():
+    line = "__init__, _a_ and max_age"
+    assert render_note(convert(f"<p>{line}".encode())[0], {}, heading_level=1).strip() == f"<p>{line}</p>"
+
+
+def test_an_empty_field_keeps_its_cell():
+    prompt = f"<sdt><sdtPr><showingPlcHdr/></sdtPr><sdtContent><tc>{paragraph('Choose')}</tc></sdtContent></sdt>"
+    assert convert_word(f"<tbl><tr>{prompt}<tc>{paragraph('B')}</tc></tr></tbl>")[0].startswith("|  | B |")
+
+
+def test_the_title_of_a_note_says_what_is_struck():
+    page = b"<h2>1.2 <s>GET /old</s>(v1)</h2><p>A<h2>~~B~~ __init__</h2><p>C"
+    notes = read_folder(Folder.from_upload(page, "a.html")).document["notes"]
+    assert [note["title"] for note in notes] == ["1.2 [deleted: GET /old](v1)", "~~B~~ __init__"]
+
+
 def test_reversed_list_counts_down():
     assert re.findall(r"\d", convert(b"<ol reversed><li>a<li>b<li>c</ol>")[0]) == ["3", "2", "1"]
 
@@ -241,6 +288,21 @@ def test_the_page_shows_the_numbers_of_the_source():
             "The element <iframe> is not imported: “https://example.com/a”",
         ),
         ("<svg><g><path/><text>Gate</text></g></svg>", "The element <svg> is not imported: “Gate”"),
+        ('<span style="font-size: 0px"><b>Old</b></span>', "Hidden text is not imported: “Old”"),
+        ('<span style="opacity: 0">Old</span>', "Hidden text is not imported: “Old”"),
+        *(
+            (
+                f"<style>/* a */ .z {{}} {selector} {{ display: none }}</style><div id=d><p class='a b' lang=en>Old",
+                "Hidden text is not imported: “Old”",
+            )
+            for selector in (".x,\n.b", "p.a.b", "#d > p", "div .a", '[lang="en"]')
+        ),
+        (
+            "<style>p + p { display: none }</style>",
+            "Some rules that may hide or strike text are not read: “p + p”",
+        ),
+        ('<div class="check-mark"></div>', "The element <div> is not imported: “check-mark”"),
+        ("<math><mn>1</mn><mphantom><mn>9</mn></mphantom></math>", "The element <mphantom> is not imported: “9”"),
         ('<x-gauge title="Load"></x-gauge>', "The element <x-gauge> is not imported: “Load”"),
         ('<span class="fa fa-check"></span>', "An icon is not imported: “fa fa-check”"),
         ('<span style="font-family: Wingdings">A</span> Call', "A symbol is not recognized: “\ufffd Call”"),
