@@ -36,10 +36,10 @@ def replace_system_names(post: Mapping[str, str]) -> dict[str, str]:
     for field, text in post.items():
         typed_names = split_names(text) if _SYSTEM_FIELD.fullmatch(field) and is_storable(text) else []
         if len(typed_names) <= MAX_LIST_LENGTH and not all(is_slug(name) for name in typed_names):
-            form[field] = ", ".join(_find_slug(name) for name in typed_names)
+            form[field] = ", ".join(find_slug(name) for name in typed_names)
     return form
 
 
-def _find_slug(name: str) -> str:
+def find_slug(name: str) -> str:
     systems = [] if is_slug(name) else list(System.objects.filter(name__iexact=name)[:2])
     return systems[0].slug if len(systems) == 1 else name

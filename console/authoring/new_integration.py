@@ -9,7 +9,7 @@ from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
 
-from console.authoring.importing import import_preview, imports
+from console.authoring.importing import imports
 from console.current_user import get_user
 from console.form_pages import FormData
 from console.forms import add_form_errors
@@ -24,6 +24,7 @@ from registry.formats import importers
 from registry.models import Integration, Organisation, Person, ReviewMode, System, Team
 from registry.services.authoring import integrations, starting
 from registry.support.errors import Invalid
+from registry.support.names import derive_slug
 
 MAX_TO_COPY = 200
 """The most integrations offered in a menu to copy from. If there are more, the name is typed."""
@@ -114,7 +115,7 @@ def _create_copy(answers: FormData, overview: dict[str, str], by: Person) -> tup
         raise Invalid(Problem(name, "comes from the copy", "Clear it, or choose another kind.") for name in typed)
     document = _copy_document(answers["copy"])
     document["overview"] = document.get("overview", {}) | overview
-    slug = answers["slug"] or import_preview.suggest_slug(answers["name"])
+    slug = answers["slug"] or derive_slug(answers["name"])
     return integrations.create(name=answers["name"], slug=slug, document=document, by=by), []
 
 

@@ -6,6 +6,8 @@ import unicodedata
 
 from anyascii import anyascii
 
+from registry.design.record.base import is_slug
+
 UNSUPPORTED_SCRIPTS = ("CJK", "ARABIC", "HEBREW", "SYRIAC")
 """Scripts that can't be transliterated reliably, because their characters don't determine the pronunciation."""
 
@@ -32,4 +34,5 @@ def derive_slug(name: str) -> str:
     """A name that can't be transliterated keeps its Latin words, and gets a checksum: api-5f0c2a91 for `注文 API`."""
     letters = "".join(filter(str.isalnum, unicodedata.normalize("NFKC", name).casefold()))
     stem = slugify(re.sub(r"[^ -~]", " ", name), max_length=90) or "id"
-    return slugify(name) or (f"{stem}-{hashlib.sha256(letters.encode()).hexdigest()[:8]}" if letters else "")
+    fallback = f"{stem}-{hashlib.sha256(letters.encode()).hexdigest()[:8]}" if letters else ""
+    return name if is_slug(name) else slugify(name) or fallback

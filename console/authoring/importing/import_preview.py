@@ -1,6 +1,8 @@
 """Previews an import: reads the file, adds the user's answers, merges the result with the draft, and compares them."""
 
+import copy
 import difflib
+import itertools
 import re
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping
@@ -11,10 +13,11 @@ from typing import Any, get_args
 from django.http import QueryDict
 
 from console.authoring import progress
+from console.authoring.choices import find_slug
 from registry.design import diff, skeletons
 from registry.design.merge import Conflict, Side
 from registry.design.record import SECTIONS, DesignRecord, documents, labels
-from registry.design.record.base import is_slug
+from registry.design.record.base import format_duration
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.record.overview import IntegrationType
 from registry.formats import importers
@@ -40,21 +43,8 @@ CHOICES = {
         ("medium", "Medium: noticed within a day"),
         ("low", "Low: it can wait"),
     ),
-    "rto": (
-        ("PT5M", "5 minutes"),
-        ("PT15M", "15 minutes"),
-        ("PT1H", "1 hour"),
-        ("PT4H", "4 hours"),
-        ("P1D", "1 day"),
-        ("P3D", "3 days"),
-    ),
-    "rpo": (
-        ("PT0S", "Nothing"),
-        ("PT1M", "1 minute"),
-        ("PT15M", "15 minutes"),
-        ("PT1H", "1 hour"),
-        ("P1D", "1 day"),
-    ),
+    "rto": tuple((time, format_duration(time)) for time in ("PT5M", "PT15M", "PT1H", "PT4H", "P1D", "P3D")),
+    "rpo": (("PT0S", "Nothing"), *((time, format_duration(time)) for time in ("PT1M", "PT15M", "PT1H", "P1D"))),
 }
 """Questions with a single choice: the value in the record, and its label."""
 MAX_ANSWER_LENGTH = 20_000
@@ -92,6 +82,8 @@ class Answers:
     accepted: Collection[str] = ()
     """The keys of the ticked suggestions."""
     take: Mapping[str, Side] = field(default_factory=dict)
+    spellings: dict[str, str] = field(default_factory=dict)
+    """By slug, the typed names of systems that the slug can't spell."""
 
     @classmethod
     def from_post(cls, post: QueryDict) -> "Answers":
@@ -100,7 +92,12 @@ class Answers:
             name: post.get(name, "").replace("\x00", "").strip()[:MAX_ANSWER_LENGTH]
             for name in (*TEXT_FIELDS, *SELECT_FIELDS)
         }
-        values |= {name: suggest_slug(values[name]) for name in ("own", "other", "contract")}
+        values |= {"contract": names.derive_slug(values["contract"]), "spellings": {}}
+        for side in ("own", "other"):
+            typed = values[side]
+            values[side] = typed and names.derive_slug(find_slug(typed))
+            if not typed.isascii() or (typed and not values[side]):
+                values["spellings"][values[side]] = typed
         for name, choices in CHOICES.items():
             values[name] = values[name] if values[name] in dict(choices) else ""
         values["only"] = tuple(selector[:300].replace("\x00", "") for selector in post.getlist("only")[:200])
@@ -115,7 +112,7 @@ class Answers:
 
     @property
     def chosen_slug(self) -> str:
-        return self.slug or suggest_slug(self.name)
+        return self.slug or names.derive_slug(self.name)
 
     @property
     def sides(self) -> Sides:
@@ -142,12 +139,19 @@ class Preview:
 
     @property
     def document(self) -> dict[str, Any]:
-        document: dict[str, Any] = documents.dump(self.record)
-        return document
+        return dict(documents.dump(self.record))
 
     @property
     def changes(self) -> list[diff.Change]:
         return diff.compare(self.before, self.record)
+
+    @property
+    def new_systems(self) -> dict[str, str]:
+        """The names of the parties to add to the catalog, by slug. A record alone would lose their spelling."""
+        spellings = self.parsed.spellings | self.answers.spellings
+        slugs = spellings.keys() & {party.system for party in self.imported.parties}
+        known_slugs = System.objects.filter(slug__in=slugs).values_list("slug", flat=True)
+        return {slug: spellings[slug] for slug in sorted(slugs.difference(known_slugs))}
 
     @property
     def has_one_contract(self) -> bool:
@@ -164,11 +168,6 @@ class Preview:
             )
             for description in self.parsed.descriptions
         ]
-
-    @property
-    def default_changes(self) -> list[diff.Change]:
-        """The default values, which neither the file nor the draft contains."""
-        return diff.compare(self.merged, self.record)
 
     @property
     def source(self) -> uploads.Source:
@@ -191,7 +190,8 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
     if guessed is not None:
         effective = effective if answers else _guess_answers(effective, guessed, parsed, before)
         systems = _load_systems(effective.own, effective.other)
-        if (parsed.format == "asyncapi" or "events" in document) and _would_differ(effective, guessed, systems):
+        affects_event_names = effective.sides != guessed or any(system.get("contact") for system in systems.values())
+        if (parsed.format == "asyncapi" or "events" in document) and affects_event_names:
             parsed = _read(upload, effective, systems)
             guessed = importers.guess_sides(parsed) or guessed
         document = importers.apply_sides(parsed.document, guessed, effective.sides, systems)
@@ -202,7 +202,9 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
         is_free = parsed.format == "markdown" and document.keys().isdisjoint(("contracts", "events", "topics"))
         effective = replace(effective, with_defaults=draft is None and not is_free)
         effective = replace(effective, name=parsed.title, purpose=purpose, contract=contract)
-    ticked = [suggestion.document for suggestion in parsed.suggestions if suggestion.key in effective.accepted]
+    ticked = [copy.deepcopy(offer.document) for offer in parsed.suggestions if offer.key in effective.accepted]
+    for source in (document, *ticked):
+        _match_systems(source, parsed.spellings)
     answered = importers.merge(_apply_answers(document, effective, before), *ticked)
     document = answered.document
     asked_roles = ROLES if guessed else ()
@@ -239,8 +241,7 @@ def build_split_previews(preview: Preview) -> list[Preview]:
     if len(headings) > MAX_PARTS:
         message = f"has more than {MAX_PARTS} headings"
         raise Invalid([Problem("The selection", message, "Import them in several steps.")])
-    nested = [group for group in preview.parsed.groups if group.name in headings and group.parent in headings]
-    if nested:
+    if nested := [group for group in preview.parsed.groups if group.name in headings and group.parent in headings]:
         raise Invalid([Problem(nested[0].name, f"is part of {nested[0].parent}", "Select only one of the two.")])
     previews = []
     for heading in headings:
@@ -251,28 +252,14 @@ def build_split_previews(preview: Preview) -> list[Preview]:
     return previews
 
 
-def suggest_slug(name: str) -> str:
-    """Return a slug made from a name, or the name itself if it is a valid slug."""
-    return name if is_slug(name) else names.derive_slug(name)
-
-
 def _read(upload: Upload, answers: Answers, systems: Mapping[str, Mapping[str, str]] | None = None) -> ImportResult:
     contacts = [(systems or {}).get(slug, {}).get("contact", "") for slug in (answers.own, answers.other)]
-    domain = next((owner for contact in contacts if (owner := importers.guess_domain(_extract_email(contact), []))), "")
+    emails = re.findall(r"[\w.+-]{1,64}@[\w.-]{1,200}\w", " ".join(contacts))
+    domain = next((owner for email in emails if (owner := importers.guess_domain(email, []))), "")
     only = (*answers.only, *uploads.split_selection(answers.paths))
     sides = answers.sides if answers.own else Sides()
     options = ImportOptions(only=only, without=answers.without, main=answers.main, sides=sides, domain=domain)
     return uploads.read(bytes(upload.content), upload.filename, answers.format or upload.format, options)
-
-
-def _extract_email(contact: str) -> str:
-    match = re.search(r"[\w.+-]{1,64}@[\w.-]{1,200}\w", contact)
-    return match[0] if match else ""
-
-
-def _would_differ(answers: Answers, guessed: Sides, systems: Mapping[str, Mapping[str, str]]) -> bool:
-    """Whether the answers affect generated names of events, so that the file has to be read again."""
-    return answers.sides != guessed or any(system.get("contact") for system in systems.values())
 
 
 def _guess_answers(answers: Answers, guessed: Sides, parsed: ImportResult, before: DesignRecord | None) -> Answers:
@@ -308,6 +295,13 @@ def _load_systems(*slugs: str) -> dict[str, dict[str, str]]:
         for system in rows
         if system.team
     }
+
+
+def _match_systems(document: dict[str, Any], spellings: Mapping[str, str]) -> None:
+    """Put in the slugs that the catalog has for these names, which need not follow from them."""
+    for part, key in itertools.product(document.get("parties", []) + document.get("contracts", []), ("system", *ROLES)):
+        if (name := spellings.get(part.get(key))) and (slug := find_slug(name)) != name:
+            part[key] = slug
 
 
 def _find_target_contract(document: dict[str, Any], before: DesignRecord | None) -> str:

@@ -26,6 +26,7 @@ from console.numbers import parse_number
 from console.requests import PageRequest
 from console.uploads import read_upload
 from registry.access import permissions
+from registry.design import diff
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.record.pointers import format_key_step
 from registry.design.rules import check
@@ -34,6 +35,7 @@ from registry.models import Integration, Person, Revision, System, Upload
 from registry.services.authoring import attachments, descriptions, integrations, revisions, uploads, verdicts
 from registry.services.catalog import entries
 from registry.support.errors import Conflict, DomainError, Invalid
+from registry.support.names import derive_slug
 
 MAX_SYSTEMS = 500
 MAX_LENGTH_TO_FIX = 200_000
@@ -42,6 +44,7 @@ LINES_BEFORE = 12
 LINES_AFTER = 60
 STALE = "Someone saved this draft in the meantime. This is the updated preview. Confirm again."
 CONTRADICTED = "Nothing was saved: a ticked suggestion contradicts another value. Untick one of them."
+UNNAMED = "Nothing was saved: the name of a system needs a letter or a digit."
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,9 +67,8 @@ def receive_upload(request: PageRequest) -> UploadResult:
     filename, content = "", b""
     try:
         filename, content = read_upload(request) or ("", text.encode("utf-8", "surrogatepass"))
-        return UploadResult(
-            uploads.validate_and_store(content, filename=filename, format=file_format, by=get_user(request))
-        )
+        upload = uploads.validate_and_store(content, filename=filename, format=file_format, by=get_user(request))
+        return UploadResult(upload)
     except Invalid as error:
         readable = ""
         with suppress(InvalidRecord):
@@ -96,9 +98,8 @@ def new(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
 
 
 def _create_integration(request: PageRequest, preview: Preview) -> HttpResponse:
-    answers = preview.answers
     try:
-        if answers.is_split and answers.only:
+        if preview.answers.is_split and preview.answers.only:
             return _create_each(request, import_preview.build_split_previews(preview))
         integration = _create(preview, by=get_user(request))
     except Invalid as error:
@@ -123,7 +124,7 @@ def _create_each(request: PageRequest, previews: list[Preview]) -> HttpResponse:
 @transaction.atomic
 def _create(preview: Preview, *, by: Person) -> Integration:
     answers = preview.answers
-    attachments.store_imported(preview.parsed.attachments, preview.record)
+    _store_references(preview, by=by)
     integration = integrations.create(
         name=answers.name,
         slug=answers.chosen_slug,
@@ -136,6 +137,12 @@ def _create(preview: Preview, *, by: Person) -> Integration:
     for description in preview.descriptions:
         descriptions.save(integration.current, description, by=by)
     return integration
+
+
+def _store_references(preview: Preview, *, by: Person) -> None:
+    for slug, name in preview.new_systems.items():
+        entries.save_system(slug=slug, name=name, by=by)
+    attachments.store_imported(preview.parsed.attachments, preview.record)
 
 
 def _describe_next_step(errors: list[Finding]) -> str:
@@ -179,7 +186,7 @@ def _save_import(request: PageRequest, preview: Preview, draft: Revision) -> Htt
     by = get_user(request)
     try:
         with transaction.atomic():
-            attachments.store_imported(preview.parsed.attachments, preview.record)
+            _store_references(preview, by=by)
             revisions.save(draft, preview.document, by=by, if_match=request.POST.get("etag", ""), source=preview.source)
             were_saved = [descriptions.save(draft, description, by=by) for description in preview.descriptions]
     except Conflict as error:
@@ -213,8 +220,8 @@ def _preview_or_save(request: PageRequest, key: uuid.UUID, draft: Revision | Non
     # When htmx refreshes the preview, it also sends the last pressed button.
     if "create" not in request.POST or request.htmx:
         return _render_preview(request, preview, draft)
-    if preview.contradictions:
-        return _render_preview(request, preview, draft, notice=CONTRADICTED)
+    if preview.contradictions or "" in preview.answers.spellings:
+        return _render_preview(request, preview, draft, notice=CONTRADICTED if preview.contradictions else UNNAMED)
     return _save_import(request, preview, draft) if draft else _create_integration(request, preview)
 
 
@@ -255,10 +262,11 @@ def _render_preview(request: PageRequest, preview: Preview, draft: Revision | No
     reasons = import_preview.group_by_reason(preview.parsed.left_out, FileLines(bytes(preview.upload.content)))
     catalog_names = entries.load_catalog(preview.imported)
     findings = revisions.check_record(draft, preview.record) if draft else check(preview.record, catalog_names)
-    # The files are only stored when the import is confirmed.
+    # The files and new systems are only stored when the import is confirmed.
     files = preview.parsed.attachments
     names = (attachment.name or "" for attachment in preview.record.attachments if attachment.sha256 in files)
     pending = {f"attachments{format_key_step(name)}.sha256" for name in names}
+    pending |= {f"parties{format_key_step(slug)}.system" for slug in preview.new_systems}
     findings = [finding for finding in findings if finding.path not in pending]
     verdict = verdicts.judge_import(draft, preview.record, preview.descriptions) if draft else None
     context: dict[str, Any] = {
@@ -275,10 +283,10 @@ def _render_preview(request: PageRequest, preview: Preview, draft: Revision | No
         "conflicts": [
             (conflict, preview.answers.take.get(conflict.path) == "theirs") for conflict in preview.conflicts
         ],
-        "default_changes": import_preview.summarize_changes(preview.default_changes),
+        "default_changes": import_preview.summarize_changes(diff.compare(preview.merged, preview.record)),
         "missing": import_preview.summarize_missing(findings, Severity.ERROR),
         "doubtful": import_preview.summarize_missing(findings, Severity.WARNING),
-        "unknown": {preview.answers.own, preview.answers.other} - catalog_names.systems,
+        "unknown": {preview.answers.own, preview.answers.other} - catalog_names.systems - preview.new_systems.keys(),
         "operations": sum(group.count for group in preview.parsed.groups),
     }
     return _render_page(request, preview.upload, preview.answers, draft, **context, **outcome)
@@ -290,14 +298,13 @@ def source(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
     stored_upload = _find_upload(request, upload)
     if stored_upload is None:
         return render_expired(request, reverse("integration-new"))
-    requested_line = request.GET.get("line", "1")
-    draft = import_preview.suggest_slug(request.GET.get("draft", "")[:100])
+    draft = derive_slug(request.GET.get("draft", "")[:100])
     parsed = uploads.read(bytes(stored_upload.content), stored_upload.filename, stored_upload.format)
     file = request.GET.get("file") or next(iter(parsed.main_files), "")
     lines = FileLines(bytes(stored_upload.content)).get(file)
     if not lines:
         raise Http404("The import has no such file.")
-    line_number = min(parse_number(requested_line) or 1, len(lines))
+    line_number = min(parse_number(request.GET.get("line", "1")) or 1, len(lines))
     first, last = max(line_number - LINES_BEFORE, 1), min(line_number + LINES_AFTER, len(lines))
     context = {
         "upload": stored_upload,

@@ -108,6 +108,8 @@ class ImportResult:
     attachments: dict[str, bytes] = field(default_factory=dict)
     """The content of the document's attachments, by hash."""
     suggestions: tuple[Suggestion, ...] = ()
+    spellings: dict[str, str] = field(default_factory=dict)
+    """By slug, the names of systems that have letters outside ASCII."""
     """They are not part of `document`."""
 
 

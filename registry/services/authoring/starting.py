@@ -7,14 +7,13 @@ from django.db import transaction
 
 from registry.access import permissions
 from registry.design import skeletons
-from registry.design.record.base import is_slug
 from registry.design.record.findings import Problem
 from registry.models import Environment, Integration, Organisation, Person, ReviewMode, System, Team
 from registry.services.authoring import integrations
 from registry.services.catalog import entries
 from registry.services.validation import MAX_LINE_LENGTH, Validator, is_storable
-from registry.support import names
 from registry.support.errors import Invalid, NotAllowed
+from registry.support.names import derive_slug
 
 Entry = TypeVar("Entry", System, Team)
 
@@ -65,7 +64,7 @@ def start(
     ends = resolver.systems[::-1] if template and template.name == "events" else resolver.systems
     if not name and len(ends) == 2:
         name = " to ".join(system.name for system in ends)[:MAX_LINE_LENGTH]
-    slug = slug or _derive_slug(name) or _derive_slug(" to ".join(system.slug for system in ends))
+    slug = slug or derive_slug(name) or derive_slug(" to ".join(system.slug for system in ends))
     document: dict[str, Any] = {"parties": parties} if ends else {}
     if template:
         environment = _choose_production() if address else ""
@@ -140,7 +139,7 @@ class _Resolver:
         return entries.save_team(slug=slug, name=name, by=self.by)
 
     def _add_system(self, side: Side, name: str, team: Team | None) -> System | None:
-        if added_system := next((other for other in self.systems if other.slug == _derive_slug(name)), None):
+        if added_system := next((other for other in self.systems if other.slug == derive_slug(name)), None):
             return added_system
         if team is None and not side.is_external:
             fix = f"{name} is new to the catalog. Name its team, or correct its name."
@@ -157,7 +156,7 @@ class _Resolver:
         return system
 
     def _require_slug(self, path: str, name: str) -> str:
-        slug = _derive_slug(name)
+        slug = derive_slug(name)
         if not slug:
             self.validator.add_error(path, "gives no short name", "Use letters, or add it in the catalog first.")
         return slug
@@ -167,12 +166,8 @@ def _find(model: type[Entry], name: str, path: str) -> Entry | None:
     if not name or not is_storable(name):
         return None
     rows = model._default_manager
-    matches = list(rows.filter(slug=name) or rows.filter(name__iexact=name) or rows.filter(slug=_derive_slug(name)))
+    matches = list(rows.filter(slug=name) or rows.filter(name__iexact=name) or rows.filter(slug=derive_slug(name)))
     if len(matches) > 1:
         fix = f"Type its short name: {' or '.join(match.slug for match in matches)}."
         raise Invalid([Problem(path, "is in the catalog more than once", fix)])
     return matches[0] if matches else None
-
-
-def _derive_slug(name: str) -> str:
-    return name if is_slug(name) else names.derive_slug(name)

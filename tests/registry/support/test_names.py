@@ -4,7 +4,6 @@ import unicodedata
 
 import pytest
 
-from console.authoring.importing.import_preview import suggest_slug
 from registry.formats.importers import read
 from registry.formats.importers.coercion import to_kebab_case, to_slug
 from registry.support import names
@@ -27,14 +26,14 @@ from registry.support import names
 )
 def test_slug_is_transliterated_or_empty(title: str, name: str) -> None:
     assert names.slugify(title) == name
-    assert suggest_slug(title) == (name or names.derive_slug(title))
+    assert names.derive_slug(title) == name or not name
     assert names.slugify(unicodedata.normalize("NFD", title)) == name
 
 
 def test_imports_and_forms_produce_the_same_slugs() -> None:
     for title in ("Füllstände Köln", "Große Straße", "Заказы и платежи"):
         for form in ("NFC", "NFD"):
-            assert to_slug(unicodedata.normalize(form, title)) == suggest_slug(title)
+            assert to_slug(unicodedata.normalize(form, title)) == names.derive_slug(title)
     assert (
         to_kebab_case("préparerTournée")
         == to_kebab_case(unicodedata.normalize("NFD", "préparerTournée"))

@@ -9,13 +9,14 @@ from ..base import Importer, ImportOptions, ImportResult
 from ..coercion import to_slug
 from ..reading.files import MAX_FILE_SIZE, refuse
 from . import chapters, leftovers, pictures
-from .blocks import Block, Heading, Pair, Text, split_blocks, strip_markdown
+from .blocks import Block, Heading, Pair, Text, split_blocks, strip_markdown, to_plain_text
 from .continued_values import join_continued_values
 from .copied_text import find_copied_blocks
 from .document_builder import NOTHING
 from .headings import parse_bare_heading, place_by_number
 from .markdown import MarkdownReader
 from .parsed_values import ExplicitItem
+from .phrases import parse_system
 from .suggestions import find_suggestions
 from .template import Values
 
@@ -70,7 +71,12 @@ def read(source: str, options: ImportOptions) -> ImportResult:
     contract, *others = imported.document.get("contracts") or [{"name": to_slug(title) or "api"}]
     # With several contracts, it isn't known which one a line is about.
     suggestions = () if others else find_suggestions(selected, reader.taken_lines, contract.get("name"))
-    return replace(imported, attachments=files, title=title, suggestions=suggestions)
+    party_lines = {line for line, field, _ in reader.values_by_line if field in ("system", "consumer", "provider")}
+    party_lines.update(suggestion.line for suggestion in suggestions if "parties" in suggestion.document)
+    party_text = "|".join(to_plain_text(lines[line - 1]).rstrip(".。") for line in party_lines)
+    phrases = re.split(r"[|:：→⇒]|[-=]>", party_text)
+    spellings = {parse_system(name) or "": name for name in map(strip_markdown, phrases) if not name.isascii()}
+    return replace(imported, attachments=files, title=title, suggestions=suggestions, spellings=spellings)
 
 
 def _split(lines: Sequence[str]) -> list[Block]:

@@ -1,5 +1,6 @@
 """Reads names, choices and statuses as they are written in the design document."""
 
+import functools
 import re
 import unicodedata
 from collections.abc import Iterable
@@ -11,6 +12,7 @@ from registry.design.record.base import is_slug
 from registry.design.record.monitoring import Channel
 from registry.design.record.parties import PartyRole
 from registry.design.record.policy import LimitAction
+from registry.support.names import derive_slug
 
 from ..coercion import to_kebab_case
 from .blocks import strip_markdown
@@ -58,10 +60,6 @@ def format_label(field: str) -> str:
     return labels.format_field(field).lower()
 
 
-def parse_token(text: str) -> str | None:
-    return text or None
-
-
 def parse_identifier(text: str) -> str | None:
     """Return the name of a thing unchanged, or None if it comes with a negation, a condition or an alternative."""
     if " " in text and _QUALIFIER.search(f" {text} "):
@@ -69,11 +67,14 @@ def parse_identifier(text: str) -> str | None:
     return text or None
 
 
-def parse_name(text: str | None) -> str | None:
-    """Return a valid slug unchanged, and convert other names to one."""
-    if text is None or text.lower() in _UNKNOWN or parse_identifier(text) is None:
+def parse_name(text: str | None, *, is_system: bool = False) -> str | None:
+    """Return a valid slug unchanged, and convert other names to one. The catalog keeps a system's in any script."""
+    if text is None or text.lower() in _UNKNOWN or "~~" in text or parse_identifier(text) is None:
         return None
-    return text if is_slug(text) else to_kebab_case(text)
+    return text if is_slug(text) else to_kebab_case(text) or (is_system and derive_slug(text)) or None
+
+
+parse_system = functools.partial(parse_name, is_system=True)
 
 
 def find_exact_choice(kind: Any, text: str) -> str | None:

@@ -15,7 +15,7 @@ from ..coercion import METHODS, to_url
 from ..report import ImportReport
 from .blocks import Block, Fence, Heading, Pair, Table, to_plain_text
 from .implied_values import add_implied_values
-from .phrases import parse_name
+from .phrases import parse_system
 from .synonyms import to_template_label
 from .template import PAIRS, ROWS, ValueParser, Values, parse_direction, single_parser
 
@@ -28,11 +28,11 @@ _RULES: dict[str, tuple[str, ValueParser]] = {
     **ROWS["limits"],
     "authentication": ROWS["authentication"]["type"],
     "direction": ("parties", parse_direction),
-    **{role: ("parties", single_parser(role, parse_name)) for role in ("consumer", "provider")},
+    **{role: ("parties", single_parser(role, parse_system)) for role in ("consumer", "provider")},
     "base url": ("contract", single_parser("base_urls", lambda url: to_url(url) and [{"url": url}])),
 }
 _LABELS = {"timeout": "total request timeout", "auth": "authentication", "caller": "consumer", "kind": "type"}
-_PAIR = re.compile(r"(?:[-*•] )?([^:]{1,40}):[*_]? ?(.+?)\.?")
+_PAIR = re.compile(r"(?:[-*•] )?([^:：]{1,40})[:：][*_]? ?(.+?)\.?")
 _OPERATION = re.compile(rf"(?i)\b({'|'.join(METHODS)})[ :|]+((?:https?:/)?/[^\s?|)]*?)[.,:;]?(?:[\s?|)]|$)")
 _METHOD_CELL = re.compile(rf"(?i)(?:(?:{'|'.join(METHODS)})[ ,/]*)+")
 _LINE_START = re.compile(r"(?i)(?:[-*•] |\d+\. )?(?:[\w ]{1,30}: )?")

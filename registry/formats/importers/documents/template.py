@@ -34,7 +34,7 @@ from .phrases import (
     parse_name,
     parse_status,
     parse_strategy,
-    parse_token,
+    parse_system,
     split_statuses,
 )
 from .retries import parse_max_retries, parse_retry_on
@@ -43,7 +43,7 @@ Values = dict[str, Any]
 ValueParser = Callable[[str], Values | None]
 
 
-def single_parser(field: str, read: Callable[[str], Any] = parse_token) -> ValueParser:
+def single_parser(field: str, read: Callable[[str], Any] = lambda text: text or None) -> ValueParser:
     """Return a reader for one field. The text is parsed without Markdown."""
     return FieldParser(field, lambda raw: read(strip_markdown(raw)))
 
@@ -71,7 +71,7 @@ def parse_direction(raw: str) -> Values | None:
     sides = re.split(r"\s*(?:→|->|⇒|=>)\s*", to_short_text(raw))
     if len(sides) != 2 or None in map(parse_identifier, sides):
         return None
-    systems = {"consumer": parse_name(sides[0]), "provider": parse_name(sides[1])}
+    systems = {"consumer": parse_system(sides[0]), "provider": parse_system(sides[1])}
     return {role: system for role, system in systems.items() if system}
 
 
@@ -224,7 +224,7 @@ TABLES: dict[str, tuple[str, dict[str, ValueParser]]] = {
         "parties",
         {
             "party": build_choice_parser("role", CHOICES["role"]),
-            "system": single_parser("system", parse_name),
+            "system": single_parser("system", parse_system),
             "team": single_parser("team", parse_name),
             "contact": single_parser("contact"),
         },

@@ -7,7 +7,6 @@ from typing import Any, NamedTuple, NoReturn
 
 from registry.design.custom_values import Definition
 from registry.design.record import characters
-from registry.design.record.base import is_slug
 from registry.support import names
 
 from ..base import Description
@@ -41,7 +40,7 @@ def to_title(value: Any) -> str:
 
 
 def require_slug(name: str, place: Place) -> str:
-    slug = name if is_slug(name) else names.derive_slug(name)
+    slug = names.derive_slug(name)
     return slug or place.refuse(f"no short name can be made from “{name[:80]}”", "Use letters or digits.")
 
 

@@ -12,7 +12,7 @@ from django.urls import reverse
 from pytest_django import DjangoAssertNumQueries
 
 from registry.formats.importers import MAX_FILE_SIZE
-from registry.models import Event, Integration, Person, Revision, Upload
+from registry.models import Event, Integration, Person, Revision, System, Upload
 from registry.services.authoring import revisions
 from registry.services.review import submitting
 from tests import landscape
@@ -236,7 +236,7 @@ def test_duplicate_name_error_keeps_the_form_values(browser: Client, integration
     page = upload_file(browser, read_sample("orders.openapi.yaml"))
     response = resubmit(browser, page, name="Orders to payments", other="order-service", project="Renewal", create="1")
     assert response.status_code == 422
-    assert "The address orders-to-payments is taken." in text(response)
+    assert "The short name orders-to-payments is taken." in text(response)
     assert (form(response)["other"], form(response)["project"]) == ("order-service", "Renewal")
 
 
@@ -499,3 +499,38 @@ def test_a_suggestion_is_added_to_the_chosen_contract_of_a_draft(browser: Client
     after = get_current_draft(integration.slug).record
     assert (after.parties, len(after.contracts)) == (before.parties, len(before.contracts))
     assert after.contracts[0].operations[-1].path == "/slots"
+
+
+PARTIES = "## 1. Integration Overview & Context\n\n| Party | System |\n|---|---|\n| Consumer | {} |\n"
+
+
+@pytest.mark.parametrize(
+    ("way", "name", "known_slug"),
+    [
+        *(("typed", "订单系统", ""), ("ticked", "نظام الطلبات", ""), ("stated", "Заказы", "")),
+        *(("typed", "订单系统", "orders"), ("ticked", "订单系统", "orders"), ("stated", "注文 API", "orders")),
+    ],
+)
+def test_a_system_in_any_script_becomes_a_party_with_its_name(
+    browser: Client, way: str, name: str, known_slug: str
+) -> None:
+    if known_slug:
+        System.objects.create(slug=known_slug, name=name)
+    content = {"typed": "Text", "ticked": f"**Consumer:** {name}", "stated": PARTIES.format(name)}[way]
+    page = upload_file(browser, content, "a.md")
+    answers = {"accept": list_keys(page, f"Consumer: {name}")} if way == "ticked" else {}
+    page = resubmit(browser, page, name="订单 to Payments", **answers, other=name if way == "typed" else "")
+    assert (f"{name} is new" in text(page)) == (not known_slug)
+    assert "is not in the catalog" not in text(page)
+    assert System.objects.filter(name=name).exists() == bool(known_slug)
+    resubmit(browser, page, **answers, create="1")
+    slug = Integration.objects.get().slug
+    parties = get_current_draft(slug).record.parties
+    assert [(party.role, party.system) for party in parties] == [("consumer", System.objects.get(name=name).slug)]
+    assert name in text(browser.get(reverse("design", args=[slug])))
+
+
+def test_a_system_without_letters_is_not_dropped_silently(browser: Client) -> None:
+    page = resubmit(browser, upload_file(browser, FREE_DOCUMENT, "slots.md"), other="???", create="1")
+    assert "the name of a system needs a letter or a digit" in text(page)
+    assert not Integration.objects.exists()
