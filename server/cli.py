@@ -42,7 +42,7 @@ def main(arguments: list[str]) -> int:
         parser.error(f"{command} takes no arguments. It reads settings such as PORT from the environment.")
     try:
         _configure(options.env_file, options.state)
-        if command in NEED_DATABASE and not env("DATABASE_URL", "") and env("MODE", "") != "production":
+        if command in NEED_DATABASE and not env("DATABASE_URL", "") and env("MODE", "development") != "production":
             with run_own_servers():
                 return _manage(command, extra)
         if command in NEED_SETTINGS or command not in PROCESSES:
