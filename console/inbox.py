@@ -185,14 +185,14 @@ def _load_redrives_to_approve(by: Person, granted: frozenset[str]) -> PendingRow
 def _build_signature_tasks(reviews: Iterable[Any]) -> Iterator[ActionRow]:
     now = timezone.now()
     for review in reviews:
-        size = "First version"
-        if review.revision__based_on and review.changed_fields is not None:
-            size = f"{format_count(review.changed_fields, 'field')} changed"
-        verdict = ""
+        verdict = ", not fully compared" if review.is_fully_compared is False else ""
         if review.is_breaking and review.revision__based_on:
             verdict = ", breaking"
-        elif review.is_fully_compared is False:
-            verdict = ", not fully compared"
+        size = "First version"
+        if review.revision__based_on and review.changed_fields is not None:
+            is_in_record = review.changed_fields or not verdict
+            subject = format_count(review.changed_fields, "field") if is_in_record else "Only the API description"
+            size = f"{subject} changed"
         verdict += " (disputed)" if review.dispute else ""
         yield ActionRow(
             LATE if review.due_at < now else DUE,

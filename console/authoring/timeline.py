@@ -33,8 +33,8 @@ class ChangeSize:
 class ReleaseInEnvironment:
     release: Release
     is_live: bool
-    is_other_version: bool
-    """Whether another version is live in the environment, so that it can be rolled back to this one."""
+    live_number: int
+    """The number of the revision that is live in the environment."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -133,12 +133,13 @@ def _iter_reviews(reviews: QuerySet[Review]) -> Iterator[Entry]:
 
 
 def _iter_releases(integration: Integration, releases: ReleaseQuerySet) -> Iterator[Entry]:
-    in_force = Release.objects.filter(integration=integration).in_force().values_list("environment", "pk", "revision")
-    live_by_environment = {environment_id: (key, revision_id) for environment_id, key, revision_id in in_force}
+    in_force = Release.objects.filter(integration=integration).in_force()
+    rows = in_force.values_list("environment", "pk", "revision__number")
+    live_by_environment = {environment_id: (key, number) for environment_id, key, number in rows}
 
     def locate(release: Release) -> ReleaseInEnvironment:
-        live_key, live_revision_id = live_by_environment[release.environment_id]
-        return ReleaseInEnvironment(release, release.pk == live_key, release.revision_id != live_revision_id)
+        live_key, live_number = live_by_environment[release.environment_id]
+        return ReleaseInEnvironment(release, release.pk == live_key, live_number)
 
     releases = releases.with_actor().select_related("revision", "released_by", "environment", "rollout__revision")
     releases = releases.defer("body", "revision__document", "rollout__revision__document")

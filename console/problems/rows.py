@@ -24,7 +24,8 @@ def describe_outages(outages: Iterable[troubles.Outage]) -> Iterator[ActionRow]:
     for outage in outages:
         place, health = outage.place, outage.health
         facts = [f"{format_count(health.open_breakers, 'breaker')} open."] if health.open_breakers else []
-        if health.calls_per_minute:
+        # Calls that an open breaker rejects may not be counted, so 0 % would be untrue.
+        if health.error_percent >= 1:
             facts.append(f"{health.error_percent:.0f} % of the calls in the last 5 minutes failed.")
         yield ActionRow(
             NOW if health.is_outage and place.environment__is_production else DUE,

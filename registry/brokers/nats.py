@@ -261,12 +261,13 @@ class JetStream(LogBroker, Broker):
             raise error_class(f"NATS, {self.name}: {api_error.description or api_error}") from None
         except (Error, OSError, TimeoutError) as error:
             future.cancel()
+            reason, last_reason = (str(cause).removeprefix("nats: ") for cause in (error, self.client.last_error))
             # NATS doesn't answer a request that isn't permitted. It reports that separately.
-            if "permissions violation" in str(self.client.last_error).lower():
-                raise Unreachable(f"The registry's NATS user lacks a permission: {self.client.last_error}") from None
-            if "authorization violation" in str(error).lower():
-                raise Unreachable(f"NATS refuses the login: {error}") from None
-            raise Unreachable(f"NATS is not responding: {error or type(error).__name__}") from None
+            if "permissions violation" in last_reason.lower():
+                raise Unreachable(f"The registry's NATS user lacks a permission: {last_reason}") from None
+            if "authorization violation" in reason.lower():
+                raise Unreachable(f"NATS refuses the login: {reason}") from None
+            raise Unreachable(f"NATS is not responding: {reason or type(error).__name__}") from None
 
     async def _call_api(self, what: str, stream: str, **words: Any) -> Any:
         """Call the JetStream API directly.

@@ -48,10 +48,8 @@ def check_latency_alert_never(place: Place[Metric]) -> RuleResults:
 
 
 def _is_latency(metric: Metric) -> bool:
-    return re.search(r"latency|duration", metric.name or "", re.IGNORECASE) is not None and _get_unit(metric) in (
-        "ms",
-        "s",
-    )
+    is_named = re.search(r"latency|duration", metric.name or "", re.IGNORECASE) is not None
+    return is_named and _get_unit(metric) in ("ms", "s")
 
 
 def _get_unit(metric: Metric) -> str:

@@ -94,12 +94,8 @@ def check_waits_grow(place: Place[Retry]) -> MergedResults:
             break
     if retry.strategy == "exponential" and retry.multiplier is not None and Decimal(retry.multiplier) <= 1:
         message = f"Waits are multiplied by {retry.multiplier}, so they do not grow."
-        yield (
-            "retry-multiplier",
-            "multiplier",
-            message,
-            "Choose a multiplier above 1, such as 2, or the fixed strategy.",
-        )
+        fix = "Choose a multiplier above 1, such as 2, or the fixed strategy."
+        yield "retry-multiplier", "multiplier", message, fix
     if retry.max_delay_ms is not None and retry.base_delay_ms is not None and retry.max_delay_ms < retry.base_delay_ms:
         message = f"The maximum delay is {retry.max_delay_ms:,} ms, but the first wait is {retry.base_delay_ms:,} ms."
         yield "retry-cap-below-base", "max_delay_ms", message, "Raise the maximum delay or lower the base delay."
@@ -193,12 +189,8 @@ def check_retried_statuses(place: Place[Retry]) -> MergedResults:
         if row is not None and row.action in FORBID_RETRY:
             action = labels.format_choice(row.action)
             fix = f"Remove {status} from the list, or change its action in the error table."
-            yield (
-                "retry-forbidden",
-                path,
-                f"{status} is retried, but for {row.status} the error table says “{action}”.",
-                fix,
-            )
+            message = f"{status} is retried, but for {row.status} the error table says “{action}”."
+            yield "retry-forbidden", path, message, fix
         if row is None and 400 <= status < 500 and status not in RETRYABLE_CLIENT_ERRORS:
             message = f"{status} is a client error. Repeating the request doesn't help."
             yield "retry-client-error", path, message, f"Remove {status}, or explain it in the error table."

@@ -288,7 +288,7 @@ def _require_threads_resolved(review: Review) -> None:
         threads = "1 thread is" if count == 1 else f"{count} threads are"
         raise UnresolvedThreads(
             f"{threads} still unresolved, and yours is the last signature.",
-            "Resolve them on the review page, then sign.",
+            "Whoever opened a thread can resolve it, and so can an approver who is not an author. Then sign.",
         )
 
 

@@ -70,6 +70,15 @@ def test_an_environment_shows_its_roll_backs_and_overrides(
     assert "Live now in Local, Production" in text(by_ann.get(f"{BASE}/history/", follow=True))
 
 
+def test_a_newer_version_is_rolled_forward_to(second: Integration, client: Client, zoe: Person) -> None:
+    releases.roll_back(second.releases.get(environment__slug="staging", number=1), by=zoe, reason="Too slow")
+    client.force_login(zoe)
+    page = text(client.get(HISTORY))
+    assert "Roll Staging forward to 1.2…" in page
+    assert "Roll Production back to 1.0…" in page
+    assert "Roll forward to 1.2" in text(client.get(f"{BASE}/live/roll-back/?environment=staging&to=2"))
+
+
 @pytest.mark.parametrize("size", [1, 2])
 def test_pages_have_each_entry_once(
     second: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch, size: int

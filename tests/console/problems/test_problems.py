@@ -67,6 +67,14 @@ def test_an_outage_has_the_same_status_everywhere(approved, oncall, mallory, las
     assert expected not in text(browse(mallory).get("/"))
 
 
+@pytest.mark.parametrize(
+    ("failed", "share"), [(0, ""), (1, ""), (150, " 50 % of the calls in the last 5 minutes failed.")]
+)
+def test_an_outage_never_says_that_no_call_failed(approved, oncall, failed, share):
+    take_samples((0, 0, "closed"), (100, 0, "closed"), (400, failed, "open"))
+    assert [row.text for row in list_rows(oncall)] == [f"1 breaker open.{share}"]
+
+
 def test_few_errors_and_a_closed_breaker_are_quiet(approved, oncall):
     take_samples((0, 0, "open"), (100, 0, "open"), (200, 4, "closed"))
     assert list_rows(oncall) == []

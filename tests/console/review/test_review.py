@@ -434,6 +434,8 @@ def test_open_threads_hide_the_password_field_from_the_last_signer(
     thread = threads.open_thread(review.revision, path="sla", text="Why?", by=cora)
     browser = as_(zoe)
     assert 'name="password"' not in browser.get(build_sign_url("approver")).content.decode()
+    for url in (REVIEW, build_sign_url("approver")):
+        assert "Whoever opened a comment can resolve it" in text(browser.get(url))
     threads.resolve(thread, by=cora)
     assert 'name="password"' in browser.get(build_sign_url("approver")).content.decode()
 

@@ -217,3 +217,11 @@ def test_a_missing_permission_is_named(tmp_path: Path, monkeypatch: pytest.Monke
         monkeypatch.setattr(nats, "TIMEOUT_S", 1)
         with pytest.raises(Unreachable, match=r"(?i)stream\.info\.dead"):
             broker.measure_depth()
+
+
+def test_an_error_names_nats_once() -> None:
+    with socket.socket() as closed_port:
+        closed_port.bind(("127.0.0.1", 0))
+        place = Place(f"nats://127.0.0.1:{closed_port.getsockname()[1]}", "dead")
+        with pytest.raises(Unreachable, match=r"^NATS is not responding: (?!nats)"):
+            connect("nats", place).measure_depth()
