@@ -22,6 +22,8 @@ from registry.design.record.findings import Finding, InvalidRecord, Problem, Sev
 from registry.design.record.overview import IntegrationType
 from registry.formats import importers
 from registry.formats.importers import Description, Folder, ImportOptions, ImportResult, Note, Role, Sides, updates
+from registry.formats.importers.base_urls import place_base_urls
+from registry.formats.importers.landscape.spellings import TYPE_OF_PROTOCOL
 from registry.models import Revision, System, Upload
 from registry.services.authoring import starting, uploads
 from registry.support import names
@@ -214,13 +216,18 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
         asked_roles = tuple(role for role in ROLES if role not in stated)
         document = _add_sides(document, stated, effective.sides) if asked_roles or ticked else document
     document = updates.rename_contract(document, effective.contract) if _has_one_contract(document) else document
+    environments = starting.load_environments()
+    draft_urls = {contract.name: contract.base_urls for contract in before.contracts} if before else {}
+    for imported_contract in document.get("contracts", []):
+        draft_rows = draft_urls.get(imported_contract.get("name"), ())
+        parsed = place_base_urls(parsed, imported_contract, draft_rows, environments)
+    if ticked and not (before and before.overview.type):
+        document = _add_implied_type(document)
     merged = importers.merge(documents.dump(before) if before else {}, document, take=effective.take)
     slug = draft.integration.slug if draft else effective.chosen_slug or "integration"
-    completed = (
-        skeletons.apply_defaults(merged.document, slug, parsed.questions, environments=starting.load_environments())
-        if effective.with_defaults
-        else merged.document
-    )
+    completed = merged.document
+    if effective.with_defaults:
+        completed = skeletons.apply_defaults(completed, slug, parsed.questions, environments=environments)
     return Preview(
         upload,
         effective,
@@ -340,6 +347,14 @@ def _add_sides(document: dict[str, Any], stated: Mapping[Role, str], typed: Side
         "parties": [details.get(party.get("system", ""), {}) | party for party in parties],
         "contracts": [sides | contract for contract in document.get("contracts", [])],
     }
+
+
+def _add_implied_type(document: dict[str, Any]) -> dict[str, Any]:
+    """Suggestions fill one contract, so its protocol decides an open type."""
+    protocol = next((contract.get("protocol") for contract in document.get("contracts", [])), "")
+    if protocol not in TYPE_OF_PROTOCOL or "topics" in document or "events" in document:
+        return document
+    return document | {"overview": {"type": TYPE_OF_PROTOCOL[protocol]} | document.get("overview", {})}
 
 
 def _has_one_contract(document: dict[str, Any]) -> bool:

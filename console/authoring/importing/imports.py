@@ -27,6 +27,7 @@ from console.requests import PageRequest
 from console.uploads import read_upload
 from registry.access import permissions
 from registry.design import diff
+from registry.design.quantities.plurals import format_count
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.record.pointers import format_key_step
 from registry.design.rules import check
@@ -44,6 +45,7 @@ LINES_BEFORE = 12
 LINES_AFTER = 60
 STALE = "Someone saved this draft in the meantime. This is the updated preview. Confirm again."
 CONTRADICTED = "Nothing was saved: a ticked suggestion contradicts another value. Untick one of them."
+DISAGREES = "Where you kept the draft's values, Design and the API description now disagree."
 UNNAMED = "Nothing was saved: the name of a system needs a letter or a digit."
 
 
@@ -194,14 +196,16 @@ def _save_import(request: PageRequest, preview: Preview, draft: Revision) -> Htt
         return _render_preview(request, preview, draft, notice=notice)
     except DomainError as error:
         return _render_preview(request, preview, draft, notice=f"{error.message} {error.fix}")
+    if any(were_saved) and any(preview.answers.take.get(conflict.path) != "theirs" for conflict in preview.conflicts):
+        messages.warning(request, DISAGREES)
     if any(were_saved) and not changes:
         messages.success(request, "The API description is saved. The design record is the same.")
         return redirect(build_list_url(slug))
     if not changes:
         messages.info(request, f"The draft already contains everything from {filename}. Nothing changed.")
         return redirect("edit", slug, "overview")
-    count = "1 change" if len(changes) == 1 else f"{len(changes):,} changes"
-    messages.success(request, f"{count} from {filename} are in the draft.")
+    verb = "is" if len(changes) == 1 else "are"
+    messages.success(request, f"{format_count(len(changes), 'change')} from {filename} {verb} in the draft.")
     return redirect("edit", slug, changes[0].section)
 
 

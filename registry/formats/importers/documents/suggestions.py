@@ -50,11 +50,10 @@ def find_suggestions(blocks: Iterable[Block], taken_lines: Collection[int], cont
         seen_statements.add(statement)
         with suppress(UnclearQuantity, InvalidRecord):
             for text, target, values in _parse_statement(statement):
-                document, report = _nest(target, values, contract), ImportReport()
-                add_implied_values(document, report)
-                guesses = [note.text for note in report.understood]
+                document = _nest(target, values, contract)
+                add_implied_values(document, ImportReport())
                 valid_document = documents.dump(documents.parse(document))
-                suggestion = Suggestion(line, quotation, " · ".join([text, *guesses]), valid_document)
+                suggestion = Suggestion(line, quotation, text, valid_document)
                 suggestions.setdefault(suggestion.key, suggestion)
     return tuple(suggestions.values())
 

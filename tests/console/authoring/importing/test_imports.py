@@ -64,7 +64,7 @@ def test_import_page_query_counts(
     key = Upload.objects.get().pk
     with django_assert_num_queries(11):
         assert browser.get(reverse("import-new", args=[key])).status_code == 200
-    with django_assert_num_queries(18):
+    with django_assert_num_queries(19):
         assert browser.get(reverse("import-into", args=["orders-to-payments", key])).status_code == 200
     with django_assert_num_queries(4):
         assert browser.get(reverse("import-source", args=[key])).status_code == 200

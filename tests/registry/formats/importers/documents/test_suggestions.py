@@ -27,10 +27,7 @@ def list_suggestions(text: str) -> list[str]:
             ["Consumer: web-shop", "Authentication: API key"],
         ),
         ("| Consumer | Provider |\n|---|---|\n| shop | yard |", ["Consumer: shop", "Provider: yard"]),
-        (
-            "Base URL: <https://qa.example.com>",
-            ["Base URL: https://qa.example.com · https://qa.example.com is the base URL in test."],
-        ),
+        ("Base URL: <https://qa.example.com>", ["Base URL: https://qa.example.com"]),
         ("Timeout: 5 s (10 s at night)", []),
         ("Retries: 3 (only if idempotent)", []),
         ("Retries: 3 attempts", []),

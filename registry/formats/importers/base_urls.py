@@ -1,0 +1,41 @@
+"""Fits the environments that an import guessed for its base URLs to the catalog and the draft."""
+
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
+from typing import Any
+
+from registry.design.record.contracts import BaseUrl
+
+from .base import ImportResult, Note
+from .descriptions.environments import guess_environment
+from .system_guesses import ONE_SIDED_FORMATS
+
+
+def place_base_urls(
+    imported: ImportResult, contract: dict[str, Any], draft_rows: Iterable[BaseUrl], environments: Mapping[str, bool]
+) -> ImportResult:
+    """Change the rows of `contract`, and return the report. `environments` says of each whether it is production."""
+    rows = contract.get("base_urls", [])
+    in_draft = {(row.url or "").rstrip("/"): row.environment for row in draft_rows}
+    used = {*in_draft.values(), *(row.get("environment") for row in rows)}
+    for row in list(rows):
+        url, name = row.get("url", ""), row.get("environment", "")
+        is_guessed_in_document = imported.format == "markdown" and name == guess_environment(url)[0]
+        if not (is_guessed_in_document or imported.format in ONE_SIDED_FORMATS):
+            continue
+        # Only the sole address of a file may become production without looking like it.
+        kinds = [True] if name.startswith("production") else [False, True] if len(rows) == 1 else [False]
+        free = [slug for kind in kinds for slug in environments if environments[slug] == kind and slug not in used]
+        if known := in_draft.get(url.rstrip("/")):
+            rows.remove(row)
+            note = Note(None, "", "contracts", f"{url} is already the base URL in {known}.")
+        elif name in environments or free:
+            row["environment"] = name if name in environments else free[0]
+            used.add(row["environment"])
+            note = Note(None, "", "contracts", f"{url} is the base URL in {row['environment']}.", "guessed")
+        else:
+            rows.remove(row)
+            note = Note(None, "", "", f"{url} is left out: the catalog has no free environment for it.", "guessed")
+        others = (old for old in imported.understood if url not in old.text.replace(", ", " ").split())
+        imported = replace(imported, understood=(*others, note))
+    return imported

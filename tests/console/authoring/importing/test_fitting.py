@@ -1,0 +1,104 @@
+"""An import fits the catalog and the draft, and says where the record and the API description disagree."""
+
+from typing import Any
+
+import pytest
+from django.test import Client
+
+from registry.models import Environment, Integration, Person, Revision
+from registry.services.authoring import revisions
+from registry.services.review import submitting
+from tests import landscape
+from tests.console.authoring.importing.test_imports import IMPORT_INTO_DRAFT, resubmit, upload_file
+from tests.console.browsing import text
+
+ADDRESS = "http://127.0.0.1:8511"
+STOCK = """
+openapi: 3.0.3
+info: {title: Stock API, version: "1"}
+servers: [{url: "http://127.0.0.1:8511"}]
+paths:
+  /stock:
+    get:
+      operationId: getStock
+      responses:
+        "200":
+          description: ok
+          content:
+            application/json:
+              schema: {type: object, required: [count], properties: {count: {type: integer}}}
+"""
+SHIPPING = f"# Shipping\n\nProtocol: REST\n\nBase URL: {ADDRESS}\n"
+
+
+@pytest.fixture
+def browser(client: Client, ann: Person, catalog: landscape.Catalog) -> Client:
+    client.force_login(ann)
+    return client
+
+
+def tick_all(browser: Client, page: Any) -> Any:
+    keys = [suggestion.key for suggestion in page.context["preview"].parsed.suggestions]
+    return resubmit(browser, page, accept=keys)
+
+
+def list_addresses(page: Any) -> list[tuple[str, str]]:
+    return [(row.environment, row.url) for row in page.context["preview"].record.contracts[0].base_urls]
+
+
+@pytest.mark.parametrize(("content", "name"), [(STOCK, "stock.yaml"), (SHIPPING, "shipping.md")])
+@pytest.mark.parametrize(
+    ("missing", "expected"), [((), "local"), (("local",), "staging"), (("local", "staging"), "production")]
+)
+def test_a_guessed_environment_exists(
+    browser: Client, content: str, name: str, missing: tuple[str, ...], expected: str
+) -> None:
+    Environment.objects.filter(slug__in=missing).delete()
+    page = tick_all(browser, upload_file(browser, content, name))
+    assert list_addresses(page) == [(expected, ADDRESS)]
+    assert text(page).count(f"{ADDRESS} is the base URL in") == text(page).count(f"base URL in {expected}.") == 1
+
+
+def test_an_address_without_a_free_environment_is_left_out(browser: Client) -> None:
+    Environment.objects.filter(is_production=False).delete()
+    page = upload_file(browser, STOCK.replace("servers: [", "servers: [{url: 'https://stock.example.com'}, "))
+    assert list_addresses(page) == [("production", "https://stock.example.com")]
+    assert f"{ADDRESS} is left out" in text(page)
+
+
+def test_an_address_of_the_draft_is_not_added_again(browser: Client, draft: Revision, ann: Person) -> None:
+    document = landscape.build_document()
+    document["contracts"][0]["base_urls"] = [{"environment": "production", "url": ADDRESS}]
+    revisions.save(draft, document, by=ann, if_match=draft.etag)
+    page = upload_file(browser, STOCK, url=IMPORT_INTO_DRAFT)
+    assert list_addresses(page) == [("production", ADDRESS)]
+    assert f"{ADDRESS} is already the base URL in production." in text(page)
+
+
+def test_a_ticked_protocol_decides_an_open_type(browser: Client) -> None:
+    page = tick_all(browser, upload_file(browser, SHIPPING, "shipping.md"))
+    assert page.context["preview"].record.overview.type == "synchronous"
+    assert resubmit(browser, page, type="bidirectional").context["preview"].record.overview.type == "bidirectional"
+
+
+def test_a_single_change_is_in_the_singular(browser: Client, draft: Revision) -> None:
+    page = upload_file(browser, "sla: {rto: PT4H}\nschema_version: 1\n", url=IMPORT_INTO_DRAFT)
+    assert "1 change from file.yaml is in the draft." in text(browser.get(resubmit(browser, page, create="1").url))
+
+
+def test_keeping_the_drafts_schema_is_said_to_disagree_with_the_description(
+    browser: Client, draft: Revision, ann: Person, cora: Person, sign: landscape.Signs
+) -> None:
+    resubmit(browser, upload_file(browser, STOCK, url=IMPORT_INTO_DRAFT), create="1")
+    draft = Revision.objects.get(pk=draft.pk)
+    sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="First"))
+    draft = revisions.start_draft(Integration.objects.get(), by=ann)
+    page = upload_file(browser, STOCK.replace("count", "quantity"), url=IMPORT_INTO_DRAFT)
+    assert "Where you keep the draft's value, Design disagrees with it." in text(page)
+    assert "now disagree" in text(browser.get(resubmit(browser, page, create="1").url))
+    draft = Revision.objects.get(pk=draft.pk)
+    submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Renamed")
+    browser.force_login(cora)
+    assert "Only the API description changed, breaking." in text(browser.get("/"))
+    review_page = text(browser.get("/integrations/orders-to-payments/review/"))
+    assert "Design still shows the operations and schemas of 1.0." in review_page
