@@ -23,6 +23,7 @@ from registry.design.record.overview import IntegrationType
 from registry.formats import importers
 from registry.formats.importers import Description, Folder, ImportOptions, ImportResult, Note, Role, Sides, updates
 from registry.formats.importers.base_urls import place_base_urls
+from registry.formats.importers.defaults import remove_contradictions
 from registry.formats.importers.landscape.spellings import TYPE_OF_PROTOCOL
 from registry.models import Revision, System, Upload
 from registry.services.authoring import starting, uploads
@@ -225,9 +226,10 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
         document = _add_implied_type(document)
     merged = importers.merge(documents.dump(before) if before else {}, document, take=effective.take)
     slug = draft.integration.slug if draft else effective.chosen_slug or "integration"
-    completed = merged.document
+    record = merged_record = documents.parse(merged.document)
     if effective.with_defaults:
-        completed = skeletons.apply_defaults(completed, slug, parsed.questions, environments=environments)
+        filled = skeletons.apply_defaults(merged.document, slug, parsed.questions, environments=environments)
+        record = remove_contradictions(filled, merged.document)
     return Preview(
         upload,
         effective,
@@ -235,8 +237,8 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
         asked_roles,
         before,
         imported=documents.parse(document),
-        merged=documents.parse(merged.document),
-        record=documents.parse(completed),
+        merged=merged_record,
+        record=record,
         conflicts=merged.conflicts,
         contradictions=answered.conflicts,
     )

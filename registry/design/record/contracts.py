@@ -24,6 +24,8 @@ from .overview import Criticality
 from .policy import Policy
 
 Protocol = Literal["rest", "grpc", "graphql", "websocket", "amqp", "file", "soap", "database", "other"]
+FORBID_RETRY = ("fix_request", "alert_and_stop", "check_resource", "skip_as_duplicate", "escalate")
+ASK_FOR_RETRY = ("retry_with_backoff", "back_off_retry_after")
 AuthenticationType = Literal[
     "bearer_jwt",
     "api_key",

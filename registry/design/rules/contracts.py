@@ -6,12 +6,12 @@ from collections.abc import Iterator
 
 from ..record import DesignRecord, labels, pointers
 from ..record.base import Part, format_duration, to_seconds
-from ..record.contracts import HTTP, Authentication, Contract, ErrorRow, Operation
+from ..record.contracts import ASK_FOR_RETRY, HTTP, Authentication, Contract, ErrorRow, Operation
 from ..record.findings import Severity
 from ..record.testing import Pact
 from .base import MergedResults, Place, RuleResults, merged_rule, rule
 from .completeness import CRITICALITIES
-from .retry import ASK_FOR_RETRY, UNSAFE_METHODS, join_with_and
+from .retry import UNSAFE_METHODS, join_with_and
 
 DAY = 86_400
 YEAR = 366 * DAY

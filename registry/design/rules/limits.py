@@ -169,9 +169,6 @@ def check_concurrency_below_load(place: Place[RateLimit]) -> RuleResults:
         return
     open_calls = -(-expected * latency_ms // 60_000)
     if open_calls > limit:
-        yield (
-            "max_concurrent_calls",
-            f"{format_count(expected, 'call')} a minute of {latency_ms:,} ms keep {open_calls:,} open; "
-            f"the limit is {limit:,}.",
-            f"Use {open_calls:,} or more, unless several instances share the traffic.",
-        )
+        load = f"{format_count(expected, 'call')} a minute of {latency_ms:,} ms"
+        fix = f"Use {open_calls:,} or more, unless several instances share the traffic."
+        yield "max_concurrent_calls", f"{load} keep {open_calls:,} open; the limit is {limit:,}.", fix

@@ -6,14 +6,12 @@ from decimal import Decimal
 from registry.design.quantities.plurals import format_count
 
 from ..record import labels
-from ..record.contracts import HTTP, Contract
+from ..record.contracts import ASK_FOR_RETRY, FORBID_RETRY, HTTP, Contract
 from ..record.findings import Severity
 from ..record.operation_policies import list_ordinary_operations
 from ..record.policy import DAY_MS, Retry
 from .base import MergedResults, Place, RuleResults, merged_rule, rule
 
-FORBID_RETRY = ("fix_request", "alert_and_stop", "check_resource", "skip_as_duplicate", "escalate")
-ASK_FOR_RETRY = ("retry_with_backoff", "back_off_retry_after")
 UNSAFE_METHODS = ("POST", "PATCH")
 MANY_RETRIES = 5
 RETRYABLE_CLIENT_ERRORS = (401, 408, 425, 429)
@@ -40,12 +38,10 @@ def check_delays_count(place: Place[Retry]) -> RuleResults:
     """
     retry = place.part
     if retry.strategy == "explicit" and retry.max_retries is not None and len(retry.delays_ms) < retry.max_retries:
-        yield (
-            "delays_ms",
-            f"{format_count(len(retry.delays_ms), 'delay', 'delays')} for "
-            f"{format_count(retry.max_retries, 'retry', 'retries')}.",
-            f"List {retry.max_retries}, or set max retries to {len(retry.delays_ms)}.",
-        )
+        delays = format_count(len(retry.delays_ms), "delay")
+        retries = format_count(retry.max_retries, "retry", "retries")
+        fix = f"List {retry.max_retries}, or set max retries to {len(retry.delays_ms)}."
+        yield "delays_ms", f"{delays} for {retries}.", fix
 
 
 @rule("retry-delays-unused", Severity.WARNING, "Delays that no strategy uses", on=Retry)

@@ -94,12 +94,8 @@ def check_dead_letter_retention(place: Place[Topic]) -> RuleResults:
     if target is None or target is place.part or target.retention is None or place.part.retention is None:
         return
     if to_seconds(target.retention) <= to_seconds(place.part.retention):
-        yield (
-            "dead_letter",
-            f"{target.name} keeps {format_duration(target.retention)}, this topic "
-            f"{format_duration(place.part.retention)}.",
-            "Keep dead letters longer than messages.",
-        )
+        kept, own = format_duration(target.retention), format_duration(place.part.retention)
+        yield "dead_letter", f"{target.name} keeps {kept}, this topic {own}.", "Keep dead letters longer than messages."
 
 
 @rule("queue-partitions", Severity.WARNING, "A queue with partitions", on=Topic)

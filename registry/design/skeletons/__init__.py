@@ -3,7 +3,7 @@
 import copy
 import functools
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -11,12 +11,9 @@ from typing import Any
 
 import yaml
 
-from .. import diff, rules
 from ..record import DesignRecord, documents, pointers
 from ..record.base import MAX_LIST_LENGTH, to_seconds
-from ..record.contracts import Contract
-from ..record.findings import Severity
-from ..rules.retry import ASK_FOR_RETRY, FORBID_RETRY
+from ..record.contracts import ASK_FOR_RETRY, FORBID_RETRY, Contract
 
 HERE = Path(__file__).parent
 Environments = Mapping[str, bool]
@@ -88,7 +85,7 @@ def _use_environments(record: dict[str, Any], environments: Environments) -> Non
 def apply_defaults(
     document: dict[str, Any], slug: str, questions: Iterable[str] = (), *, environments: Environments | None = None
 ) -> dict[str, Any]:
-    """Add default settings to a document where it states nothing, except at `questions` or against its values."""
+    """Add default settings to a document where it states nothing, except at the pointers in `questions`."""
     defaults = _insert_slug(_load_defaults(), slug)
     kind = document.get("overview", {}).get("type", "")
     default_record = defaults["records"].get(kind, {})
@@ -106,14 +103,12 @@ def apply_defaults(
         filled |= _fill_topics(filled, defaults["topics"])
     original, record = documents.parse(document), documents.parse(filled)
     for pointer in questions:
-        record = _remove_defaults(record, original, pointer)
-    for pointer in _find_contradictions(_parse_without_schemas(filled), _parse_without_schemas(document)):
-        record = _remove_defaults(record, original, pointer)
+        record = remove_defaults(record, original, pointer)
     normalized: dict[str, Any] = documents.dump(record)
     return normalized
 
 
-def _remove_defaults(record: DesignRecord, original: DesignRecord, pointer: str) -> DesignRecord:
+def remove_defaults(record: DesignRecord, original: DesignRecord, pointer: str) -> DesignRecord:
     stated = None
     with suppress(KeyError):
         stated = documents.dump(pointers.resolve(original, pointer))
@@ -121,41 +116,6 @@ def _remove_defaults(record: DesignRecord, original: DesignRecord, pointer: str)
     with suppress(KeyError, TypeError, ValueError):
         return documents.replace_value(record, pointer, stated)
     return record
-
-
-def _find_contradictions(record: DesignRecord, original: DesignRecord) -> Iterator[str]:
-    """Yield the pointers of the defaults that the rules object to, or without which they find less."""
-    known = _list_findings(original)
-    caused = _list_findings(record) - known
-    paths = [path for _, path in sorted(caused)]
-    added = [change.path for change in reversed(diff.compare(original, record))]
-    for pointer in [*paths, *added]:
-        if not any(path.startswith(pointer.split(".")[0]) for _, path in caused):
-            continue
-        trial = _remove_defaults(record, original, pointer)
-        remaining = _list_findings(trial) - known
-        if pointer in paths or remaining < caused:
-            record, caused = trial, remaining
-            yield pointer
-
-
-def _list_findings(record: DesignRecord) -> set[tuple[str, str]]:
-    """Return the code and path of each error and warning, except those about something that is not stated."""
-    findings = (finding for finding in rules.check(record) if finding.severity != Severity.HINT)
-    return {
-        (finding.code, finding.path)
-        for finding in findings
-        if not rules.RULES[finding.code].is_checklist and finding.code != "topic-incomplete"
-    }
-
-
-def _parse_without_schemas(document: dict[str, Any]) -> DesignRecord:
-    """Schemas make a check slow, and have no defaults."""
-    contracts = [dict(contract) for contract in document.get("contracts", [])]
-    for contract in contracts:
-        operations = contract.get("operations", [])
-        contract["operations"] = [{key: row.get(key) for key in ("name", "method", "path")} for row in operations]
-    return documents.parse(document | {"contracts": contracts, "events": []})
 
 
 def _fill_contract(contract: dict[str, Any], defaults: Mapping[str, Any]) -> dict[str, Any]:

@@ -11,6 +11,7 @@ from registry.design.rules import RULES, check
 from registry.design.rules.completeness import REQUIREMENTS
 from registry.design.skeletons import TEMPLATES, Template, apply_defaults, find_template
 from registry.formats.importers import read
+from registry.formats.importers.defaults import remove_contradictions
 from tests.registry.formats.importers.corpus import read_sample
 
 MISSING_FIELD_CODES = {needed.code for needed in REQUIREMENTS}
@@ -158,7 +159,7 @@ def build_call(**contract: Any) -> dict[str, Any]:
     ],
 )
 def test_defaults_do_not_contradict_stated_values(document: dict[str, Any]) -> None:
-    stated, filled = documents.parse(document), documents.parse(apply_defaults(document, "a"))
+    stated, filled = documents.parse(document), remove_contradictions(apply_defaults(document, "a"), document)
     assert {change.kind for change in compare(stated, filled)} == {"added"}
     caused = {finding.code for finding in check(filled) if finding.severity != "hint"}
     caused -= {finding.code for finding in check(stated)} | {"topic-incomplete"}
@@ -167,6 +168,6 @@ def test_defaults_do_not_contradict_stated_values(document: dict[str, Any]) -> N
 
 def test_default_rate_leaves_room_for_retries_within_the_providers_limit() -> None:
     document = build_call(policy={"rate_limit": {"provider_requests_per_minute": 100}})
-    policy = documents.parse(apply_defaults(document, "a")).contracts[0].policy
+    policy = remove_contradictions(apply_defaults(document, "a"), document).contracts[0].policy
     assert (policy.rate_limit.requests_per_minute, policy.retry.attempts) == (25, 4)
     assert (policy.rate_limit.daily_quota, policy.timeouts.total_ms) == (None, 10_000)
