@@ -113,7 +113,7 @@ def _render_page(
         "picture": form.draw(record, "With the change"),
         "scopes": _describe_scopes(form),
         "comparison": build_comparison(current.record, record),
-        "impact": across.compute_impact(current, current.record, record),
+        "impact": across.compute_impact(current, current.record, record) if record != current.record else [],
     }
     if current == integration.in_force:
         preview = quick_changes.preview(current, record, by=by)

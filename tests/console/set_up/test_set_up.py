@@ -208,7 +208,7 @@ def test_known_systems_are_found_by_name_and_bring_their_team(catalog, ann):
         ({"provider_team": "checkout"}, "provider_team", "in which Payments has Payment Service"),
         ({"is_external": "on"}, "provider", "Is in the catalog as one of your own systems"),
         ({"provider": "cart"}, "provider", "Is the same system as the consumer"),
-        ({"provider": "台帳", "is_external": "on"}, "provider", "Gives no short name"),
+        ({"provider": "?!", "is_external": "on"}, "provider", "Gives no short name"),
         ({"provider": "a\x00b"}, "provider", "Null characters are not allowed"),
         ({"provider": "", "provider_team": "payments"}, "provider", "Is missing"),
         ({"slug": "new"}, "slug", "Is reserved"),
