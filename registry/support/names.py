@@ -32,7 +32,9 @@ def slugify(text: str, *, max_length: int = 100) -> str:
 
 def derive_slug(name: str) -> str:
     """A name that can't be transliterated keeps its Latin words, and gets a checksum: api-5f0c2a91 for `注文 API`."""
+    if is_slug(name):
+        return name
     letters = "".join(filter(str.isalnum, unicodedata.normalize("NFKC", name).casefold()))
     stem = slugify(re.sub(r"[^ -~]", " ", name), max_length=90) or "id"
     fallback = f"{stem}-{hashlib.sha256(letters.encode()).hexdigest()[:8]}" if letters else ""
-    return name if is_slug(name) else slugify(name) or fallback
+    return slugify(name) or fallback

@@ -290,14 +290,20 @@ def _judge_scalars(old: str, new: str) -> Harm | None:
         before, after = _VARINTS[old], _VARINTS[new]
         is_wider = before[0] in after and before[-1] in after
         is_narrower = after[0] in before and after[-1] in before
-        return "code" if before == after else "wider" if is_wider else "narrower" if is_narrower else "bytes"
-    return "wider" if (old, new) in _WIDER_TYPES else "narrower" if (new, old) in _WIDER_TYPES else None
+        if is_wider:
+            return "code" if is_narrower else "wider"
+        return "narrower" if is_narrower else "bytes"
+    if (old, new) in _WIDER_TYPES:
+        return "wider"
+    return "narrower" if (new, old) in _WIDER_TYPES else None
 
 
 def _judge_labels(old: str, new: str, *, is_packed: bool) -> Harm:
     if "required" in (old, new) or ("repeated" in (old, new) and is_packed):
         return "bytes"
-    return "narrower" if old == "repeated" else "wider" if new == "repeated" else "code"
+    if old == "repeated":
+        return "narrower"
+    return "wider" if new == "repeated" else "code"
 
 
 def _judge_new_field(field: Field) -> Finding:

@@ -41,8 +41,10 @@ class Template:
         if parties:
             _insert_parties(document, parties)
         for contract in document.get("contracts", []):
-            usual = defaults["contracts"][contract["protocol"]]
-            contract |= _fill_contract(contract, {name: usual[name] for name in ("errors", "policy") if name in usual})
+            template = defaults["contracts"][contract["protocol"]]
+            contract |= _fill_contract(
+                contract, {name: template[name] for name in ("errors", "policy") if name in template}
+            )
         if address:
             _insert_address(document["contracts"][0], environment, address)
         if "topics" in document:

@@ -24,11 +24,12 @@ def place_base_urls(
         if not (is_guessed_in_document or imported.format in ONE_SIDED_FORMATS):
             continue
         # Only the sole address of a file may become production without looking like it.
-        kinds = [True] if name.startswith("production") else [False, True] if len(rows) == 1 else [False]
+        other_kinds = [False, True] if len(rows) == 1 else [False]
+        kinds = [True] if name.startswith("production") else other_kinds
         free = [slug for kind in kinds for slug in environments if environments[slug] == kind and slug not in used]
-        if known := in_draft.get(url.rstrip("/")):
+        if environment := in_draft.get(url.rstrip("/")):
             rows.remove(row)
-            note = Note(None, "", "contracts", f"{url} is already the base URL in {known}.")
+            note = Note(None, "", "contracts", f"{url} is already the base URL in {environment}.")
         elif name in environments or free:
             row["environment"] = name if name in environments else free[0]
             used.add(row["environment"])

@@ -18,15 +18,15 @@ def remove_contradictions(filled: dict[str, Any], stated: dict[str, Any]) -> Des
 
 def _find_contradictions(record: DesignRecord, original: DesignRecord) -> Iterator[str]:
     """Yield the pointers of the defaults that the rules object to, or without which they find less."""
-    known = _list_findings(original)
-    caused = _list_findings(record) - known
+    existing = _list_findings(original)
+    caused = _list_findings(record) - existing
     paths = [path for _, path in sorted(caused)]
     added = [change.path for change in reversed(diff.compare(original, record))]
     for pointer in [*paths, *added]:
         if not any(path.startswith(pointer.split(".")[0]) for _, path in caused):
             continue
         trial = remove_defaults(record, original, pointer)
-        remaining = _list_findings(trial) - known
+        remaining = _list_findings(trial) - existing
         if pointer in paths or remaining < caused:
             record, caused = trial, remaining
             yield pointer

@@ -183,8 +183,8 @@ class _FileChecker:
             yield option.at, "proto3 has no defaults", "Remove it."
         elif field.label in ("repeated", "map"):
             yield option.at, f"“{field.name}” holds many values and has no default", "Remove it."
-        elif field.type in SCALARS and (flaw := check_scalar(option, field.type)):
-            yield option.at, *flaw
+        elif field.type in SCALARS and (mistake := check_scalar(option, field.type)):
+            yield option.at, *mistake
         elif is_message or (enum and all(value.name != option.value for value in enum.values)):
             yield option.at, f"{quote_short(option.value)} is not a default for “{field.name}”", "Remove it."
 

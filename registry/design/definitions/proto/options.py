@@ -11,7 +11,7 @@ from .wellknown import FEATURE_MESSAGE, TARGETS, Target, list_targets, load_opti
 
 _PSEUDO = ("default", "json_name")
 """Written like options of a field, but not defined as options."""
-_Flaw = tuple[str, str] | None
+_Mistake = tuple[str, str] | None
 """What is wrong with an option, and the fix."""
 
 
@@ -32,8 +32,8 @@ class OptionChecker:
             if name in seen and not self.is_repeated(option):
                 yield option.at, f"the option {option.quoted_name} is set twice", "Keep one of the two."
             seen.add(name)
-            if flaw := self.find_flaw(option):
-                yield option.at, *flaw
+            if mistake := self.find_mistake(option):
+                yield option.at, *mistake
 
     def normalize_step(self, step: str) -> str:
         symbol = self.symbols.find(step[1:-1], self.scope) if step.startswith("(") else None
@@ -49,7 +49,7 @@ class OptionChecker:
             return self.symbols.has_missing_imports
         return isinstance(symbol.node, Field) and symbol.node.label == "repeated"
 
-    def find_flaw(self, option: Option) -> _Flaw:
+    def find_mistake(self, option: Option) -> _Mistake:
         first, *rest = option.name
         if first.startswith("("):
             return self.check_custom(option)
@@ -64,7 +64,7 @@ class OptionChecker:
             return f"{option.quoted_name} is not an option of {where}", f"Valid values: {valid_names}."
         return None if rest else _check_standard(option, standard[first])
 
-    def check_feature(self, option: Option, rest: list[str]) -> _Flaw:
+    def check_feature(self, option: Option, rest: list[str]) -> _Mistake:
         if not self.is_edition:
             return "features belong to editions", "Begin with edition = …, or remove them."
         if not rest:
@@ -78,7 +78,7 @@ class OptionChecker:
             return f"{option.quoted_name} cannot be set here", f"Set it on a {' or '.join(targets)}."
         return _check_choice(option, [value.name for value in features[rest[0]].enum_type.values if value.number])
 
-    def check_custom(self, option: Option) -> _Flaw:
+    def check_custom(self, option: Option) -> _Mistake:
         """Check a custom option, which is declared as an extension of the options in google.protobuf."""
         holder = self.holder
         for step in option.name:
@@ -93,16 +93,16 @@ class OptionChecker:
             return _check_choice(option, [value.name for value in symbol.node.values])
         return _check_block(option) if symbol and symbol.node else None
 
-    def find_field(self, option: Option, step: str, holder: str) -> Field | _Flaw:
+    def find_field(self, option: Option, step: str, holder: str) -> Field | _Mistake:
         if holder in SCALARS:
             return f"{option.quoted_name}: {holder} has no fields", f"Remove .{step}."
         message = self.symbols.find(f".{holder}", self.scope)
         if message is None or not isinstance(message.node, Message):
             return None  # a message of google.protobuf or of an unknown file
-        flaw = f"{option.quoted_name}: {quote_short(holder)} has no field “{step}”", "Correct the name."
-        return next((field for field in message.node.fields if field.name == step), flaw)
+        mistake = f"{option.quoted_name}: {quote_short(holder)} has no field “{step}”", "Correct the name."
+        return next((field for field in message.node.fields if field.name == step), mistake)
 
-    def find_extension(self, step: str, holder: str) -> Field | _Flaw:
+    def find_extension(self, step: str, holder: str) -> Field | _Mistake:
         name = step[1:-1]
         symbol = self.symbols.find(name, self.scope)
         if symbol is None and self.symbols.may_be_elsewhere(name, self.scope):
@@ -117,7 +117,7 @@ class OptionChecker:
         return symbol.node
 
 
-def _check_standard(option: Option, field: Any) -> _Flaw:
+def _check_standard(option: Option, field: Any) -> _Mistake:
     if field.enum_type:
         return _check_choice(option, [value.name for value in field.enum_type.values])
     if field.message_type:
@@ -125,16 +125,16 @@ def _check_standard(option: Option, field: Any) -> _Flaw:
     return check_scalar(option, "bool" if field.type == field.TYPE_BOOL else "string")
 
 
-def _check_block(option: Option) -> _Flaw:
+def _check_block(option: Option) -> _Mistake:
     return None if option.kind == "block" else (f"{option.quoted_name} is a message", "Write its fields in braces.")
 
 
-def _check_choice(option: Option, names: list[str]) -> _Flaw:
-    flaw = f"{quote_short(option.value)} is not a value of {option.quoted_name}", f"Write {' or '.join(names[:12])}."
-    return None if option.kind == "name" and option.value in names else flaw
+def _check_choice(option: Option, names: list[str]) -> _Mistake:
+    mistake = f"{quote_short(option.value)} is not a value of {option.quoted_name}", f"Write {' or '.join(names[:12])}."
+    return None if option.kind == "name" and option.value in names else mistake
 
 
-def check_scalar(option: Option, scalar: str) -> _Flaw:
+def check_scalar(option: Option, scalar: str) -> _Mistake:
     message = f"{quote_short(option.value)} is no {scalar} for {option.quoted_name}"
     if scalar == "bool":
         is_valid = option.kind == "name" and option.value in ("true", "false")

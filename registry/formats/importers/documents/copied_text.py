@@ -52,7 +52,9 @@ def find_copied_blocks(lines: list[str], index: int) -> tuple[list[Block], int] 
 
 
 def guess_language(first_line: str) -> str:
-    return "mermaid" if _DRAWING.fullmatch(first_line) else "proto" if _PROTO.fullmatch(first_line) else ""
+    if _DRAWING.fullmatch(first_line):
+        return "mermaid"
+    return "proto" if _PROTO.fullmatch(first_line) else ""
 
 
 def _find_json_end(lines: list[str], index: int) -> int:

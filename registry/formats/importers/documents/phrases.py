@@ -71,7 +71,9 @@ def parse_name(text: str | None, *, is_system: bool = False) -> str | None:
     """Return a valid slug unchanged, and convert other names to one. The catalog keeps a system's in any script."""
     if text is None or text.lower() in _UNKNOWN or "~~" in text or parse_identifier(text) is None:
         return None
-    return text if is_slug(text) else to_kebab_case(text) or (is_system and derive_slug(text)) or None
+    if is_slug(text):
+        return text
+    return to_kebab_case(text) or (is_system and derive_slug(text)) or None
 
 
 parse_system = functools.partial(parse_name, is_system=True)

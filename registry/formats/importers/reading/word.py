@@ -143,7 +143,8 @@ class _Writer:
         for name, tag in RUN_TAGS.items():
             if (properties.get(name) in ON or name == properties.get("vertAlign")) and run.find("t") is not None:
                 content = f"<{tag}>{content}</{tag}>"
-        wrapper = "word-hidden" if properties.get("vanish") in ON else run.get("is prompt") and "word-prompt"
+        prompt_wrapper = "word-prompt" if run.get("is prompt") else ""
+        wrapper = "word-hidden" if properties.get("vanish") in ON else prompt_wrapper
         return f"<{wrapper}>{content}</{wrapper}>" if wrapper and content else content
 
     def write_drawing(self, drawing: Element) -> str:
