@@ -14,7 +14,7 @@ from server.supervise import PROCESSES, run_own_servers
 
 WITH_ARGUMENTS = ("worker", "beat", "sbom")
 NEED_SETTINGS = ("serve", "web", "worker", "beat")
-NEED_DATABASE = ("backup", "restore")
+NEED_DATABASE = ("backup", "restore", "raise_epoch", "verify", "verify_trail")
 COMMANDS = """\
 commands:
   up                    run everything on its own PostgreSQL and Valkey, with demo data unless DEMO=0

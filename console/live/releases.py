@@ -153,7 +153,8 @@ def roll_back(request: PageRequest, slug: str) -> HttpResponse:
         else:
             messages.success(request, f"{new_release.revision.version} is live again in {environment.name}.")
             return subject.redirect_to_live(integration, environment)
-    planned_release = _plan_release(before, environment, target.revision)
+    # An override would hide the values that it covers, which are usually those that are rolled back.
+    old, new = (_plan_release(None, environment, release.revision) for release in (before, target))
     waiting = ScheduledRelease.objects.waiting().filter(integration=integration, environment=environment)
     context = subject.build_head_context(integration, by=by, tab="live") | {
         "environment": environment,
@@ -162,7 +163,7 @@ def roll_back(request: PageRequest, slug: str) -> HttpResponse:
         "scheduled": waiting.select_related("revision").first(),
         "reason": request.POST.get("reason", ""),
         "problem": problem,
-        **_build_diff_context(compare_releases(before, planned_release)),
+        **_build_diff_context(compare_releases(old, new)),
     }
     return render(request, "console/live/roll_back.html", context, status=status)
 

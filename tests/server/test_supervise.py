@@ -287,4 +287,5 @@ def test_backup_of_a_stopped_registry_is_restored_into_a_new_folder(registry: Re
     for key in ("secret_key", "signing_key"):
         shutil.copy(registry.state / key, new_state)
     assert "UTC are restored" in run_command(new_state, "restore", backup, "--drill")
+    assert "PostgreSQL (DATABASE_URL)" not in run_command(new_state, "raise_epoch", "--by", "nobody")
     assert not [command for _, command, marks in iter_processes() if str(new_state) in marks]

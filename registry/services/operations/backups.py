@@ -50,7 +50,8 @@ def restore(folder: Path) -> dict[str, Any]:
         raise Conflict(f"The backup is from a newer version, with {'.'.join(max(unknown))}.", "Use that version.")
     if connection.introspection.table_names():
         name = connection.settings_dict["NAME"]
-        raise Conflict(f"The database {name} is not empty.", "Create a new database, and name it in DATABASE_URL.")
+        fix = "Create a new database, and name it in DATABASE_URL. With `up`, use a new state folder."
+        raise Conflict(f"The database {name} is not empty.", fix)
     portable_flags = ("--no-owner", "--no-privileges", "--no-comments")
     _run("pg_restore", "--single-transaction", *portable_flags, str((folder / DUMP).resolve()))
     row_counts = _count_rows()

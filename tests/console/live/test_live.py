@@ -138,6 +138,14 @@ def test_the_page_reloads_when_other_settings_go_live(
     assert ("HX-Refresh" in response.headers) == reloads
 
 
+def test_rollback_shows_the_values_that_an_override_hides(second, browse, zoe, oncall, approved) -> None:
+    patch = {"contracts": {"payments-api": {"timeouts": {"total_ms": 8_000}}}}
+    overrides.begin(approved, Environment.objects.get(slug="staging"), patch=patch, reason="x", by=oncall)
+    page = text(browse(zoe).get(f"{LIVE}roll-back/?environment=staging&to=1"))
+    assert "time limit for the whole call 9 s → 10 s" in page
+    assert "The values of the active override stay until it ends." in page
+
+
 def test_rollback_requires_a_reason(second: Revision, browse: Any, zoe: Person, approved: Integration) -> None:
     client = browse(zoe)
     address = f"{LIVE}roll-back/?environment=staging&to=1"
