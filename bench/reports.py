@@ -174,7 +174,7 @@ it is the most that the front reached on this machine.
 
 At one report in {INTERVAL_S} s, the large fleet sends
 {rate:,.0f} a second and needs {rate * later.total_ms / 1_000:.1f} cores. Of its
-{10 * options.instances:,} further calls, {counted_calls:,} were counted. Its *Live* page took {board_s:.1f} s.
+{10 * options.instances:,} further calls, {counted_calls:,} were counted. Its *Live settings* took {board_s:.1f} s.
 """
     print(text)
     if options.write:
