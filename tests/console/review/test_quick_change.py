@@ -183,7 +183,7 @@ def test_query_count_and_access(
     approved: Integration, ann: Person, oncall: Person, django_assert_num_queries: Any
 ) -> None:
     client = browse(ann)
-    with django_assert_num_queries(24):
+    with django_assert_num_queries(23):
         client.get(CHANGE)
     assert browse(oncall).get(CHANGE).status_code == 403
     assert client.post(f"{LIVE}stop-retries/", {"reason": "Down"}).status_code == 403
