@@ -7,6 +7,7 @@ from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from pathlib import Path
 from statistics import median
+from unittest.mock import patch
 
 from django.conf import settings
 from django.utils import timezone
@@ -14,6 +15,8 @@ from django.utils import timezone
 from registry.brokers import Place
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import jobs, sending
+from registry.dead_letters.redrives.route import Route
+from registry.design.record.topics import Topic
 from registry.models import Broker, DeadLetterSource, Environment, Integration, Person, RedriveJob
 from registry.support import sealing
 from tests.registry.dead_letters.brokers import servers
@@ -74,7 +77,9 @@ def measure_round(world: World, count: int, rate: Rate) -> None:
     rate.collect.append(measure_rate(count, lambda: collecting.collect(source.pk, limit=count)))
     # Collect the remaining messages, because a redrive waits until messages that fail again would be noticed.
     collecting.collect(source.pk)
-    rate.redrive.append(measure_redrive(source, count))
+    # Each round has a new topic, which the approved design can't name.
+    with patch.object(Route, "topic", Topic(name=topic.name)):
+        rate.redrive.append(measure_redrive(source, count))
 
 
 def measure_redrive(source: DeadLetterSource, count: int) -> float:
