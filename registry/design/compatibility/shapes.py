@@ -159,16 +159,16 @@ class Shapes:
 
     def list_subtypes(self, shape: Shape) -> dict[str, str]:
         """Return the references of the shared schemas that include a shape with a discriminator, by their names."""
-        parent = self._discriminated.get(shape.name, ("", shape))[1]
+        parent = self._shapes_with_discriminator.get(shape.name, ("", shape))[1]
         part_ids = set(map(id, parent.parts))
         return {
             name: reference
-            for name, (reference, other) in self._discriminated.items()
+            for name, (reference, other) in self._shapes_with_discriminator.items()
             if part_ids < set(map(id, other.parts))
         }
 
     @cached_property
-    def _discriminated(self) -> dict[str, tuple[str, Shape]]:
+    def _shapes_with_discriminator(self) -> dict[str, tuple[str, Shape]]:
         shapes = {}
         for holder in ("#/components/schemas", "#/definitions", "#/$defs"):
             for name in as_object(self.document.find_target(holder)):

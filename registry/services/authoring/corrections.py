@@ -3,7 +3,6 @@
 from typing import Any
 
 from django.db import transaction
-from django.urls import reverse
 from django.utils import timezone
 
 from registry.access import permissions
@@ -14,6 +13,7 @@ from registry.services.authoring import indexing, revisions
 from registry.services.deletion import delete_row
 from registry.services.validation import clean_line
 from registry.support.errors import Conflict
+from registry.support.page_paths import build_path
 
 
 @transaction.atomic
@@ -47,7 +47,7 @@ def discard_draft(draft: Revision, *, by: Person, if_match: str = "") -> None:
         Revision.objects.filter(pk=draft.pk).update(state=Revision.State.DISCARDED)
     else:
         Revision.objects.filter(pk=draft.pk).delete()
-    review_url = reverse("review", args=[integration.slug])
+    review_url = build_path("review", integration.slug)
     Notice.objects.filter(url__startswith=review_url, read_at=None, at__gte=draft.created_at).update(
         read_at=timezone.now()
     )
@@ -67,7 +67,7 @@ def delete(integration: Integration, *, by: Person) -> None:
         raise Conflict(f"{integration.name} was approved, so it can't be deleted.", "Retire it instead.")
     _require_draft(draft)
     _record("integration.deleted", integration, {"name": integration.name, "content_hash": draft.content_hash}, by=by)
-    Notice.objects.filter(url__startswith=reverse("integration", args=[integration.slug])).delete()
+    Notice.objects.filter(url__startswith=build_path("integration", integration.slug)).delete()
     sql.select("SELECT registry_delete_reviews_of_proposal(%(key)s)", key=integration.pk)
     Integration.objects.filter(pk=integration.pk).update(current=None)
     draft.delete()
