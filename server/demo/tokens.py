@@ -20,14 +20,14 @@ class CannotIssue(Exception):
 
 
 @contextlib.contextmanager
-def issue_temporary_token(system: str = "", environment: str = "") -> Iterator[str]:
+def issue_temporary_token(system: str | None = None, environment: str = "") -> Iterator[str]:
     """Yield a new token of this system, or else of an administrator, and revoke it at the end."""
     try:
         by = Person.objects.filter(is_superuser=True, is_active=True).order_by("pk").first()
         if by is None:
             raise CannotIssue("No one here may issue a token.")
         expires_at = timezone.now() + VALID_FOR
-        if system:
+        if system is not None:
             token, secret = tokens.issue_service(
                 name=NAME,
                 system=System.objects.get(slug=system),
