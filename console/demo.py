@@ -9,7 +9,7 @@ from django.views.decorators.http import require_http_methods
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry.demo import files, switchboard
-from registry.demo.dead_letters import build_url
+from registry.demo.access_file import build_url
 from registry.support.errors import Conflict, NotAllowed
 
 

@@ -6,7 +6,7 @@ import redis
 from django.conf import settings
 
 from registry.demo import switchboard
-from registry.demo.dead_letters import build_url
+from registry.demo.access_file import build_url
 from registry.models import Environment, Observation, Person, Survey
 
 MAX_COUNT = 999

@@ -1,12 +1,25 @@
-"""Writes the file from which the demo's services read their tokens."""
+"""Writes the file from which the demo's services read their tokens and the address of their streams."""
 
 import json
 from pathlib import Path
+from urllib.parse import parse_qsl, urlsplit
+
+from django.conf import settings
 
 from registry.demo import services
-from registry.demo.dead_letters import build_url
 from registry.models import Environment, Person, System
 from registry.services.accounts import tokens
+
+DATABASE_OFFSET = 9
+"""The offset from the registry's own Redis database to the one with the demo's streams."""
+
+
+def build_url() -> str:
+    """Return the URL of the Redis database with the demo's streams."""
+    parts = urlsplit(settings.REDIS_URL)
+    if parts.scheme == "unix":
+        return f"unix://{parts.path}?db={int(dict(parse_qsl(parts.query)).get('db', 0)) + DATABASE_OFFSET}"
+    return f"{parts.scheme}://{parts.netloc}/{int(parts.path.strip('/') or 0) + DATABASE_OFFSET}"
 
 
 def write_access_file(path: Path) -> None:

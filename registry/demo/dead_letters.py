@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 from datetime import datetime, timedelta
-from urllib.parse import parse_qsl, urlsplit
+from urllib.parse import urlsplit
 
 import redis
 from django.conf import settings
@@ -12,20 +12,11 @@ from registry.dead_letters import sources
 from registry.dead_letters.collection import collecting
 from registry.dead_letters.connecting import connections, depths
 from registry.demo import letters, switchboard
+from registry.demo.access_file import build_url
 from registry.models import Broker, DeadLetterSource, DepthReading, Environment, Integration, Person
 
-DATABASE_OFFSET = 9
-"""The offset from the registry's own Redis database to the one with the demo's streams."""
 CHART_HOURS = 72
 INTEGRATION = "orders-to-loyalty"
-
-
-def build_url() -> str:
-    """Return the URL of the Redis database with the demo's streams."""
-    parts = urlsplit(settings.REDIS_URL)
-    if parts.scheme == "unix":
-        return f"unix://{parts.path}?db={int(dict(parse_qsl(parts.query)).get('db', 0)) + DATABASE_OFFSET}"
-    return f"{parts.scheme}://{parts.netloc}/{int(parts.path.strip('/') or 0) + DATABASE_OFFSET}"
 
 
 def load_dead_letters(people: dict[str, Person], write: Callable[[str], object]) -> None:

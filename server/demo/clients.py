@@ -107,7 +107,7 @@ def provide_loyalty_access(options: argparse.Namespace) -> Iterator[tuple[str, s
     if options.token:
         yield None
         return
-    from registry.demo.dead_letters import build_url
+    from registry.demo.access_file import build_url
     from server.demo.tokens import CannotIssue, issue_temporary_token
 
     try:

@@ -6,7 +6,7 @@ import pytest
 import redis
 
 from registry.demo import switchboard
-from registry.demo.dead_letters import build_url
+from registry.demo.access_file import build_url
 from registry.models import Person
 from tests.console.browsing import text
 

@@ -10,7 +10,7 @@ from registry.dead_letters.content.payloads import PlainPayload
 from registry.design.record.findings import InvalidRecord
 from registry.support import exact_json
 
-from . import avro, celery_tasks, charsets, compression, framing, protobuf
+from . import celery_tasks, charsets, compression, framing
 from .base import (
     MAX_PARSED_SIZE,
     Decoded,
@@ -140,12 +140,16 @@ def _decode_binary(body: bytes, headers: Headers, schemas: SchemaFinder) -> Deco
 def _decode_with(schema: WriterSchema, frame: Frame) -> Decoded:
     if schema.language == "json":
         try:
+            from . import avro  # a large library that few installations need
+
             return avro.decode(frame.content, schema)
         except DecodeError:
             if _is_json(frame.content):
                 return frame.content, Layer("JSON Schema", bytes)
             raise
     choice, content = framing.split_message_choice(frame)
+    from . import protobuf  # a large library that few installations need
+
     text, layer = protobuf.decode(content, schema, schema.message_name or choice)
     prefix = frame.content[: len(frame.content) - len(content)]
     return text, replace(layer, encode=lambda edited: prefix + layer.encode(edited))

@@ -23,7 +23,8 @@ from registry.dead_letters.collection import collecting
 from registry.dead_letters.redrives import sending
 from registry.demo import letters as demo
 from registry.demo import switchboard
-from registry.demo.dead_letters import INTEGRATION, build_url
+from registry.demo.access_file import build_url
+from registry.demo.dead_letters import INTEGRATION
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from registry.services.accounts import tokens
 from registry.services.authoring import integrations

@@ -6,7 +6,7 @@ import httpx
 import redis
 
 from registry.demo import switchboard
-from registry.demo.dead_letters import build_url
+from registry.demo.access_file import build_url
 from registry.demo.services import Traffic
 from server.demo import provider
 
