@@ -10,10 +10,10 @@ import time
 from functools import partial
 from pathlib import Path
 
-from server import web
 from server.config.environment import BadEnvironment, env, env_int
 from server.front import web_processes
-from server.launching.processes import Process, stop_all, wait_while_alive, wrap_to_exit_with_parent
+from server.launching.forks import WEB_MODULES, load_shared_code, start_module
+from server.launching.processes import stop_all, wait_while_alive
 from server.launching.programs import lock_folder
 from server.logs import configure_logging
 from server.places import get_state_folder, get_web_socket
@@ -49,9 +49,9 @@ def serve(folder: Path, *, with_front: bool) -> None:
         "WEB_SOCKET", str(folder / "web.sock" if with_front else get_web_socket(get_state_folder()))
     )
     os.environ.setdefault("PROMETHEUS_MULTIPROC_DIR", str(folder))
-    os.environ.setdefault("DATABASE_POOL_SIZE", env("DATABASE_POOL_SIZE", str(env_int("WEB_THREADS", default=8) + 2)))
     if subprocess.run([sys.executable, "-m", "server.prepare", "--static"], check=False).returncode:
         raise CannotRun("The static files could not be collected. See above.")
+    load_shared_code(WEB_MODULES)
     try:
         for child in webs:
             child.start()
@@ -66,19 +66,14 @@ def serve(folder: Path, *, with_front: bool) -> None:
 
 
 def make_child(name: str) -> Child:
-    return Child(name, partial(launch, f"server.{name}"), Path("/dev/stderr"))
-
-
-def launch(module: str) -> Process:
-    command = wrap_to_exit_with_parent([sys.executable, "-m", module], signal.SIGTERM)
-    return subprocess.Popen(command, stdin=subprocess.DEVNULL, start_new_session=True)
+    return Child(name, partial(start_module, name, [f"server.{name}"]), Path("/dev/stderr"))
 
 
 def wait_until_live(webs: list[Child], base: Path) -> None:
     """Wait for the web processes, so that the port only opens when all requests can be answered."""
     for child in webs:
         assert child.process
-        is_live = partial(web.is_live, web_processes.get_process_socket(base, child.process.pid))
+        is_live = partial(web_processes.is_live, web_processes.get_process_socket(base, child.process.pid))
         if not wait_while_alive([child.process], is_live, name="A web process", log=child.log):
             raise CannotRun("A web process did not start. See above.")
 
@@ -90,12 +85,7 @@ def watch(children: list[Child]) -> None:
         for child in children:
             if child.process and child.has_ended and not child.due_at:
                 wait_s = child.plan_restart(now)
-                log.error(
-                    "%s ended (%s); it starts again in %.0f s",
-                    child.name,
-                    describe_exit(child.process.returncode),
-                    wait_s,
-                )
+                log.error("%s ended (%s); it starts again in %.0f s", child.name, describe_exit(child.process), wait_s)
             elif child.due_at and now >= child.due_at:
                 child.due_at = 0.0
                 child.start()

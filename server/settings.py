@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from server.config import outgoing, single_sign_on
-from server.config.connection_urls import parse_database_url, parse_mail_url, parse_redis_url
+from server.config.connection_urls import configure_pool, parse_database_url, parse_mail_url, parse_redis_url
 from server.config.environment import (
     BadEnvironment,
     env,
@@ -119,12 +119,7 @@ _local_database_url = None if PRODUCTION else f"postgresql:///registry?host={_so
 DATABASES = {"default": parse_database_url(env("DATABASE_URL", _local_database_url))}
 # The URL for the web processes and workers, if they do not connect as the owner of the tables. See grant_app_role.
 APP_DATABASE_URL = env("APP_DATABASE_URL", "")
-_pool_size = env_int("DATABASE_POOL_SIZE", default=0)
-if _pool_size:
-    # Web threads are short-lived. The pool keeps their connections, and checks each connection before reusing it.
-    DATABASES["default"]["OPTIONS"]["pool"] = {"min_size": 1, "max_size": _pool_size, "timeout": 10}
-else:
-    DATABASES["default"] |= {"CONN_MAX_AGE": 60, "CONN_HEALTH_CHECKS": True}
+configure_pool(DATABASES["default"], env_int("DATABASE_POOL_SIZE", default=0))
 DATABASES["default"]["OPTIONS"].setdefault("connect_timeout", 5)
 _programs = get_servers_folder() / "bin"
 PG_BIN = env("PG_BIN", str(_programs) if not PRODUCTION and _programs.exists() else "")

@@ -19,12 +19,12 @@ from urllib.parse import urlsplit
 
 from server.config.environment import BadEnvironment, env, env_int
 from server.launching.embedded import Postgres, Valkey, find_postgres_bin, find_valkey_server
+from server.launching.forks import TASK_MODULES, WEB_MODULES, load_shared_code, start_module
 from server.launching.processes import (
     NOTE_EVERY_S,
-    Process,
+    Running,
     StartError,
     read_last_lines,
-    spawn,
     stop_all,
     wait_while_alive,
     wrap_to_exit_with_parent,
@@ -69,10 +69,10 @@ class Child:
     """A process that is restarted when it ends, each time after a longer delay."""
 
     name: str
-    launch: Callable[[], Process]
+    launch: Callable[[], Running]
     log: Path
     stop_signal: signal.Signals = signal.SIGTERM
-    process: Process | None = None
+    process: Running | None = None
     due_at: float = 0.0
     started_at: float = 0.0
     wait_s: float = FIRST_WAIT_S
@@ -156,18 +156,22 @@ class Supervisor:
         return process.stdout
 
     def start_workers(self) -> None:
-        python = [sys.executable, "-m"]
-        beat_file = self.state / "beat-schedule"
-        address = {"HOST": self.host, "PORT": str(self.port)}
-        self.environment["WEB_SOCKET"] = str(get_web_socket(self.state))
-        self.add_worker("web", [*python, "server.web"], {"DATABASE_POOL_SIZE": "10"})
-        self.add_worker("front", [*python, "server.front"], address)
-        self.add_worker("worker", [*python, *PROCESSES["worker"], "--concurrency=2", "--loglevel=INFO"])
-        self.add_worker("beat", [*python, *PROCESSES["beat"], "--loglevel=INFO", f"--schedule={beat_file}"])
+        os.chdir(PROJECT)
+        os.environ.update(self.environment, HOST=self.host, PORT=str(self.port))
+        os.environ["WEB_SOCKET"] = str(get_web_socket(self.state))
+        # Only migrations connect as the owner of the tables.
+        os.environ["DATABASE_URL"] = os.environ.pop("APP_DATABASE_URL", "") or os.environ["DATABASE_URL"]
+        self.add_worker("web", "server.web")
+        self.add_worker("front", "server.front")
+        self.add_worker("worker", *PROCESSES["worker"], "--concurrency=2", "--loglevel=INFO")
+        self.add_worker("beat", *PROCESSES["beat"], "--loglevel=INFO", f"--schedule={self.state / 'beat-schedule'}")
         if is_demo := (self.state / DEMO_ACCESS_FILE).exists():
-            self.add_worker("demo", [*python, "server.demo", self.url], {"PYTHONPATH": str(PYTHON_SDK)})
+            sys.path.insert(0, str(PYTHON_SDK))
+            os.environ["PYTHONPATH"] = str(PYTHON_SDK)
+            self.add_worker("demo", "server.demo", self.url)
         web, front, *others = self.workers
         with step("Starting the web server"):
+            load_shared_code(WEB_MODULES)
             # Start these first, so that users can sign in as soon as possible.
             self.start_child(web)
             self.start_child(front)
@@ -175,16 +179,13 @@ class Supervisor:
         if is_demo and (self.state / DEMO_HISTORY_MARKER).exists():
             print(f"  You can sign in at {self.url} while the demo's history is loaded.", flush=True)
             self.prepare("--history")
+        load_shared_code(TASK_MODULES)
         for child in others:
             self.start_child(child)
 
-    def add_worker(self, name: str, command: list[str], extra_environment: dict[str, str] | None = None) -> None:
+    def add_worker(self, name: str, *arguments: str) -> None:
         log = self.logs / f"{name}.log"
-        environment = self.environment | (extra_environment or {})
-        # Only migrations connect as the owner of the tables.
-        environment["DATABASE_URL"] = environment.pop("APP_DATABASE_URL", "") or environment.get("DATABASE_URL", "")
-        launch = functools.partial(spawn, command, log=log, exit_signal=signal.SIGTERM, env=environment, cwd=PROJECT)
-        self.workers.append(Child(name, launch, log))
+        self.workers.append(Child(name, functools.partial(start_module, name, arguments, log), log))
 
     def start_child(self, child: Child) -> None:
         child.start()
@@ -216,8 +217,7 @@ class Supervisor:
             self.watchdog.forget(child.process.pid)
             wait_s = child.plan_restart(now)
             print_status(
-                f"{child.name} ended ({describe_exit(child.process.returncode)}); it starts again in "
-                f"{wait_s:.0f} s. {child.log}"
+                f"{child.name} ended ({describe_exit(child.process)}); it starts again in {wait_s:.0f} s. {child.log}"
             )
         elif now >= child.due_at:
             child.due_at = 0.0
@@ -243,12 +243,13 @@ def is_responding(url: str) -> bool:
             return False
 
 
-def describe_exit(code: int) -> str:
+def describe_exit(process: Running) -> str:
+    code = process.wait()
     return f"signal {signal.Signals(-code).name}" if code < 0 else f"code {code}"
 
 
 def print_status(text: str) -> None:
-    print(f"{time.strftime('%H:%M:%S')} {text}", flush=True)
+    print(f"{time.strftime('%H:%M:%S %Z')} {text}", flush=True)
 
 
 def require_free_port(host: str, port: int) -> None:
@@ -280,6 +281,7 @@ def lock_state_folder(state: Path) -> None:
         ) from None
     os.ftruncate(descriptor, 0)
     os.write(descriptor, str(os.getpid()).encode())
+    os.register_at_fork(after_in_child=os.fdopen(descriptor).close)
 
 
 @contextmanager

@@ -4,27 +4,26 @@ Several can run behind one front. A process that is stopped first removes its so
 and then finishes its current ones.
 """
 
-import ctypes
 import os
-import signal
 import sys
 import threading
 from collections.abc import Callable
 from pathlib import Path
+from pkgutil import resolve_name
 from typing import Any
 
-import httpcore
 from granian.constants import Interfaces
 from granian.server.mp import MPServer
 
-from server.config.environment import BadEnvironment, env, env_int, env_list
+from server.config.connection_urls import configure_pool
+from server.config.environment import BadEnvironment, env, env_int
 from server.front import web_processes
+from server.launching.forks import exit_with_parent
 from server.places import get_state_folder, get_web_socket
 
 LAST_REQUESTS_S = 1.0
 """How long requests may still arrive after the socket was removed, in seconds."""
 FINISHES_WITHIN_S = 20
-PR_SET_PDEATHSIG = 1
 JSON_LOGS = {"formatters": {name: {"()": "server.logs.JsonLine"} for name in ("generic", "access")}}
 
 
@@ -41,19 +40,16 @@ class WebProcess(MPServer):
 
 def load_application(target: str) -> Callable[..., Any]:
     """Load the application in the worker process, which ends with its parent."""
-    if sys.platform == "linux":
-        ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGTERM)
-    from server.wsgi import application as loaded
+    exit_with_parent()
+    from server import settings
 
-    start_clock()
-    return loaded
-
-
-def start_clock() -> None:
-    """Start the clock. Imported late, because it needs Django to be set up."""
-    from server import clock
+    pool_size = env_int("DATABASE_POOL_SIZE", default=env_int("WEB_THREADS", default=8) + 2)
+    configure_pool(settings.DATABASES["default"], pool_size)
+    application: Callable[..., Any] = resolve_name(target)
+    from server import clock  # needs Django to be set up
 
     clock.start()
+    return application
 
 
 def main(arguments: list[str]) -> int:
@@ -64,7 +60,7 @@ def main(arguments: list[str]) -> int:
         print(error, file=sys.stderr)
         return 1
     if arguments == ["--is-live"]:
-        return 0 if any(map(is_live, web_processes.list_local_sockets(base))) else 1
+        return 0 if any(map(web_processes.is_live, web_processes.list_local_sockets(base))) else 1
     base.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
     web_processes.remove_dead(base)
     process = WebProcess(
@@ -81,18 +77,6 @@ def main(arguments: list[str]) -> int:
     )
     process.serve(target_loader=load_application)
     return 0
-
-
-def is_live(socket: Path) -> bool:
-    """Whether the socket responds. Used for the health check of containers."""
-    host = next((name.lstrip(".") for name in env_list("ALLOWED_HOSTS") if name != "*"), "127.0.0.1")
-    try:
-        with httpcore.ConnectionPool(uds=str(socket)) as pool:
-            return (
-                pool.request("GET", f"http://{host}/healthz/live", extensions={"timeout": {"read": 30}}).status == 200
-            )
-    except (httpcore.NetworkError, httpcore.ProtocolError, httpcore.TimeoutException):
-        return False
 
 
 if __name__ == "__main__":

@@ -32,6 +32,13 @@ def parse_database_url(url: str) -> dict[str, Any]:
     }
 
 
+def configure_pool(database: dict[str, Any], size: int) -> None:
+    """Let the threads of a process share this many connections. With 0, each thread keeps its own."""
+    if size:
+        database["OPTIONS"]["pool"] = {"min_size": 1, "max_size": size, "timeout": 10}
+    database.update(CONN_MAX_AGE=0 if size else 60, CONN_HEALTH_CHECKS=not size)
+
+
 @dataclass(frozen=True)
 class RedisAddress:
     """The URL of one server in the formats of redis-py and Celery."""

@@ -29,6 +29,7 @@ ORDER_EVERY_S = 20
 
 def main() -> int:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
+    logging.getLogger().setLevel(logging.WARNING)
     # The SDK logs every failed call, and the provider may stay broken for days.
     logging.getLogger("integration_registry").setLevel(logging.ERROR)
     access = json.loads((get_state_folder() / DEMO_ACCESS_FILE).read_text())

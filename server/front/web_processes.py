@@ -12,6 +12,8 @@ from typing import Any
 
 import httpcore
 
+from server.config.environment import env_list
+
 STARTS_WITHIN_S = 600.0
 """The minimum age, in seconds, of an unresponsive socket from another host before it is considered dead."""
 
@@ -86,6 +88,18 @@ def get_process_socket(base: Path, process: int) -> Path:
 
 def list_local_sockets(base: Path) -> list[Path]:
     return sorted(base.parent.glob(f"{base.stem}-{_hash_host()}-*{base.suffix}"))
+
+
+def is_live(path: Path) -> bool:
+    """Whether the socket responds. Used for the health check of containers."""
+    host = next((name.lstrip(".") for name in env_list("ALLOWED_HOSTS") if name != "*"), "127.0.0.1")
+    try:
+        with httpcore.ConnectionPool(uds=str(path)) as pool:
+            return (
+                pool.request("GET", f"http://{host}/healthz/live", extensions={"timeout": {"read": 30}}).status == 200
+            )
+    except (httpcore.NetworkError, httpcore.ProtocolError, httpcore.TimeoutException):
+        return False
 
 
 def remove_dead(base: Path) -> None:

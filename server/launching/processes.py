@@ -8,11 +8,22 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import nullcontext
 from pathlib import Path
-from typing import Any
+from typing import Protocol
 
 Process = subprocess.Popen[bytes]
 NOTE_EVERY_S = 30.0
+
+
+class Running(Protocol):
+    """A child process, whether it was spawned or forked."""
+
+    pid: int
+
+    def poll(self) -> int | None: ...
+
+    def wait(self, timeout: float | None = None) -> int: ...
 
 
 class StartError(Exception):
@@ -22,19 +33,19 @@ class StartError(Exception):
 def spawn(
     command: list[str],
     *,
-    log: Path,
+    log: Path | None,
     exit_signal: signal.Signals,
     env: Mapping[str, str],
     user: int | None = None,
     cwd: str | Path | None = None,
 ) -> Process:
     """Start a child process that receives the signal `exit_signal` when this process ends for any reason."""
-    with log.open("ab") as output:
+    with log.open("ab") if log else nullcontext() as output:
         return subprocess.Popen(
             wrap_to_exit_with_parent(command, exit_signal),
             stdin=subprocess.DEVNULL,
             stdout=output,
-            stderr=subprocess.STDOUT,
+            stderr=output,
             env=env,
             user=user,
             cwd=cwd,
@@ -68,7 +79,7 @@ def start_until_ready(
         time.sleep(0.3)
 
 
-def wait_while_alive(processes: Sequence[Process], is_ready: Callable[[], bool], *, name: str, log: Path) -> bool:
+def wait_while_alive(processes: Sequence[Running], is_ready: Callable[[], bool], *, name: str, log: Path) -> bool:
     """Wait until a server is ready, however long a busy machine needs. Return False if one of its processes ends."""
     started_at = noted_at = time.monotonic()
     while all(process.poll() is None for process in processes):
@@ -86,11 +97,11 @@ def stop(process: Process, *, by: signal.Signals, seconds: float = 8) -> None:
     stop_all([(process, by)], seconds=seconds)
 
 
-def stop_all(processes: Sequence[tuple[subprocess.Popen[Any], signal.Signals]], *, seconds: float = 8) -> None:
+def stop_all(processes: Sequence[tuple[Running, signal.Signals]], *, seconds: float = 8) -> None:
     """Send all processes their signal, wait for them, and kill the groups of those that do not end."""
     for process, by in processes:
         if process.poll() is None:
-            process.send_signal(by)
+            os.kill(process.pid, by)
     deadline = time.monotonic() + seconds
     for process, _ in processes:
         try:

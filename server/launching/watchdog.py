@@ -22,6 +22,8 @@ class Watchdog:
         self.process = subprocess.Popen(
             [sys.executable, "-I", str(Path(__file__).resolve())], stdin=subprocess.PIPE, start_new_session=True
         )
+        assert self.process.stdin
+        os.register_at_fork(after_in_child=self.process.stdin.close)
 
     def watch(self, pid: int, stop_signal: signal.Signals) -> None:
         self._write(f"+{pid} {stop_signal.value}")

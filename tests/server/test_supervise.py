@@ -185,8 +185,8 @@ def test_killed_processes_restart_and_committed_rows_survive(running: Registry) 
         database.execute("CREATE TABLE committed AS SELECT 42 AS answer")
     killed = [
         running.find_child("postgres", "-D"),
-        running.find_child("server.web"),
-        running.find_child("celery", "worker"),
+        running.find_child("registry-web"),
+        running.find_child("registry-worker"),
     ]
     for pid in killed:
         assert pid
@@ -195,7 +195,7 @@ def test_killed_processes_restart_and_committed_rows_survive(running: Registry) 
     assert wait_until(lambda: not set(killed) & set(running.list_processes()) and running.is_ready(), seconds=30)
     with closing(running.connect_database()) as database:
         assert database.execute("SELECT answer FROM committed").fetchone() == (42,)
-    assert wait_until(lambda: running.find_child("celery", "worker") not in {None, *killed})
+    assert wait_until(lambda: running.find_child("registry-worker") not in {None, *killed})
 
 
 def test_two_supervisors_cannot_share_a_state_folder(running: Registry) -> None:
@@ -248,17 +248,18 @@ def wait_until(condition: Callable[[], bool], *, seconds: float = STOPS_WITHIN_S
 
 
 def iter_processes() -> Iterator[tuple[int, str, str]]:
-    """Yield the ID and command of each running process, and its command together with its environment."""
+    """Yield the ID of each running process, its command with its name, and its command with its environment."""
     for folder in Path("/proc").iterdir():
         if not folder.name.isdigit():
             continue
         try:
             command = (folder / "cmdline").read_bytes().replace(b"\0", b" ").decode(errors="replace")
+            name = (folder / "comm").read_text()
             marks = command + (folder / "environ").read_bytes().decode(errors="replace")
         except OSError:
             continue
         if command:
-            yield int(folder.name), command, marks
+            yield int(folder.name), command + name, marks
 
 
 def get_parent_pid(pid: int) -> int:

@@ -1,0 +1,64 @@
+"""The registry's processes are copies of a supervisor that has loaded their code."""
+
+import os
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from server.launching.forks import CAN_FORK
+from server.launching.processes import find_free_port
+from tests.server.test_web_processes import Site, is_up, wait_until
+
+pytestmark = pytest.mark.skipif(not CAN_FORK, reason="only Linux forks")
+
+LOAD = """
+import os, sys
+from pathlib import Path
+from server.launching import forks
+forks.load_shared_code(forks.WEB_MODULES + forks.TASK_MODULES)
+print("threads", len(os.listdir("/proc/self/task")))
+print("sockets", sum(path.is_socket() for path in Path("/proc/self/fd").iterdir()))
+heavy = "boto3 confluent_kafka docx fastavro google.protobuf grpc mmdr openpyxl PIL pygraphviz typst".split()
+print("heavy", [name for name in heavy if name in sys.modules])
+"""
+
+
+def list_children(parent, name):
+    children = Path(f"/proc/{parent}/task/{parent}/children").read_text().split()
+    return {int(child) for child in children if Path(f"/proc/{child}/comm").read_text().strip() == name}
+
+
+def test_shared_code_has_no_thread_connection_or_heavy_library():
+    loading = subprocess.run(
+        [sys.executable, "-c", LOAD], stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
+    )
+    assert loading.stdout.splitlines() == ["threads 1", "sockets 0", "heavy []"], loading.stderr
+
+
+@pytest.mark.faults
+@pytest.mark.django_db(transaction=True)
+def test_serve_replaces_killed_processes_and_stops_them_all(tmp_path):
+    site = Site(tmp_path, find_free_port())
+    supervisor = site.start("server.serve")
+
+    def list_processes():
+        return list_children(supervisor.pid, "registry-web") | list_children(supervisor.pid, "registry-front")
+
+    try:
+        wait_until(lambda: is_up(site))
+        killed = list_processes()
+        assert len(killed) == 3
+        for pid in killed:
+            os.kill(pid, signal.SIGKILL)
+        wait_until(lambda: not any(Path(f"/proc/{pid}").exists() for pid in killed))
+        wait_until(lambda: len(list_processes()) == 3 and is_up(site))
+        replacements = list_processes()
+        supervisor.terminate()
+        assert supervisor.wait(60) == 0
+        assert not any(Path(f"/proc/{pid}").exists() for pid in replacements)
+    finally:
+        site.stop()
+    assert (tmp_path / "site.log").read_text().count("ended (signal SIGKILL)") == 3
