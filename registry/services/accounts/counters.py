@@ -25,9 +25,7 @@ class RateCounter:
     def count(self) -> float | None:
         """Count one more. Above the limit, return the seconds until the window ends."""
         with self._ignore_cache_failures():
-            if cache.add(self._key, 0, self.window_seconds):
-                cache.set(f"{self._key}:since", time.time(), self.window_seconds)
-            if cache.incr(self._key) > self.limit:
+            if self._increment() > self.limit:
                 started_at: float = cache.get(f"{self._key}:since", time.time())
                 return started_at + self.window_seconds - time.time()
         return None
@@ -39,6 +37,18 @@ class RateCounter:
     def reset(self) -> None:
         with self._ignore_cache_failures():
             cache.delete(self._key)
+
+    def _increment(self) -> int:
+        try:
+            count = cache.incr(self._key)
+        except ValueError:
+            cache.add(self._key, 0, self.window_seconds)
+            count = cache.incr(self._key)
+        if count == 1:
+            # A counter that expires during `incr` comes back without an end.
+            cache.touch(self._key, self.window_seconds)
+            cache.set(f"{self._key}:since", time.time(), self.window_seconds)
+        return count
 
     @property
     def _key(self) -> str:
