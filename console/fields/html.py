@@ -4,7 +4,7 @@ from django.template.loader import render_to_string
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString, mark_safe
 
-from .controls import Control, Group
+from .controls import Control, Field, Group, Items
 
 _NOTHING = mark_safe("")
 _AUTOFOCUS = mark_safe(" autofocus")
@@ -39,6 +39,20 @@ def render_control(control: Control) -> SafeString:
     )
 
 
+def render_cell(control: Control, row: Group, table: Items) -> SafeString:
+    """Render a field as a table cell, with its problems and findings. The help is in the column's header."""
+    return format_html(
+        '<td class="field is-{} {}"><label for="{}">{}<span class="visually-hidden"> of {}</span></label>{}{}</td>',
+        control.kind,
+        control.spec.size,
+        control.id,
+        control.label,
+        row.label,
+        render_input(control, in_cell=True, help_id=f"{table.id}-help-{control.spec.name}"),
+        render_notes(control),
+    )
+
+
 def render_fold_head(group: Group, *, is_update: bool = False) -> SafeString:
     """Render the title of a collapsible block, with its first values and its number of findings."""
     swap = mark_safe(' hx-swap-oob="true"') if is_update else _NOTHING
@@ -61,11 +75,12 @@ def describe_separators(kind: str) -> str:
     return {"words": " Separate with commas.", "lines": " One per line, or separated with commas."}.get(kind, "")
 
 
-def render_notes(control: Control) -> SafeString:
-    """Render a control's problems and findings. Most controls have none, and skip the template."""
-    if control.problem or control.findings or control.fits or control.estimate:
-        return render_to_string("console/authoring/edit/notes.html", {"field": control})
-    return format_html('<div class="notes" id="{}-notes"></div>', control.id)
+def render_notes(field: Field) -> SafeString:
+    """Render a field's problems and findings. Most fields have none, and skip the template."""
+    has_remark = isinstance(field, Control) and (field.fits or field.estimate)
+    if field.problem or field.findings or has_remark:
+        return render_to_string("console/authoring/edit/notes.html", {"field": field})
+    return format_html('<div class="notes" id="{}-notes"></div>', field.id)
 
 
 def render_input(control: Control, *, in_cell: bool = False, help_id: str = "") -> SafeString:

@@ -243,6 +243,7 @@ def _build_discussion_context(
         "elsewhere": elsewhere,
         "pending": unsent,
         "pending_at": pending_at,
+        "discussed_paths": {*threads_at, *pending_at, comment_path},
         "pending_elsewhere": pending_elsewhere,
         "say_at": comment_path if is_commenting and comment_path in visible_paths else None,
         "say_elsewhere": is_commenting and comment_path not in visible_paths,

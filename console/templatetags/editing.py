@@ -7,21 +7,16 @@ from urllib.parse import quote
 import yaml
 from django import template
 from django.urls import reverse
-from django.utils.safestring import SafeString
 
-from console.fields import Control, html
+from console.fields import html
 from registry.formats.importers.base import Note
 from registry.models import Integration, Upload
 
 register = template.Library()
 register.simple_tag(html.render_control, name="control")
 register.simple_tag(html.render_fold_head, name="fold_head")
-
-
-@register.simple_tag
-def cell(field: Control, help_id: str) -> SafeString:
-    """Render a field in a table cell, with its problems and findings. The help is in the column's header."""
-    return html.render_input(field, in_cell=True, help_id=help_id) + html.render_notes(field)
+register.simple_tag(html.render_notes, name="notes")
+register.simple_tag(html.render_cell, name="cell")
 
 
 @register.simple_tag

@@ -1,11 +1,14 @@
 """The summary at the top of a page whose form was refused."""
 
 from collections.abc import Iterator
+from typing import TYPE_CHECKING
 
-from bs4 import BeautifulSoup, Tag
 from django import template
 from django.template.loader import render_to_string
 from django.utils.safestring import SafeString
+
+if TYPE_CHECKING:
+    from bs4 import Tag
 
 CONTROLS = "input:not([type=hidden]), select, textarea"
 register = template.Library()
@@ -20,12 +23,15 @@ def with_refusals(context: template.Context, content: SafeString) -> SafeString:
     request = context.get("request")
     if getattr(request, "method", "") != "POST" or not ('class="error' in content or 'role="alert"' in content):
         return content
-    refusals = list(dict.fromkeys(_iter_refusals(BeautifulSoup(content, "lxml"))))
+    refusals = list(dict.fromkeys(_iter_refusals(content)))
     return render_to_string("components/refusals.html", {"refusals": refusals}) + content if refusals else content
 
 
-def _iter_refusals(page: BeautifulSoup) -> Iterator[tuple[str, str, str]]:
+def _iter_refusals(html: str) -> Iterator[tuple[str, str, str]]:
     """Yield the ID of the control, its label and the message. An alert above all controls is at the top already."""
+    from bs4 import BeautifulSoup  # large, and only needed after a refusal
+
+    page = BeautifulSoup(html, "lxml")
     is_below_control = False
     for element in page.select(f"{CONTROLS}, .error, .errorlist > li, .is-bad[role=alert]:not([hidden])"):
         if element.name in ("input", "select", "textarea"):
@@ -34,7 +40,7 @@ def _iter_refusals(page: BeautifulSoup) -> Iterator[tuple[str, str, str]]:
             yield *_find_control(element), _read_text(element)
 
 
-def _find_control(error: Tag) -> tuple[str, str]:
+def _find_control(error: "Tag") -> tuple[str, str]:
     field = error.find_parent(class_="field")
     control = field.select_one(CONTROLS) if field else None
     label = field.select_one("legend, label") if field else None
@@ -43,5 +49,5 @@ def _find_control(error: Tag) -> tuple[str, str]:
     return str(control.get("id", "")), _read_text(label).removesuffix(" optional")
 
 
-def _read_text(element: Tag) -> str:
+def _read_text(element: "Tag") -> str:
     return " ".join(element.get_text().split())
