@@ -56,7 +56,8 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     environments = list(Environment.objects.all())
     environment = history_charts.choose_environment(request, environments) if integration.in_force else None
     breakers = board.load_breakers(integration, environment) if environment else {}
-    letter_counts = waiting_letters.count_by_source(integration, environment) if environment else {}
+    has_sources = vars(integration)["has_sources"]
+    letter_counts = waiting_letters.count_by_source(integration, environment) if environment and has_sources else {}
     live_state = LiveState(
         {contract: _summarize_breakers(states) for contract, states in breakers.items()},
         {source.place: count for source, count in letter_counts.items()},
@@ -94,8 +95,10 @@ def _get_live_record(integration: Integration, environment: Environment | None) 
 
 
 def _describe_observations(integration: Integration, record: DesignRecord) -> dict[str, Any]:
-    entries = Observation.objects.current().filter(integration=integration).with_related().with_other_traffic()
-    rows = list(entries.order_by("-calls_per_minute", "id")[:MAX_OBSERVATIONS])
+    entries = Observation.objects.current().filter(integration=integration).select_related("environment")
+    rows = list(entries.with_other_traffic().order_by("-calls_per_minute", "id")[:MAX_OBSERVATIONS])
+    for entry in rows:
+        entry.integration = integration
     return {
         "differences": [entry for entry in rows if entry.state != Observation.State.NOT_OBSERVED],
         "gaps": [entry for entry in rows if entry.state == Observation.State.NOT_OBSERVED],

@@ -39,18 +39,19 @@ class TabLink(NamedTuple):
 def find(slug: str) -> Integration:
     """Return the integration with its newest revision and the one in force."""
     queryset = (
-        Integration.objects.select_related("current__created_by", "in_force", "owner", "retirement_requested_by")
+        Integration.objects.select_related("current__created_by", "in_force", "owner")
         .with_tags()
         .with_served()
         .annotate(has_sources=Exists(DeadLetterSource.objects.filter(integration=OuterRef("pk"))))
         # Usually both are the same version, whose document is then read only once.
-        .defer("in_force__document")
+        .defer("in_force__document", "search_text")
         .annotate(older_document=Case(When(in_force=F("current"), then=None), default="in_force__document"))
     )
     integration: Integration = get_object_or_404(status.annotate(queryset), slug=slug)
-    if integration.current and integration.in_force:
-        is_same = integration.in_force_id == integration.current_id
-        integration.in_force.document = integration.current.document if is_same else vars(integration)["older_document"]
+    if integration.in_force_id == integration.current_id:
+        integration.in_force = integration.current
+    elif integration.in_force:
+        integration.in_force.document = vars(integration)["older_document"]
     return integration
 
 

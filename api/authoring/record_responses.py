@@ -1,5 +1,9 @@
 """Builds the response bodies for integrations, versions, differences and reviews."""
 
+from typing import Any
+
+from django.db.models import QuerySet
+
 from api import shapes
 from api.authoring import shapes as record_shapes
 from api.endpoints import build_integration_url
@@ -9,6 +13,18 @@ from registry.design.diff import assess, compare
 from registry.design.record import DesignRecord
 from registry.models import Integration, Review, Revision, Version
 from registry.services.authoring import verdicts
+
+INTEGRATION_FIELDS = (
+    *("slug", "name", "project", "state", "type", "criticality", "purpose", "owner__username", "custom_fields"),
+    *("review_due_on", "ends_on", "errors", "warnings", "created_at", "updated_at"),
+    *("current__major", "current__minor", "current__state", "in_force__major", "in_force__minor", "in_force__state"),
+    *("criticality_rank", "findings_rank"),
+)
+
+
+def select_for_response(**filters: Any) -> QuerySet[Integration]:
+    """Select only what a response shows or is sorted by. Each column adds to the time of building the query."""
+    return Integration.objects.listing(**filters).with_tags().only(*INTEGRATION_FIELDS)
 
 
 def serialize_integration(row: Integration) -> record_shapes.Integration:

@@ -4,6 +4,7 @@ from dataclasses import asdict
 
 from django.http import Http404, HttpResponse
 from django.http.response import HttpResponseBase
+from django.shortcuts import get_object_or_404
 from rest_framework.request import Request
 from rest_framework.response import Response
 
@@ -11,6 +12,7 @@ from api import bodies, etags, query_params
 from api.auth import get_person
 from api.authoring import shapes as record_shapes
 from api.authoring.record_responses import (
+    select_for_response,
     serialize_difference,
     serialize_integration,
     serialize_review,
@@ -82,9 +84,7 @@ class IntegrationList(Endpoint):
         field = ("-" if order.startswith("-") else "") + ORDERS[order.removeprefix("-")]
         slug, _, value = params.pop("custom_field").partition(":")
         custom_values = {slug: value} if slug else {}
-        queryset = Integration.objects.listing(
-            search=params.pop("q"), custom_values=custom_values, **params
-        ).with_tags()
+        queryset = select_for_response(search=params.pop("q"), custom_values=custom_values, **params)
         page = paginate(queryset, order=field, cursor=cursor, size=size)
         return record_shapes.IntegrationPage(**query_params.serialize_page(request, page, serialize_integration))
 
@@ -112,7 +112,7 @@ class IntegrationDetail(Endpoint):
     @describe(record_shapes.Integration, "not-found", operation_id="get_integration")
     def get(self, request: Request, slug: str) -> record_shapes.Integration:
         """Get an integration with its latest version and the version in force."""
-        return serialize_integration(get_integration(slug))
+        return serialize_integration(get_object_or_404(select_for_response(), slug=slug))
 
     @describe(
         record_shapes.Integration,

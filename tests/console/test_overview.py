@@ -102,7 +102,7 @@ def test_the_overview_says_what_needs_attention(approved, ann, report, django_as
     assert "Nothing is known: no instance reports." in text(client.get(url))
     report(0, 10, breaker="open")
     report(0, 10, instance="b")
-    with django_assert_num_queries(13):
+    with django_assert_num_queries(12):
         page = text(client.get(url))
     assert "The breaker of payments-api is open in 1 of 2 instances" in page
     assert "Circuit breaker open in 1 of 2" in page
