@@ -35,10 +35,14 @@ _OVERRIDDEN = """
     SELECT expires_at FROM registry_override override
     WHERE override.integration_id = {} AND ended_at IS NULL ORDER BY 1 DESC LIMIT 1"""
 _SERVED = """ARRAY(
-    SELECT jsonb_build_object('environment', environment.name, 'slug', environment.slug, 'kind', newest.kind,
+    SELECT jsonb_build_object('environment', environment.name, 'slug', environment.slug,
+        'is_rolled_back', newest.revision_id <> {} AND EXISTS(
+            SELECT FROM registry_release earlier
+            WHERE earlier.integration_id = newest.integration_id AND environment_id = environment.id
+                AND (revision_id > newest.revision_id OR (revision_id = newest.revision_id AND kind = 'rolled_back'))),
         'version', (SELECT major || '.' || minor FROM registry_revision WHERE id = newest.revision_id))
     FROM registry_environment environment, LATERAL (
-        SELECT kind, revision_id FROM registry_release release
+        SELECT integration_id, revision_id FROM registry_release release
         WHERE release.integration_id = {} AND environment_id = environment.id ORDER BY number DESC LIMIT 1) newest
     ORDER BY environment.id)"""
 _REPORTING = "SELECT count(*) FROM registry_instancereport report WHERE report.integration_id = {} AND reported_at > {}"
@@ -115,7 +119,7 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
     def with_served(self) -> Self:
         """Add `served`, the release in each environment, and `reporting`, the number of active instances."""
         return self.annotate(
-            served=Sql(_SERVED, "pk", output_field=ArrayField(models.JSONField())),
+            served=Sql(_SERVED, "in_force", "pk", output_field=ArrayField(models.JSONField())),
             reporting=Sql(_REPORTING, "pk", timezone.now() - REPORTING_WINDOW, output_field=models.IntegerField()),
         )
 
@@ -203,7 +207,7 @@ class Integration(models.Model):
     )
     tag_slugs: list[str]
     """Set by `with_tags`."""
-    served: list[dict[str, str]]
+    served: list[dict[str, Any]]
     """Set by `with_served`: the name and slug of an `environment`, the served `version`, and the `kind` of the release.
     """
     reporting: int

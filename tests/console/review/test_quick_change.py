@@ -254,3 +254,22 @@ def test_without_javascript_submit_saves_the_chapter_first(draft, ann):
     typed = form(client.get(url), "sheet") | {"contracts.0.policy.timeouts.connect_ms": "800", "next": "submit"}
     assert client.post(url, typed)["Location"] == "/integrations/orders-to-payments/submit/"
     assert load_newest_policy().timeouts.connect_ms == 800
+
+
+@pytest.mark.parametrize("is_published", [False, True])
+def test_a_roll_back_is_shown_after_an_override_until_it_is_undone(approved, ann, zoe, oncall, sign, is_published):
+    first = approved.releases.get(environment__slug="production")
+    approve_next(approved, ann, sign, lambda policy: policy["retry"].update(max_retries=1))
+    if is_published:
+        releases.publish(first.revision, first.environment, by=zoe)
+    else:
+        releases.roll_back(first, by=zoe, reason="Too few retries")
+    client = browse(oncall)
+    client.post(f"{LIVE}stop-retries/", {"reason": "The bank is down"})
+    overrides.end(Override.objects.get(), by=oncall)
+    assert "it serves 1.0, although 1.1 is approved. An approver can publish 1.1 here" in text(client.get(LIVE))
+    assert "although" not in text(client.get(f"{LIVE}?environment=staging"))
+    overview = text(client.get(LIVE.removesuffix("live/")))
+    assert "Production is rolled back to 1.0" in overview and "1.0 (rolled back)" in overview
+    releases.publish(Revision.objects.get(major=1, minor=1), first.environment, by=zoe)
+    assert "is rolled back" not in text(client.get(LIVE))

@@ -114,9 +114,9 @@ def test_raise_epoch_command_needs_an_active_approver(approved: Integration, zoe
             call_command("raise_epoch", by=username)
 
 
-def list_served() -> set[tuple[str, str, str]]:
+def list_served() -> set[tuple[str, str, bool]]:
     rows = Integration.objects.with_served().get().served
-    return {(row["environment"], row["version"], row["kind"]) for row in rows}
+    return {(row["environment"], row["version"], row["is_rolled_back"]) for row in rows}
 
 
 def test_rollback_is_shown_and_notifies_the_teams(
@@ -126,12 +126,12 @@ def test_rollback_is_shown_and_notifies_the_teams(
     draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x"))
     assert list_served() == {
-        ("Production", "1.1", "approval"),
-        ("Staging", "1.1", "approval"),
-        ("Local", "1.1", "approval"),
+        ("Production", "1.1", False),
+        ("Staging", "1.1", False),
+        ("Local", "1.1", False),
     }
     first = Release.objects.filter(environment__slug="production").earliest("number")
     releases.roll_back(first, by=zoe, reason="Too slow")
-    assert ("Production", "1.0", "rolled_back") in list_served()
+    assert ("Production", "1.0", True) in list_served()
     notified = Notice.objects.filter(kind="release.rolled_back").values_list("person__username", flat=True)
     assert set(notified) == {"ann", "cora", "paul", "ivy"}
