@@ -152,19 +152,21 @@ def _check_circuit_breakers(integration: Integration, environment: Environment) 
 
 
 def _check_observed_errors(integration: Integration, revision: Revision, environment: Environment) -> list[Check]:
-    """Check the error rate that telemetry has. There is no such check for calls that were never observed."""
+    """Check the error rate that SDKs or telemetry have. There is no such check if telemetry never had the calls."""
     if not Measurement.objects.filter(integration=integration, environment=environment).exists():
         return []
     now = timezone.now()
     points = HealthPoint.objects.filter(integration=integration, environment=environment, step_seconds=60)
-    totals = list(points.filter(starts_at__gte=now - RECENT).exclude(source="").order_by("starts_at"))
+    totals = list(points.filter(starts_at__gte=now - RECENT).exclude(calls=None).order_by("starts_at"))
+    # SDKs replace telemetry while they report, and each has its own totals.
+    totals = [point for point in totals if bool(point.source) == bool(totals[-1].source)]
     calls = (totals[-1].calls or 0) - (totals[0].calls or 0) if totals else 0
-    if not calls or totals[-1].sampled_at < now - RECENT / 2:
-        text = f"No calls in {environment.name} were read from telemetry lately. Sampled traces don't count."
+    if calls <= 0 or totals[-1].sampled_at < now - RECENT / 2:
+        text = f"No calls in {environment.name} were counted lately. Sampled traces don't count."
         return [Check("observed_errors", "not_checked", text)]
     failed = (totals[-1].failed or 0) - (totals[0].failed or 0)
     allowed_percent = float(revision.record.sla.error_rate_percent or DEFAULT_ERROR_PERCENT)
-    text = f"{totals[-1].source}: {failed:,} of {calls:,} calls in {environment.name} failed lately."
+    text = f"{totals[-1].source or 'SDK reports'}: {failed:,} of {calls:,} calls in {environment.name} failed lately."
     if failed >= MIN_FAILURES and 100 * failed > allowed_percent * calls:
         return [Check("observed_errors", "failed", text, f"Wait until at most {allowed_percent:g} % fail.")]
     return [Check("observed_errors", "passed", text)]

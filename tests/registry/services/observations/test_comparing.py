@@ -8,7 +8,7 @@ import yaml
 from django.utils import timezone
 
 from registry.formats.monitoring.prometheus_rules import render_prometheus_rules
-from registry.models import Comment, NameRule, Notice, Observation, Release, Revision, System
+from registry.models import Comment, HealthPoint, NameRule, Notice, Observation, Release, Revision, System
 from registry.services.authoring import integrations, lifecycle, revisions
 from registry.services.live import instances, release_checks, rollouts
 from registry.services.monitoring import designs, health_history, periods
@@ -225,6 +225,18 @@ def test_charts_budget_and_release_check_follow_the_telemetry(approved, producti
     checks = {check.name: check for check in release_checks.check_release(approved, approved.in_force, production)}
     assert checks["observed_errors"].state == "failed"
     assert checks["observed_errors"].text.startswith("OpenTelemetry HTTP client: ")
+
+
+@pytest.mark.parametrize(("failed", "state"), [(0, "passed"), (50, "failed")])
+def test_release_check_uses_the_calls_of_an_sdk_that_replaces_telemetry(approved, production, failed, state):
+    observe(Calls(), minutes_ago=(9, 8, 7))
+    place = {"integration": approved, "environment": production, "step_seconds": 60}
+    for minutes_ago, calls, failures in ((2, 10, 0), (1, 110, failed), (0, None, None)):
+        at = timezone.now() - timedelta(minutes=minutes_ago)
+        HealthPoint.objects.create(**place, starts_at=at, sampled_at=at, calls=calls, failed=failures)
+    checks = {check.name: check for check in release_checks.check_release(approved, approved.in_force, production)}
+    assert checks["observed_errors"].state == state
+    assert checks["observed_errors"].text == f"SDK reports: {failed} of 100 calls in Production failed lately."
 
 
 def test_a_release_has_the_calls_before_and_after(approved, production):
