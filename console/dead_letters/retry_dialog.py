@@ -19,7 +19,7 @@ from registry.access import permissions
 from registry.dead_letters import edits
 from registry.dead_letters.redrives import jobs, proposals, targets
 from registry.dead_letters.redrives.plan import MAX_LETTERS, Plan, make_plans
-from registry.dead_letters.redrives.proposals import Question
+from registry.dead_letters.redrives.proposals import Option, Question
 from registry.dead_letters.redrives.route import is_few
 from registry.dead_letters.redrives.selector import Selector
 from registry.design.record.findings import Problem
@@ -68,6 +68,7 @@ def retry(request: PageRequest, source: int) -> HttpResponse:
         "plans": plans,
         "questions": questions,
         "may_accept": may_accept,
+        "may_choose": any(_list_allowed(question, may_accept=may_accept) for question in questions),
         "sending": sending,
         "seen": seen,
         "staying": plan.total - sending,
@@ -92,10 +93,14 @@ def _find_started(source: DeadLetterSource, posted: QueryDict, by: Person) -> Re
     return source.redrives.filter(idempotency_key=key, requested_by=by).first() if key else None
 
 
+def _list_allowed(question: Question, *, may_accept: bool) -> list[Option]:
+    return [option for option in question.options if may_accept or not option.new_origin]
+
+
 def _answer(questions: list[Question], posted: QueryDict, *, may_accept: bool) -> None:
     """A page that is opened has the likely answers selected. Only what a form sends counts for a redrive."""
     for question in questions:
-        options = (option for option in question.options if may_accept or not option.new_origin)
+        options = _list_allowed(question, may_accept=may_accept)
         topic = posted.get(f"to:{question.key}")
         question.answer = next(
             (option for option in options if option.topic == topic or (option.hint and not posted)), None
