@@ -28,13 +28,12 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
     is_test = broker is not None and posted is not None and posted.get("act") == "try"
     form = BrokerForm(None if is_test else posted, broker=broker)
     if posted is not None and not is_test and form.is_valid() and (saved := _try_save(form, broker, by)):
-        if broker is None and saved.is_active:
-            messages.success(request, f"{saved.slug} in {saved.environment.name} is saved.")
-            return redirect("broker-queues", saved.pk)
-        messages.success(
-            request, f"{saved.slug} in {saved.environment.name} is saved. You can test the connection now."
-        )
-        return redirect("broker-edit", saved.pk)
+        name = f"{saved.slug} in {saved.environment.name}"
+        if saved.is_active and not (test := connections.check_connection(saved, by=by)).is_reached:
+            messages.warning(request, f"{name} is saved, but the connection test failed. {test.words}")
+            return redirect("broker-edit", saved.pk)
+        messages.success(request, f"{name} is saved. {'It responds.' if saved.is_active else 'It is not in use.'}")
+        return redirect("broker-queues" if broker is None and saved.is_active else "broker-edit", saved.pk)
     context: dict[str, Any] = {"form": form, "broker": broker, "place": request.POST.get("place", "")}
     if is_test and broker:
         context |= _test_connection(broker, request, by)

@@ -13,6 +13,7 @@ from console.form_pages import FormData
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.models import Environment, TelemetryServer
+from registry.services import promql
 from registry.services.observations import servers
 from registry.support.errors import Invalid
 
@@ -92,10 +93,11 @@ def connect(request: PageRequest, environment: str) -> HttpResponse:
     def submit(cleaned: FormData) -> HttpResponse:
         connection = servers.Connection(**{name: cleaned[name] for name in SETTINGS})
         secret = cleaned["secret"] or ("" if cleaned.get("removes_secret") else None)
-        servers.connect(place, connection, secret=secret, by=by)
-        messages.success(
-            request, "Saved. The server is read now, and then its last seven days. Reload to see how it went."
-        )
+        saved = servers.connect(place, connection, secret=secret, by=by)
+        if problem := promql.find_problem(saved):
+            messages.warning(request, f"Saved, but the connection test failed. {problem}")
+            return redirect("telemetry-connect", place.slug)
+        messages.success(request, "Saved. The server responds. It is read now: reload to see what it has.")
         return redirect("connections")
 
     template = "console/observations/connect.html"

@@ -20,6 +20,7 @@ from registry.telemetry.readings import Series
 QUERY_TIMEOUT_S = 20.0
 READING_TIMEOUT_S = 100.0
 PAGE_TIMEOUT_S = 2.0
+TEST_TIMEOUT_S = 5.0
 MAX_ANSWER_SIZE = 64_000_000
 _MALFORMED = (ValueError, KeyError, TypeError, IndexError, AttributeError, RecursionError)
 _INVALID_URL = "PROMETHEUS_URL is not an address such as http://prometheus.example.com:9090."
@@ -39,12 +40,12 @@ class QueryError(Exception):
 class Client:
     """The queries of one reading. They are all evaluated for the same time, and share a time limit."""
 
-    def __init__(self, server: TelemetryServer, at_s: float) -> None:
+    def __init__(self, server: TelemetryServer, at_s: float, timeout_s: float = READING_TIMEOUT_S) -> None:
         self.url = server.url
         self.at_s = at_s
         self.headers = _build_headers(server)
         self.tls = _create_tls_context(server)
-        self.ends_at = time.monotonic() + READING_TIMEOUT_S
+        self.ends_at = time.monotonic() + timeout_s
 
     def query(self, expression: str) -> list[Series]:
         response = self._send(expression)
@@ -78,6 +79,15 @@ class Client:
             raise ServerError(f"{error}. An operator can add its network to TELEMETRY_NETWORKS.") from None
         except outgoing_http.RequestError as error:
             raise ServerError(f"The server doesn't answer ({error}).") from None
+
+
+def find_problem(server: TelemetryServer) -> str:
+    """Send one small query while a page waits. Return why it fails, or ""."""
+    try:
+        Client(server, time.time(), TEST_TIMEOUT_S).query("vector(1)")
+    except (ServerError, QueryError) as error:
+        return str(error)
+    return ""
 
 
 def query_prometheus(expression: str) -> list[Series]:

@@ -17,7 +17,7 @@ from django.utils import timezone
 
 from registry import brokers
 from registry.access import permissions
-from registry.brokers import BROKERS, BrokerError, NoSuchPlace, Place, Unreachable
+from registry.brokers import BROKERS, BrokerError, NoSuchPlace, Place, Unreachable, UnsupportedOperation
 from registry.brokers.description import InvalidAddress, Login
 from registry.dead_letters.collection import refreshing
 from registry.dead_letters.connecting import addresses, broker_logins, broker_networks, broker_secrets, tls_diagnosis
@@ -185,12 +185,11 @@ class ConnectionTest:
     words: str
 
 
-def check_connection(broker: Broker, place: str, kind: str = "", *, by: Person) -> ConnectionTest:
-    """Test whether the broker responds and has this queue, stream or topic. Nothing is changed there."""
+def check_connection(broker: Broker, place: str | None = None, *, by: Person) -> ConnectionTest:
+    """Test whether the broker accepts the login, and has this queue, stream or topic. Nothing is changed there."""
     permissions.require_broker_editor(by)
     validator = Validator()
-    place = validator.clean_line("place", place, max_length=300)
-    kind = validator.clean_line("place_kind", kind, max_length=20, required=False)
+    place = validator.clean_line("place", place or "", max_length=300, required=place is not None)
     validator.raise_if_invalid()
     try:
         if missing := list_missing_networks(broker):
@@ -198,7 +197,11 @@ def check_connection(broker: Broker, place: str, kind: str = "", *, by: Person) 
                 False, f"Connections there are not allowed: add {', '.join(missing)} to BROKER_NETWORKS."
             )
         broker_logins.forget(broker)
-        with open(broker, place, kind) as client:
+        with open(broker, place) as client:
+            if not place:
+                with suppress(UnsupportedOperation):
+                    client.list_places()  # Some clients only log in with their first request.
+                return ConnectionTest(True, "The broker responds.")
             count = client.measure_depth().messages
             if count is None:
                 return ConnectionTest(

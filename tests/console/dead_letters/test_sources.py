@@ -1,6 +1,8 @@
 """Brokers and sources in the console: defined by administrators, read with consent, and shown without passwords."""
 
-from collections.abc import Callable
+import socketserver
+import threading
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
@@ -80,6 +82,35 @@ def test_administrator_creates_and_edits_brokers(production: Environment, browse
         "redis://127.0.0.1:2/0",
         False,
     )
+
+
+class RefusingRedis(socketserver.BaseRequestHandler):
+    def handle(self) -> None:
+        while self.request.recv(1_000):
+            self.request.sendall(b"-WRONGPASS invalid username-password pair\r\n")
+
+
+@pytest.fixture
+def refusing_url() -> Iterator[str]:
+    with socketserver.TCPServer(("127.0.0.1", 0), RefusingRedis) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        yield f"redis://127.0.0.1:{server.server_address[1]}/0"
+        server.shutdown()
+
+
+def test_saving_a_broker_tests_its_login(
+    production: Environment, browse: Browse, ada: Person, monkeypatch: pytest.MonkeyPatch, refusing_url: str
+) -> None:
+    monkeypatch.setenv("BROKER_MAIN", "nobody:wrong-password")
+    client = browse(ada)
+    fields = {"slug": "main", "environment": production.pk, "kind": "redis-streams", "url": configured.REDIS_URL}
+    login = {"url": refusing_url, "credentials": "env:BROKER_MAIN"}
+    refused = client.post(reverse("broker-new"), fields | ACTIVE | login, follow=True)
+    assert "is saved, but the connection test failed. Redis refuses the login" in text(refused)
+    assert "wrong-password" not in text(refused)
+    address = refused.request["PATH_INFO"]
+    assert "is saved. It responds." in text(client.post(address, fields | ACTIVE, follow=True))
+    assert "is saved. It is not in use." in text(client.post(address, fields, follow=True))
 
 
 def test_connection_test_reports_success_failure_and_blocked_networks(

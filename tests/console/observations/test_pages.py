@@ -7,7 +7,7 @@ from registry.services.authoring import revisions
 from registry.services.review import submitting
 from tests import landscape
 from tests.console.browsing import browse, form, text
-from tests.telemetry import SLOW, Calls, observe
+from tests.telemetry import SLOW, Calls, answer_with, observe, run_canned_server
 
 pytestmark = pytest.mark.usefixtures("approved")
 PAYMENTS = "/integrations/orders-to-payments"
@@ -38,7 +38,7 @@ def test_without_telemetry_the_pages_say_not_observed(ann):
         ("/observations/names/", 5, "No decisions yet"),
         ("/connections/", 7, "OpenTelemetry HTTP client: 3 pairs"),
         ("/observations/telemetry/production/", 5, "Disconnect Production"),
-        (f"{PAYMENTS}/", 12, "Would have cut off about 4 % of calls."),
+        (f"{PAYMENTS}/", 11, "Would have cut off about 4 % of calls."),
     ],
 )
 def test_pages_have_a_fixed_number_of_queries(observed, ada, django_assert_num_queries, path, query_count, expected):
@@ -161,3 +161,18 @@ def test_the_page_of_a_pair_has_a_fixed_number_of_queries(observed, ada, django_
     with django_assert_num_queries(9):
         page = browser.get("/observations/calls/", entry.query)
     assert "Calls a second" in text(page)
+
+
+@pytest.mark.parametrize(
+    ("answer", "message", "path"),
+    [
+        (answer_with(), "Saved. The server responds.", "/connections/"),
+        (lambda _: (401, b""), "test failed. The server refuses the credentials", "/observations/telemetry/staging/"),
+    ],
+)
+def test_saving_a_server_tests_the_connection(ada, answer, message, path):
+    with run_canned_server(answer) as (url, _):
+        fields = {"url": url, "silent_after_minutes": 60}
+        page = browse(ada).post("/observations/telemetry/staging/", fields, follow=True)
+    assert message in text(page)
+    assert (page.request["PATH_INFO"], TelemetryServer.objects.get().url) == (path, url)
