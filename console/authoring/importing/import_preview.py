@@ -25,7 +25,7 @@ from registry.formats.importers import Description, Folder, ImportOptions, Impor
 from registry.formats.importers.base_urls import place_base_urls
 from registry.formats.importers.defaults import remove_contradictions
 from registry.formats.importers.landscape.spellings import TYPE_OF_PROTOCOL
-from registry.models import Revision, System, Upload
+from registry.models import Revision, System, Team, Upload
 from registry.services.authoring import starting, uploads
 from registry.support import names
 from registry.support.errors import Invalid
@@ -33,6 +33,7 @@ from registry.support.errors import Invalid
 MAX_CHANGES = 300
 MAX_ITEMS = 12
 MAX_PARTS = 20
+MAX_NAME_LENGTH = 200
 _HEADING_PREFIX = re.compile(r"^[\d.]*\s*(?:Integration:\s*)?")
 MAX_LINE_LENGTH = 160
 MAX_LINES_PER_REASON = 5
@@ -99,7 +100,7 @@ class Answers:
         for side in ("own", "other"):
             typed = values[side]
             values[side] = typed and names.derive_slug(find_slug(typed))
-            if not typed.isascii() or (typed and not values[side]):
+            if typed != values[side]:
                 values["spellings"][values[side]] = typed
         for name, choices in CHOICES.items():
             values[name] = values[name] if values[name] in dict(choices) else ""
@@ -148,13 +149,17 @@ class Preview:
     def changes(self) -> list[diff.Change]:
         return diff.compare(self.before, self.record)
 
-    @property
-    def new_systems(self) -> dict[str, str]:
-        """The names of the parties to add to the catalog, by slug. A record alone would lose their spelling."""
+    def build_new_systems(self) -> list[System]:
+        """Return the imported parties that the catalog lacks, unsaved. They get their team if the catalog has it."""
         spellings = self.parsed.spellings | self.answers.spellings
-        slugs = spellings.keys() & {party.system for party in self.imported.parties}
-        known_slugs = System.objects.filter(slug__in=slugs).values_list("slug", flat=True)
-        return {slug: spellings[slug] for slug in sorted(slugs.difference(known_slugs))}
+        team_slugs = {party.system: party.team for party in self.record.parties}
+        slugs = {party.system for party in self.imported.parties if party.system and party.system in team_slugs}
+        slugs -= set(System.objects.filter(slug__in=slugs).values_list("slug", flat=True))
+        teams = Team.objects.in_bulk([team_slugs[slug] for slug in slugs if team_slugs[slug]], field_name="slug")
+        return [
+            System(slug=slug, name=spellings.get(slug, slug)[:MAX_NAME_LENGTH], team=teams.get(team_slugs[slug]))
+            for slug in sorted(slugs)
+        ]
 
     @property
     def has_one_contract(self) -> bool:

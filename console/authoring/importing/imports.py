@@ -35,7 +35,7 @@ from registry.formats import importers
 from registry.models import Integration, Person, Revision, System, Upload
 from registry.services.authoring import attachments, descriptions, integrations, revisions, uploads, verdicts
 from registry.services.catalog import entries
-from registry.support.errors import Conflict, DomainError, Invalid
+from registry.support.errors import Conflict, DomainError, Invalid, NotAllowed
 from registry.support.names import derive_slug
 
 MAX_SYSTEMS = 500
@@ -142,8 +142,9 @@ def _create(preview: Preview, *, by: Person) -> Integration:
 
 
 def _store_references(preview: Preview, *, by: Person) -> None:
-    for slug, name in preview.new_systems.items():
-        entries.save_system(slug=slug, name=name, by=by)
+    for system in preview.build_new_systems():
+        with suppress(NotAllowed):  # The catalog has it, hidden from an external user.
+            entries.save_system(slug=system.slug, name=system.name, team=system.team, by=by)
     attachments.store_imported(preview.parsed.attachments, preview.record)
 
 
@@ -264,13 +265,14 @@ def _render_page(
 
 def _render_preview(request: PageRequest, preview: Preview, draft: Revision | None, **outcome: Any) -> HttpResponse:
     reasons = import_preview.group_by_reason(preview.parsed.left_out, FileLines(bytes(preview.upload.content)))
-    catalog_names = entries.load_catalog(preview.imported)
-    findings = revisions.check_record(draft, preview.record) if draft else check(preview.record, catalog_names)
+    record = preview.record
+    findings = revisions.check_record(draft, record) if draft else check(record, entries.load_catalog(record))
     # The files and new systems are only stored when the import is confirmed.
     files = preview.parsed.attachments
     names = (attachment.name or "" for attachment in preview.record.attachments if attachment.sha256 in files)
+    new_systems = {system.slug: system for system in preview.build_new_systems()}
     pending = {f"attachments{format_key_step(name)}.sha256" for name in names}
-    pending |= {f"parties{format_key_step(slug)}.system" for slug in preview.new_systems}
+    pending |= {f"parties{format_key_step(slug)}.system" for slug in new_systems}
     findings = [finding for finding in findings if finding.path not in pending]
     verdict = verdicts.judge_import(draft, preview.record, preview.descriptions) if draft else None
     context: dict[str, Any] = {
@@ -290,7 +292,7 @@ def _render_preview(request: PageRequest, preview: Preview, draft: Revision | No
         "default_changes": import_preview.summarize_changes(diff.compare(preview.merged, preview.record)),
         "missing": import_preview.summarize_missing(findings, Severity.ERROR),
         "doubtful": import_preview.summarize_missing(findings, Severity.WARNING),
-        "unknown": {preview.answers.own, preview.answers.other} - catalog_names.systems - preview.new_systems.keys(),
+        "new_systems": new_systems,
         "operations": sum(group.count for group in preview.parsed.groups),
     }
     return _render_page(request, preview.upload, preview.answers, draft, **context, **outcome)

@@ -108,9 +108,9 @@ class ImportResult:
     attachments: dict[str, bytes] = field(default_factory=dict)
     """The content of the document's attachments, by hash."""
     suggestions: tuple[Suggestion, ...] = ()
-    spellings: dict[str, str] = field(default_factory=dict)
-    """By slug, the names of systems that have letters outside ASCII."""
     """They are not part of `document`."""
+    spellings: dict[str, str] = field(default_factory=dict)
+    """By slug, the names of systems as the file writes them."""
 
 
 @dataclass(frozen=True, slots=True)

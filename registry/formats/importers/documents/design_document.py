@@ -5,6 +5,8 @@ import re
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
+from registry.design.record.base import is_slug
+
 from ..base import Importer, ImportOptions, ImportResult
 from ..coercion import to_slug
 from ..reading.files import MAX_FILE_SIZE, refuse
@@ -75,7 +77,9 @@ def read(source: str, options: ImportOptions) -> ImportResult:
     party_lines.update(suggestion.line for suggestion in suggestions if "parties" in suggestion.document)
     party_text = "|".join(to_plain_text(lines[line - 1]).rstrip(".。") for line in party_lines)
     phrases = re.split(r"[|:：→⇒]|[-=]>", party_text)
-    spellings = {parse_system(name) or "": name for name in map(strip_markdown, phrases) if not name.isascii()}
+    names = [strip_markdown(phrase) for phrase in phrases]
+    slugs = set(filter(is_slug, names))
+    spellings = {slug: name for name in names if (slug := parse_system(name)) and slug not in slugs}
     return replace(imported, attachments=files, title=title, suggestions=suggestions, spellings=spellings)
 
 

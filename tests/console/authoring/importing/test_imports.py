@@ -12,7 +12,7 @@ from django.urls import reverse
 from pytest_django import DjangoAssertNumQueries
 
 from registry.formats.importers import MAX_FILE_SIZE
-from registry.models import Event, Integration, Person, Revision, System, Upload
+from registry.models import Event, Integration, Membership, Person, Revision, System, Team, Upload
 from registry.services.authoring import revisions
 from registry.services.review import submitting
 from tests import landscape
@@ -62,9 +62,9 @@ def test_import_page_query_counts(
         assert browser.get(IMPORT_INTO_DRAFT).status_code == 200
     upload_file(browser, read_sample("van-positions.asyncapi3.yaml"))
     key = Upload.objects.get().pk
-    with django_assert_num_queries(11):
+    with django_assert_num_queries(12):
         assert browser.get(reverse("import-new", args=[key])).status_code == 200
-    with django_assert_num_queries(19):
+    with django_assert_num_queries(17):
         assert browser.get(reverse("import-into", args=["orders-to-payments", key])).status_code == 200
     with django_assert_num_queries(4):
         assert browser.get(reverse("import-source", args=[key])).status_code == 200
@@ -244,9 +244,12 @@ def test_system_display_names_are_converted_to_slugs(browser: Client) -> None:
     page = resubmit(
         browser, upload_file(browser, read_sample("orders.openapi.yaml")), own="Gift Cards", other="Payment Service"
     )
-    assert (form(page)["own"], form(page)["other"]) == ("gift-cards", "payment-service")
+    assert (form(page)["own"], form(page)["other"]) == ("Gift Cards", "Payment Service")
     assert "payment-service is not in the catalog" not in text(page)
-    assert "gift-cards is not in the catalog" in text(page)
+    assert "gift-cards is not in the catalog. The import adds it" in text(page)
+    assert not System.objects.filter(slug="gift-cards").exists()
+    assert resubmit(browser, page, create="1").status_code == 302
+    assert System.objects.get(slug="gift-cards").name == "Gift Cards"
 
 
 def test_catalog_system_is_matched_by_a_similar_name(browser: Client) -> None:
@@ -521,7 +524,7 @@ def test_a_system_in_any_script_becomes_a_party_with_its_name(
     answers = {"accept": list_keys(page, f"Consumer: {name}")} if way == "ticked" else {}
     page = resubmit(browser, page, name="订单 to Payments", **answers, other=name if way == "typed" else "")
     assert (f"{name} is new" in text(page)) == (not known_slug)
-    assert "is not in the catalog" not in text(page)
+    assert "Correct the name" not in text(page)
     assert System.objects.filter(name=name).exists() == bool(known_slug)
     resubmit(browser, page, **answers, create="1")
     slug = Integration.objects.get().slug
@@ -534,3 +537,25 @@ def test_a_system_without_letters_is_not_dropped_silently(browser: Client) -> No
     page = resubmit(browser, upload_file(browser, FREE_DOCUMENT, "slots.md"), other="???", create="1")
     assert "the name of a system needs a letter or a digit" in text(page)
     assert not Integration.objects.exists()
+
+
+GIFT_CARDS = """# Gift cards
+
+## 1. Integration Overview & Context
+
+| Party | System | Team |
+|---|---|---|
+| Consumer | Gift Cards | Checkout |
+| Provider | payment-service | Checkout |
+"""
+
+
+@pytest.mark.parametrize("is_external", [False, True])
+def test_import_adds_only_the_systems_that_the_catalog_lacks(browser: Client, ann: Person, is_external: bool) -> None:
+    Person.objects.filter(pk=ann.pk).update(is_external=is_external)
+    Membership.objects.get_or_create(person=ann, team=Team.objects.get(slug="checkout"))
+    page = upload_file(browser, GIFT_CARDS, "design.md")
+    assert "Gift Cards is new, and will be added to the catalog as gift-cards, with the team Checkout." in text(page)
+    assert resubmit(browser, page, create="1").status_code == 302
+    assert System.objects.filter(slug="gift-cards", name="Gift Cards", team__slug="checkout").exists()
+    assert System.objects.filter(slug="payment-service", team__slug="payments").exists()
