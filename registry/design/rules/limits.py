@@ -70,7 +70,8 @@ def check_quota_below_load(place: Place[RateLimit]) -> RuleResults:
 @rule("limit-below-load", Severity.ERROR, "Ordinary traffic is refused", on=RateLimit)
 def check_limit_below_load(place: Place[RateLimit]) -> RuleResults:
     """The limit per minute must allow the traffic of a normal day. Otherwise calls are refused although nothing is
-    wrong. It is only a warning for a limit that each instance has for itself, because several may share the load.
+    wrong. It is only a warning for the provider's limit, and for one that each instance has for itself, because
+    several may share the load.
 
     Bad: 120 calls a minute expected, 100 allowed. Good: 120 expected, 300 allowed.
 
@@ -91,6 +92,11 @@ def check_limit_below_load(place: Place[RateLimit]) -> RuleResults:
             f"Allow more than {measured:,}.",
             Severity.WARNING,
         )
+    accepted = place.part.provider_requests_per_minute
+    if accepted is not None and expected is not None and accepted < expected:
+        message = f"{format_count(expected, 'call')} a minute are expected, but the provider accepts {accepted:,}."
+        fix = "Agree on a higher limit, or correct the expected calls."
+        yield "provider_requests_per_minute", message, fix, Severity.WARNING
 
 
 @merged_rule(

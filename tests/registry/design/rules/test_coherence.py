@@ -2249,3 +2249,11 @@ def test_rule_reports_message_path_and_fix(changes: dict[str, Any], expected: li
 def test_every_rule_has_its_case() -> None:
     of_one_record = set(RULES) - {rule.code for rule in CROSS_RULES}
     assert {expected[0][0] for _, expected in CASES} | {needed.code for needed in REQUIREMENTS} == of_one_record
+
+
+def test_a_providers_limit_below_the_expected_load_is_a_warning() -> None:
+    path = "contracts.0.policy.rate_limit.provider_requests_per_minute"
+    [finding] = list_findings("limit-below-load", {path: 119})
+    assert finding.message == "120 calls a minute are expected, but the provider accepts 119."
+    assert finding.severity.value == "warning"
+    assert list_findings("limit-below-load", {path: 120}) == []
