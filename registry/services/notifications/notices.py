@@ -80,16 +80,8 @@ def send_escalation(review: Review, people: Iterable[Person], missing: str) -> N
 
 
 def notify_changes_requested(review: Review) -> None:
-    """Notify all authors, and users whose signature became void."""
-    assert review.ended_by is not None
-    signed_people = {sign_off.person for sign_off in review.sign_offs.select_related("person")}
-    _notify(
-        {*_select_authors(review), *signed_people} - {review.ended_by},
-        "review.changes_requested",
-        f"Changes requested: {_format_name(review)}",
-        f"{review.ended_by.name} requests changes to {_format_name(review)}:\n\n{review.outcome_note}",
-        _build_review_url(review.integration),
-    )
+    action = f"requests changes to {_format_name(review)}:"
+    _notify_round_ended(review, _select_authors(review), "review.changes_requested", "Changes requested", action)
 
 
 def notify_approved(review: Review, *, held: list[Environment]) -> None:
@@ -107,28 +99,25 @@ def notify_approved(review: Review, *, held: list[Environment]) -> None:
 
 
 def notify_review_withdrawn(review: Review) -> None:
-    """Notify all users who were asked to sign or had signed."""
-    assert review.ended_by is not None
-    signed_people = {sign_off.person for sign_off in review.sign_offs.select_related("person")}
-    _notify(
-        {*list_requested_signers(review), *signed_people} - {review.ended_by},
-        "review.withdrawn",
-        f"Withdrawn: {_format_name(review)}",
-        f"{review.ended_by.name} withdrew {_format_name(review)} from review:\n\n{review.outcome_note}",
-        _build_review_url(review.integration),
-    )
+    action = f"withdrew {_format_name(review)} from review:"
+    _notify_round_ended(review, list_requested_signers(review), "review.withdrawn", "Withdrawn", action)
 
 
 def notify_review_restarted(old_round: Review) -> None:
-    """Notify the authors, and users whose signature became void."""
-    assert old_round.ended_by is not None
-    signed_people = {sign_off.person for sign_off in old_round.sign_offs.select_related("person")}
+    action = f"started a new round of {_format_name(old_round)}."
+    _notify_round_ended(old_round, _select_authors(old_round), "review.restarted", "Restarted", action)
+
+
+def _notify_round_ended(review: Review, people: Iterable[Person], kind: str, outcome: str, action: str) -> None:
+    """Notify these people, and those whose signature became void."""
+    assert review.ended_by is not None
+    signed_people = {sign_off.person for sign_off in review.sign_offs.select_related("person")}
     _notify(
-        {*_select_authors(old_round), *signed_people} - {old_round.ended_by},
-        "review.restarted",
-        f"Restarted: {_format_name(old_round)}",
-        f"{old_round.ended_by.name} started a new round of {_format_name(old_round)}.\n\n{old_round.outcome_note}",
-        _build_review_url(old_round.integration),
+        {*people, *signed_people} - {review.ended_by},
+        kind,
+        f"{outcome}: {_format_name(review)}",
+        f"{review.ended_by.name} {action}\n\n{review.outcome_note}",
+        _build_review_url(review.integration),
     )
 
 

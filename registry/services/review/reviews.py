@@ -1,6 +1,7 @@
 """Reviews: signing, requesting changes, and withdrawing."""
 
 from datetime import datetime
+from functools import partial
 from typing import Any
 
 from django.db import transaction
@@ -66,6 +67,7 @@ def sign(
     password: str = "",
     identity: Identity | None = None,
     seen_forecast: str | None = None,
+    carry_over: bool = False,
 ) -> SignOff:
     """Sign the reviewed version in a role, as the user saw it. The last required signature approves and releases it.
 
@@ -75,28 +77,21 @@ def sign(
     if role not in Role.values:
         raise Invalid([Problem("role", "is not a role of a review", f"Choose from {', '.join(Role.values)}.")])
     proof = confirm_signer(by, password, identity, signed=review, role=role)
-    return _sign_and_send(
-        review, Role(role), by=by, proof=proof, seen_hash=seen_hash, seen_forecast=seen_forecast, carry_over=False
-    )
+    role = Role(role)
+    try:
+        return sign_confirmed(
+            review.pk, role, by=by, proof=proof, seen_hash=seen_hash, seen_forecast=seen_forecast, carry_over=carry_over
+        )
+    except UnresolvedThreads as error:
+        # The signer's pending comments go out anyway, because they have to be resolved too.
+        sent_count = pending.send(review.revision, by=by)
+        if not sent_count:
+            raise
+        raise Conflict(f"{format_count(sent_count, 'comment')} sent. {error.message}", error.fix) from None
 
 
-def carry_over(
-    review: Review,
-    *,
-    role: str,
-    by: Person,
-    seen_hash: str,
-    password: str = "",
-    identity: Identity | None = None,
-    seen_forecast: str | None = None,
-) -> SignOff:
-    """Apply the user's signature of an earlier round to this one. All sections of the role must be unchanged."""
-    if role not in Role.values:
-        raise Invalid([Problem("role", "is not a role of a review", f"Choose from {', '.join(Role.values)}.")])
-    proof = confirm_signer(by, password, identity, signed=review, role=role)
-    return _sign_and_send(
-        review, Role(role), by=by, proof=proof, seen_hash=seen_hash, seen_forecast=seen_forecast, carry_over=True
-    )
+carry_over = partial(sign, carry_over=True)
+"""Apply the user's signature of an earlier round to this one. All sections of the role must be unchanged."""
 
 
 @transaction.atomic
@@ -185,30 +180,6 @@ def restart(review: Review, *, by: Person, reason: str) -> Review:
     notices.notify_review_restarted(old_round)
     notices.notify_review_opened(new_round)
     return new_round
-
-
-def _sign_and_send(
-    review: Review,
-    role: Role,
-    *,
-    by: Person,
-    proof: dict[str, Any],
-    seen_hash: str,
-    seen_forecast: str | None,
-    carry_over: bool,
-) -> SignOff:
-    """Sign, and send the signer's pending comments. They also go out if open threads hold the signature back, because
-    they have to be resolved too.
-    """
-    try:
-        return sign_confirmed(
-            review.pk, role, by=by, proof=proof, seen_hash=seen_hash, seen_forecast=seen_forecast, carry_over=carry_over
-        )
-    except UnresolvedThreads as error:
-        sent_count = pending.send(review.revision, by=by)
-        if not sent_count:
-            raise
-        raise Conflict(f"{format_count(sent_count, 'comment')} sent. {error.message}", error.fix) from None
 
 
 @transaction.atomic
