@@ -6,9 +6,9 @@ from itertools import chain
 from registry.design.attached_files import to_file_name
 from registry.design.record import DesignRecord
 from registry.design.record.characters import reveal_hidden
+from registry.formats.zip_files import write_zip
 
 from . import cloudevents, ddl, definitions
-from .archives import write_zip
 from .asyncapi import write_asyncapi
 from .backstage import write_backstage
 from .base import CannotExport, Exporter, File, list_files

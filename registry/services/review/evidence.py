@@ -3,15 +3,14 @@ verify them. Read-only.
 """
 
 import hashlib
-import io
 import json
-import zipfile
 from collections.abc import Iterator
 from typing import Any
 
 from registry.design.attached_files import compute_digest, to_file_name
 from registry.formats.evidence import SCRIPT
 from registry.formats.exporters import EVIDENCE
+from registry.formats.zip_files import write_zip
 from registry.models import ChainCheckpoint, Description, Event, Release, Review
 from registry.services.audit import events, integrity
 from registry.services.authoring import exports
@@ -57,17 +56,8 @@ def build_bundle(review: Review) -> bytes:
     files |= _build_signed_manifest(review, files)
     checksums = "".join(f"{hashlib.sha256(content).hexdigest()}  {name}\n" for name, content in sorted(files.items()))
     files["SHA256SUMS"] = checksums.encode()
-    buffer = io.BytesIO()
-    with zipfile.ZipFile(buffer, "w", zipfile.ZIP_DEFLATED) as archive:
-        for name, content in sorted(files.items()):
-            # Use a fixed time, so that the same evidence always results in the same file.
-            entry = zipfile.ZipInfo(
-                f"{build_folder_name(review)}/{name}", date_time=review.submitted_at.timetuple()[:6]
-            )
-            entry.compress_type = zipfile.ZIP_DEFLATED
-            entry.external_attr = 0o644 << 16
-            archive.writestr(entry, content)
-    return buffer.getvalue()
+    folder = build_folder_name(review)
+    return write_zip(((f"{folder}/{name}", content) for name, content in sorted(files.items())), at=review.submitted_at)
 
 
 def build_folder_name(review: Review) -> str:

@@ -19,8 +19,8 @@ from docx.shared import Emu, Mm, Pt
 from docx.text.paragraph import Paragraph
 
 from registry.design.record import DesignRecord
+from registry.formats.zip_files import write_zip
 
-from ..archives import write_zip
 from ..markdown import Cover
 from .blocks import Block, Cell
 from .document import Document, build_document

@@ -7,6 +7,7 @@ import zipfile
 import zlib
 from collections.abc import Iterable
 
+from ...zip_files import write_zip
 from .files import MAX_FILE_SIZE, refuse
 
 MAX_FILES = 5_000
@@ -34,13 +35,7 @@ def clean_path(path: str) -> str:
 
 def pack(files: Iterable[tuple[str, bytes]]) -> bytes:
     """Return an archive. The same files always give the same bytes."""
-    buffer = io.BytesIO()
-    with zipfile.ZipFile(buffer, "w") as archive:
-        for name, content in sorted(_index_by_path(files).items()):
-            member = zipfile.ZipInfo(name)
-            member.external_attr = 0o644 << 16
-            archive.writestr(member, content)
-    return buffer.getvalue()
+    return write_zip(sorted(_index_by_path(files).items()), zipfile.ZIP_STORED)
 
 
 def unpack(content: bytes) -> dict[str, bytes]:
