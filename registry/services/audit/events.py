@@ -34,6 +34,10 @@ def record(
     return event
 
 
+def record_change(kind: str, integration: Integration, data: dict[str, Any], *, by: Person) -> None:
+    record(kind, by=by, integration=integration, subject=f"integration/{integration.slug}", data=data)
+
+
 @contextmanager
 def postpone() -> Iterator[list[Event]]:
     """Write the events of the registry's chain at the end of the block, and yield their list.

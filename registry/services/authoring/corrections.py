@@ -1,7 +1,5 @@
 """Undoes mistakes: renames an integration, discards a draft, or deletes an integration that was never approved."""
 
-from typing import Any
-
 from django.db import transaction
 from django.utils import timezone
 
@@ -26,7 +24,7 @@ def rename(integration: Integration, name: str, *, by: Person) -> None:
         change = {"before": {"name": integration.name}, "after": {"name": name}}
         integration.name = name
         _index_newest_version(integration)
-        _record("integration.renamed", integration, change, by=by)
+        events.record_change("integration.renamed", integration, change, by=by)
 
 
 @transaction.atomic
@@ -66,7 +64,9 @@ def delete(integration: Integration, *, by: Person) -> None:
     if integration.in_force_id or draft is None:
         raise Conflict(f"{integration.name} was approved, so it can't be deleted.", "Retire it instead.")
     _require_draft(draft)
-    _record("integration.deleted", integration, {"name": integration.name, "content_hash": draft.content_hash}, by=by)
+    events.record_change(
+        "integration.deleted", integration, {"name": integration.name, "content_hash": draft.content_hash}, by=by
+    )
     Notice.objects.filter(url__startswith=build_path("integration", integration.slug)).delete()
     sql.select("SELECT registry_delete_reviews_of_proposal(%(key)s)", key=integration.pk)
     Integration.objects.filter(pk=integration.pk).update(current=None)
@@ -88,7 +88,3 @@ def _index_newest_version(integration: Integration) -> None:
     findings = revisions.check_record_unredacted(newest, newest.record)
     indexing.rewrite(integration, newest, newest.record, findings, at=integration.updated_at)
     integration.save()
-
-
-def _record(kind: str, integration: Integration, details: dict[str, Any], *, by: Person) -> None:
-    events.record(kind, by=by, integration=integration, subject=f"integration/{integration.slug}", data=details)

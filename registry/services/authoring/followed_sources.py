@@ -196,6 +196,4 @@ def _compute_due_time(schedule: str) -> datetime | None:
 
 def _record(kind: str, source: FollowedSource, *, by: Person) -> None:
     data = {"url": source.url, "contract": source.contract, "schedule": source.schedule, "only": source.only}
-    events.record(
-        kind, by=by, integration=source.integration, subject=f"integration/{source.integration.slug}", data=data
-    )
+    events.record_change(kind, source.integration, data, by=by)

@@ -51,7 +51,7 @@ def create(
     integration.save()
     data: dict[str, Any] = {"name": name, "version": draft.version, "content_hash": draft.content_hash}
     data |= {"imported": source.event_data} if source else {}
-    events.record("integration.created", by=by, integration=integration, subject=f"integration/{slug}", data=data)
+    events.record_change("integration.created", integration, data, by=by)
     return integration
 
 

@@ -75,7 +75,7 @@ def deprecate(integration: Integration, *, by: Person, reason: str = "", ends_on
     _schedule_end_reminder(locked_integration, today)
     event_data = {"reason": reason, "ends_on": ends_on.isoformat()} if ends_on else {"reason": reason}
     if is_moved:
-        _record("integration.end_changed", locked_integration, event_data, by=by)
+        events.record_change("integration.end_changed", locked_integration, event_data, by=by)
     else:
         _set_state(locked_integration, Integration.State.DEPRECATED, event_data, by=by)
     ending = f"It ends on {ends_on:%d %B %Y}." if ends_on else ""
@@ -121,7 +121,7 @@ def retire(integration: Integration, *, by: Person, reason: str) -> Integration:
     locked_integration.retirement_requested_by = by
     locked_integration.retirement_reason = reason
     _save_request(locked_integration)
-    _record("integration.retirement_requested", locked_integration, {"reason": reason}, by=by)
+    events.record_change("integration.retirement_requested", locked_integration, {"reason": reason}, by=by)
     notices.notify_retirement_requested(locked_integration)
     return locked_integration
 
@@ -148,7 +148,9 @@ def decline_retirement(integration: Integration, *, by: Person) -> Integration:
     if by.pk != requested_by.pk and not permissions.may_agree_to_retire(by, locked_integration):
         raise NotAllowed("Only an approver or the person who requested it can end this request.", "Ask an approver.")
     _clear_request(locked_integration)
-    _record("integration.retirement_declined", locked_integration, {"requested_by": requested_by.username}, by=by)
+    events.record_change(
+        "integration.retirement_declined", locked_integration, {"requested_by": requested_by.username}, by=by
+    )
     notices.notify_retirement_declined(locked_integration, requested_by, by=by)
     return locked_integration
 
@@ -184,7 +186,7 @@ def _set_state(integration: Integration, state: Integration.State, event_data: d
     integration.updated_at = timezone.now()
     integration.save(update_fields=("state", "updated_at"))
     indexing.mark_compared(integration)
-    _record(
+    events.record_change(
         STATE_EVENTS[state],
         integration,
         {"before": {"state": str(before)}, "after": {"state": str(state)}, **event_data},
@@ -201,7 +203,3 @@ def _clear_request(integration: Integration) -> None:
 
 def _save_request(integration: Integration) -> None:
     integration.save(update_fields=("retirement_requested_at", "retirement_requested_by", "retirement_reason"))
-
-
-def _record(kind: str, integration: Integration, data: dict[str, Any], *, by: Person) -> None:
-    events.record(kind, by=by, integration=integration, subject=f"integration/{integration.slug}", data=data)
