@@ -11,6 +11,7 @@ from api.authoring import shapes
 from api.endpoints import Endpoint
 from api.openapi_decorators import describe, query_parameter
 from api.problems import ApiError
+from registry.design.attached_files import compute_digest
 from registry.formats.importers import IMPORTERS, MAX_FILE_SIZE, ImportOptions, Note
 from registry.services.authoring import uploads
 from registry.support.errors import Invalid
@@ -65,7 +66,7 @@ class Import(Endpoint):
             raise ApiError("malformed", "The file cannot be read.", errors=error.problems) from None
         return shapes.ImportedFile.from_attributes(
             imported,
-            sha256=uploads.compute_digest(content),
+            sha256=compute_digest(content),
             understood=[serialize_note(note) for note in imported.understood],
             left_out=[serialize_note(note) for note in imported.left_out],
             groups=[shapes.ImportGroup.from_attributes(group) for group in imported.groups],

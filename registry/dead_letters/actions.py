@@ -9,6 +9,7 @@ from django.utils import timezone
 from registry.access import permissions
 from registry.dead_letters import ledger, second_person
 from registry.dead_letters.content import payloads
+from registry.design.attached_files import compute_digest
 from registry.models import (
     DeadLetter,
     DeadLetterSource,
@@ -174,7 +175,7 @@ def add_note(letter: DeadLetter, *, text: str, by: Person) -> LetterNote:
     locks.lock_owner(letter.source)
     letter_note = LetterNote.objects.create(letter=letter, by=by, at=timezone.now(), text=text)
     # A note may quote hidden values, and the audit log is never deleted: log only the note's hash.
-    event_data = {"letter": letter.pk, "note": letter_note.pk, "sha256": payloads.hash_body(text.encode())}
+    event_data = {"letter": letter.pk, "note": letter_note.pk, "sha256": compute_digest(text.encode())}
     record_letter_event(letter, "letter.noted", event_data, by=by)
     return letter_note
 

@@ -10,10 +10,11 @@ from registry.brokers import ATTEMPT, BROKERS, BrokerMessage, get_header
 from registry.dead_letters import failure_headers
 from registry.dead_letters.collection import parsing
 from registry.dead_letters.collection.leases import SourceLease
-from registry.dead_letters.content import conventions, payloads
+from registry.dead_letters.content import conventions
 from registry.dead_letters.content.payloads import PlainPayload
 from registry.dead_letters.failure_headers.base import clean_text
 from registry.dead_letters.redrives import returns
+from registry.design.attached_files import compute_digest
 from registry.models import DeadLetter, DeadLetterSource, RedriveAttempt
 from registry.models.dead_letters.letters import DeadLetterQuerySet
 
@@ -46,7 +47,7 @@ def find_already_copied(reader: SourceLease, messages: Sequence[BrokerMessage]) 
 
 
 def _is_same(message: BrokerMessage, stored_at: datetime, size: int, sha256: str | None) -> bool:
-    is_same_body = payloads.hash_body(message.body) == sha256 if sha256 else len(message.body) == size
+    is_same_body = compute_digest(message.body) == sha256 if sha256 else len(message.body) == size
     return is_same_body and stored_at in (message.placed_at, failure_headers.parse(message.headers).died_at)
 
 
@@ -208,7 +209,7 @@ def _is_what_was_sent(source: DeadLetterSource, message: BrokerMessage, attempt:
     sha256: str | None = attempt.sent_sha256  # type: ignore[attr-defined]
     if attempt.wire_id in (message_id, conventions.read_id(source, PlainPayload(message.body, message.headers))):
         return True
-    return not message_id and sha256 == payloads.hash_body(message.body)
+    return not message_id and sha256 == compute_digest(message.body)
 
 
 def find_known_identities(source: DeadLetterSource, letters: Iterable[DeadLetter]) -> set[str]:

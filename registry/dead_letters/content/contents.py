@@ -13,6 +13,7 @@ from registry.dead_letters.content import conventions, masking, payloads
 from registry.dead_letters.content.masking import MaskedPayload
 from registry.dead_letters.content.source_schemas import SourceSchemas
 from registry.dead_letters.decoding import DecodedPayload
+from registry.design.attached_files import compute_digest
 from registry.models import DeadLetter, DeadLetterSource, Person
 from registry.services.validation import clean_remark, normalize_like_browser, truncate
 from registry.support.errors import Conflict, NotAllowed
@@ -92,7 +93,7 @@ def reveal(letter: DeadLetter, path: str, *, reason: str, by: Person) -> str:
         raise Conflict("Nothing is hidden there.", "Choose one of the hidden values.")
     event_data = {"letter": letter.pk, "path": truncate(matches[0], MAX_PATH_LENGTH), "reason": reason}
     if len(matches[0]) > MAX_PATH_LENGTH:
-        event_data["path_sha256"] = payloads.hash_body(matches[0].encode(errors="replace"))
+        event_data["path_sha256"] = compute_digest(matches[0].encode(errors="replace"))
     record_letter_event(letter, "letter.revealed", event_data, by=by)
     return value
 
@@ -105,7 +106,7 @@ def download(letter: DeadLetter, *, reason: str, by: Person) -> bytes:
 
 def _download(letter: DeadLetter, reason: str, *, by: Person) -> bytes:
     body = payloads.decrypt(letter).body
-    event_data = {"letter": letter.pk, "reason": reason, "sha256": payloads.hash_body(body), "size": len(body)}
+    event_data = {"letter": letter.pk, "reason": reason, "sha256": compute_digest(body), "size": len(body)}
     record_letter_event(letter, "letter.downloaded", event_data, by=by)
     return body
 

@@ -1,7 +1,6 @@
 """Encrypts and decrypts the payloads of messages (body, headers and key) with the key of their source."""
 
 import base64
-import hashlib
 import json
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
@@ -10,6 +9,7 @@ from datetime import UTC, datetime
 from typing import Any
 
 from registry.brokers import BrokerMessage, Headers, Value
+from registry.design.attached_files import compute_digest
 from registry.models import DeadLetter, DeadLetterSource, Payload, PayloadEdit, RedriveItem
 from registry.support.errors import Conflict
 from registry.support.sealing import DecryptionError, SourceCipher
@@ -46,11 +46,6 @@ def store(source: DeadLetterSource, letters: Iterable[tuple[DeadLetter, BrokerMe
             Payload.objects.bulk_create(rows)
             rows, size = [], 0
     Payload.objects.bulk_create(rows)
-
-
-def hash_body(body: bytes) -> str:
-    """Return the hash that identifies a decrypted body."""
-    return hashlib.sha256(body).hexdigest()
 
 
 def delete(letters: Iterable[int]) -> None:
@@ -135,7 +130,7 @@ def _encrypt(cipher: SourceCipher, letter_id: int, body: bytes, headers: Headers
     return {
         "body": cipher.close(body, f"body of {letter_id}"),
         "headers": cipher.close(headers_json.encode(), f"headers of {letter_id}"),
-        "sha256": hash_body(body),
+        "sha256": compute_digest(body),
     }
 
 

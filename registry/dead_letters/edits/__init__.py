@@ -22,6 +22,7 @@ from registry.dead_letters.decoding import DecodedPayload, EncodeError
 from registry.dead_letters.edits import edit_diff, validation
 from registry.dead_letters.edits.edit_diff import EditDiff
 from registry.dead_letters.edits.validation import HeaderField
+from registry.design.attached_files import compute_digest
 from registry.design.record.findings import Problem
 from registry.models import DeadLetter, PayloadEdit, Person
 from registry.services import locks
@@ -150,7 +151,7 @@ def edit(
         "base": base or None,
         "reason": reason,
         "is_new_event": is_new_event,
-        "sha256": {"before": payloads.hash_body(base_payload.encoded_body), "after": payload_edit.sha256},
+        "sha256": {"before": compute_digest(base_payload.encoded_body), "after": payload_edit.sha256},
         "headers": _list_changed_headers(before.headers, after.headers),
     }
     subject = f"{actions.format_subject(locked_letter.source)}/letter/{locked_letter.pk}"

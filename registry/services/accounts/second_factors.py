@@ -1,7 +1,6 @@
 """Authenticator apps and recovery codes, and what they have in common with passkeys."""
 
 import base64
-import hashlib
 import secrets
 import time
 from datetime import timedelta
@@ -17,6 +16,7 @@ from registry.design.record.findings import Problem
 from registry.models import AuthenticatorApp, Event, Passkey, Person, RecoveryCode
 from registry.services import locks
 from registry.services.accounts import attempts, mails
+from registry.services.accounts.tokens import hash_token
 from registry.services.audit import events
 from registry.support import sealing
 from registry.support.errors import Conflict, Invalid, NotAllowed
@@ -130,7 +130,7 @@ def _use_app_code(person: Person, code: str) -> bool:
 
 
 def _use_recovery_code(person: Person, code: str) -> bool:
-    used, _ = RecoveryCode.objects.filter(person=person, digest=_hash_code(code)).delete()
+    used, _ = RecoveryCode.objects.filter(person=person, digest=hash_token(code)).delete()
     if used:
         events.record("person.recovery_code_used", by=person, subject=f"person/{person}")
         mails.send_change_notice(person, "A recovery code was used")
@@ -155,15 +155,10 @@ def _generate_codes(person: Person) -> list[str]:
     codes = ["-".join(secrets.token_hex(2) for _ in range(5)) for _ in range(RECOVERY_CODES)]
     RecoveryCode.objects.filter(person=person).delete()
     RecoveryCode.objects.bulk_create(
-        RecoveryCode(person=person, digest=_hash_code(_normalize_code(code))) for code in codes
+        RecoveryCode(person=person, digest=hash_token(_normalize_code(code))) for code in codes
     )
     return codes
 
 
 def _normalize_code(code: str) -> str:
     return "".join(filter(str.isalnum, code)).lower()
-
-
-def _hash_code(code: str) -> str:
-    """A fast hash is enough for 80 random bits."""
-    return hashlib.sha256(code.encode()).hexdigest()

@@ -140,7 +140,7 @@ def find(plaintext: str) -> Token | None:
 
 
 def hash_token(plaintext: str) -> str:
-    """Return the digest under which a token is stored."""
+    """Return the digest under which a token or a recovery code is stored. A fast hash is enough for random bits."""
     return hashlib.sha256(plaintext.encode()).hexdigest()
 
 

@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 from django.db import transaction
 
 from registry.access import permissions
+from registry.design.attached_files import compute_digest
 from registry.design.diff import compare
 from registry.design.record import documents, pointers
 from registry.design.record.findings import Problem
@@ -106,7 +107,7 @@ def apply(
         descriptions.save(draft, description, by=by, conflicts=update.conflicts)
     first = (changed_descriptions or incoming)[0]
     path, content = next(iter(first.files.items()))
-    source = uploads.Source(path or first.name, uploads.compute_digest(content), first.format)
+    source = uploads.Source(path or first.name, compute_digest(content), first.format)
     saved_draft = revisions.save(draft, document, by=by, if_match=draft.etag, source=source)
     if saved_draft.etag == draft.etag:
         # A page that was opened before must not submit a description that no one has seen.

@@ -9,6 +9,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.design.attached_files import compute_digest
 from registry.formats import importers
 from registry.formats.importers import Note
 from registry.formats.importers.reading import archives
@@ -16,7 +17,7 @@ from registry.formats.importers.reference.entries import Entry, limit_entries
 from registry.models import Description, Person, ReferenceEntry, Revision
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.authoring import comparisons, revisions, uploads
+from registry.services.authoring import comparisons, revisions
 from registry.support.errors import Conflict
 
 MAX_NOTES = 100
@@ -43,7 +44,7 @@ def save(draft: Revision, incoming: importers.Description, *, by: Person, confli
         paths=[path or _build_default_path(incoming) for path in incoming.files],
         content=content,
         size=len(content),
-        sha256=uploads.compute_digest(content),
+        sha256=compute_digest(content),
         document=incoming.document,
         options={
             "only": incoming.options.only,
@@ -93,10 +94,8 @@ def is_same(stored: Description | None, incoming: importers.Description) -> bool
 
 def _compute_fingerprint(description: importers.Description) -> str:
     """Ignores paths, because Git hosts name the folder in an archive after the commit."""
-    return uploads.compute_digest(
-        json.dumps(
-            [[*map(uploads.compute_digest, description.files.values())], sorted(description.options.only)]
-        ).encode()
+    return compute_digest(
+        json.dumps([[*map(compute_digest, description.files.values())], sorted(description.options.only)]).encode()
     )
 
 

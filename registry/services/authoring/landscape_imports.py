@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import Literal
 
 from registry.access import permissions
+from registry.design.attached_files import compute_digest
 from registry.design.record.findings import Problem
 from registry.formats.importers import landscape
 from registry.formats.importers.landscape import Landscape, NewIntegration
@@ -67,7 +68,7 @@ def build_plan(content: bytes, filename: str, *, by: Person) -> Plan:
         notes.insert(0, "Only architects can create integrations. Let one import this file after you.")
     return Plan(
         contents,
-        uploads.Source(filename, uploads.compute_digest(content), FORMAT),
+        uploads.Source(filename, compute_digest(content), FORMAT),
         [
             PlanItem(slug, team["name"], team.get("contact", ""), _choose_action(slug, teams, may_manage))
             for slug, team in contents.teams.items()

@@ -2,7 +2,6 @@
 logged.
 """
 
-import hashlib
 import uuid
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -14,6 +13,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
+from registry.design.attached_files import compute_digest
 from registry.design.record.findings import InvalidRecord
 from registry.formats import importers
 from registry.formats.importers import Folder, ImportOptions, ImportResult
@@ -99,11 +99,6 @@ def convert_errors(filename: str = "") -> Iterator[None]:
             yield
     except InvalidRecord as error:
         raise Invalid(error.problems) from None
-
-
-def compute_digest(content: bytes) -> str:
-    """Return the SHA-256 of the file in hexadecimal."""
-    return hashlib.sha256(content).hexdigest()
 
 
 def clean_filename(filename: str) -> str:

@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from django.db import transaction
 
 from registry.access import permissions
+from registry.design.attached_files import compute_digest
 from registry.design.record import documents
 from registry.design.record.findings import Problem
 from registry.formats.importers.reading.folders import get_stem
@@ -51,7 +52,7 @@ def apply(request: plans.PlanRequest, *, states: Mapping[str, str], change_note:
 def _save(step: plans.Step, text: str, *, by: Person) -> Revision:
     assert step.file is not None
     document = documents.dump(step.file.record)
-    source = uploads.Source(step.path, uploads.compute_digest(text.encode()), plans.FORMAT)
+    source = uploads.Source(step.path, compute_digest(text.encode()), plans.FORMAT)
     if step.current is None:
         name = step.file.name or step.slug.replace("-", " ").capitalize()
         integration = integrations.create(name=name, slug=step.slug, document=document, by=by, source=source)

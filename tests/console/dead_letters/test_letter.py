@@ -9,6 +9,7 @@ from django.urls import reverse
 from registry.dead_letters import edits, ledger
 from registry.dead_letters.content import payloads
 from registry.dead_letters.content.masking import HIDDEN
+from registry.design.attached_files import compute_digest
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, Person
 from tests import database, landscape, letters
 from tests.console.browsing import browse, markup, text
@@ -246,7 +247,7 @@ def test_download_requires_a_reason_and_is_logged(letter: DeadLetter, oncall: Pe
     assert response["X-Content-Type-Options"] == "nosniff"
     assert "no-store" in response["Cache-Control"]
     event = Event.objects.get(kind="letter.downloaded")
-    details = {"letter": letter.pk, "reason": "For the provider", "sha256": payloads.hash_body(body), "size": len(body)}
+    details = {"letter": letter.pk, "reason": "For the provider", "sha256": compute_digest(body), "size": len(body)}
     assert (event.actor, event.details) == (oncall, details)
     assert SECRET not in event.data
 
