@@ -3,7 +3,6 @@
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import Any
 
 from console import policy_picture
 from console.changes import Cells, Marker
@@ -11,7 +10,7 @@ from console.changes.html import format_value
 from registry.design.diff import Change, Consequence, Verdict, assess, compare, judge_records
 from registry.design.diff.changes import list_fields
 from registry.design.record import SECTIONS, DesignRecord, labels, pointers
-from registry.design.record.base import Part
+from registry.design.record.base import Part, holds_parts
 from registry.design.record.documents import dump
 from registry.services.authoring.verdicts import apply_enum_rule
 
@@ -206,13 +205,5 @@ def _list_unchanged(path: str, changed: set[str], record: DesignRecord) -> Itera
     if isinstance(part, Part):
         for field in list_fields(type(part)):
             value = getattr(part, field.name)
-            if (
-                pointers.join(path, field.name) not in changed
-                and value not in (None, ())
-                and not _contains_parts(value)
-            ):
+            if pointers.join(path, field.name) not in changed and value not in (None, ()) and not holds_parts(value):
                 yield field.title, format_value(dump(value), field.unit, field.widget)
-
-
-def _contains_parts(value: Any) -> bool:
-    return isinstance(value, Part) or (isinstance(value, tuple) and isinstance(value[0], Part))

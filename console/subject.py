@@ -8,6 +8,7 @@ from django.shortcuts import get_object_or_404, redirect
 from django.urls import reverse
 
 from console import status
+from console.numbers import parse_number
 from registry.access import permissions
 from registry.models import (
     DeadLetterSource,
@@ -61,7 +62,7 @@ def get_revision(integration: Integration, version: str) -> Revision:
         assert integration.current is not None
         return integration.current
     major, _, minor = version.partition(".")
-    if not (_is_number(major) and _is_number(minor)):
+    if parse_number(major) is None or parse_number(minor) is None:
         raise Http404(f"There is no version {version!r}.")
     return get_object_or_404(
         integration.revisions.select_related("created_by", "integration"), major=int(major), minor=int(minor)
@@ -105,7 +106,3 @@ def _build_tabs(integration: Integration, page: str) -> list[TabLink]:
     base_url = reverse("integration", args=[integration.slug])
     *tabs, dead_letters = (TabLink(label, base_url + path, page in pages) for label, (path, pages) in TABS.items())
     return [*tabs, dead_letters] if vars(integration)["has_sources"] or dead_letters.is_current else tabs
-
-
-def _is_number(text: str) -> bool:
-    return text.isascii() and text.isdigit() and len(text) < 9

@@ -5,12 +5,13 @@ from copy import deepcopy
 from dataclasses import dataclass
 from typing import Any
 
+from console.numbers import parse_number
 from registry.design.definitions import examples
 from registry.design.record import labels
 from registry.design.record.base import Part
 
 from .specs import Spec, get_section_spec, get_specs
-from .text import MAX_ITEMS, OPEN, Text, build_item_title, parse_index, value_to_text
+from .text import MAX_ITEMS, OPEN, Text, build_item_title, value_to_text
 
 FIELD_REMOVED = "That field no longer exists. Nothing was changed."
 
@@ -41,7 +42,7 @@ def apply_action(
             return None
         return _add(spec, items, name) if verb == "add" else _restore(spec, items, name, item, index)
     list_name, _, step = name.rpartition(".")
-    position = parse_index(step)
+    position = parse_number(step)
     spec, items = find_items(section, text, list_name)
     if spec is None or items is None or position is None or position >= len(items) or verb not in _ACTIONS:
         return None
@@ -59,7 +60,7 @@ def fill_example(section: str, text: Text, value: Any, name: str) -> str:
     *parents, last = steps
     part = value
     for step in parents:
-        index = parse_index(step)
+        index = parse_number(step)
         if isinstance(text, list) and isinstance(part, tuple) and index is not None and index < len(part):
             text, part = text[index], part[index]
         elif isinstance(text, dict) and isinstance(text.get(step), dict | list):
@@ -89,7 +90,7 @@ def find_items(section: str, text: Text, name: str) -> tuple[Spec | None, list[T
         return None, None
     for step in steps:
         if isinstance(text, list):
-            index = parse_index(step)
+            index = parse_number(step)
             if index is None or index >= len(text):
                 return None, None
             text = text[index]

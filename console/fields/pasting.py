@@ -5,6 +5,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
+from console.numbers import parse_number
 from registry.design.quantities.plurals import format_count
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.formats.importers.documents.phrases import find_choice
@@ -14,7 +15,7 @@ from .columns import Column, parse_cell
 from .controls import is_table
 from .form_actions import ActionResult, build_blank_item, find_items
 from .specs import Spec, get_specs
-from .text import OPEN, Text, parse_index
+from .text import OPEN, Text
 
 MAX_REPORTED = 3
 _YES = frozenset(("yes", "y", "true", "1", "x", "✓"))
@@ -73,7 +74,7 @@ def _find_target(section: str, text: Text, name: str) -> _Target | None:
     spec, rows = find_items(section, text, list_name)
     if spec is None or rows is None or not is_table(spec):
         return None
-    row_index = parse_index(row_number)
+    row_index = parse_number(row_number)
     field_names = [field_spec.name for field_spec in get_specs(spec.inner)]
     if row_index is None or row_index >= len(rows) or field_name not in field_names:
         return None

@@ -3,13 +3,13 @@
 import functools
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from types import UnionType
-from typing import Annotated, Any, Literal, Union, get_args, get_origin
+from typing import Annotated, Any, Literal, get_args, get_origin
 
 from annotated_types import Ge, Le, MaxLen
 from pydantic.fields import FieldInfo
 
 from registry.design.quantities import Quantity, get_quantity
+from registry.design.quantities.fields import get_scalar_type
 from registry.design.record import DesignRecord, documents, labels
 from registry.design.record.base import Code, Line, Part, Prose, Slug, format_duration, get_unit
 
@@ -121,7 +121,7 @@ def _build_spec(name: str, info: FieldInfo) -> Spec:
     if part is not None:
         kind: Kind = "items" if _is_list(info.annotation) else "group"
         return Spec(name, label, help_, kind, part=part)
-    scalar = _get_scalar_type(info.annotation)
+    scalar = get_scalar_type(info.annotation)
     kind = _get_kind(scalar)
     is_list = _is_list(info.annotation)
     spec = Spec(name, label, help_, kind, unit=get_unit(name, info), choices=_list_choices(scalar), items_kind=kind)
@@ -143,13 +143,6 @@ def _build_spec(name: str, info: FieldInfo) -> Spec:
 
 def _is_list(annotation: Any) -> bool:
     return get_origin(annotation) is tuple
-
-
-def _get_scalar_type(annotation: Any) -> Any:
-    """Return the type of a single value, without `| None`, and for a list the type of its items."""
-    if get_origin(annotation) in (Union, UnionType):
-        return next(member for member in get_args(annotation) if member is not type(None))
-    return get_args(annotation)[0] if _is_list(annotation) else annotation
 
 
 def _get_kind(scalar: Any) -> Kind:

@@ -29,11 +29,6 @@ attempt takes as long as the first.
 MAX_DEPTH = 16
 
 
-def parse_index(step: str) -> int | None:
-    """Return the list index that a step of a field's name stands for, or None."""
-    return int(step) if step.isascii() and step.isdigit() and len(step) < 10 else None
-
-
 def build_item_title(part: type[Part], text: Mapping[str, Text], index: int) -> str:
     """Return the title of an item for headings and messages: its name, or else its first value or its position."""
     if part.KEY:

@@ -5,9 +5,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Literal
 
-import yaml
-
 from registry.design.record import pointers
+from registry.design.skeletons import read_yaml
+from registry.design.untrusted.yaml_text import deep_copy
 
 HERE = Path(__file__).parent
 Reach = Literal["draft", "in_review", "approved"]
@@ -53,23 +53,23 @@ class Story:
 
 
 def load_people() -> list[DemoPerson]:
-    rows = _read(HERE / "people.yaml")["people"]
+    rows = read_yaml(HERE / "people.yaml")["people"]
     return [DemoPerson(**row | {"groups": tuple(row.get("groups", ()))}) for row in rows]
 
 
 def load_password() -> str:
     """Return the password that all of them share."""
-    return str(_read(HERE / "people.yaml")["password"])
+    return str(read_yaml(HERE / "people.yaml")["password"])
 
 
 def load_catalog() -> dict[str, Any]:
     """Return the teams, systems, environments and tokens from the file."""
-    return _read(HERE / "catalog.yaml")
+    return read_yaml(HERE / "catalog.yaml")
 
 
 def load_live_config() -> dict[str, Any]:
     """Return the changes to live settings after the approvals, and the reports of instances."""
-    return _read(HERE / "live.yaml")
+    return read_yaml(HERE / "live.yaml")
 
 
 def load_stories() -> list[Story]:
@@ -84,7 +84,7 @@ def load_observed_stories() -> list[Story]:
 
 def load_story(path: Path) -> Story:
     """Read the file of one integration. Each revision after the first contains only its changes."""
-    content = _read(path)
+    content = read_yaml(path)
     document, steps = content.pop("document"), []
     for revision in content.pop("revisions"):
         document = apply_changes(document, revision.pop("changes", {}))
@@ -109,7 +109,7 @@ def choose_signers(story: Story, step: Step) -> dict[str, str]:
 
 def apply_changes(document: Mapping[str, Any], changes: Mapping[str, Any]) -> dict[str, Any]:
     """Return a copy of the document with the value at each pointer replaced, or added to its list."""
-    new_document: dict[str, Any] = _copy(document)
+    new_document: dict[str, Any] = deep_copy(dict(document))
     for pointer, value in changes.items():
         *parent_steps, last = pointers.split(pointer)
         node: Any = new_document
@@ -136,15 +136,3 @@ def _find_index(items: list[dict[str, Any]], step: str) -> int:
 def _matches_step(item: Mapping[str, Any], step: str) -> bool:
     """Whether a step of a pointer refers to this item. The key can be any of the fields that lists use."""
     return step.strip("[]") in {str(item.get(key)) for key in ("name", "title", "status", "environment", "topic")}
-
-
-def _copy(value: Any) -> Any:
-    if isinstance(value, Mapping):
-        return {name: _copy(member) for name, member in value.items()}
-    return [_copy(element) for element in value] if isinstance(value, list) else value
-
-
-def _read(path: Path) -> dict[str, Any]:
-    # The C parser is ten times as fast, but not always available.
-    parsed: dict[str, Any] = yaml.load(path.read_text(encoding="utf-8"), getattr(yaml, "CSafeLoader", yaml.SafeLoader))  # noqa: S506
-    return parsed

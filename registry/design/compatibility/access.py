@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from operator import attrgetter
 from typing import Any, NamedTuple
 
-from .documents import as_array, as_object
+from .documents import as_dict, as_list
 from .effects import Effect, format_list
 from .rest import compare_rest, judge_as
 
@@ -47,8 +47,8 @@ def compare_security(old: Security, new: Security, reaches: tuple[str, ...]) -> 
 def _compare_credential(old: Credential, new: Credential, reaches: tuple[str, ...]) -> Iterator[Effect]:
     if _find_gap(new, old) and not _find_gap(old, new):
         yield Effect("harmless", "Authentication", f"{old.name} needs fewer scopes or offers more", reaches=reaches)
-    old_flows, new_flows = (as_object(credential.scheme.get("flows")) for credential in (old, new))
-    flows = [(as_object(flow), as_object(new_flows[name])) for name, flow in old_flows.items() if name in new_flows]
+    old_flows, new_flows = (as_dict(credential.scheme.get("flows")) for credential in (old, new))
+    flows = [(as_dict(flow), as_dict(new_flows[name])) for name, flow in old_flows.items() if name in new_flows]
     for parts in ((old.scheme, new.scheme), *flows):
         yield from compare_rest(parts, "Authentication", old.name, reaches, _JUDGED)
 
@@ -81,12 +81,12 @@ def _find_gap(old: Credential, new: Credential) -> str:
         if before != after and not (ignores_case and before.lower() == after.lower()):
             label = "location" if field == "in" else field
             return f"now has the {label} {after or 'none'} instead of {before or 'none'}"
-    new_flows = as_object(new.scheme.get("flows"))
-    for name, flow in as_object(old.scheme.get("flows")).items():
+    new_flows = as_dict(new.scheme.get("flows"))
+    for name, flow in as_dict(old.scheme.get("flows")).items():
         if name not in new_flows:
             return f"no longer has the flow {name}"
         for field in _URLS:
-            old_url, new_url = as_object(flow).get(field), as_object(new_flows[name]).get(field)
+            old_url, new_url = as_dict(flow).get(field), as_dict(new_flows[name]).get(field)
             if old_url and old_url != new_url:
                 return f"now has the {field} {new_url or 'none'} instead of {old_url}"
     added = sorted(new.scopes - old.scopes)
@@ -114,9 +114,9 @@ def expand_address(template: str, variables: Any) -> list[str]:
     """Return the addresses for the listed values of a server's variables, the defaults first."""
     choices = {
         name: dict.fromkeys(
-            [str(as_object(variable).get("default", "")), *map(str, as_array(as_object(variable).get("enum")))]
+            [str(as_dict(variable).get("default", "")), *map(str, as_list(as_dict(variable).get("enum")))]
         )
-        for name, variable in as_object(variables).items()
+        for name, variable in as_dict(variables).items()
         if f"{{{name}}}" in template
     }
     addresses = []

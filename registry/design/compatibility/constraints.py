@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from fractions import Fraction
 from typing import Any, NamedTuple
 
-from .documents import as_array, as_object, to_json
+from .documents import as_dict, as_list, to_json
 from .effects import FORWARD, NEW_VALUE, RESPONSE, WEBHOOK, Direction, format_list
 from .rest import judge_as
 from .shapes import TYPES, Shape, get_type
@@ -126,7 +126,7 @@ def _list_values(shape: Shape, types: frozenset[str]) -> dict[str, str] | None:
 
 
 def _list_extensible_values(shape: Shape) -> set[str]:
-    return {to_json(value) for values in shape.get_all("x-extensible-enum") for value in as_array(values)}
+    return {to_json(value) for values in shape.get_all("x-extensible-enum") for value in as_list(values)}
 
 
 def _compare_limits(old: Shape, new: Shape, types: frozenset[str]) -> Iterator[Difference]:
@@ -244,6 +244,6 @@ def compare_dependencies(old: Shape, new: Shape) -> Iterator[Difference]:
 def _list_dependencies(shape: Shape) -> set[tuple[str, str]]:
     dependencies = set()
     for by_trigger in (*shape.get_all("dependentRequired"), *shape.get_all("dependencies")):
-        for trigger, names in as_object(by_trigger).items():
-            dependencies |= {(trigger, str(name)) for name in as_array(names)}
+        for trigger, names in as_dict(by_trigger).items():
+            dependencies |= {(trigger, str(name)) for name in as_list(names)}
     return dependencies

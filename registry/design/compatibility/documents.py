@@ -37,7 +37,7 @@ class Document:
     @cached_property
     def is_modern(self) -> bool | None:
         """Whether its schemas are those of JSON Schema 2019 or later. None if it doesn't say."""
-        root = as_object(self._root)
+        root = as_dict(self._root)
         version = root.get("openapi") or root.get("swagger") or root.get("$schema")
         return bool(re.search(r"^3\.[1-9]|/draft/20", str(version))) if version else None
 
@@ -77,14 +77,14 @@ class Document:
         return value
 
     def follow_object(self, value: Any) -> dict[str, Any]:
-        return as_object(self.follow(value))
+        return as_dict(self.follow(value))
 
 
-def as_object(value: Any) -> dict[str, Any]:
+def as_dict(value: Any) -> dict[str, Any]:
     return value if isinstance(value, dict) else {}
 
 
-def as_array(value: Any) -> list[Any]:
+def as_list(value: Any) -> list[Any]:
     return value if isinstance(value, list) else []
 
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from .access import Security, compare_addresses, compare_security
-from .documents import Document, as_object, has_effect, is_same
+from .documents import Document, as_dict, has_effect, is_same
 from .effects import REQUEST, RESPONSE, WEBHOOK, WEBHOOK_REPLY, Direction, Effect, to_key
 from .rest import NO_RULE, Judged, compare_rest, judge_as
 from .schemas import SchemaComparison
@@ -301,12 +301,12 @@ def _index_parameters(operation: HttpOperation) -> _Values:
 
 
 def _select_encodings(media: dict[str, Any], ignored_names: set[str]) -> dict[str, Any]:
-    by_name = {name: value for name, value in as_object(media.get("encoding")).items() if name not in ignored_names}
+    by_name = {name: value for name, value in as_dict(media.get("encoding")).items() if name not in ignored_names}
     return {keyword: media.get(keyword) for keyword in _ENCODINGS} | {"encoding": by_name}
 
 
 def _index_headers(response: dict[str, Any], label: str) -> _Values:
-    headers = as_object(response.get("headers"))
+    headers = as_dict(response.get("headers"))
     return {
         ("header", name.lower()): (f"header {name} of {label}", header)
         for name, header in headers.items()
@@ -320,7 +320,7 @@ def _index_responses(responses: dict[str, Any]) -> dict[str, Any]:
 
 def _index_content(holder: dict[str, Any]) -> dict[str, Any]:
     """JSON is always UTF-8, and it is the usual encoding of other text."""
-    content = as_object(holder.get("content"))
+    content = as_dict(holder.get("content"))
     return {re.sub(r'\s|;\s*charset="?utf-8"?', "", kind.lower()): media for kind, media in content.items()}
 
 
@@ -342,8 +342,8 @@ def _match_media_type(kind: str, offered: dict[str, Any], direction: Direction) 
 def _get_schema(holder: dict[str, Any]) -> Any:
     if "itemSchema" in holder:
         return {"type": "array", "items": holder["itemSchema"], "allOf": [holder.get("schema", True)]}
-    for media in as_object(holder.get("content")).values():
-        return as_object(media).get("schema", True)
+    for media in as_dict(holder.get("content")).values():
+        return as_dict(media).get("schema", True)
     return holder.get("schema", True)
 
 
@@ -364,7 +364,7 @@ def _get_body_schema(media: dict[str, Any], shapes: Shapes) -> Any:
 
 def _describe_style(parameter: dict[str, Any], *, is_composite: bool) -> str:
     if "content" in parameter:
-        return next(iter(as_object(parameter["content"])), "content")
+        return next(iter(as_dict(parameter["content"])), "content")
     style = str(parameter.get("style") or ("form" if parameter.get("in") in ("query", "cookie") else "simple"))
     is_exploded = parameter.get("explode", style == "form") is True
     return f"{style} (exploded)" if is_exploded and is_composite else style

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 from ..definitions.schemas import MAX_MATCHED_LENGTH, MAX_PATTERN_LENGTH, is_risky
 from . import constraints
 from .constraints import Difference
-from .documents import as_array, as_object, is_same
+from .documents import as_dict, as_list, is_same
 from .effects import Direction, format_list
 from .rest import NO_RULE, judge_as, list_changed_keys, select_rest
 from .shapes import Shape, Shapes
@@ -111,7 +111,7 @@ class KeywordComparer:
             yield Difference(f"is now {self.direction.unsent_keyword}", narrows=True, widens=True)
             return
         others = _find_schemas_of_other(new, name)
-        is_still_described = bool(others) and False not in others and any(map(as_object, others))
+        is_still_described = bool(others) and False not in others and any(map(as_dict, others))
         narrows = False in others or (self.direction.is_call and not is_still_described)
         yield Difference("was removed", narrows, was_required or not is_still_described)
 
@@ -193,7 +193,7 @@ class KeywordComparer:
 def _collect_rest(shape: Shape) -> dict[str, list[Any]]:
     """References in it are compared as text, since each of thousands of schemas could lead to all others."""
     rests = [select_rest(part, _JUDGED) for part in shape.parts]
-    rests += [select_rest(as_object(holder), _DISCRIMINATOR) for holder in shape.get_all("discriminator")]
+    rests += [select_rest(as_dict(holder), _DISCRIMINATOR) for holder in shape.get_all("discriminator")]
     by_keyword: dict[str, list[Any]] = {}
     for rest in rests:
         for keyword, value in rest.items():
@@ -252,12 +252,12 @@ def _read_discriminator(shape: Shape) -> tuple[str, dict[str, str]]:
     for discriminator in shape.get_all("discriminator"):
         if isinstance(discriminator, str):
             return discriminator, {}
-        mapping = as_object(as_object(discriminator).get("mapping"))
+        mapping = as_dict(as_dict(discriminator).get("mapping"))
         references = {
             name: str(target) if "/" in str(target) else f"#/components/schemas/{target}"
             for name, target in mapping.items()
         }
-        return str(as_object(discriminator).get("propertyName", "")), references
+        return str(as_dict(discriminator).get("propertyName", "")), references
     return "", {}
 
 
@@ -268,7 +268,7 @@ def _split_items(shape: Shape) -> tuple[list[Any], list[Any]]:
     rest = [schema for schema in items if not isinstance(schema, list)]
     if len(rest) < len(items):
         rest = shape.get_all("additionalItems")
-    return as_array(next(iter(tuples), None)), rest or shape.get_all("unevaluatedItems")
+    return as_list(next(iter(tuples), None)), rest or shape.get_all("unevaluatedItems")
 
 
 def _has_branches(part: dict[str, Any]) -> bool:

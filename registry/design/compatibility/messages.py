@@ -7,7 +7,7 @@ from typing import Any, Literal
 from ..definitions import proto
 from .access import Security, compare_addresses, compare_security
 from .avro import compare_avro
-from .documents import Document, as_object, has_effect, is_same
+from .documents import Document, as_dict, has_effect, is_same
 from .effects import EVENT, Direction, Effect, to_key
 from .protobuf import ProtoApi, compare_proto
 from .rest import NO_RULE, compare_rest, judge_as
@@ -185,7 +185,7 @@ def _flatten_bindings(bindings: Any, document: Document) -> dict[tuple[str, str]
     flat: dict[tuple[str, str], Any] = {}
     for protocol, binding in document.follow_object(bindings).items():
         flat |= {
-            (protocol, name): value for name, value in as_object(document.follow(binding)).items() if has_effect(name)
+            (protocol, name): value for name, value in as_dict(document.follow(binding)).items() if has_effect(name)
         }
     return flat
 

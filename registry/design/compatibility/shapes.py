@@ -5,7 +5,7 @@ from functools import cached_property
 from typing import Any
 from urllib.parse import unquote
 
-from .documents import Document, as_array, as_object, has_effect, to_json
+from .documents import Document, as_dict, as_list, has_effect, to_json
 
 TYPES = frozenset({"string", "number", "integer", "boolean", "null", "array", "object"})
 MAX_ALTERNATIVES = 2_000
@@ -60,7 +60,7 @@ class Shape:
         """With `number`, this includes `integer`."""
         allowed = TYPES
         for declared in self.get_all("type"):
-            names = {"string" if name == "file" else str(name) for name in as_array(declared) or [declared]}
+            names = {"string" if name == "file" else str(name) for name in as_list(declared) or [declared]}
             allowed &= names | {"integer"} if "number" in names else names
         return allowed | {"null"} if self.is_nullable else allowed
 
@@ -94,7 +94,7 @@ class Shape:
 
     @cached_property
     def required_names(self) -> frozenset[str]:
-        return frozenset(str(name) for names in self.get_all("required") for name in as_array(names))
+        return frozenset(str(name) for names in self.get_all("required") for name in as_list(names))
 
     @cached_property
     def properties(self) -> dict[str, list[Any]]:
@@ -104,7 +104,7 @@ class Shape:
     def refused_names(self) -> set[str]:
         """Properties that one part of `allOf` declares, and that another refuses because it only knows its own."""
         closed = [part for part in self.parts if part.get("additionalProperties") is False]
-        known_names = [as_object(part.get("properties")) for part in closed if "patternProperties" not in part]
+        known_names = [as_dict(part.get("properties")) for part in closed if "patternProperties" not in part]
         return {name for names in known_names for name in self.properties if name not in names}
 
     @property
@@ -116,7 +116,7 @@ class Shape:
     def collect_named(self, keyword: str) -> dict[str, list[Any]]:
         by_name: dict[str, list[Any]] = {}
         for named in self.get_all(keyword):
-            for name, schema in as_object(named).items():
+            for name, schema in as_dict(named).items():
                 by_name.setdefault(name, []).append(schema)
         return by_name
 
@@ -171,7 +171,7 @@ class Shapes:
     def _shapes_with_discriminator(self) -> dict[str, tuple[str, Shape]]:
         shapes = {}
         for holder in ("#/components/schemas", "#/definitions", "#/$defs"):
-            for name in as_object(self.document.find_target(holder)):
+            for name in as_dict(self.document.find_target(holder)):
                 reference = f"{holder}/{name.replace('~', '~0').replace('/', '~1')}"
                 shape = self.build([{"$ref": reference}])
                 if "discriminator" in shape.keywords:
@@ -204,7 +204,7 @@ class Shapes:
             target = self.document.find_target(reference) if isinstance(reference, str) else None
             if target is not None:
                 pending.append((target, get_reference_name(str(reference))))
-            pending += [(member, name) for member in as_array(schema.get("allOf"))]
+            pending += [(member, name) for member in as_list(schema.get("allOf"))]
             is_broken = reference is not None and target is None
             if is_broken or any(keyword not in _COMPOSITION and has_effect(keyword) for keyword in schema):
                 parts.append(schema)
@@ -225,7 +225,7 @@ class Shapes:
     def _expand(self, shape: Shape) -> Iterator[Shape]:
         pending: list[tuple[Shape, frozenset[int]]] = [(shape, frozenset())]
         for current, decided in pending:
-            choices = (as_array(choice) for keyword in _CHOICES for choice in current.get_all(keyword))
+            choices = (as_list(choice) for keyword in _CHOICES for choice in current.get_all(keyword))
             choice = next((members for members in choices if members and id(members) not in decided), None)
             if choice is None:
                 yield current
@@ -244,13 +244,13 @@ class Shapes:
 
     def _restrict_discriminator(self, shape: Shape, member: Any) -> Iterator[Part]:
         """Yield the constraint that an alternative only has its own names in the discriminator's property."""
-        reference = as_object(member).get("$ref")
-        for discriminator in map(as_object, shape.get_all("discriminator")):
+        reference = as_dict(member).get("$ref")
+        for discriminator in map(as_dict, shape.get_all("discriminator")):
             property_name = discriminator.get("propertyName")
             if not isinstance(reference, str) or not isinstance(property_name, str):
                 continue
             short = get_reference_name(reference)
-            mapping = as_object(discriminator.get("mapping"))
+            mapping = as_dict(discriminator.get("mapping"))
             names = [name for name, target in mapping.items() if target in (reference, short)] or [short]
             restriction = {"properties": {property_name: {"enum": names}}}
             yield self._restrictions.setdefault((id(discriminator), reference), restriction)

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any, Literal
 
 from ..record import DesignRecord, labels, pointers
-from ..record.base import Duration, Part, get_unit
+from ..record.base import Duration, Part, get_unit, holds_parts
 from ..record.documents import dump
 from ..record.findings import InvalidRecord
 from ..untrusted import parse_untrusted
@@ -105,7 +105,7 @@ def _compare_parts(old: Part, new: Part, place: _Place, *, skip_field: str | Non
         field_place = place.enter_field(field.name, field.title)
         if isinstance(after, Part):
             yield from _compare_parts(before, after, field_place)
-        elif _contains_parts(before) or _contains_parts(after):
+        elif holds_parts(before) or holds_parts(after):
             yield from _compare_items(before, after, field_place)
         else:
             widget = field.widget or _infer_widget(before, after)
@@ -143,10 +143,6 @@ def _compare_items(old: tuple[Part, ...], new: tuple[Part, ...], place: _Place) 
 def _is_renamed(old: Part, new: Part) -> bool:
     has_keys = new.KEY is not None and old.item_key is not None and new.item_key is not None
     return has_keys and old.item_key != new.item_key
-
-
-def _contains_parts(value: Any) -> bool:
-    return isinstance(value, tuple) and bool(value) and isinstance(value[0], Part)
 
 
 def _classify_change(before: Any, after: Any, language: str) -> Kind:

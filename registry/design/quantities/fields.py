@@ -180,7 +180,7 @@ def _list_values(readings: list[tuple[Fraction, str]]) -> list[Fraction]:
 
 def get_quantity(name: str, info: FieldInfo) -> Quantity | None:
     """Return the quantity of a field by its type and unit, or None for text, choices and parts."""
-    kind = _get_scalar_type(info.annotation)
+    kind = get_scalar_type(info.annotation)
     can_be_none = name in CAN_BE_NONE
     if kind == Duration:
         return Quantity("duration", can_be_none=can_be_none)
@@ -199,7 +199,7 @@ def get_quantity(name: str, info: FieldInfo) -> Quantity | None:
     return Quantity("whole", get_unit(name, info), lowest, highest or MAX_VALUES.get(name), can_be_none)
 
 
-def _get_scalar_type(annotation: Any) -> Any:
+def get_scalar_type(annotation: Any) -> Any:
     """Return the type of a single value, without `| None`, and for a list the type of its items."""
     if get_origin(annotation) in (Union, UnionType):
         return next(member for member in get_args(annotation) if member is not type(None))

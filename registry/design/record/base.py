@@ -255,3 +255,7 @@ def format_duration(duration: str) -> str:
         if count:
             parts.append(f"{count} {unit}" if count == 1 else f"{count} {unit}s")
     return " ".join(parts) or "0 seconds"
+
+
+def holds_parts(value: Any) -> bool:
+    return isinstance(value, Part) or (isinstance(value, tuple) and bool(value) and isinstance(value[0], Part))

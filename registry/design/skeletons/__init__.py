@@ -223,15 +223,18 @@ def _insert_slug(value: Any, slug: str) -> Any:
 
 @functools.cache
 def _load_defaults() -> dict[str, Any]:
-    return _read(HERE / "usual.yaml")
+    return read_yaml(HERE / "usual.yaml")
 
 
-def _read(path: Path) -> dict[str, Any]:
+def read_yaml(path: Path) -> dict[str, Any]:
+    # The C parser is ten times as fast, but not always available.
     parsed: dict[str, Any] = yaml.load(path.read_text(encoding="utf-8"), getattr(yaml, "CSafeLoader", yaml.SafeLoader))  # noqa: S506
     return parsed
 
 
-TEMPLATES: tuple[Template, ...] = tuple(Template(**_read(path)) for path in sorted((HERE / "templates").glob("*.yaml")))
+TEMPLATES: tuple[Template, ...] = tuple(
+    Template(**read_yaml(path)) for path in sorted((HERE / "templates").glob("*.yaml"))
+)
 
 
 def find_template(name: str) -> Template | None:

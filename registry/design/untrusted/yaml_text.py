@@ -236,13 +236,13 @@ class _DataBuilder:
             return
         if _measure_depth(target.value) + len(self.open) > self.max_depth:
             _refuse(event, f"is nested more than {self.max_depth} levels deep", "Flatten it.")
-        self.put(_deep_copy(target.value), event)
+        self.put(deep_copy(target.value), event)
 
 
-def _deep_copy(value: Any) -> Any:
+def deep_copy(value: Any) -> Any:
     if isinstance(value, dict):
-        return {name: _deep_copy(child) for name, child in value.items()}
-    return [_deep_copy(child) for child in value] if isinstance(value, list) else value
+        return {name: deep_copy(child) for name, child in value.items()}
+    return [deep_copy(child) for child in value] if isinstance(value, list) else value
 
 
 def _measure_depth(value: Any) -> int:

@@ -9,6 +9,8 @@ from typing import Any, get_args
 from pydantic import TypeAdapter, ValidationError
 
 from registry.design import quantities
+from registry.design.compatibility.documents import as_dict as as_dict
+from registry.design.compatibility.documents import as_list as as_list
 from registry.design.record import contracts
 from registry.design.record.base import Url
 from registry.support.names import transliterate
@@ -25,16 +27,6 @@ def as_text(value: Any) -> str:
     if isinstance(value, bool):
         return "true" if value else "false"
     return str(value) if isinstance(value, int | float) else ""
-
-
-def as_dict(value: Any) -> dict[str, Any]:
-    """Return a mapping, or an empty one for anything else."""
-    return value if isinstance(value, dict) else {}
-
-
-def as_list(value: Any) -> list[Any]:
-    """Return a list, or an empty one for anything else."""
-    return value if isinstance(value, list) else []
 
 
 def to_slug(value: Any) -> str | None:

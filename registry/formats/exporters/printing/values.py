@@ -5,7 +5,7 @@ from typing import Any
 
 from registry.design.diff.changes import FieldFacts, list_fields
 from registry.design.record import labels, pointers
-from registry.design.record.base import Part, format_duration
+from registry.design.record.base import Part, format_duration, holds_parts
 
 from ..markdown import Material
 from .blocks import Block, build_pairs, build_paragraph, build_table, to_cell, under_heading
@@ -38,14 +38,14 @@ class ValueWriter:
         """Return the labels and values of the part's own fields, without source texts."""
         fields = [field for field in list_fields(type(part)) if not field.language and field.name not in skip]
         values = [(field, getattr(part, field.name)) for field in fields]
-        return [(field.title, self.format_value(field, value)) for field, value in values if not _holds_parts(value)]
+        return [(field.title, self.format_value(field, value)) for field, value in values if not holds_parts(value)]
 
     def write_part(self, part: Part, skip: Collection[str] = ()) -> Iterator[Block]:
         """Yield the part's own fields, then each group and list in it below a caption."""
         yield from build_pairs(self.list_pairs(part, skip))
         for field in list_fields(type(part)):
             value = getattr(part, field.name)
-            if field.name not in skip and _holds_parts(value):
+            if field.name not in skip and holds_parts(value):
                 title = value.TITLE if isinstance(value, Part) else field.title
                 content = self.write_part(value) if isinstance(value, Part) else self.write_list(value)
                 yield from under_heading(build_paragraph(title, is_caption=True), content)
@@ -54,7 +54,7 @@ class ValueWriter:
         """Yield one table, or if the items have too many fields, one table for each."""
         rows = [self.list_pairs(part, skip) for part in parts]
         used_columns = {label for pairs in rows for label, text in pairs if text}
-        is_nested = any(_holds_parts(value) for part in parts for value in vars(part).values())
+        is_nested = any(holds_parts(value) for part in parts for value in vars(part).values())
         if is_nested or len(used_columns) > MAX_TABLE_COLUMNS:
             yield from (block for part in parts for block in build_pairs(self._list_all_pairs(part)))
         elif rows:
@@ -66,7 +66,3 @@ class ValueWriter:
         for pointer, inner in pointers.walk(part):
             for label, text in self.list_pairs(inner):
                 yield f"{inner.TITLE}: {label[:1].lower()}{label[1:]}" if pointer else label, text
-
-
-def _holds_parts(value: Any) -> bool:
-    return isinstance(value, Part) or (isinstance(value, tuple) and bool(value) and isinstance(value[0], Part))

@@ -3,6 +3,8 @@
 from collections.abc import Callable
 from typing import Any
 
+from registry.design.record import pointers
+
 MAX_DEPTH = 30
 MAX_TYPES = 2_000
 _PRIMITIVES: dict[str, dict[str, Any]] = {
@@ -64,7 +66,7 @@ class _AvroConverter:
         if name in _PRIMITIVES:
             return dict(_PRIMITIVES[name])
         short = name.rpartition(".")[2]
-        full = name if "." in name else _qualify(self.namespace, name)
+        full = name if "." in name else pointers.join(self.namespace, name)
         # Some registries accept short names from other namespaces. This is supported if only one type matches.
         key = self.keys.get(full) or (short if short in self.keys.values() and "." not in name else "")
         if not key and (declared := self.find_external(full)):
@@ -117,7 +119,7 @@ class _AvroConverter:
         if not isinstance(name, str):
             raise ValueError("a type without a name")
         own_namespace = namespace if isinstance(namespace, str) else self.namespace
-        full = name if "." in name else _qualify(own_namespace, name)
+        full = name if "." in name else pointers.join(own_namespace, name)
         short = full.rpartition(".")[2][:100]
         self.keys.setdefault(full, full[:300] if short in self.keys.values() else short)
         return full
@@ -134,7 +136,7 @@ def inline_types(schema: Any, find_external: Callable[[str], Any]) -> Any:
         if isinstance(value, list):
             return [inline(member, namespace, depth + 1) for member in value]
         if isinstance(value, str) and value not in _PRIMITIVES and value not in _COMPLEX:
-            name = value if "." in value else _qualify(namespace, value)
+            name = value if "." in value else pointers.join(namespace, value)
             external = None if name in declared else find_external(name)
             return inline(external, "", depth + 1) if external else value
         if not isinstance(value, dict):
@@ -160,11 +162,7 @@ def get_full_name(schema: Any) -> str:
     name, namespace = (schema.get("name"), schema.get("namespace")) if isinstance(schema, dict) else (None, None)
     if not isinstance(name, str):
         return ""
-    return _qualify(namespace, name) if isinstance(namespace, str) and "." not in name else name
-
-
-def _qualify(namespace: str, name: str) -> str:
-    return f"{namespace}.{name}" if namespace else name
+    return pointers.join(namespace, name) if isinstance(namespace, str) and "." not in name else name
 
 
 def _build_union(types: list[dict[str, Any]]) -> dict[str, Any]:
