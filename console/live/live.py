@@ -53,7 +53,7 @@ def live(request: PageRequest, slug: str) -> HttpResponse:
         "earlier": _find_earlier_release(release) if release and may_release else None,
         "sections_to_restore": _list_sections_to_restore(integration, release) if release else [],
         **_build_alert_context(integration, selected),
-        "to_review": Override.objects.to_review().filter(integration=integration).select_related("environment"),
+        "to_review": _list_overrides_to_review(integration),
         "url": request.build_absolute_uri(f"/api/v1/settings/{integration.slug}"),
         **(_build_settings_context(release) if release else {}),
     }
@@ -118,3 +118,9 @@ def _may_release(integration: Integration, by: Person) -> bool:
     """Whether this user may release the version in force. Only approved versions can be released."""
     may_be_served = integration.in_force is not None and integration.state != Integration.State.RETIRED
     return may_be_served and permissions.may_release(by)
+
+
+def _list_overrides_to_review(integration: Integration) -> list[Override]:
+    """Leave out environments that are still overridden, where "ended" would mislead: adding values ends an override."""
+    overrides = Override.objects.filter(integration=integration).select_related("environment")
+    return list(overrides.to_review().exclude(environment__in=overrides.running().values("environment")))

@@ -15,6 +15,7 @@ from console.error_pages import get_status, list_problems
 from console.listings import clean_param
 from console.live.policy_form import TEMPLATE, PolicyForm
 from console.live.release_comparison import compare_releases
+from console.live.releases import warn_without_instances
 from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
@@ -121,6 +122,7 @@ def _handle_emergency(request: PageRequest, slug: str, parts: dict[str, Any], ac
 
 def _confirm(request: PageRequest, override: Override, done: str) -> HttpResponse:
     messages.success(request, f"{done} until {override.expires_at:%H:%M} UTC; then the design is served again.")
+    warn_without_instances(request, override.integration, override.environment)
     return subject.redirect_to_live(override.integration, override.environment)
 
 

@@ -7,6 +7,7 @@ from typing import Any
 from django.contrib import messages
 from django.http import Http404, HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
+from django.utils import timezone
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console import subject
@@ -19,7 +20,8 @@ from console.numbers import parse_number
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record.findings import Problem
-from registry.models import Environment, Integration, Release, Revision, ScheduledRelease
+from registry.models import Environment, InstanceReport, Integration, Release, Revision, ScheduledRelease
+from registry.models.live.instances import SILENT_AFTER
 from registry.services.live import release_checks, releases, roll_backs, rollouts, schedules
 from registry.services.monitoring import periods
 from registry.support.errors import DomainError, Invalid
@@ -152,6 +154,7 @@ def roll_back(request: PageRequest, slug: str) -> HttpResponse:
             problem, status = error, get_status(error)
         else:
             messages.success(request, f"{new_release.revision.version} is live again in {environment.name}.")
+            warn_without_instances(request, integration, environment)
             return subject.redirect_to_live(integration, environment)
     # An override would hide the values that it covers, which are usually those that are rolled back.
     old, new = (_plan_release(None, environment, release.revision) for release in (before, target))
@@ -166,6 +169,14 @@ def roll_back(request: PageRequest, slug: str) -> HttpResponse:
         **_build_diff_context(compare_releases(old, new)),
     }
     return render(request, "console/live/roll_back.html", context, status=status)
+
+
+def warn_without_instances(request: PageRequest, integration: Integration, environment: Environment) -> None:
+    """In an outage, nobody should rely on settings that no service may read."""
+    reports = InstanceReport.objects.filter(integration=integration, environment=environment)
+    if not reports.filter(reported_at__gte=timezone.now() - SILENT_AFTER).exists():
+        consequence = "Calls only change for services that fetch their settings from the registry."
+        messages.warning(request, f"No instance reports in {environment.name}. {consequence}")
 
 
 @require_POST
