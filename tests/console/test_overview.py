@@ -11,7 +11,7 @@ from django.utils import timezone
 from console import policy_picture
 from registry.design.record.contracts import Contract
 from registry.models import Environment, HealthPoint, System
-from registry.services.live import instances
+from registry.services.live import instances, troubles
 from registry.services.live.instances import Breaker, Counters, IntegrationReport
 from registry.services.monitoring import health_history
 from tests import landscape
@@ -195,3 +195,36 @@ def test_an_operation_has_its_own_time_line_and_the_budget_limits_the_load():
     (common, common_bars, _), (export, export_bars, _) = picture.rows
     assert common.sentence.endswith("keeps the extra load on a failing provider to about 20 %.")
     assert (export.label, len(export_bars), common_bars[0].label) == ("export", 1, "1 s")
+
+
+@pytest.mark.parametrize(
+    ("totals", "failure"),
+    [
+        ([("Istio", 9_000, 0), ("Istio", 9_100, 100), ("", 40, 40)], "100 % errors"),
+        ([("Istio", 9_000, 0), ("Istio", 9_100, 100), ("", 40, 40), ("", 140, 90)], "75 % errors"),
+        ([("", 10, 0), ("", 110, 100), ("Istio", 9_000, 0)], "100 % errors"),
+        ([("Istio", 9_000, 0), ("Istio", 9_100, 100), ("", None, None)], "100 % errors"),
+        ([("", 10, 0), ("", 110, 0), ("Istio", 9_000, 5_000)], ""),
+        ([("", 10, 0), ("", 110, 100), ("", None, None), ("", None, None)], ""),
+    ],
+    ids=["first SDK", "both", "last SDK", "minute not read yet", "old failures", "no longer counted"],
+)
+def test_an_outage_is_the_same_when_the_source_of_its_counts_changes(approved, ann, totals, failure):
+    place = {"integration": approved, "environment": Environment.objects.get(slug="production"), "step_seconds": 60}
+    for minutes_ago, (source, calls, failed) in enumerate(reversed(totals)):
+        at = timezone.now() - timedelta(minutes=minutes_ago)
+        HealthPoint.objects.create(**place, starts_at=at, sampled_at=at, source=source, calls=calls, failed=failed)
+    assert "".join(outage.health.failure for outage in troubles.list_outages(limit=5)) == failure
+    page = text(browse(ann).get(reverse("integration", args=[approved.slug])))
+    assert failure in page if failure else "% errors" not in page
+
+
+@pytest.mark.parametrize("is_reporting", [True, False])
+def test_an_emergency_says_if_no_instance_is_known_to_follow(approved, otto, report, is_reporting):
+    report(0 if is_reporting else 3, 10)
+    client = browse(otto)
+    for action in ("stop-retries", "open-breaker"):
+        page = text(client.post(reverse(action, args=[approved.slug]), {"reason": "Down"}, follow=True))
+        assert "in Production until" in page
+        assert ("Calls only change for services that fetch" in page) != is_reporting
+    assert "needs review" not in page

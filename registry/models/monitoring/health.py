@@ -4,6 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
+from itertools import pairwise
 from typing import NamedTuple, Self
 
 from django.contrib.postgres.fields import ArrayField
@@ -21,7 +22,7 @@ OUTAGE_PERCENT = 10
 _ENVIRONMENTS = "SELECT id FROM registry_environment WHERE CASE {} WHEN '' THEN is_production ELSE slug = {} END"
 _SAMPLES = """ARRAY(
     SELECT ARRAY[environment_id, floor(extract(epoch FROM sampled_at))::bigint, calls, failed, open_breakers,
-        dead_letters]
+        dead_letters, (source <> '')::integer]
     FROM registry_healthpoint point
     WHERE point.integration_id = {} AND environment_id = ANY(ARRAY{}) AND step_seconds = 60 AND starts_at >= {}
     ORDER BY starts_at)"""
@@ -40,6 +41,11 @@ class Sample(NamedTuple):
     failed: int | None
     open_breakers: int | None
     dead_letters: int | None
+    is_from_telemetry: bool
+
+    def continues(self, earlier: Self) -> bool:
+        """Whether the totals can be subtracted. SDKs and telemetry each have their own."""
+        return self.is_from_telemetry == earlier.is_from_telemetry and (self.calls or 0) >= (earlier.calls or 0)
 
 
 @dataclass(slots=True)
@@ -73,16 +79,17 @@ class Health:
         newest = samples[-1]
         self.open_breakers += newest.open_breakers or 0
         self.dead_letters += newest.dead_letters or 0
-        oldest = next((sample for sample in samples if sample.calls is not None), newest)
-        minutes = (newest.timestamp - oldest.timestamp) / 60
-        if newest.calls is None or not minutes:
+        counted = [sample for sample in samples if sample.calls is not None]
+        steps = [(earlier, later) for earlier, later in pairwise(counted) if later.continues(earlier)]
+        minutes = sum(later.timestamp - earlier.timestamp for earlier, later in steps) / 60
+        if not minutes or newest.timestamp - counted[-1].timestamp > CURRENT_WITHIN.total_seconds():
             return
+        calls = [(later.calls or 0) - (earlier.calls or 0) for earlier, later in steps]
+        failures = [(later.failed or 0) - (earlier.failed or 0) for earlier, later in steps]
         self.has_traffic = True
-        self.calls_per_minute += max(newest.calls - (oldest.calls or 0), 0) / minutes
-        self.failures_per_minute += max((newest.failed or 0) - (oldest.failed or 0), 0) / minutes
-        last_calls = newest.calls - (samples[-2].calls or 0)
-        last_failures = (newest.failed or 0) - (samples[-2].failed or 0)
-        self.fails_now |= 100 * last_failures >= FAILING_PERCENT * last_calls
+        self.calls_per_minute += sum(calls) / minutes
+        self.failures_per_minute += max(sum(failures), 0) / minutes
+        self.fails_now |= 100 * failures[-1] >= FAILING_PERCENT * calls[-1]
 
     @property
     def error_percent(self) -> float:

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
 
-from django.db.models import Exists, F, Max, Min, OuterRef, Q, QuerySet, Subquery
+from django.db.models import Count, Exists, F, Max, Min, OuterRef, Q, QuerySet, Subquery
 from django.utils import timezone
 
 from registry.delivery import uptake
@@ -55,10 +55,12 @@ def list_outages(*, limit: int, only_production: bool = False) -> list[Outage]:
         breakers=Max("open_breakers", filter=Q(sampled_at__gte=now - CURRENT_WITHIN)),
         new_calls=Max("calls") - Min("calls"),
         new_failures=Max("failed") - Min("failed"),
+        source_count=Count("source", distinct=True, filter=Q(calls__isnull=False)),
     )
     places = places.annotate(newest=Max("sampled_at")).filter(newest__gte=now - CURRENT_WITHIN)
     has_errors = Q(new_calls__gt=0, new_failures__gte=F("new_calls") * (FAILING_PERCENT / 100))
-    places = list(places.filter(Q(breakers__gt=0) | has_errors).order_by(*_WORST_FIRST)[:limit])
+    # The totals of two sources say nothing until they are taken apart.
+    places = list(places.filter(Q(breakers__gt=0) | has_errors | Q(source_count__gt=1)).order_by(*_WORST_FIRST)[:limit])
     if not places:
         return []
     history = _load_samples(points.filter(_match_places(places)))
@@ -76,11 +78,10 @@ def _load_samples(
 ) -> dict[board.IntegrationEnvironmentKey, list[tuple[datetime, Sample]]]:
     """Return the samples of each place with the start of their minute, the oldest first."""
     history = defaultdict(list)
-    columns = ("integration_id", "starts_at", "environment_id", "sampled_at", "calls", "failed", "open_breakers")
-    for integration, minute, environment, sampled_at, calls, failed, breakers in points.order_by(
-        "starts_at"
-    ).values_list(*columns):
-        sample = Sample(environment, int(sampled_at.timestamp()), calls, failed, breakers, None)
+    columns = ("integration", "starts_at", "environment", "sampled_at", "calls", "failed", "open_breakers", "source")
+    rows = points.order_by("starts_at").values_list(*columns)
+    for integration, minute, environment, sampled_at, calls, failed, breakers, source in rows:
+        sample = Sample(environment, int(sampled_at.timestamp()), calls, failed, breakers, None, bool(source))
         history[integration, environment].append((minute, sample))
     return history
 
@@ -97,7 +98,7 @@ def _find_outage(place: Any, history: list[tuple[datetime, Sample]]) -> Outage |
         minute.add(samples[max(index - 1, 0) : index + 1])
         if minute.failure:
             since = history[index][0]
-        elif since and index:
+        elif since and index and samples[index].is_from_telemetry == samples[index - 1].is_from_telemetry:
             return Outage(place, health, since, is_start_known=True)
     return Outage(place, health, since or history[-1][0], is_start_known=False)
 

@@ -63,9 +63,9 @@ def load_observed(integration: Integration, length: timedelta) -> dict[int, Peri
     now = timezone.now()
     points = HealthPoint.objects.filter(integration=integration, step_seconds=60, sampled_at__gte=now - length)
     by_environment: dict[int, list[HealthPoint]] = {}
-    for point in points.exclude(source="").order_by("starts_at"):
+    for point in points.exclude(calls=None).order_by("starts_at"):
         by_environment.setdefault(point.environment_id, []).append(point)
-    periods = {key: _span(environment_points) for key, environment_points in by_environment.items()}
+    periods = {key: _span(history) for key, history in by_environment.items() if history[-1].source}
     return {
         key: period for key, period in periods.items() if period and period.last.sampled_at > now - timedelta(minutes=5)
     }

@@ -8,11 +8,11 @@ from datetime import datetime
 from typing import Any
 
 from django.db import connection
-from django.db.models import Exists, OuterRef, Q
+from django.db.models import Exists, OuterRef
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
 from registry.formats.monitoring.telemetry import LABELS
-from registry.models import HealthPoint, InstanceReport, Measurement
+from registry.models import InstanceReport, Measurement
 from registry.models.monitoring.health_points import RETENTION_BY_STEP
 from registry.services.monitoring.service_levels import WINDOW
 from registry.telemetry.summary import Summary
@@ -64,14 +64,10 @@ class Growth:
         self.counts: dict[int, tuple[int, ...]] = {}
         self.sources: dict[int, set[str]] = defaultdict(set)
         self.integrations: dict[tuple[str, str, str], int] = {}
-        self.with_sdk: set[int] = set()
         reports = InstanceReport.objects.filter(integration=OuterRef("integration"), environment=environment_id)
         measurements = Measurement.objects.filter(environment=environment_id, integration__isnull=False)
-        measurements = measurements.annotate(has_sdk=Exists(reports.counting_calls(now)))
-        for integration_id, parts, has_sdk in measurements.values_list("integration", "counted_parts", "has_sdk"):
-            if has_sdk:
-                self.with_sdk.add(integration_id)
-                continue
+        without_sdk = measurements.exclude(Exists(reports.counting_calls(now)))
+        for integration_id, parts in without_sdk.values_list("integration", "counted_parts"):
             for source, selectors in parts.items():
                 self.integrations |= {(source, client, server): integration_id for _, client, _, server in selectors}
 
@@ -89,9 +85,6 @@ class Growth:
         self.sources[integration_id].add(LABELS[key[0]])
 
     def store(self) -> None:
-        # Lists and the map subtract the totals of the last minutes, which must not come from two sources.
-        is_replaced = Q(integration__in=self.with_sdk, environment=self.environment_id, step_seconds=60)
-        HealthPoint.objects.filter(is_replaced).exclude(source="").delete()
         if not self.counts:
             return
         growths = [

@@ -12,6 +12,6 @@ def test_counter_that_lost_its_end_gets_a_new_one():
     # Valkey counts on from this if the counter expires between Django's EXISTS and its INCRBY.
     cache.set(counter._key, 0, timeout=None)
     assert counter.count() is None
-    assert 0 < counter.count() <= 60
+    assert 0 < (counter.count() or 0) <= 60
     with Redis.from_url(settings.REDIS_URL) as client:
         assert 0 < client.ttl(cache.make_key(counter._key)) <= 60
