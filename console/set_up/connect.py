@@ -7,7 +7,7 @@ from datetime import timedelta
 from django import forms
 from django.conf import settings
 from django.contrib import messages
-from django.http import HttpResponse, QueryDict
+from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.utils import timezone
 from django.views.decorators.cache import never_cache
@@ -19,7 +19,7 @@ from console.current_user import get_user
 from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record import DesignRecord
-from registry.design.record.contracts import HTTP
+from registry.design.record.contracts import HTTP, Contract
 from registry.models import Environment, Integration, Release, System
 from registry.services.accounts import tokens
 
@@ -41,15 +41,20 @@ class ConnectForm(forms.Form):
     environment = forms.ModelChoiceField(Environment.objects.none(), to_field_name="slug", empty_label=None)
     days = forms.TypedChoiceField(choices=DAYS, coerce=int, initial=90, label="Expires after")
 
-    def __init__(self, posted: QueryDict | None, *, integration: Integration, record: DesignRecord) -> None:
+    def __init__(self, request: PageRequest, *, integration: Integration, record: DesignRecord) -> None:
         consumers = [party.system for party in record.parties if party.role == "consumer"]
-        addresses = [address for contract in record.contracts for address in contract.base_urls if address.url]
-        # A client can only call in an environment in which the provider has an address.
-        environment = addresses[0].environment if addresses else None
-        super().__init__(posted, initial={"system": consumers[0] if consumers else None, "environment": environment})
-        systems = System.objects.filter(slug__in=[party.system for party in record.parties], is_external=False)
         served = Release.objects.filter(integration=integration).values("environment")
-        for name, choices in (("system", systems), ("environment", Environment.objects.filter(pk__in=served))):
+        environments = Environment.objects.filter(pk__in=served)
+        # A client can only call in an environment in which the provider has an address.
+        addressed = {address.environment for contract in record.contracts for address in contract.base_urls}
+        requested = request.GET.get("environment")
+        environment = min(
+            environments, key=lambda row: (row.slug != requested, row.slug not in addressed, row.distance), default=None
+        )
+        initial = {"system": consumers[0] if consumers else None, "environment": environment}
+        super().__init__(request.POST if request.method == "POST" else None, initial=initial)
+        systems = System.objects.filter(slug__in=[party.system for party in record.parties], is_external=False)
+        for name, choices in (("system", systems), ("environment", environments)):
             field = self.fields[name]
             assert isinstance(field, forms.ModelChoiceField)
             field.queryset = choices
@@ -68,7 +73,7 @@ def connect(request: PageRequest, slug: str) -> HttpResponse:
         return render(request, "console/set_up/connect.html", context)
     record = integration.in_force.record
     secret = ""
-    form = ConnectForm(request.POST if request.method == "POST" else None, integration=integration, record=record)
+    form = ConnectForm(request, integration=integration, record=record)
     if form.is_valid():
         if resent_forms.is_resent(request):
             messages.info(request, resent_forms.NOTICE)
@@ -82,14 +87,18 @@ def connect(request: PageRequest, slug: str) -> HttpResponse:
             by=by,
         )
     url = (settings.PUBLIC_URL or request.build_absolute_uri("/")).rstrip("/")
+    contract = next((contract for contract in record.contracts if contract.protocol in HTTP), None)
+    addresses = {address.environment: address.url for address in contract.base_urls} if contract else {}
+    environment = form.cleaned_data.get("environment") if form.is_bound else form.initial["environment"]
     context |= {
+        "without_address": environment if contract and environment and not addresses.get(environment.slug) else None,
         "form": form if permissions.may_issue_tokens(by) else None,
-        "snippets": _build_snippets(integration.slug, record, url, secret or "paste the token here"),
+        "snippets": _build_snippets(integration.slug, contract, url, secret or "paste the token here"),
     }
     return render(request, "console/set_up/connect.html", context, status=400 if form.errors else 200)
 
 
-def _build_snippets(slug: str, record: DesignRecord, url: str, secret: str) -> list[Snippet]:
+def _build_snippets(slug: str, contract: Contract | None, url: str, secret: str) -> list[Snippet]:
     shell = [
         f"export REGISTRY_URL={shlex.quote(url)}",
         f"export REGISTRY_TOKEN={shlex.quote(secret)}",
@@ -115,7 +124,7 @@ def _build_snippets(slug: str, record: DesignRecord, url: str, secret: str) -> l
         "const registry = new Registry({ url: process.env.REGISTRY_URL, token: process.env.REGISTRY_TOKEN });",
         f'const integration = await registry.integration("{slug}");',
     ]
-    if name := next((contract.name for contract in record.contracts if contract.protocol in HTTP), None):
+    if contract and (name := contract.name):
         python.append(f'client = integration.http("{name}")  # an httpx.Client')
         java.append(f'var client = integration.http("{name}"); // a java.net.http.HttpClient')
         node.append(f'const client = integration.http("{name}"); // works like fetch')

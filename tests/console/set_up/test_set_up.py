@@ -241,7 +241,7 @@ def test_an_external_user_cannot_take_over_a_system_that_they_cannot_see(catalog
 
 def test_the_connect_page_issues_a_token_that_reads_the_settings(approved, ada, client, django_assert_num_queries):
     browser = browse(ada)
-    with django_assert_num_queries(9):
+    with django_assert_num_queries(10):
         browser.get(CONNECT)
     page = browser.post(CONNECT, {"system": "order-service", "environment": "production", "days": "90"})
     secret = text(page).split("REGISTRY_TOKEN=")[1].split()[0]
@@ -269,6 +269,23 @@ def test_reloading_issues_no_second_token(approved, ada, url, action, prefix):
     assert Token.objects.count() == 1
     browser.post(action, fill_in())
     assert Token.objects.count() == 2
+
+
+@pytest.mark.parametrize(
+    ("requested", "chosen"), [("", "production"), ("staging", "staging"), ("unknown", "production")]
+)
+def test_the_connect_page_keeps_the_environment(approved, ada, requested, chosen):
+    page = browse(ada).get(CONNECT, {"environment": requested})
+    assert f'<option value="{chosen}" selected>' in page.text
+    assert "has no address" not in text(page)
+
+
+def test_the_connect_page_says_where_the_provider_has_no_address(approved, ada):
+    Environment.objects.filter(slug="staging").update(slug="qa", name="QA")
+    browser = browse(ada)
+    issued = browser.post(CONNECT, {"system": "order-service", "environment": "qa", "days": "90"})
+    for page in (browser.get(CONNECT, {"environment": "qa"}), issued):
+        assert "The design has no address for the provider in QA" in text(page)
 
 
 def test_only_administrators_get_a_token_on_the_connect_page(approved, ann):
