@@ -1,14 +1,15 @@
 """Compares the processor time of the main pages with that of a released commit, on the same demo database."""
 
 import argparse
-import json
 import os
-import statistics
 import subprocess
 import sys
-from collections import defaultdict
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from datetime import UTC, datetime
 from pathlib import Path
+from statistics import median
+from subprocess import PIPE
 
 from bench import machine, performance
 from bench.deployment import Deployment, deploy
@@ -40,7 +41,7 @@ MERGED_PAGES = {
 PAGES = {name: (url, [url]) for name, url in SAME_PAGES.items()} | MERGED_PAGES
 # Runs in both checkouts, so it only uses what both have.
 MEASURE = """
-import json, logging, os, statistics, time
+import logging, sys, time
 from django.db import connection
 from django.test import Client
 from registry.models import Integration, Person
@@ -57,21 +58,28 @@ def measure(url):
     assert client.get(url).status_code == 200, url
     return read_clock() - started
 bases = {"draft": find_base("draft"), "review": find_base("in_review")}
-def measure_all(urls):
-    return sum(statistics.median([measure(url.format(**bases)) for _ in range(14)][5:]) for url in urls)
-print(json.dumps({name: measure_all(urls) for name, urls in json.loads(os.environ["PAGES"]).items()}))
+for url in sys.stdin:
+    print(measure(url.strip().format(**bases)), flush=True)
 """
+WARM_UP_ROUNDS = 5
 
 
-def measure(site: Deployment, code: Path) -> dict[str, float]:
-    pages = {name: [url] if code == PROJECT else released_urls for name, (url, released_urls) in PAGES.items()}
-    output = site.run("manage.py", "shell", "--no-imports", "-c", MEASURE, code=code, PAGES=json.dumps(pages))
-    return dict(json.loads(output.splitlines()[-1]))
+@contextmanager
+def start_visitor(site: Deployment, code: Path) -> Iterator[Callable[[str], float]]:
+    """Yield a function that opens a page in this checkout, and returns the processor time."""
+    command = [sys.executable, "manage.py", "shell", "--no-imports", "-c", MEASURE]
+    with subprocess.Popen(command, cwd=code, env=site.environment, stdin=PIPE, stdout=PIPE, text=True) as process:
+
+        def visit(url: str) -> float:
+            assert process.stdout
+            print(url, file=process.stdin, flush=True)
+            return float(process.stdout.readline())
+
+        yield visit
 
 
-def compare(commit: str, rounds: int) -> dict[str, float]:
-    """Return the processor time of each page as a multiple of that in the commit."""
-    ratios = defaultdict(list)
+def compare(commit: str, rounds: int) -> dict[str, tuple[float, float]]:
+    """Return the processor time of each page in seconds, and as a multiple of that in the commit."""
     with deploy() as site:
         released = site.home / "old"
         archive = subprocess.check_output(["git", "archive", "--prefix=old/", commit], cwd=PROJECT)
@@ -80,36 +88,39 @@ def compare(commit: str, rounds: int) -> dict[str, float]:
         site.run("-m", "server", "migrate")
         for code in (released, PROJECT):
             site.run("manage.py", "collectstatic", "--no-input", code=code)
-        for _ in range(rounds):
-            old_seconds, new_seconds = measure(site, released), measure(site, PROJECT)
-            for name in PAGES:
-                ratios[name].append(new_seconds[name] / old_seconds[name])
-    return {name: statistics.median(values) for name, values in ratios.items()}
+        costs = {}
+        with start_visitor(site, released) as visit_old, start_visitor(site, PROJECT) as visit_new:
+            for name, (url, released_urls) in PAGES.items():
+                # The machine's speed changes within seconds, so the two take turns at each request.
+                pairs = [(sum(map(visit_old, released_urls)), visit_new(url)) for _ in range(WARM_UP_ROUNDS + rounds)]
+                del pairs[:WARM_UP_ROUNDS]
+                costs[name] = median(new for _, new in pairs), median(new / old for old, new in pairs)
+    return costs
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--from", dest="commit", default=RELEASED)
-    parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--write", action="store_true", help="write the results to bench/results.md")
+    parser.add_argument("--rounds", type=int, default=41)
+    parser.add_argument("--write", action="store_true", help="write the results to the docs")
     options = parser.parse_args()
-    ratios = compare(options.commit, options.rounds)
-    rows = "\n".join(f"| {name} | {ratio:.2f} |" for name, ratio in ratios.items())
+    costs = compare(options.commit, options.rounds)
+    rows = "\n".join(f"| {name} | {seconds * 1000:.0f} | {ratio:.2f} |" for name, (seconds, ratio) in costs.items())
     text = f"""## Pages against a release
 
 `python -m bench.pages.against_release`, {datetime.now(UTC):%F}, on {machine.describe()}, at a load of \
 {os.getloadavg()[1]:.1f}. Processor time of Python and PostgreSQL for the demo's pages, as a multiple of that at \
-{options.commit}; medians of {options.rounds} rounds in turns.
+{options.commit}; medians of {options.rounds} requests in turns.
 A merged page is compared with the sum of those it replaces.
 
-| page | ratio |
-|---|---:|
+| page | ms | ratio |
+|---|---:|---:|
 {rows}
 """
     print(text)
     if options.write:
-        performance.write("bench.pages.against_release", text, performance.DETAILS)
-    return int(max(ratios.values()) > MAX_RATIO)
+        performance.write("bench.pages.against_release", text)
+    return int(max(ratio for _, ratio in costs.values()) > MAX_RATIO)
 
 
 if __name__ == "__main__":

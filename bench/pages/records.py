@@ -78,7 +78,8 @@ def make_design(number: int, *, systems: int, teams: int) -> Design:
     """
     rng = random.Random(number)  # noqa: S311 - nothing secret
     noun, other_noun = rng.sample(NOUNS, 2)
-    consumer, provider = rng.randrange(systems), rng.randrange(systems)
+    # Unlike `randrange`, this draws as often for any number of systems, so the rest is the same at every size.
+    consumer, provider = int(rng.random() * systems), int(rng.random() * systems)
     parties = [
         {
             "role": role,
