@@ -220,9 +220,9 @@ def test_an_outage_is_the_same_when_the_source_of_its_counts_changes(approved, a
 
 
 @pytest.mark.parametrize("is_reporting", [True, False])
-def test_an_emergency_says_if_no_instance_is_known_to_follow(approved, otto, report, is_reporting):
+def test_an_emergency_says_if_no_instance_is_known_to_follow(approved, oncall, report, is_reporting):
     report(0 if is_reporting else 3, 10)
-    client = browse(otto)
+    client = browse(oncall)
     for action in ("stop-retries", "open-breaker"):
         page = text(client.post(reverse(action, args=[approved.slug]), {"reason": "Down"}, follow=True))
         assert "in Production until" in page
