@@ -24,6 +24,7 @@ from server.launching.processes import (
     NOTE_EVERY_S,
     Running,
     StartError,
+    kill_group,
     read_last_lines,
     stop_all,
     wait_while_alive,
@@ -214,6 +215,7 @@ class Supervisor:
             return
         assert child.process
         if not child.due_at:
+            kill_group(child.process.pid)  # A worker that is killed as it starts leaves its own children behind.
             self.watchdog.forget(child.process.pid)
             wait_s = child.plan_restart(now)
             print_status(

@@ -208,8 +208,7 @@ class Integration(models.Model):
     tag_slugs: list[str]
     """Set by `with_tags`."""
     served: list[dict[str, Any]]
-    """Set by `with_served`: the name and slug of an `environment`, the served `version`, and the `kind` of the release.
-    """
+    """Set by `with_served`: the name and slug of an `environment`, the served `version`, and `is_rolled_back`."""
     reporting: int
     """Set by `with_served`."""
     overridden: datetime | None
