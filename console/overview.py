@@ -76,7 +76,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
         "environment": environment,
         "environments": environments,
         # The exporter escapes its text.
-        "topology": mark_safe(render_topology_svg(live_record, live_state, system_names)),  # noqa: S308
+        "topology": mark_safe(render_topology_svg(live_record, live_state, system_names, team_names)),  # noqa: S308
         "concerns": [*concerns, *_list_design_concerns(integration)],
         "has_reports": bool(breakers or vars(integration)["reporting"]),
         **(history_charts.build_context(request, integration, environment, record) if environment else {}),
@@ -120,10 +120,10 @@ def _list_operating_concerns(
     letter_counts: dict[DeadLetterSource, int],
 ) -> Iterator[Concern]:
     live_url = reverse("live", args=[integration.slug], query={"environment": environment.slug})
-    alerts = Alert.objects.firing().filter(integration=integration).select_related("environment")
-    for alert in alerts[:MAX_ALERTS]:
-        place = f" in {alert.environment.name}" if alert.environment else ""
-        yield Concern("bad", f"Alert{place}: {alert.summary or alert.name}", live_url)
+    alerts = Alert.objects.firing().filter(integration=integration)
+    for name, summary, environment_name in alerts.values_list("name", "summary", "environment__name")[:MAX_ALERTS]:
+        place = f" in {environment_name}" if environment_name else ""
+        yield Concern("bad", f"Alert{place}: {summary or name}", live_url)
     for contract, states in breakers.items():
         open_count, total = _summarize_breakers(states)
         if open_count:

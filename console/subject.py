@@ -20,6 +20,7 @@ from registry.models import (
     find_version,
     to_version,
 )
+from registry.models.accounts.people import select_display_name
 
 TABS = {
     "Overview": ("", {"overview", "monitoring", "observations"}),
@@ -40,9 +41,10 @@ class TabLink(NamedTuple):
 def find(slug: str) -> Integration:
     """Return the integration with its newest revision and the one in force."""
     queryset = (
-        Integration.objects.select_related("current__created_by", "in_force", "owner")
+        Integration.objects.select_related("current__created_by", "in_force")
         .with_tags()
         .with_served()
+        .annotate(owner_name=select_display_name("owner"))
         .annotate(has_sources=Exists(DeadLetterSource.objects.filter(integration=OuterRef("pk"))))
         # Usually both are the same version, whose document is then read only once.
         .defer("in_force__document", "search_text")
