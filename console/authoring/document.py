@@ -36,7 +36,7 @@ def document(request: PageRequest, slug: str) -> HttpResponse:
     record = version.record
     findings = revisions.list_findings(version.revision) if version.state in OPEN_STATES else []
     system_names, team_names = load_names(record)
-    topology = render_topology_svg(record, system_names=system_names)
+    topology = render_topology_svg(record, system_names=system_names, team_names=team_names)
     saga = render_saga_svg(_name_saga_systems(record, system_names))
     context = subject.build_head_context(integration, by=get_user(request), tab="design")
     context |= descriptions.build_list_context(version.revision)

@@ -14,6 +14,7 @@ from django.views.decorators.http import require_http_methods
 
 from console import policy_picture
 from console.authoring import progress
+from console.authoring.document import load_names
 from console.authoring.editor import load_draft, render_no_draft
 from console.comparison import build_comparison
 from console.current_user import get_user
@@ -21,7 +22,7 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.design.record import DesignRecord
 from registry.design.record.findings import Finding, Problem, Severity
-from registry.formats.exporters.topology import render_topology_svg
+from registry.formats.exporters.topology import NO_LIVE_STATE, render_topology_svg
 from registry.models import (
     Integration,
     Review,
@@ -206,7 +207,7 @@ def build_diff_context(
     params = {"from": base.version, "to": name} if base else {"to": name}
     first_version = {
         # The exporter escapes its text.
-        "topology": lambda: mark_safe(render_topology_svg(after)),  # noqa: S308
+        "topology": lambda: mark_safe(render_topology_svg(after, NO_LIVE_STATE, *load_names(after))),  # noqa: S308
         "pictures": lambda: [
             policy_picture.draw(contract) for contract in after.contracts[: policy_picture.MAX_PICTURES]
         ],

@@ -1,4 +1,4 @@
-"""Systems by their names, where a page only has the slugs from design records."""
+"""Systems and teams by their names, where a page only has the slugs from design records."""
 
 import re
 from collections.abc import Iterable
@@ -8,7 +8,7 @@ from django.utils.html import escape, format_html_join
 from django.utils.safestring import SafeString
 
 from console.templatetags.formatting import NOT_STATED
-from registry.models import System
+from registry.models import System, Team
 
 MARKED_SLUG = re.compile(r"<data-system>([^<]*)</data-system>")
 register = template.Library()
@@ -28,3 +28,11 @@ def with_system_names(content: SafeString) -> SafeString:
     return SafeString(
         MARKED_SLUG.sub(lambda match: escape(names[match[1]]) if match[1] in names else match[1], content)
     )
+
+
+@register.filter
+def team_name(slugs: str | list[str], separator: str = ", ") -> str:
+    """Name one or several teams, with one query. A team that isn't in the catalog keeps its slug."""
+    listed = [slugs] if isinstance(slugs, str) else slugs
+    names = dict(Team.objects.filter(slug__in=listed).values_list("slug", "name"))
+    return separator.join(names.get(slug, slug) for slug in listed)

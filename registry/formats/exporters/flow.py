@@ -11,6 +11,7 @@ from registry.design.record.events import Event
 from registry.design.record.policy import CircuitBreaker, Retry
 from registry.design.record.topics import Topic
 
+Names = Mapping[str, str]
 Side = Literal["consumer", "provider"]
 SIDES: tuple[Side, Side] = ("consumer", "provider")
 
@@ -93,26 +94,26 @@ class Flow:
     store: str | None
     store_users: tuple[Service, ...]
     alert: str | None
-    system_names: Mapping[str, str]
+    system_names: Names
     """By slug. A system that isn't among them is shown by its slug."""
 
     def list_services(self, side: Side) -> list[Service]:
         return [service for service in self.services if service.side == side]
 
 
-def build_flow(record: DesignRecord, system_names: Mapping[str, str] | None = None) -> Flow:
+def build_flow(record: DesignRecord, system_names: Names | None = None, team_names: Names | None = None) -> Flow:
     """Derive the flow from a record: what it states, and what its contracts, topics and topology imply."""
-    return _FlowBuilder(record, system_names or {}).build()
+    return _FlowBuilder(record, system_names or {}, team_names or {}).build()
 
 
 class _FlowBuilder:
     """Collects the services while reading a record, so that each system has only one box."""
 
-    def __init__(self, record: DesignRecord, system_names: Mapping[str, str]) -> None:
+    def __init__(self, record: DesignRecord, system_names: Names, team_names: Names) -> None:
         self.record = record
         self.system_names = system_names
         self.services: dict[str, Service] = {}
-        self.teams = {party.system: party.team for party in record.parties}
+        self.teams = {party.system: team_names.get(party.team or "", party.team) for party in record.parties}
         for party in record.parties:
             if party.system:
                 self.get_or_add_service(party.system, party.role or "consumer")

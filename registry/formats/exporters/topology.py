@@ -55,10 +55,13 @@ NO_LIVE_STATE = LiveState({}, {})
 
 
 def render_topology_svg(
-    record: DesignRecord, live_state: LiveState = NO_LIVE_STATE, system_names: Mapping[str, str] | None = None
+    record: DesignRecord,
+    live_state: LiveState = NO_LIVE_STATE,
+    system_names: Mapping[str, str] | None = None,
+    team_names: Mapping[str, str] | None = None,
 ) -> str:
     """Return the diagram as SVG. Its colors come from the classes in diagrams.css."""
-    return _Drawing(build_flow(record, system_names), live_state).svg()
+    return _Drawing(build_flow(record, system_names, team_names), live_state).svg()
 
 
 def write_topology_mermaid(record: DesignRecord) -> str:

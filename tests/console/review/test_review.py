@@ -52,7 +52,7 @@ def test_submit_page_lists_the_required_signers(
     as_: SignInAs, draft: Revision, ann: Person, zoe: Person, django_assert_num_queries: DjangoAssertNumQueries
 ) -> None:
     browser = as_(ann)
-    with django_assert_num_queries(16):
+    with django_assert_num_queries(17):
         page = browser.get(SUBMIT)
     assert page.status_code == 200
     seats = text(page).split("Required signatures ")[1]
@@ -146,7 +146,7 @@ def test_review_page_query_counts(
 ) -> None:
     sign(review, "author", "provider_lead")
     browser = as_(cora)
-    with django_assert_num_queries(32):
+    with django_assert_num_queries(33):
         assert browser.get(REVIEW).status_code == 200
     with django_assert_num_queries(13):
         assert browser.get(build_sign_url("consumer_lead")).status_code == 200

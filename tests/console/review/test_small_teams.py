@@ -8,7 +8,7 @@ import zipfile
 import pytest
 from django.core.management import call_command
 
-from registry.models import Membership, Review, SignOff
+from registry.models import Membership, Review, SignOff, Team
 from registry.services.accounts import tokens
 from registry.services.review import reviews
 from registry.services.set_up import organisation
@@ -63,7 +63,7 @@ def test_the_submit_page_says_that_a_review_cannot_finish(draft, ann, cora, ivy,
     Membership.objects.filter(person=ivy).update(person=cora)
     assert (
         "Consumer team lead, Platform/infra: 2 different people are needed, and only Cora Cole can sign. "
-        "Ask an administrator to name a lead of checkout."
+        "Ask an administrator to name a lead of Checkout."
     ) in text(browse(ann).get(SUBMIT))
 
 
@@ -103,3 +103,13 @@ def test_a_version_approved_alone_says_so_wherever_its_signature_is_shown(draft,
         [sys.executable, next(tmp_path.rglob("check.py"))], capture_output=True, text=True, check=True
     )
     assert MARK in check.stdout
+
+
+def test_a_renamed_team_is_shown_by_its_name(draft, ann, cora):
+    submit(ann, topology={})
+    Team.objects.filter(slug="checkout").update(name="Shop")
+    cora.memberships.all().delete()
+    assert "name a lead of Shop." in text(browse(ann).get(REVIEW))
+    for page in (REVIEW, REVIEW.removesuffix("review/")):
+        content = browse(ann).get(page).content
+        assert b"team Shop" in content and b"team checkout" not in content

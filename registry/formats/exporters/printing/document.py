@@ -17,7 +17,7 @@ from registry.design.record.notes import Note, NoteSection
 from ..base import CannotExport
 from ..markdown import Cover
 from ..saga import render_saga_svg
-from ..topology import render_topology_svg
+from ..topology import NO_LIVE_STATE, render_topology_svg
 from . import pictures
 from .blocks import Block, build_code, build_heading, build_pairs, build_paragraph, build_table, to_cell, under_heading
 from .bodies import BodyWriter
@@ -127,7 +127,8 @@ class _Writer:
 
     def _write_topology(self) -> Iterator[Block]:
         if self.record.contracts or self.record.topics:
-            yield pictures.build_generated_diagram(render_topology_svg(self.record))
+            svg = render_topology_svg(self.record, NO_LIVE_STATE, self.material.system_names, self.material.team_names)
+            yield pictures.build_generated_diagram(svg)
         else:
             yield from self.values.write_part(self.record.topology)
 

@@ -99,7 +99,7 @@ def test_removed_team_and_its_successor_both_sign(approved, ann, ada, paul, tess
     sign_as(review, "provider_lead", tess)
     assert find_waiting(review, paul, tess, second_lead) == ["paul"]
     client.force_login(ann)
-    assert "<strong>payments</strong>, removed by this change: Paul Pratt" in " ".join(
+    assert "<strong>Payments</strong>, removed by this change: Paul Pratt" in " ".join(
         client.get(REVIEW_PAGE).text.split()
     )
     sign_as(review, "provider_lead", paul)
@@ -136,7 +136,7 @@ def test_removed_team_without_a_lead_is_named_and_does_not_block(approved, ann, 
     give_payments_to_treasury()
     assert submit(ann, parties=[CONSUMER, PROVIDER | {"team": "treasury"}]).minimums == ALL_FIVE
     client.force_login(ann)
-    assert "not asked because no lead can sign: payments." in client.get(REVIEW_PAGE).text
+    assert "not asked because no lead can sign: Payments." in client.get(REVIEW_PAGE).text
 
 
 @pytest.mark.parametrize("role_of_team", ["owner", "removed"])
