@@ -6,6 +6,7 @@ from typing import Any
 from allauth.socialaccount.models import SocialAccount
 from django.conf import settings
 from django.contrib import messages
+from django.db import transaction
 from django.db.models import Exists, OuterRef, Prefetch, Q, QuerySet
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
@@ -67,13 +68,20 @@ def invite(request: PageRequest) -> HttpResponse:
 
 def person(request: PageRequest, key: int) -> HttpResponse:
     user = get_object_or_404(_select_manageable_people(request), pk=key)
+    is_invited = user.email and not (user.is_machine or user.is_superuser or people.is_set_up(user))
 
+    @transaction.atomic
     def submit(cleaned: FormData) -> HttpResponse:
         people.change_access(user, people_forms.parse_access(cleaned), by=get_user(request))
-        messages.success(request, f"The access of {user.name} is saved.")
+        if is_invited:
+            people.change_profile(user, name=cleaned["name"], email=cleaned["email"], by=get_user(request))
+            if user.is_active and cleaned["email"] != user.email:
+                messages.success(request, _describe_invitation(cleaned["email"]))
+        messages.success(request, f"The access of {cleaned.get('name', user.name)} is saved.")
         return redirect("people")
 
-    form = functools.partial(people_forms.AccessForm, initial=people_forms.build_initial(people.get_access(user)))
+    form_class = people_forms.InvitedPersonForm if is_invited else people_forms.AccessForm
+    form = functools.partial(form_class, initial=people_forms.build_initial(user))
     return form_pages.handle(request, "console/accounts/person.html", form, submit, lambda: _describe_duties(user))
 
 

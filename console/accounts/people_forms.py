@@ -8,7 +8,7 @@ from django.contrib.auth.models import Group
 from django.utils.text import capfirst
 
 from registry.models import Person, Team
-from registry.services.accounts.people import Access
+from registry.services.accounts.people import Access, get_access
 
 MAX_CHECKBOXES = 60
 ROLES = {
@@ -52,22 +52,20 @@ class AccessForm(forms.Form):
         )
 
 
-class InvitationForm(AccessForm):
+class InvitedPersonForm(AccessForm):
     name = forms.CharField(label="Full name", max_length=150, help_text="Shown on signatures.")
     email = forms.EmailField(label="E-mail address", max_length=254)
-    username = forms.CharField(max_length=150, widget=forms.TextInput(attrs={"autocomplete": "off"}))
     shares_email = forms.BooleanField(
         required=False,
         widget=forms.HiddenInput,
         label="Invite with this address anyway",
         help_text="Accounts that share an address can only sign in with their usernames.",
     )
-    field_order = ("name", "email", "shares_email", "username")
 
     def clean(self) -> None:
-        email = self.cleaned_data.get("email")
+        email = self.cleaned_data.get("email", "")
         holder = Person.objects.filter(email__iexact=email).order_by("-is_active", "pk").first() if email else None
-        if holder is None:
+        if holder is None or email.lower() == self.initial.get("email", "").lower():
             return
         self.fields["shares_email"].widget = forms.CheckboxInput()
         if not self.cleaned_data["shares_email"]:
@@ -75,13 +73,18 @@ class InvitationForm(AccessForm):
             self.add_error("email", f"{holder.name} ({account}) already has this address.")
 
 
+class InvitationForm(InvitedPersonForm):
+    username = forms.CharField(max_length=150, widget=forms.TextInput(attrs={"autocomplete": "off"}))
+
+
 def parse_access(cleaned: dict[str, Any]) -> Access:
     roles, teams, leads = (frozenset(cleaned.get(name, ())) for name in ("roles", "teams", "leads"))
     return Access(roles, teams, leads, cleaned["is_external"])
 
 
-def build_initial(access: Access) -> dict[str, Any]:
-    return {"roles": sorted(access.roles), **access.to_event_data()}
+def build_initial(person: Person) -> dict[str, Any]:
+    access = get_access(person)
+    return {"name": person.name, "email": person.email, "roles": sorted(access.roles), **access.to_event_data()}
 
 
 def _build_checkboxes(label: str, choices: list[tuple[str, str]]) -> forms.Field:

@@ -82,6 +82,10 @@ def change_access(person: Person, access: Access, *, by: Person) -> None:
     record_change(person, before, after, by=by)
 
 
+def is_set_up(person: Person) -> bool:
+    return bool(person.last_login) or person.has_usable_password() or SocialAccount.objects.filter(user=person).exists()
+
+
 @transaction.atomic
 def change_profile(person: Person, *, name: str, email: str, by: Person) -> None:
     """Correct a name or an e-mail address. Once an account is set up only a superuser may, because the name is on its
@@ -91,8 +95,7 @@ def change_profile(person: Person, *, name: str, email: str, by: Person) -> None
     before = {"name": person.get_full_name(), "email": person.email}
     if before == {"name": name, "email": email}:
         return
-    is_set_up = person.last_login or person.has_usable_password() or SocialAccount.objects.filter(user=person).exists()
-    if (is_set_up or person.is_superuser) and not by.is_superuser:
+    if (is_set_up(person) or person.is_superuser) and not by.is_superuser:
         field = "name" if name != before["name"] else "email"
         fix = "Leave the field out, or ask a superuser."
         raise Invalid([Problem(field, "can only be changed by a superuser once the account is set up", fix)])
@@ -107,7 +110,7 @@ def change_profile(person: Person, *, name: str, email: str, by: Person) -> None
     person.save(update_fields=("first_name", "last_name", "email"))
     difference = {"before": before, "after": {"name": name, "email": email}}
     events.record("person.changed", by=by, subject=f"person/{person}", data=difference)
-    if email != before["email"] and person.is_active and not is_set_up:
+    if email != before["email"] and person.is_active and not is_set_up(person):
         _require_reachable(email)
         mails.send_invitation(person, by=by)
 

@@ -138,3 +138,17 @@ def test_people_pages_query_counts_and_search(ada, cora, catalog, django_assert_
         with django_assert_num_queries(queries):
             assert client.get(f"/people/{page}").status_code == 200
     assert list(client.get("/people/", {"q": "CORA\x00 example"}).context["page"].rows) == [cora]
+
+
+def test_a_mistyped_invitation_is_corrected_until_it_is_accepted(client, ada, ann):
+    browser = browse(ada)
+    browser.post("/people/invite/", NINA | {"email": "nina@exmaple.com"})
+    stray_link, page = get_mailed_link(), f"/people/{Person.objects.get(username='nina').pk}/"
+    assert "already has this address" in text(browser.post(page, NINA | {"email": ann.email}))
+    assert "on its way to nina@example.com" in text(browser.post(page, NINA, follow=True))
+    assert browser.post(page, NINA).status_code == 302
+    assert client.get(stray_link).status_code == 410
+    client.post(get_mailed_link(), NEW_PASSWORD_FORM)
+    assert is_signed_in(client)
+    browser.post(page, NINA | {"email": "other@example.com"})
+    assert Person.objects.get(username="nina").email == NINA["email"]
