@@ -130,7 +130,7 @@ def source(request: PageRequest, source: int) -> HttpResponse:
         "clauses": _find_clauses(route, [group.newest for group in page.rows if group.newest]),
         "states": states,
         "counted_up_to": MAX_COUNT,
-        "redrives": letter_source.redrives.select_related("requested_by").order_by("-requested_at", "-pk")[:5],
+        "redrives": letter_source.redrives.listing().with_failure_counts().order_by("-requested_at", "-pk")[:5],
         "may_read": permissions.may_read_messages(by, letter_source.pk),
         "may_keep": permissions.may_manage_sources(by, letter_source.owner),
         "may_redrive": permissions.may_redrive(by),

@@ -70,7 +70,7 @@ def redrive(request: PageRequest, job: int) -> HttpResponse:
 def all_redrives(request: PageRequest) -> HttpResponse:
     """List the redrives that wait for this user first, then the active ones, then the finished ones."""
     by = get_user(request)
-    all_jobs = RedriveJob.objects.listing()
+    all_jobs = RedriveJob.objects.listing().with_failure_counts()
     waiting_for_me = list(all_jobs.waiting_for(by).order_by("requested_at", "pk")[:MAX_ACTIVE])
     active = all_jobs.under_way().exclude(pk__in=[job.pk for job in waiting_for_me])
     context = {

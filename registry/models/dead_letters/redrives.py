@@ -4,7 +4,7 @@ from datetime import datetime
 from typing import Self
 
 from django.db import models
-from django.db.models import Exists, F, Q
+from django.db.models import Count, Exists, F, OuterRef, Q
 
 from ..accounts.people import Person, filter_by_permission
 from ..checks import both_or_neither, set_exactly_when
@@ -25,6 +25,13 @@ class RedriveJobQuerySet(models.QuerySet["RedriveJob"]):
         """Load the related objects that a list displays."""
         related = ("source__integration", "source__team", "source__broker__environment")
         return self.select_related(*related, "requested_by").defer("plan", "source__integration__search_text")
+
+    def with_failure_counts(self) -> Self:
+        """Add the counts that lists show beside the state, named as in a redrive's progress."""
+        items = RedriveItem.objects.filter(job=OuterRef("pk")).values("job").annotate(count=Count("*")).values("count")
+        # With `is_unfit`, the index of failed items applies.
+        came_back = items.filter(came_back=True, is_unfit=False)
+        return self.annotate(came_back=came_back, refused=items.filter(state=RedriveItem.State.REFUSED))
 
     def ended(self) -> Self:
         """Select finished and cancelled redrives."""

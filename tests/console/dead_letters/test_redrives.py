@@ -502,3 +502,15 @@ def test_plan_estimates_hours_and_minutes(source: DeadLetterSource, browse: Brow
         letters.create_letter(source)
     page = open_plan(browse(ops_on_call), build_plan_url(source), rate_per_minute="1")
     assert "About 1 hour 11 minutes: one message, then ten" in " ".join(text(page).split())
+
+
+def test_a_finished_redrive_names_its_failures_wherever_its_state_is_shown(
+    source: DeadLetterSource, browse: Browse, ops_on_call: Person
+) -> None:
+    job, (returned, refused) = create_uncertain_redrive(source, by=ops_on_call)
+    now = timezone.now()
+    job.items.filter(letter=returned).update(state="sent", came_back=True, settled_at=now)
+    job.items.filter(letter=refused).update(state="refused", settled_at=now)
+    RedriveJob.objects.update(state="finished", ended_at=now)
+    for address in (reverse("redrive", args=[job.pk]), reverse("redrives"), reverse("source", args=[source.pk])):
+        assert "Finished: 1 failed again and 1 refused" in text(browse(ops_on_call).get(address))
