@@ -173,7 +173,10 @@ def _build_source_context(request: PageRequest, source: str) -> dict[str, Any]:
 
 
 def _build_adoption_menus(entries: list[Observation]) -> dict[str, Any]:
+    names = {name for entry in entries for name in entry.unknown_names}
     return {
+        # Entries only learn of a system at the next comparison.
+        "adopted_slugs": dict(System.objects.filter(name__in=names).values_list("name", "slug")),
         "nameless_keys": {entry.pk for entry in entries if any(map(is_nameless, entry.unknown_names))},
         "teams": Team.objects.values_list("name", flat=True)[:MAX_TEAMS],
         "criticalities": get_args(Criticality),

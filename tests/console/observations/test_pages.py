@@ -32,7 +32,7 @@ def test_without_telemetry_the_pages_say_not_observed(ann):
 @pytest.mark.parametrize(
     ("path", "query_count", "expected"),
     [
-        ("/problems/?source=undesigned", 12, "Is it payment-service?"),
+        ("/problems/?source=undesigned", 13, "Is it payment-service?"),
         ("/problems/?source=differences", 8, "attempt timeout 2,000 ms, read timeout 2,000 ms"),
         ("/problems/?source=differences&environment=staging", 8, "Nothing matches."),
         ("/observations/names/", 5, "No decisions yet"),
@@ -73,6 +73,9 @@ def test_selected_entries_become_drafts_once(observed, ann, mallory):
     assert "2 of 2 drafted." in text(browse(ann).post("/observations/decide/", selected, follow=True))
     assert "2 of 2 drafted." in text(browse(ann).post("/observations/decide/", selected, follow=True))
     assert Integration.objects.count() == 3
+    page = browse(ann).get("/problems/?source=undesigned")
+    assert b'href="/systems/cron/"' in page.content
+    assert "which system is it" not in text(page) and "Is it" not in text(page)
 
 
 def test_a_missing_answer_is_named_once_and_the_selection_stays(observed, ann):
