@@ -1,5 +1,6 @@
 """Computes what a redrive would do, from the design in force and the stored messages, before anything is sent."""
 
+import json
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
@@ -181,7 +182,7 @@ class Plan:
 
     def to_json(self) -> dict[str, Any]:
         """Return the plan as JSON, as it is stored with the redrive."""
-        plan_json: dict[str, Any] = _to_json(asdict(self))
+        plan_json: dict[str, Any] = json.loads(json.dumps(asdict(self), default=datetime.isoformat))
         return plan_json
 
 
@@ -292,7 +293,7 @@ def estimate_seconds(count: int, rate_per_minute: int) -> int:
 def _list_refusals(
     route: Route, sending: int, total: int, *, from_elsewhere: int, stale: int, has_forbidden: bool
 ) -> list[str]:
-    refusals = [route.refusal] if route.refusal else []
+    refusals = [route.refusal] if route.refusal and (total or route.name) else []
     if not total:
         refusals.append("None of these messages is open.")
     elif total > MAX_LETTERS:
@@ -474,15 +475,3 @@ def _count_overtaken(source: DeadLetterSource, letters: QuerySet[DeadLetter]) ->
         cursor.execute(_OVERTAKEN.format(chosen=letters_sql), [*letter_params, *resolved_params])
         keys, count, examples = cursor.fetchone()
     return Overtaken(keys, count, tuple((examples or [])[:EXAMPLES]))
-
-
-def _to_json(value: Any) -> Any:
-    match value:
-        case datetime():
-            return value.isoformat()
-        case dict():
-            return {name: _to_json(member) for name, member in value.items()}
-        case list() | tuple():
-            return [_to_json(element) for element in value]
-        case _:
-            return value
