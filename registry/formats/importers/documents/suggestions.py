@@ -2,18 +2,20 @@
 
 import itertools
 import re
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
+from dataclasses import replace
 
 from registry.design.quantities import UnclearQuantity
 from registry.design.record import documents, labels
+from registry.design.record.contracts import HTTP
 from registry.design.record.findings import InvalidRecord
 from registry.design.record.policy import LIVE_PARTS
 
 from ..base import Suggestion
 from ..coercion import METHODS, to_url
 from ..report import ImportReport
-from .blocks import Block, Fence, Heading, Pair, Table, to_plain_text
+from .blocks import Block, Fence, Heading, Pair, Table, Text, to_plain_text
 from .implied_values import add_implied_values
 from .phrases import parse_system
 from .synonyms import to_template_label
@@ -31,18 +33,31 @@ _RULES: dict[str, tuple[str, ValueParser]] = {
     **{role: ("parties", single_parser(role, parse_system)) for role in ("consumer", "provider")},
     "base url": ("contract", single_parser("base_urls", lambda url: to_url(url) and [{"url": url}])),
 }
-_LABELS = {"timeout": "total request timeout", "auth": "authentication", "caller": "consumer", "kind": "type"}
+_LABELS = {
+    "timeout": "total request timeout",
+    "auth": "authentication",
+    "caller": "consumer",
+    "kind": "type",
+    "rate limit": "requests per minute",
+}
+_SAFE_RETRY: Values = {
+    "retry_on_statuses": [429],
+    "retry_on_network_errors": False,
+    "strategy": "exponential",
+    "base_delay_ms": 200,
+    "jitter": "full",
+}
 _PAIR = re.compile(r"(?:[-*•] )?([^:：]{1,40})[:：][*_]? ?(.+?)\.?")
 _OPERATION = re.compile(rf"(?i)\b({'|'.join(METHODS)})[ :|]+((?:https?:/)?/[^\s?|)]*?)[.,:;]?(?:[\s?|)]|$)")
 _METHOD_CELL = re.compile(rf"(?i)(?:(?:{'|'.join(METHODS)})[ ,/]*)+")
 _LINE_START = re.compile(r"(?i)(?:[-*•] |\d+\. )?(?:[\w ]{1,30}: )?")
 
 
-def find_suggestions(blocks: Iterable[Block], taken_lines: Collection[int], contract: str) -> tuple[Suggestion, ...]:
+def find_suggestions(blocks: Sequence[Block], taken_lines: Collection[int], contract: str) -> tuple[Suggestion, ...]:
     """Return each value once, with the first line that states it. `contract` is the name of the one to fill."""
     suggestions: dict[str, Suggestion] = {}
     seen_statements: set[str] = set()
-    for line, quotation, statement in itertools.chain.from_iterable(map(_list_statements, blocks)):
+    for line, quotation, statement in _list_all_statements(blocks):
         if len(suggestions) >= MAX_SUGGESTIONS:
             break
         if line in taken_lines or "~~" in quotation or statement in seen_statements:
@@ -55,7 +70,29 @@ def find_suggestions(blocks: Iterable[Block], taken_lines: Collection[int], cont
                 valid_document = documents.dump(documents.parse(document))
                 suggestion = Suggestion(line, quotation, text, valid_document)
                 suggestions.setdefault(suggestion.key, suggestion)
-    return tuple(suggestions.values())
+    return (*suggestions.values(), *_complete_retries(suggestions.values(), contract))[:MAX_SUGGESTIONS]
+
+
+def _complete_retries(suggestions: Collection[Suggestion], contract: str) -> Iterator[Suggestion]:
+    """A number of retries alone can't be submitted. Only a call that was refused is known to be safe to repeat."""
+    stated = [(offer, part) for offer in suggestions for part in documents.parse(offer.document).contracts]
+    count = next((offer for offer, part in stated if part.policy.retry.max_retries), None)
+    has_details = any(_SAFE_RETRY.keys() & documents.dump(part.policy.retry) for _, part in stated)
+    if count and not has_details and any(part.protocol in HTTP for _, part in stated):
+        text = "Not in the file, but retries need it: only on status 429, exponential from 200 ms, full jitter"
+        yield replace(count, text=text, document=_nest("retry", _SAFE_RETRY, contract))
+
+
+def _list_all_statements(blocks: Sequence[Block]) -> Iterator[tuple[int, str, str]]:
+    """A heading such as Purpose is the label of the paragraph below it."""
+    texts = {block.line: block.text for block in blocks if isinstance(block, Text)}
+    for block, following in itertools.zip_longest(blocks, blocks[1:]):
+        yield from _list_statements(block)
+        if isinstance(block, Heading) and isinstance(following, Text):
+            lines = itertools.takewhile(texts.get, itertools.count(following.line))
+            paragraph = to_plain_text(" ".join(texts[line] for line in lines))
+            if _to_label(title := to_plain_text(block.title)) in PAIRS["overview"]:
+                yield following.line, paragraph, f"{title}: {paragraph}"
 
 
 def _list_statements(block: Block) -> Iterator[tuple[int, str, str]]:

@@ -6,7 +6,7 @@ import pytest
 
 from registry.design.record import documents
 from registry.design.rules import check
-from registry.formats.importers import ImportOptions, read
+from registry.formats.importers import ImportOptions, merge, read
 from tests.registry.formats.importers.corpus import read_sample
 
 
@@ -28,6 +28,9 @@ def list_suggestions(text: str) -> list[str]:
         ),
         ("| Consumer | Provider |\n|---|---|\n| shop | yard |", ["Consumer: shop", "Provider: yard"]),
         ("Base URL: <https://qa.example.com>", ["Base URL: https://qa.example.com"]),
+        ("| Fact | Value |\n|---|---|\n| Rate limit | 600 per minute |", ["Requests per minute: 600 per minute"]),
+        ("Rate limit: 600 per minute per user", []),
+        ("## Purpose\n\nLorries book\na dock.\n\nMore.", ["Business purpose: Lorries book a dock"]),
         ("Timeout: 5 s (10 s at night)", []),
         ("Retries: 3 (only if idempotent)", []),
         ("Retries: 3 attempts", []),
@@ -195,3 +198,16 @@ def test_a_title_has_no_markdown(heading: str) -> None:
 def test_an_indented_block_at_the_start_of_a_note_stays_code() -> None:
     imported = read("# Yard\n\n## Layout\n\n    # gates\n      A --> B\n\nText.", "a.md")
     assert imported.document["notes"] == [{"title": "Layout", "text": "````\n# gates\n  A --> B\n````\n\nText."}]
+
+
+def test_a_number_of_retries_comes_with_an_offer_that_completes_it_and_repeats_no_write() -> None:
+    suggestions = read("# Yard\n\n## Facts\n\nRetries: 2\n\n## Calls\n\nPOST /slots\n", "a.md").suggestions
+    document = merge(*(suggestion.document for suggestion in suggestions)).document
+    document["contracts"][0]["idempotent"] = False
+    findings = check(documents.parse(document | {"overview": {"type": "synchronous", "criticality": "high"}}))
+    assert [finding.path.split(".")[-1] for finding in findings if ".retry." in finding.path] == ["attempt_timeout_ms"]
+
+
+@pytest.mark.parametrize("text", ["Retries: 0", "Retries: 2\n\nBackoff: fixed"])
+def test_nothing_is_offered_beside_what_a_document_says_about_retries(text: str) -> None:
+    assert "429" not in str(list_suggestions(f"{text}\n\nGET /slots"))
