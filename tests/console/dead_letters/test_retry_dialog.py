@@ -201,5 +201,5 @@ def test_bindings_match_as_in_rabbitmq(kind, pattern, key, matches):
 def test_going_back_after_a_retry_only_says_that_nothing_is_open(source, valkey, lead):
     send(lead, open_dialog(lead, source))
     sending.drive()
-    page_text = text(open_dialog(lead, source, group=RedriveJob.objects.get().items.first().letter.group_id))
+    page_text = text(open_dialog(lead, source, group=RedriveJob.objects.get().items.all()[0].letter.group_id))
     assert "None of these messages is open." in page_text and "no destination" not in page_text
