@@ -69,10 +69,6 @@ class LetterFilters:
     def state(self) -> str:
         return self.texts["state"]
 
-    @property
-    def has_any(self) -> bool:
-        return any(self.texts.values()) or bool(self.facts or self.selected)
-
     def build_selector(self, source: DeadLetterSource, by: Person) -> Selector:
         """Return the selector for these filters, without the state. Raises Invalid."""
         if self.state and statuses.build_condition(self.state) is None:

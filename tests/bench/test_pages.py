@@ -7,18 +7,14 @@ from django.db import connection, connections
 
 from bench import machine, performance
 from bench.pages import bare, load, measure, records, report, tables, visits
-from registry.access.permissions import GROUPS
 from registry.design.record import documents
 from registry.models import Event, Integration, Release, SearchEntry
 from registry.services.audit import integrity
-from tests import landscape
 
 
 @pytest.fixture
 def few(db: None) -> None:
     """Some of two hundred integrations: those whose pages are opened, and enough others to fill a page of the list."""
-    for name in GROUPS:
-        landscape.get_group(name)
     load.write(load.make_catalog(200), [*range(1, 60), visits.FULL])
     load.add_large()
 

@@ -10,7 +10,6 @@ from django.contrib.sessions.models import Session
 from playwright.sync_api import Browser, Locator, Page, Route, expect
 from pytest_django.live_server_helper import LiveServer
 
-from registry.access.permissions import GROUPS
 from registry.design.record import SECTIONS
 from registry.models import Event, Integration, Revision
 from registry.services.audit import integrity
@@ -26,8 +25,6 @@ EDIT = "/integrations/orders-to-payments/edit"
 @pytest.fixture
 def draft(transactional_db: None) -> Revision:
     """A complete draft, with the two architects ann and ben."""
-    for name in GROUPS:
-        landscape.get_group(name)
     people = {name: landscape.create_person(name, name.title()) for name in ("cora", "paul", "ivy")}
     ada = landscape.create_person("ada", "Ada Adams", group="administrators")
     landscape.create_catalog(by=ada, **people)

@@ -22,15 +22,6 @@ from registry.models import (
     Token,
 )
 
-GROUPS = {
-    "architects": ("write_record",),
-    "lead-architects": ("write_record", "write_any_record"),
-    "auditors": ("audit",),
-    "approvers": ("approve_revision",),
-    "administrators": ("manage_catalog",),
-    "on-call": ("override_settings", "redrive_letters", "reveal_letters"),
-}
-
 
 def has_permission(person: Person, codename: str) -> bool:
     """Whether the user has the permission, directly or through a group."""

@@ -14,6 +14,7 @@ MAX_LONG_DIGITS = 20
 YAML = Bounds(characters=500_000, values=15_000, digits=MAX_DIGITS)
 """These limits keep the time to refuse a text below 0.1 s of CPU time. The largest real record has 60,000 bytes."""
 LONG_YAML = Bounds(characters=2_000_000, values=150_000, digits=MAX_LONG_DIGITS)
+MAX_DEPTH = 60
 
 
 def parse_untrusted(
@@ -21,19 +22,17 @@ def parse_untrusted(
     format: Literal["json", "yaml"] = "json",  # noqa: A002
     *,
     max_bytes: int = 2_000_000,
-    max_depth: int = 60,
     max_digits: int = MAX_DIGITS,
 ) -> Any:
     """Parse `text` into plain data. Raises InvalidRecord with one problem that contains the line and column."""
     if format == "json":
-        return read_json(decode(text, max_bytes), max_depth, max_digits)
-    return read_yaml(decode(text, min(max_bytes, YAML.characters)), max_depth, YAML)
+        return read_json(decode(text, max_bytes), MAX_DEPTH, max_digits)
+    return read_yaml(decode(text, min(max_bytes, YAML.characters)), MAX_DEPTH, YAML)
 
 
 def parse_long_yaml(
     text: str | bytes,
     *,
-    max_depth: int = 60,
     max_bytes: int = LONG_YAML.characters,
     is_one_of_many: bool = False,
     lines: Lines | None = None,
@@ -48,4 +47,4 @@ def parse_long_yaml(
         characters, values = min(characters, 5_000 + 10 * size), min(values, 200 + size // 2)
     if size > LONG_YAML.characters // 2 and max_bytes > LONG_YAML.characters:
         characters, values = 2 * size, size // 5
-    return read_yaml(decode(text, max_bytes), max_depth, Bounds(characters, values, MAX_LONG_DIGITS), lines)
+    return read_yaml(decode(text, max_bytes), MAX_DEPTH, Bounds(characters, values, MAX_LONG_DIGITS), lines)

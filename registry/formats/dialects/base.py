@@ -70,11 +70,6 @@ class Rendering:
     text: str
     losses: tuple[Loss, ...]
 
-    @property
-    def is_refused(self) -> bool:
-        """Whether the library would refuse any of the original values."""
-        return any(loss.severity == Severity.ERROR for loss in self.losses)
-
 
 @dataclass(frozen=True, slots=True)
 class Dialect:

@@ -187,7 +187,7 @@ def test_invalid_dotnet_value_is_an_error_and_replaced_by_the_nearest(
     changes: dict[str, Any], path: str, file: tuple[str, str, Any]
 ) -> None:
     rendering = render_sample("dotnet", {f"contracts.0.policy.{name}": value for name, value in changes.items()})
-    assert rendering.is_refused
+    assert any(loss.severity == "error" for loss in rendering.losses)
     assert get_losses(rendering)[path][1] == Severity.ERROR
     section = parse_yaml(rendering)["Resilience"]["payments-api"]
     assert section[file[0]][file[1]] == file[2]
@@ -196,7 +196,7 @@ def test_invalid_dotnet_value_is_an_error_and_replaced_by_the_nearest(
 def test_dotnet_keeps_valid_delays() -> None:
     waits = {"strategy": "explicit", "delays_ms": [1_000, 1_000, 5_000], "max_retries": 3, "attempt_timeout_ms": 100}
     rendering = render_sample("dotnet", retry_changes(waits))
-    assert not rendering.is_refused
+    assert not any(loss.severity == "error" for loss in rendering.losses)
     assert parse_yaml(rendering)["Resilience"]["payments-api"]["Retry"]["Delay"] == "00:00:01"
 
 

@@ -60,7 +60,7 @@ def test_ip_address_certificate_is_accepted_or_reported_as_unsupported(
         rendering = render_sample(name, with_provider_url(f"https://127.0.0.1:{provider.port}"))
         with PROXIES[name](rendering.text, tmp_path, trusted=authority.file) as proxy:
             assert (proxy.query().status == 200) is is_accepted
-    assert rendering.is_refused is not is_accepted
+    assert any(loss.severity == "error" for loss in rendering.losses) is not is_accepted
 
 
 @pytest.mark.parametrize("name", PROXIES)
