@@ -40,7 +40,9 @@ def apply_action(
         spec, items = find_items(section, text, name)
         if spec is None or items is None or len(items) >= MAX_ITEMS:
             return None
-        return _add(spec, items, name) if verb == "add" else _restore(spec, items, name, item, index)
+        if verb == "add":
+            return _insert_after(spec, items, name, len(items) - 1)
+        return _restore(spec, items, name, item, index)
     list_name, _, step = name.rpartition(".")
     position = parse_number(step)
     spec, items = find_items(section, text, list_name)
@@ -108,13 +110,6 @@ def build_blank_item(part: type[Part]) -> dict[str, Text]:
 
 def _get_first_control(part: type[Part]) -> str:
     return next(spec.name for spec in get_specs(part) if spec.kind not in ("group", "items"))
-
-
-def _add(spec: Spec, items: list[Text], name: str) -> ActionResult:
-    items.append({**build_blank_item(spec.inner), OPEN: "1"})
-    return ActionResult(
-        name, f"{name}.{len(items) - 1}.{_get_first_control(spec.inner)}", f"Added a {spec.inner.TITLE.lower()}."
-    )
 
 
 def _insert_after(spec: Spec, items: list[Text], name: str, index: int) -> ActionResult:

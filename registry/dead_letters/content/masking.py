@@ -350,7 +350,11 @@ def format_header_value(value: Value) -> str:
         return value
     if isinstance(value, bytes):
         return _decode(value)[0]
-    return json.dumps(_to_json_value(value), ensure_ascii=False)
+    return json.dumps(value, ensure_ascii=False, default=_to_json_text)
+
+
+def _to_json_text(value: bytes | datetime) -> str:
+    return _decode(value)[0] if isinstance(value, bytes) else value.isoformat()
 
 
 def decode_if_mostly_text(raw: bytes) -> str:
@@ -396,17 +400,3 @@ def _decode(raw: bytes) -> tuple[str, str]:
         return raw.decode(), "text"
     except UnicodeDecodeError:
         return raw.hex(" "), "bytes"
-
-
-def _to_json_value(value: Any) -> Any:
-    match value:
-        case bytes():
-            return _decode(value)[0]
-        case datetime():
-            return value.isoformat()
-        case dict():
-            return {name: _to_json_value(member) for name, member in value.items()}
-        case list():
-            return [_to_json_value(element) for element in value]
-        case _:
-            return value

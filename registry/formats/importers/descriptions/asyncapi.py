@@ -28,11 +28,10 @@ from ..reading.linking import read_linked_source
 from ..reading.source import Source
 from ..reference.asyncapi import iter_entries
 from .bindings import get_consumer_group, read_channel_facts
-from .environments import guess_environment
 from .interfaces import MessageApiBuilder
 from .messages import Messages, Use
 from .schemas import Schemas
-from .servers import expand_url
+from .servers import Servers, expand_url, read_servers
 
 SOCKET_PROTOCOLS = ("ws", "wss", "http", "https")
 AUTHENTICATIONS = {
@@ -394,24 +393,14 @@ class _AsyncApiReader:
             "definition": {"frames": list(self.frames.values())},
         }
 
-    def _read_base_urls(self, servers: dict[str, dict[str, Any]]) -> Iterator[dict[str, Any]]:
-        used_names: set[str] = set()
+    def _read_base_urls(self, servers: dict[str, dict[str, Any]]) -> Iterator[dict[str, str]]:
+        as_openapi: Servers = []
         for name, server in servers.items():
             host = as_text(server.get("host")) + as_text(server.get("pathname"))
-            address = as_text(server.get("url")) or f"https://{host}"
-            base_url = to_url(re.sub("^ws", "http", address))
-            if base_url is None:
-                self.report.note_left_out(
-                    ("servers", name), "This server has no complete URL: enter the base URLs yourself."
-                )
-                continue
+            url = re.sub("^ws", "http", as_text(server.get("url")) or f"https://{host}")
             description = " ".join(as_text(server.get(field)) for field in ("title", "summary", "description"))
-            base_name, is_named = guess_environment(address, description, name)
-            environment = make_unique(base_name, used_names)
-            target = f"contracts[{self.app}].base_urls[{environment}]"
-            reason = "by description, name and address" if is_named else "as nothing names another environment"
-            self.report.note_guessed(("servers", name), target, f"{environment} is {to_line(base_url)}, {reason}.")
-            yield {"environment": environment, "url": base_url}
+            as_openapi.append((("servers", name), {"url": url, "description": description, "name": name}))
+        return read_servers(as_openapi, f"contracts[{self.app}]", self.report)
 
     def read_authentication(self, servers: dict[str, dict[str, Any]]) -> dict[str, Any]:
         for name, server in servers.items():

@@ -28,7 +28,7 @@ def read_base_urls(
     for (path, server), *_ in operation_servers:
         address = to_line(expand_url(server), 200)
         report.note_left_out(path, f"Some operations are at {address} instead: create a separate contract for them.")
-    yield from _read_servers(main_servers, pointer, report)
+    yield from read_servers(main_servers, pointer, report)
 
 
 def _list_operation_servers(operations: list[Operation]) -> list[Servers]:
@@ -41,7 +41,7 @@ def _list_operation_servers(operations: list[Operation]) -> list[Servers]:
     return list(by_addresses.values())
 
 
-def _read_servers(servers: Servers, pointer: str, report: ImportReport) -> Iterator[dict[str, str]]:
+def read_servers(servers: Servers, pointer: str, report: ImportReport) -> Iterator[dict[str, str]]:
     used_names: set[str] = set()
     for path, server in servers:
         address = to_url(expand_url(server))
