@@ -4,7 +4,6 @@ import hashlib
 import io
 import os
 import sys
-from collections.abc import Callable
 from operator import itemgetter
 from pathlib import Path
 
@@ -28,7 +27,8 @@ def main() -> int:
     try:
         if sys.argv[1:] == ["--history"]:
             return load_demo_history()
-        run_step("Creating tables", lambda: call_quietly("migrate", interactive=False))
+        with step("Creating tables", out=sys.stderr):
+            call_quietly("migrate", interactive=False)
         if settings.APP_DATABASE_URL:
             call_quietly("grant_app_role")
         if wants_demo():
@@ -96,7 +96,8 @@ def prepare_demo() -> None:
 def load_demo_history() -> int:
     from registry.demo.traffic import load_past_traffic
 
-    run_step("Loading the demo's history", load_past_traffic)
+    with step("Loading the demo's history", out=sys.stderr):
+        load_past_traffic()
     (Path(settings.STATE_DIR) / DEMO_HISTORY_MARKER).unlink()
     return 0
 
@@ -120,7 +121,8 @@ def prepare_static_files(*, clear: bool = True) -> None:
     manifest = Path(settings.STATIC_ROOT) / "staticfiles.json"
     if collected.exists() and collected.read_text(encoding="ascii") == fingerprint and manifest.exists():
         return
-    run_step("Collecting static files", lambda: call_quietly("collectstatic", interactive=False, clear=clear))
+    with step("Collecting static files", out=sys.stderr):
+        call_quietly("collectstatic", interactive=False, clear=clear)
     collected.write_text(fingerprint, encoding="ascii")
 
 
@@ -131,11 +133,6 @@ def hash_static_files() -> str:
             state = os.stat(storage.path(name))
             digest.update(f"{name} {state.st_size} {state.st_mtime_ns}\n".encode())
     return digest.hexdigest()
-
-
-def run_step(label: str, action: Callable[[], object]) -> None:
-    with step(label, out=sys.stderr):
-        action()
 
 
 def call_quietly(command: str, **options: bool) -> None:

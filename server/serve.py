@@ -17,7 +17,7 @@ from server.launching.processes import stop_all, wait_while_alive
 from server.launching.programs import lock_folder
 from server.logs import configure_logging
 from server.places import get_state_folder, get_web_socket
-from server.supervise import CannotRun, Child, describe_exit, ignore_signals, require_free_port, stop_on_signals
+from server.supervise import CannotRun, Child, ignore_signals, require_free_port, stop_on_signals
 
 log = logging.getLogger("server.serve")
 
@@ -58,7 +58,10 @@ def serve(folder: Path, *, with_front: bool) -> None:
         wait_until_live(webs, Path(sockets))
         for child in fronts:
             child.start()
-        watch([*webs, *fronts])
+        while True:
+            time.sleep(0.2)
+            for child in (*webs, *fronts):
+                child.restart_if_ended(log.error)
     finally:
         ignore_signals()
         for group in (fronts, webs):
@@ -76,19 +79,6 @@ def wait_until_live(webs: list[Child], base: Path) -> None:
         is_live = partial(web_processes.is_live, web_processes.get_process_socket(base, child.process.pid))
         if not wait_while_alive([child.process], is_live, name="A web process", log=child.log):
             raise CannotRun("A web process did not start. See above.")
-
-
-def watch(children: list[Child]) -> None:
-    while True:
-        time.sleep(0.2)
-        now = time.monotonic()
-        for child in children:
-            if child.process and child.has_ended and not child.due_at:
-                wait_s = child.plan_restart(now)
-                log.error("%s ended (%s); it starts again in %.0f s", child.name, describe_exit(child.process), wait_s)
-            elif child.due_at and now >= child.due_at:
-                child.due_at = 0.0
-                child.start()
 
 
 if __name__ == "__main__":

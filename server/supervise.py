@@ -72,6 +72,7 @@ class Child:
     name: str
     launch: Callable[[], Running]
     log: Path
+    watchdog: Watchdog | None = None
     stop_signal: signal.Signals = signal.SIGTERM
     process: Running | None = None
     due_at: float = 0.0
@@ -81,18 +82,26 @@ class Child:
     def start(self) -> None:
         self.started_at = time.monotonic()
         self.process = self.launch()
+        if self.watchdog:
+            self.watchdog.watch(self.process.pid, self.stop_signal)
 
     @property
     def has_ended(self) -> bool:
         return self.process is not None and self.process.poll() is not None
 
-    def plan_restart(self, now: float) -> float:
-        """Schedule the restart, and return the delay in seconds."""
-        if now - self.started_at > STABLE_AFTER_S:
-            self.wait_s = FIRST_WAIT_S
-        planned, self.wait_s = self.wait_s, min(self.wait_s * 2, MAX_WAIT_S)
-        self.due_at = now + planned
-        return planned
+    def restart_if_ended(self, report: Callable[[str], None]) -> None:
+        now = time.monotonic()
+        if self.due_at and now >= self.due_at:
+            self.due_at = 0.0
+            self.start()
+        elif self.process and self.has_ended and not self.due_at:
+            kill_group(self.process.pid)  # A worker that is killed as it starts leaves its own children behind.
+            if self.watchdog:
+                self.watchdog.forget(self.process.pid)
+            wait_s = FIRST_WAIT_S if now - self.started_at > STABLE_AFTER_S else self.wait_s
+            self.due_at = now + wait_s
+            self.wait_s = min(wait_s * 2, MAX_WAIT_S)
+            report(f"{self.name} ended ({describe_exit(self.process)}); it starts again in {wait_s:.0f} s. {self.log}")
 
 
 @dataclass
@@ -131,16 +140,16 @@ class Supervisor:
         if not os.environ.get("DATABASE_URL"):
             find_postgres_bin()  # installs it at the first start
             postgres = Postgres(home / "postgres", sockets, self.logs / "postgres.log")
-            self.servers.append(Child("PostgreSQL", postgres.start, postgres.log, stop_signal=signal.SIGINT))
+            self.servers.append(Child("PostgreSQL", postgres.start, postgres.log, self.watchdog, signal.SIGINT))
             self.environment |= {"DATABASE_URL": postgres.url, "APP_DATABASE_URL": postgres.app_url}
         if not os.environ.get("REDIS_URL"):
             find_valkey_server()
             valkey = Valkey(self.state / "valkey", sockets, self.logs / "valkey.log")
-            self.servers.append(Child("Valkey", valkey.start, valkey.log))
+            self.servers.append(Child("Valkey", valkey.start, valkey.log, self.watchdog))
             self.environment["REDIS_URL"] = valkey.url
         for child in self.servers:
             with step(f"Starting {child.name}"):
-                self.start_child(child)
+                child.start()
 
     def prepare(self, *options: str) -> str:
         process = subprocess.run(
@@ -174,24 +183,19 @@ class Supervisor:
         with step("Starting the web server"):
             load_shared_code(WEB_MODULES)
             # Start these first, so that users can sign in as soon as possible.
-            self.start_child(web)
-            self.start_child(front)
+            web.start()
+            front.start()
             self.wait_for_web()
         if is_demo and (self.state / DEMO_HISTORY_MARKER).exists():
             print(f"  You can sign in at {self.url} while the demo's history is loaded.", flush=True)
             self.prepare("--history")
         load_shared_code(TASK_MODULES)
         for child in others:
-            self.start_child(child)
+            child.start()
 
     def add_worker(self, name: str, *arguments: str) -> None:
         log = self.logs / f"{name}.log"
-        self.workers.append(Child(name, functools.partial(start_module, name, arguments, log), log))
-
-    def start_child(self, child: Child) -> None:
-        child.start()
-        assert child.process
-        self.watchdog.watch(child.process.pid, child.stop_signal)
+        self.workers.append(Child(name, functools.partial(start_module, name, arguments, log), log, self.watchdog))
 
     def wait_for_web(self) -> None:
         web, front = self.workers[:2]
@@ -205,28 +209,12 @@ class Supervisor:
         """Restart processes that end, in an endless loop."""
         while True:
             for child in (*self.servers, *self.workers):
-                self.restart_if_ended(child)
+                try:
+                    child.restart_if_ended(print_status)
+                except StartError as error:
+                    print_status(str(error))
                 rotate(child.log)
             time.sleep(0.2)
-
-    def restart_if_ended(self, child: Child) -> None:
-        now = time.monotonic()
-        if not child.has_ended:
-            return
-        assert child.process
-        if not child.due_at:
-            kill_group(child.process.pid)  # A worker that is killed as it starts leaves its own children behind.
-            self.watchdog.forget(child.process.pid)
-            wait_s = child.plan_restart(now)
-            print_status(
-                f"{child.name} ended ({describe_exit(child.process)}); it starts again in {wait_s:.0f} s. {child.log}"
-            )
-        elif now >= child.due_at:
-            child.due_at = 0.0
-            try:
-                self.start_child(child)
-            except StartError as error:
-                print_status(str(error))
 
     def stop(self) -> None:
         for group in (self.workers, self.servers):

@@ -6,7 +6,6 @@ Notifications are not sent to Slack, PagerDuty and others, but to this process.
 import json
 import shutil
 import signal
-import socket
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
@@ -19,7 +18,8 @@ from urllib.parse import quote, unquote
 import yaml
 
 from server.launching.embedded import build_server_environment
-from server.launching.processes import find_free_port, spawn, start_until_ready, stop
+from server.launching.processes import Process, find_free_port, spawn, start_until_ready, stop
+from server.supervise import is_responding
 
 INTERVAL = "2s"
 
@@ -73,9 +73,9 @@ def run(
             ("alertmanager", [alertmanager, "--cluster.listen-address="], alerts),
             ("prometheus", [prometheus], metrics),
         ):
-            command += [f"--config.file={folder / name}.yml", f"--web.listen-address=127.0.0.1:{port}"]
+            command.append(f"--config.file={folder / name}.yml")
             command.append(f"--storage.{'tsdb.' if name == 'prometheus' else ''}path={folder / name}")
-            stack.enter_context(_run_process(name, command, port, folder / f"{name}.log"))
+            stack.callback(stop, start_server(command, port, folder / f"{name}.log"), by=signal.SIGTERM)
         yield f"http://127.0.0.1:{metrics}"
 
 
@@ -128,25 +128,16 @@ def _run_receiver(notify: Callable[[Notification], None]) -> Iterator[str]:
         server.shutdown()
 
 
-@contextmanager
-def _run_process(name: str, command: list[str], port: int, log: Path) -> Iterator[None]:
-    process = start_until_ready(
+def start_server(command: list[str], port: int, log: Path) -> Process:
+    """Start Prometheus or Alertmanager, and wait until it is ready."""
+    command = [*command, f"--web.listen-address=127.0.0.1:{port}"]
+    return start_until_ready(
         lambda: spawn(command, log=log, exit_signal=signal.SIGTERM, env=build_server_environment()),
-        lambda: _is_listening(port),
-        name=name.capitalize(),
+        lambda: is_responding(f"http://127.0.0.1:{port}/-/ready"),
+        name=log.stem.capitalize(),
         log=log,
         seconds=60,
     )
-    try:
-        yield
-    finally:
-        stop(process, by=signal.SIGTERM)
-
-
-def _is_listening(port: int) -> bool:
-    with socket.socket() as probe:
-        probe.settimeout(0.5)
-        return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
 def _write(file: Path, content: dict[str, Any]) -> None:

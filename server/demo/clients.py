@@ -17,17 +17,13 @@ from pathlib import Path
 
 from server.config.environment import env
 from server.demo import runtimes
-from server.launching.processes import stop_all, wrap_to_exit_with_parent
+from server.launching.processes import StartError, stop_all, wrap_to_exit_with_parent
 from server.places import PROJECT, PYTHON_SDK
 from server.supervise import ignore_signals, is_responding, stop_on_signals
 
 Process = subprocess.Popen[str]
 OutputQueue = queue.Queue[tuple[str, str]]
 """The lines that the clients print, with their names."""
-
-
-class CannotStart(Exception):
-    """The clients cannot start. The message says why, and what to do."""
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -70,7 +66,7 @@ def main() -> int:
             output: OutputQueue = queue.Queue()
             with run_alerting(options, Path(folder) / "alerting", output):
                 return run(options, token, loyalty, Path(folder), output)
-    except CannotStart as error:
+    except StartError as error:
         print(error, file=sys.stderr)
         return 1
     except KeyboardInterrupt:
@@ -79,7 +75,7 @@ def main() -> int:
 
 def require_registry(url: str) -> None:
     if not is_responding(f"{url}/healthz/live"):
-        raise CannotStart(f"No registry answers at {url}. Start one with make run, or pass --url.")
+        raise StartError(f"No registry answers at {url}. Start one with make run, or pass --url.")
 
 
 @contextlib.contextmanager
@@ -92,13 +88,10 @@ def provide_token(options: argparse.Namespace) -> Iterator[str]:
 
     os.environ.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
     django.setup()
-    from server.demo.tokens import CannotIssue, issue_temporary_token
+    from server.demo.tokens import issue_temporary_token
 
-    try:
-        with issue_temporary_token(options.system, options.environment) as token:
-            yield token
-    except CannotIssue as error:
-        raise CannotStart(f"{error} Make one on the Account page, and pass --token, or REGISTRY_TOKEN=…") from None
+    with issue_temporary_token(options.system, options.environment) as token:
+        yield token
 
 
 @contextlib.contextmanager
@@ -108,13 +101,10 @@ def provide_loyalty_access(options: argparse.Namespace) -> Iterator[tuple[str, s
         yield None
         return
     from registry.demo.access_file import build_url
-    from server.demo.tokens import CannotIssue, issue_temporary_token
+    from server.demo.tokens import issue_temporary_token
 
-    try:
-        with issue_temporary_token("loyalty-service", "production") as token:
-            yield build_url(), token
-    except CannotIssue as error:
-        raise CannotStart(str(error)) from None
+    with issue_temporary_token("loyalty-service", "production") as token:
+        yield build_url(), token
 
 
 @contextlib.contextmanager
@@ -157,7 +147,7 @@ def build_consumer_commands(languages: list[str]) -> dict[str, list[str]]:
         except runtimes.Unavailable as error:
             print(f"No consumer in {language.capitalize()}: {error}", flush=True)
     if not commands:
-        raise CannotStart("None of these languages can be used here.")
+        raise StartError("None of these languages can be used here.")
     return commands
 
 
@@ -236,7 +226,7 @@ def require_provider(process: Process, output: OutputQueue, port: int) -> None:
             last = output.get(timeout=0.2)[1]
         if last == "ready":
             return
-    raise CannotStart(f"The provider cannot listen on port {port}: {last}. Pass --provider-port or --provider.")
+    raise StartError(f"The provider cannot listen on port {port}: {last}. Pass --provider-port or --provider.")
 
 
 def print_introduction(options: argparse.Namespace, *, has_loyalty: bool) -> None:

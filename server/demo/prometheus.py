@@ -10,19 +10,10 @@ from pathlib import Path
 
 from prometheus_client import start_http_server
 
+from server.demo.alerting import start_server
 from server.demo.plain_callers import METRICS
-from server.launching.embedded import build_server_environment
-from server.launching.processes import (
-    Process,
-    StartError,
-    find_free_port,
-    spawn,
-    start_until_ready,
-    stop,
-    wrap_to_exit_with_parent,
-)
+from server.launching.processes import Process, StartError, find_free_port, stop, wrap_to_exit_with_parent
 from server.places import PROJECT, get_servers_folder, get_state_folder
-from server.supervise import is_responding
 
 FOLDER = get_servers_folder().with_name("prometheus")
 WITHOUT = "The demo runs without Prometheus, so no calls are observed."
@@ -58,22 +49,15 @@ class DemoPrometheus:
         home.mkdir(exist_ok=True)
         job = {"job_name": "demo", "static_configs": [{"targets": [f"127.0.0.1:{metrics_server.server_port}"]}]}
         (home / "prometheus.yml").write_text(json.dumps({"global": {"scrape_interval": "5s"}, "scrape_configs": [job]}))
-        address, log = f"127.0.0.1:{find_free_port()}", get_state_folder() / "log" / "prometheus.log"
+        port = find_free_port()
         command = [
             str(FOLDER / "bin" / "prometheus"),
             f"--config.file={home / 'prometheus.yml'}",
             f"--storage.tsdb.path={home / 'data'}",
             "--storage.tsdb.retention.time=1d",
-            f"--web.listen-address={address}",
         ]
-        self.process = start_until_ready(
-            lambda: spawn(command, log=log, exit_signal=signal.SIGTERM, env=build_server_environment()),
-            lambda: is_responding(f"http://{address}/-/ready"),
-            name="Prometheus",
-            log=log,
-            seconds=60,
-        )
-        return f"http://{address}"
+        self.process = start_server(command, port, get_state_folder() / "log" / "prometheus.log")
+        return f"http://127.0.0.1:{port}"
 
 
 def _run_step(*arguments: str) -> None:

@@ -10,13 +10,11 @@ from django.utils import timezone
 from registry.models import Environment, Person, System
 from registry.services.accounts import tokens
 from registry.support.errors import DomainError
+from server.launching.processes import StartError
 
 NAME = "demo-clients"
 VALID_FOR = timedelta(hours=12)
-
-
-class CannotIssue(Exception):
-    """The token cannot be issued. The message says why."""
+FIX = "Make one on the Account page, and pass --token, or REGISTRY_TOKEN=…"
 
 
 @contextlib.contextmanager
@@ -25,7 +23,7 @@ def issue_temporary_token(system: str | None = None, environment: str = "") -> I
     try:
         by = Person.objects.filter(is_superuser=True, is_active=True).order_by("pk").first()
         if by is None:
-            raise CannotIssue("No one here may issue a token.")
+            raise StartError(f"No one here may issue a token. {FIX}")
         expires_at = timezone.now() + VALID_FOR
         if system is not None:
             token, secret = tokens.issue_service(
@@ -38,7 +36,7 @@ def issue_temporary_token(system: str | None = None, environment: str = "") -> I
         else:
             token, secret = tokens.issue_personal(name=NAME, person=by, by=by, expires_at=expires_at)
     except (DatabaseError, System.DoesNotExist, Environment.DoesNotExist, DomainError) as error:
-        raise CannotIssue(f"No token can be issued here: {error}") from None
+        raise StartError(f"No token can be issued here: {error} {FIX}") from None
     try:
         yield secret
     finally:

@@ -1,7 +1,6 @@
 """The state shared by all connections of this process: the snapshot, its feed, waiting clients and counters."""
 
 import asyncio
-import logging
 import random
 import time
 from collections import Counter
@@ -16,8 +15,6 @@ from registry.delivery.snapshot import Change, Scope, Snapshot
 from registry.delivery.wire import NOT_MODIFIED, OK, PreparedResponse, encode_chunk
 from server.front.large_responses import LargeResponses
 from server.front.report_writer import ReportWriter
-
-log = logging.getLogger(__name__)
 
 HEARTBEAT_EVERY_S = 15
 SWEEP_EVERY_S = 5

@@ -6,6 +6,7 @@ import pytest
 
 from registry.models import Person, Token
 from server.demo import clients
+from server.launching.processes import StartError
 
 
 @pytest.mark.usefixtures("catalog")
@@ -13,6 +14,6 @@ from server.demo import clients
 def test_an_empty_or_unknown_system_gets_no_token(ann: Person, system: str) -> None:
     Person.objects.filter(pk=ann.pk).update(is_superuser=True)
     options = Namespace(token=None, system=system, environment="local")
-    with pytest.raises(clients.CannotStart, match="No token can be issued here"), clients.provide_token(options):
+    with pytest.raises(StartError, match="No token can be issued here"), clients.provide_token(options):
         pass
     assert not Token.objects.exists()
