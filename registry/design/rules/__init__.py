@@ -1,7 +1,5 @@
 """The rules for design records. A rule is a small function, and its docstring is its help page."""
 
-from collections.abc import Iterable
-
 from ..record.findings import Finding, Severity
 from . import (  # each import puts its rules on the list
     availability,
@@ -27,9 +25,3 @@ from .base import RULES, Catalog, Place, Rule, check, sort_findings
 from .facts import Call, Event, Facts, Numbers, Owner, Topic, collect_facts
 from .impact import Impact, assess_impact
 from .landscape import CROSS_RULES, Landscape
-
-
-def count_by_severity(findings: Iterable[Finding]) -> dict[Severity, int]:
-    """Return the counts with the worst severity first."""
-    severities = [finding.severity for finding in findings]
-    return {severity: severities.count(severity) for severity in Severity}

@@ -7,7 +7,7 @@ import yaml
 from registry.design.record.findings import Severity
 
 from .base import Address, Contract, Dialect, make_writer, parse_address
-from .nginx import VERIFY_DEPTH, get_idle_timeout, require_host_name
+from .nginx import VERIFY_DEPTH, require_host_name, take_timeouts
 
 MAX_SECONDS = 65_535
 """The maximum interval between two health checks, in seconds."""
@@ -62,16 +62,7 @@ def _build_retries(contract: Contract) -> dict[str, Any]:
 
 
 def _build_timeouts(contract: Contract) -> dict[str, Any]:
-    timeouts = {}
-    if connect := contract.take("timeouts.connect_ms"):
-        timeouts["connect_timeout"] = connect
-    contract.note_default("timeouts.connect_ms", "Waits 60 s for a connection.", Severity.HINT)
-    if idle_ms := get_idle_timeout(contract):
-        timeouts |= {"read_timeout": idle_ms, "write_timeout": idle_ms}
-    else:
-        contract.note_default("timeouts.read_ms", "Ends a call after 60 s without data.", Severity.HINT)
-    contract.lose("timeouts.read_ms", "Applies to pauses between reads, not only to the first byte.", Severity.HINT)
-    contract.lose("retry.attempt_timeout_ms", "An attempt can continue as long as data arrives.")
+    timeouts = take_timeouts(contract, ("connect_timeout", "read_timeout", "write_timeout"))
     contract.lose("timeouts.total_ms", "No timeout for all attempts together.")
     return timeouts
 

@@ -132,20 +132,20 @@ def _render_retries(contract: Contract) -> list[str]:
 
 
 def _render_timeouts(contract: Contract) -> list[str]:
-    lines = []
-    if connect := contract.take("timeouts.connect_ms"):
-        lines.append(f"proxy_connect_timeout {units.format_simple(connect)};")
+    timeouts = take_timeouts(contract, ("connect", "read", "send"))
+    return [f"proxy_{name}_timeout {units.format_simple(milliseconds)};" for name, milliseconds in timeouts.items()]
+
+
+def take_timeouts(contract: Contract, names: tuple[str, str, str]) -> dict[str, int]:
+    """Return those of nginx's timeouts for connecting, reading and sending that the design sets, under these names."""
+    connect_ms = contract.take("timeouts.connect_ms")
+    idle_ms = get_idle_timeout(contract)
     contract.note_default("timeouts.connect_ms", "Waits 60 s for a connection.", Severity.HINT)
-    if idle_ms := get_idle_timeout(contract):
-        lines += [
-            f"proxy_read_timeout {units.format_simple(idle_ms)};",
-            f"proxy_send_timeout {units.format_simple(idle_ms)};",
-        ]
-    else:
+    if not idle_ms:
         contract.note_default("timeouts.read_ms", "Ends a call after 60 s without data.", Severity.HINT)
     contract.lose("timeouts.read_ms", "Applies to pauses between reads, not only to the first byte.", Severity.HINT)
     contract.lose("retry.attempt_timeout_ms", "An attempt can continue as long as data arrives.")
-    return lines
+    return {name: limit for name, limit in zip(names, (connect_ms, idle_ms, idle_ms), strict=True) if limit}
 
 
 def get_idle_timeout(contract: Contract) -> int | None:

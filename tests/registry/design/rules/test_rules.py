@@ -4,8 +4,7 @@ import pytest
 from hypothesis import given
 
 from registry.design.record import SECTIONS, DesignRecord, documents, pointers
-from registry.design.record.findings import Finding, Severity
-from registry.design.rules import RULES, Catalog, check, count_by_severity
+from registry.design.rules import RULES, Catalog, check
 from tests.strategies import records
 
 from .sample import CATALOG, SAMPLE
@@ -36,11 +35,6 @@ def test_every_rule_is_explained(rule: object) -> None:
     assert "\n\n" in entry.help
     assert "\n" not in entry.help.replace("\n\n", "")
     assert 5 < len(entry.title) < 90
-
-
-def test_findings_are_counted_by_severity() -> None:
-    errors = [Finding("a", Severity.ERROR, "", "", ""), Finding("b", Severity.ERROR, "", "", "")]
-    assert count_by_severity(errors) == {Severity.ERROR: 2, Severity.WARNING: 0, Severity.HINT: 0}
 
 
 def test_catalog_rules_run_only_with_a_catalog() -> None:
