@@ -229,9 +229,9 @@ def test_kill_9_leaves_no_process_without_kernel_support(
     shared_registry.kill_remaining()
     for tool in ("unshare", "true"):
         (tmp_path / tool).symlink_to(Path("/usr/bin") / tool)
-    monkeypatch.setenv("PATH", str(tmp_path))
     if not shared_registry.state.exists():
         shared_registry.create_tables()
+    monkeypatch.setenv("PATH", str(tmp_path))
     shared_registry.start()
 
     os.kill(shared_registry.pid, signal.SIGKILL)
