@@ -56,10 +56,10 @@ class Deployment:
     def run(self, *arguments: str, code: Path = PROJECT, **extra_env: str) -> str:
         """Run Python as the owner of the tables, and return its output."""
         owner = self.environment | {"DATABASE_URL": self.postgres.url, "APP_DATABASE_URL": self.postgres.app_url}
-        return subprocess.check_output([sys.executable, *arguments], cwd=code, env=owner | extra_env, text=True)
+        return subprocess.check_output([find_python(code), *arguments], cwd=code, env=owner | extra_env, text=True)
 
     def start(self, *module: str, code: Path = PROJECT, **extra_env: str) -> Process:
-        command, log = [sys.executable, "-m", *module], self.home / "registry.log"
+        command, log = [find_python(code), "-m", *module], self.home / "registry.log"
         process = spawn(command, log=log, exit_signal=signal.SIGTERM, env=self.environment | extra_env, cwd=code)
         self.stack.callback(end, process)
         return process
@@ -89,6 +89,12 @@ def deploy() -> Iterator[Deployment]:
         environment |= {"PATH": os.environ["PATH"], "MODE": "production", "HTTPS": "0", "ALLOWED_HOSTS": "127.0.0.1"}
         environment |= {"DATABASE_URL": postgres.app_url, "REDIS_URL": valkey.url, "STATE_DIR": folder}
         yield Deployment(home, postgres, environment, stack, valkey)
+
+
+def find_python(code: Path) -> str:
+    """Return the Python of this checkout, if it has its own packages."""
+    python = code / ".venv" / "bin" / "python"
+    return str(python) if python.exists() else sys.executable
 
 
 def end(process: Process) -> None:

@@ -17,9 +17,10 @@ from pathlib import Path
 from urllib.request import ProxyHandler, Request, build_opener
 
 from bench import machine, performance
-from bench.deployment import INTEGRATION, Deployment, Headers, call, deploy, end, wait_for
+from bench.deployment import INTEGRATION, Deployment, Headers, call, deploy, end, find_python, wait_for
 from bench.processes import measure_megabytes, measure_seconds
 from server.launching.processes import Process, find_free_port, spawn
+from server.launching.programs import ensure_programs, ensure_prometheus
 from server.places import PROJECT, VENV
 
 RELEASED = "307f565"
@@ -28,15 +29,20 @@ SETTLES_WITHIN_S = 25
 BASE = "/integrations/orders-to-payments"
 PAGES = ("/", "/integrations/", f"{BASE}/", f"{BASE}/design/", f"{BASE}/live/", "/landscape/", "/dead-letters/")
 EXPORTS = ("markdown", "docx", "pdf")
+INSTALL = "from server import bootstrap; bootstrap.install('embedded')"
 VISITS = 100
 Figures = dict[str, float]
 
 
 def check_out(commit: str, folder: Path) -> Path:
-    """Return a checkout with this one's packages and servers. As after a download, nothing is compiled yet."""
+    """Return a checkout with its own packages and this one's servers. As after a download, nothing is compiled yet."""
     folder.mkdir()
     subprocess.run(["tar", "x"], input=subprocess.check_output(["git", "archive", commit]), cwd=folder, check=True)
-    shutil.copytree(VENV, folder / ".venv", symlinks=True, ignore=shutil.ignore_patterns("__pycache__"))
+    subprocess.run([sys.executable, "-c", INSTALL], cwd=folder, stdout=sys.stderr, check=True)
+    servers = ensure_programs().parent
+    ensure_prometheus(VENV / "prometheus")
+    shutil.copytree(servers, folder / ".venv" / "servers", symlinks=True)
+    shutil.copytree(VENV / "prometheus", folder / ".venv" / "prometheus", symlinks=True)
     return folder
 
 
@@ -44,7 +50,7 @@ def check_out(commit: str, folder: Path) -> Path:
 def run_demo(code: Path) -> Iterator[Process]:
     """Run what `make run` runs after the downloads, and wait for the sign-in page."""
     port = find_free_port()
-    command = [str(code / ".venv" / "bin" / "python"), "-m", "server.supervise"]
+    command = [find_python(code), "-m", "server.supervise"]
     environment = {"PATH": os.environ["PATH"], "PORT": str(port)}
     supervisor = spawn(command, log=code / "demo.log", exit_signal=signal.SIGTERM, env=environment, cwd=code)
     try:
