@@ -11,7 +11,7 @@ from registry.models import IndexedEvent, IndexedTopic, Integration, Revision, p
 
 FAR_PAGE = 400
 PAGE_SIZE = 50
-FULL, IN_REVIEW, WITH_DRAFT = 45, 378, 216
+FULL, IN_REVIEW, WITH_DRAFT = 45, 198, 216
 """Numbers of integrations with a complete document: one in force, one in review, and one with a draft of 1.1 (see
 bench.pages.load). All make calls, so that the checks across integrations run.
 """
