@@ -15,7 +15,7 @@ from registry.services.audit import integrity
 @pytest.fixture
 def few(db: None) -> None:
     """Some of two hundred integrations: those whose pages are opened, and enough others to fill a page of the list."""
-    load.write(load.make_catalog(200), [*range(1, 60), visits.FULL])
+    load.write(load.make_catalog(200), sorted({*range(1, 60), visits.FULL, visits.IN_REVIEW, visits.WITH_DRAFT}))
     load.add_large()
 
 
