@@ -126,7 +126,7 @@ def _build_event_url() -> str:
 
 
 def _get_newest_hash() -> str:
-    ordinary = Revision.objects.exclude(integration__slug=records.LARGE)
+    ordinary = Revision.objects.filter(state=Revision.State.APPROVED).exclude(integration__slug=records.LARGE)
     return ordinary.order_by("-pk").values_list("content_hash", flat=True)[0]
 
 
