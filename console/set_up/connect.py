@@ -46,7 +46,8 @@ class ConnectForm(forms.Form):
         served = Release.objects.filter(integration=integration).values("environment")
         environments = Environment.objects.filter(pk__in=served)
         # A client can only call in an environment in which the provider has an address.
-        addressed = {address.environment for contract in record.contracts for address in contract.base_urls}
+        addresses = [address for contract in record.contracts for address in contract.base_urls]
+        addressed = {address.environment for address in addresses if address.url}
         requested = request.GET.get("environment")
         environment = min(
             environments, key=lambda row: (row.slug != requested, row.slug not in addressed, row.distance), default=None
