@@ -31,6 +31,10 @@ def build_kind_field(broker: Broker, kinds: tuple[str, ...]) -> forms.Field | No
     return None
 
 
+def read_line(posted: QueryDict, name: str) -> str:
+    return " ".join(posted.get(name, "").split())
+
+
 def _build_code_field(label: str, help_text: str = "", *, max_length: int = 300) -> forms.CharField:
     widget = forms.TextInput(attrs={"autocomplete": "off", "spellcheck": "false"})
     return forms.CharField(required=False, max_length=max_length, label=label, help_text=help_text, widget=widget)
@@ -143,19 +147,6 @@ class SourceSettingsForm(forms.Form):
     def rare_fields(self) -> list[forms.BoundField]:
         return [field for field in self if field.name in RARE_FIELDS]
 
-    @staticmethod
-    def build_initial(source: DeadLetterSource) -> dict[str, Any]:
-        names = (
-            "retention_days",
-            "max_redrives",
-            "returns_within_seconds",
-            "unknown_policy",
-            "partitioner",
-            "is_active",
-        )
-        lines = {name: "\n".join(getattr(source, name)) for name in LIST_FIELDS}
-        return {name: getattr(source, name) for name in names} | lines
-
     def to_arguments(self) -> dict[str, Any]:
         """Return the values as the service expects them."""
         cleaned = self.cleaned_data
@@ -175,7 +166,8 @@ class EditSourceForm(SourceSettingsForm):
     )
 
     def __init__(self, posted: QueryDict | None, *, source: DeadLetterSource) -> None:
-        super().__init__(posted, initial=self.build_initial(source))
+        initial = {name: getattr(source, name) for name in self.declared_fields}
+        super().__init__(posted, initial=initial | {name: "\n".join(initial[name]) for name in LIST_FIELDS})
         self.source = source
         if not BROKERS[source.broker.kind].has_partitions:
             del self.fields["partitioner"]

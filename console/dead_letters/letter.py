@@ -17,7 +17,7 @@ from console import visible_text
 from console.current_user import get_user
 from console.dead_letters import causes, edit_diffs, letter_history
 from console.dead_letters.edit_diffs import EditDisplay
-from console.dead_letters.letters import ACTIONS
+from console.dead_letters.letters import ACTIONS, find_clauses
 from console.error_pages import get_status, list_problems, render_error
 from console.numbers import parse_number
 from console.requests import PageRequest
@@ -27,7 +27,7 @@ from registry.dead_letters.content import contents
 from registry.dead_letters.content.hidden_values import HiddenValues
 from registry.dead_letters.content.masking import MAX_SHOWN_LENGTH, MaskedHeader
 from registry.dead_letters.edits import EditedMeanwhile, EditStart
-from registry.dead_letters.redrives.route import Clause, load_route
+from registry.dead_letters.redrives.route import load_route
 from registry.models import DeadLetter, Person
 from registry.services.validation import normalize_like_browser
 from registry.support.errors import DomainError
@@ -204,11 +204,12 @@ def _build_context(dead_letter: DeadLetter, by: Person) -> dict[str, Any]:
     content = contents.get_masked_content(dead_letter, by=by)
     integration = dead_letter.source.integration
     design = integration.in_force if integration else None
+    route = load_route(dead_letter.source, dead_letter.destination)
     attempts = dead_letter.redrive_attempts.select_related("item__job__requested_by").defer("item__job__plan")
     return {
         "letter": dead_letter,
         "source": dead_letter.source,
-        "clause": _find_clause(dead_letter),
+        "clause": find_clauses(route, [dead_letter.pk]).get(dead_letter.pk),
         "content": content,
         "meaning": failure_headers.explain_reason(content.failure.reason),
         "headers": [causes.build_row(header) for header in content.headers],
@@ -295,10 +296,3 @@ def _parse_headers(posted: QueryDict) -> list[tuple[str, str]]:
     """Return the typed headers without removed and empty ones."""
     left_out = posted.getlist("leave")
     return [row for index, row in enumerate(_parse_rows(posted)) if any(row) and str(index) not in left_out]
-
-
-def _find_clause(dead_letter: DeadLetter) -> Clause | None:
-    """Return the clause of the design in force that advises against a redrive, if there is one."""
-    route = load_route(dead_letter.source, dead_letter.destination)
-    annotated: Any = DeadLetter.objects.filter(pk=dead_letter.pk).annotate(**route.build_failure_annotations())
-    return route.find_forbidding_clause(*annotated.values_list("failed_status", "failed_code").get())

@@ -127,7 +127,7 @@ def source(request: PageRequest, source: int) -> HttpResponse:
             for key, trend in trends.load_group_trends(row.pk for row in page.rows).items()
         },
         "silence": route.no_clause_reason,
-        "clauses": _find_clauses(route, [group.newest for group in page.rows if group.newest]),
+        "clauses": find_clauses(route, [group.newest for group in page.rows if group.newest]),
         "states": states,
         "counted_up_to": MAX_COUNT,
         "redrives": letter_source.redrives.listing().with_failure_counts().order_by("-requested_at", "-pk")[:5],
@@ -220,7 +220,7 @@ def get_readable_source(source: int, by: Person) -> DeadLetterSource:
     return letter_source
 
 
-def _find_clauses(route: Route, keys: list[int]) -> dict[int, Clause]:
+def find_clauses(route: Route, keys: list[int]) -> dict[int, Clause]:
     """Return the clauses of the design in force about the errors of these messages, where there are any."""
     letters: Any = DeadLetter.objects.filter(pk__in=keys)
     failed = letters.annotate(**route.build_failure_annotations())

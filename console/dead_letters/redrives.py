@@ -14,6 +14,7 @@ from django.views.decorators.http import require_http_methods
 
 from console.current_user import get_user
 from console.dead_letters import redrive_progress
+from console.dead_letters.forms import read_line
 from console.error_pages import describe_error, get_status
 from console.listings import read_cursor
 from console.numbers import parse_number
@@ -166,15 +167,10 @@ def _build_error_context(error: DomainError, posted: QueryDict, status_context: 
     }
 
 
-def _collapse_whitespace(text: str) -> str:
-    """Join text from a multi-line field into one line."""
-    return " ".join(text.split())
-
-
 def _apply_action(job: RedriveJob, by: Person, posted: QueryDict) -> str:
     """Apply the requested action and describe its result. Raises DomainError."""
     action = posted.get("act", "")
-    note = _collapse_whitespace(posted.get("note", ""))
+    note = read_line(posted, "note")
     if action in SETTLE_ACTIONS:
         return _settle(job, by, action, posted.get("letter", ""), note)
     if action in SETTLE_ALL_ACTIONS:

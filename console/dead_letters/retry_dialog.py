@@ -11,6 +11,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
 from console.current_user import get_user
+from console.dead_letters.forms import read_line
 from console.dead_letters.letter_filters import LABELS, LetterFilters, describe_value
 from console.error_pages import get_status, list_problems
 from console.numbers import parse_number
@@ -47,7 +48,7 @@ def retry(request: PageRequest, source: int) -> HttpResponse:
     _answer(questions, posted, may_accept=may_accept)
     choices = proposals.preview(letter_source, questions, by=by)
     rate = parse_number(posted.get("rate_per_minute", "").strip())
-    options: dict[str, Any] = {"sends_forbidden": bool(_read_text(posted, "override_reason")), "rate_per_minute": rate}
+    options: dict[str, Any] = {"sends_forbidden": bool(read_line(posted, "override_reason")), "rate_per_minute": rate}
     plans = make_plans(letter_source, selector, by=by, choices=choices, asks_broker=True, **options)
     ready_plans = [plan for plan in plans if plan.is_ready]
     sending = sum(plan.sending for plan in ready_plans)
@@ -136,22 +137,18 @@ def _start(
     return jobs.create_draft(
         source,
         selector,
-        reason=_read_text(posted, "reason") or ("" if plans[0].needs_second else NO_REASON),
+        reason=read_line(posted, "reason") or ("" if plans[0].needs_second else NO_REASON),
         destination=topics[0],
         further_destinations=topics[1:],
         choices=proposals.accept(source, answered, by=by),
         idempotency_key=posted.get("idempotency_key", ""),
         rate_per_minute=(parse_number(rate_text) or 0) if rate_text else None,
-        override_reason=_read_text(posted, "override_reason"),
+        override_reason=read_line(posted, "override_reason"),
         stop_percent=parse_number(posted.get("stop_percent", "10")) or 0,
         asks_broker=True,
         starts=True,
         by=by,
     )
-
-
-def _read_text(posted: QueryDict, name: str) -> str:
-    return " ".join(posted.get(name, "").split())
 
 
 def _describe_selection(source: DeadLetterSource, selector: Selector) -> list[tuple[str, str]]:
