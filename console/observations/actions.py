@@ -42,29 +42,31 @@ def decide(request: PageRequest) -> HttpResponse:
     """Draft or ignore one entry without a design, or all selected ones."""
     permissions.require_observation_editor(get_user(request))
     action = "ignore" if "ignore" in request.POST else "draft"
-    keys = (
+    posted_keys = (
         [request.POST[action]]
         if request.POST.get(action)
         else request.POST.getlist("listed" if "all" in request.POST else "selected")
     )
+    keys = {key for text in posted_keys if (key := parse_number(text))}
     if len(keys) > MAX_AT_ONCE:
         raise Conflict(f"At most {MAX_AT_ONCE} entries can be handled at once.", "Select fewer.")
-    undesigned = Observation.objects.current().filter(state=Observation.State.UNDESIGNED)
-    entries = undesigned.filter(pk__in=[key for key in keys if parse_number(key)])
-    # The same calls may be listed for several environments.
-    by_pair = {(entry.consumer, entry.provider): entry for entry in entries.order_by("-calls_per_minute")}
-    if not by_pair:
-        messages.warning(request, "These calls are no longer listed." if keys else "Select at least one entry.")
-    elif action == "draft":
-        return _start_designs(request, list(by_pair.values()))
-    else:
-        for consumer, provider in by_pair:
-            name_rules.ignore(consumer, provider, by=get_user(request))
-        messages.success(request, f"{format_count(len(by_pair), 'pair')} ignored. You can undo this under Names.")
+    entries, unlisted_count = adopting.find_selected(keys)
+    if unlisted_count:
+        messages.warning(
+            request, f"The list has changed: {unlisted_count} of {len(keys)} selected are no longer in it."
+        )
+    if not keys:
+        messages.warning(request, "Select at least one entry.")
+    elif entries and action == "draft":
+        return _start_designs(request, entries, total=len(entries) + unlisted_count)
+    elif entries:
+        for entry in entries:
+            name_rules.ignore(entry.consumer, entry.provider, by=get_user(request))
+        messages.success(request, f"{format_count(len(entries), 'pair')} ignored. You can undo this under Names.")
     return _redirect_to_list()
 
 
-def _start_designs(request: PageRequest, entries: list[Observation]) -> HttpResponse:
+def _start_designs(request: PageRequest, entries: list[Observation], *, total: int) -> HttpResponse:
     by, posted = get_user(request), request.POST
     texts = {
         name: posted.get(name, "").strip()
@@ -72,22 +74,26 @@ def _start_designs(request: PageRequest, entries: list[Observation]) -> HttpResp
     }
     texts["provider_team"] = texts["provider_team"] or texts["consumer_team"]
     answers = adopting.Answers(**texts, is_external="is_external" in posted)
-    drafted, errors = [], {}
+    drafted, errors, all_additions = [], {}, []
     for entry in entries:
         try:
-            drafted.append(adopting.start_design(entry, answers, by=by))
+            integration, additions = adopting.start_design(entry, answers, by=by)
+            drafted.append(integration)
+            all_additions += additions
             if "submit" in posted:
-                adopting.submit(drafted[-1], by=by)
+                adopting.submit(integration, by=by)
         except DomainError as error:
             errors[entry] = error
     _warn_about(request, errors)
-    if len(drafted) == len(entries) == 1 and "submit" not in posted:
+    if all_additions:
+        messages.info(request, f"Added to the catalog: {', '.join(all_additions)}.")
+    if len(drafted) == total == 1 and "submit" not in posted:
         messages.success(request, "The draft has what was observed. Add what else you know.")
         return redirect("edit", drafted[0].slug, "overview")
     if "submit" in posted and (submitted_count := len(entries) - len(errors)):
-        messages.success(request, f"{submitted_count} of {len(entries)} in review. Sign them from your inbox.")
+        messages.success(request, f"{submitted_count} of {total} in review. Sign them from your inbox.")
     elif drafted:
-        messages.success(request, f"{len(drafted)} of {len(entries)} drafted.")
+        messages.success(request, f"{len(drafted)} of {total} drafted.")
     typed = {**texts, "selected": [entry.pk for entry in errors]} if errors else {}
     return redirect(reverse("problems", query={"source": "undesigned", **typed}))
 

@@ -1,5 +1,6 @@
 """Turns calls without a design into drafts, which state only what was observed or typed."""
 
+from collections.abc import Collection
 from dataclasses import dataclass
 from typing import Any
 
@@ -31,16 +32,32 @@ class Answers:
     purpose: str = ""
 
 
+def find_selected(keys: Collection[int]) -> tuple[list[Observation], int]:
+    """Return one listed entry for each selected pair of systems, and how many selected entries are no longer listed."""
+    selected = Observation.objects.filter(pk__in=keys, state=Observation.State.UNDESIGNED).order_by("-calls_per_minute")
+    entries = [entry for row in selected if (entry := _find_successor(row) if row.ended_at else row)]
+    # The same calls may be listed for several environments.
+    by_pair = {(entry.consumer, entry.provider): entry for entry in entries}
+    return list(by_pair.values()), len(keys) - len(entries)
+
+
+def _find_successor(entry: Observation) -> Observation | None:
+    """The next comparison replaces an entry once one of its names has become a system."""
+    slugs = dict(System.objects.filter(name__in=entry.unknown_names).values_list("name", "slug"))
+    consumer, provider = (slugs.get(name, name) for name in (entry.consumer, entry.provider))
+    return Observation.objects.current().filter(state=entry.state, consumer=consumer, provider=provider).first()
+
+
 @transaction.atomic
-def start_design(observation: Observation, answers: Answers, *, by: Person) -> Integration:
-    """Return the integration with a draft for these calls, and create it if there is none. Names become systems."""
+def start_design(observation: Observation, answers: Answers, *, by: Person) -> tuple[Integration, list[str]]:
+    """Return the integration with a draft for these calls, and what was added to the catalog. Names become systems."""
     permissions.require_observation_editor(by)
     pair = {"consumer": observation.consumer, "provider": observation.provider}
     undesigned = Observation.objects.current().filter(state=Observation.State.UNDESIGNED, **pair)
     draft_slugs = list(undesigned.select_for_update(no_key=True).order_by("pk").values_list("draft_slug", flat=True))
     if integration := Integration.objects.filter(slug__in=draft_slugs).first():
         _fill_gaps(integration, answers, by)
-        return integration
+        return integration, []
     measurements = Measurement.objects.filter(**pair).select_related("environment")
     measurement = min(measurements, key=lambda candidate: candidate.environment.distance, default=None)
     if not draft_slugs or measurement is None:
@@ -55,7 +72,7 @@ def start_design(observation: Observation, answers: Answers, *, by: Person) -> I
         "" if name in owned_slugs else team
         for name, team in zip(pair.values(), (answers.consumer_team, answers.provider_team), strict=True)
     )
-    integration, _ = starting.start(
+    integration, additions = starting.start(
         name="",
         slug="",
         overview={"type": "synchronous"},
@@ -71,7 +88,7 @@ def start_design(observation: Observation, answers: Answers, *, by: Person) -> I
     )
     _fill_gaps(integration, answers, by)
     undesigned.update(draft_slug=integration.slug)
-    return integration
+    return integration, additions
 
 
 def submit(integration: Integration, *, by: Person) -> None:

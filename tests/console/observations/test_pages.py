@@ -4,6 +4,7 @@ import pytest
 
 from registry.models import Integration, Membership, NameRule, Observation, Revision, TelemetryServer
 from registry.services.authoring import revisions
+from registry.services.observations import comparing, name_rules
 from registry.services.review import submitting
 from tests import landscape
 from tests.console.browsing import browse, form, text
@@ -78,8 +79,40 @@ def test_selected_entries_become_drafts_once(observed, ann, mallory):
     assert "which system is it" not in text(page) and "Is it" not in text(page)
 
 
+def select_all():
+    return list(Observation.objects.current().filter(state="undesigned").values_list("pk", flat=True))
+
+
+def test_a_selection_follows_entries_whose_name_became_a_system(approved, ann):
+    observe(*(Calls(caller, "tax api", 90) for caller in ("cron", "shop", "till")), minutes_ago=(2, 1, 0))
+    first, *others = select_all()
+    browser, posted = browse(ann), {"draft": "", "consumer_team": "payments"}
+    browser.post("/observations/decide/", posted | {"selected": first})
+    comparing.compare()
+    assert not set(others) & set(select_all())
+    page = text(browser.post("/observations/decide/", posted | {"selected": others}, follow=True))
+    assert "2 of 2 drafted." in page and "has changed" not in page
+    assert Integration.objects.filter(slug__endswith="-to-tax-api").count() == 3
+
+
+@pytest.mark.parametrize(("action", "outcome"), [("draft", "1 of 3 drafted."), ("ignore", "1 pair ignored.")])
+def test_selected_entries_that_left_the_list_are_counted(observed, ann, action, outcome):
+    posted = {action: "", "consumer_team": "payments", "selected": [*select_all(), 999_999]}
+    name_rules.ignore("cron", by=ann)
+    comparing.compare()
+    page = text(browse(ann).post("/observations/decide/", posted, follow=True))
+    assert "The list has changed: 2 of 3 selected are no longer in it." in page and outcome in page
+
+
+def test_a_mistyped_team_is_not_added_silently(observed, ada):
+    ada.groups.add(landscape.get_group("lead-architects"))
+    posted = {"draft": Observation.objects.get(consumer="cron").pk, "consumer_team": "Paymnets"}
+    page = browse(ada).post("/observations/decide/", posted, follow=True)
+    assert "Added to the catalog: team Paymnets, system cron, system payments.example." in text(page)
+
+
 def test_a_missing_answer_is_named_once_and_the_selection_stays(observed, ann):
-    keys = list(Observation.objects.filter(state="undesigned").values_list("pk", flat=True))
+    keys = select_all()
     browser, posted = browse(ann), {"submit": "", "selected": keys}
     page = browser.post("/observations/decide/", posted, follow=True)
     assert text(page).count("of the providers” is missing") == 1 and page.context["selected_keys"] == set(keys)

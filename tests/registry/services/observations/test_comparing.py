@@ -116,7 +116,7 @@ def test_a_contract_through_a_broker_does_not_explain_direct_calls(ann):
     integrations.create(name="Queue", slug="queue", document={"contracts": [contract]}, by=ann)
     observe(Calls("payment-service", "order-service"))
     assert (
-        adopting.start_design(Observation.objects.get(state="undesigned"), ANSWERS, by=ann).slug
+        adopting.start_design(Observation.objects.get(state="undesigned"), ANSWERS, by=ann)[0].slug
         == "payment-service-to-order-service"
     )
 
@@ -177,7 +177,7 @@ def test_aliases_and_ignored_calls_last_until_they_are_undone(catalog, ann):
 )
 def test_proposed_settings_break_no_rule_about_a_policy(calls, ann):
     observe(Calls("payment-service", "api.bank.example", calls.per_minute, shares=calls.shares))
-    draft = adopting.start_design(Observation.objects.get(state="undesigned"), ANSWERS, by=ann).revisions.get()
+    draft = adopting.start_design(Observation.objects.get(state="undesigned"), ANSWERS, by=ann)[0].revisions.get()
     assert [party.system for party in draft.record.parties] == ["payment-service", "api.bank.example"]
     errors = [finding for finding in revisions.list_findings(draft) if finding.severity == "error"]
     assert [finding.code for finding in errors if ".policy." in finding.path] == []
