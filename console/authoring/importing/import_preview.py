@@ -88,6 +88,8 @@ class Answers:
     take: Mapping[str, Side] = field(default_factory=dict)
     spellings: dict[str, str] = field(default_factory=dict)
     """By slug, the typed names of systems that the slug can't spell."""
+    teams: Mapping[str, str] = field(default_factory=dict)
+    """The slugs of new systems, each with that of the chosen team."""
 
     @classmethod
     def from_post(cls, post: QueryDict) -> "Answers":
@@ -106,6 +108,7 @@ class Answers:
             values[name] = values[name] if values[name] in dict(choices) else ""
         values["only"] = tuple(selector[:300].replace("\x00", "") for selector in post.getlist("only")[:200])
         values["accepted"] = set(post.getlist("accept"))
+        values["teams"] = {name.removeprefix("team:"): post[name] for name in post if name.startswith("team:")}
         side_for_all = post.get("all")
         take: dict[str, Side] = {
             name.removeprefix("take:"): "theirs" if (side_for_all or value) == "theirs" else "mine"
@@ -222,6 +225,7 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
         asked_roles = tuple(role for role in ROLES if role not in stated)
         document = _add_sides(document, stated, effective.sides) if asked_roles or ticked else document
     document = updates.rename_contract(document, effective.contract) if _has_one_contract(document) else document
+    _assign_teams(document, effective.teams)
     environments = starting.load_environments()
     draft_urls = {contract.name: contract.base_urls for contract in before.contracts} if before else {}
     for imported_contract in document.get("contracts", []):
@@ -309,6 +313,14 @@ def _load_systems(*slugs: str) -> dict[str, dict[str, str]]:
         for system in rows
         if system.team
     }
+
+
+def _assign_teams(document: dict[str, Any], team_slugs: Mapping[str, str]) -> None:
+    teams = Team.objects.in_bulk(list(filter(None, map(names.derive_slug, team_slugs.values()))), field_name="slug")
+    for party in document.get("parties", []):
+        if team := teams.get(team_slugs.get(party.get("system"), "")):
+            party["team"] = team.slug
+            party |= {"contact": team.contact} if team.contact and "contact" not in party else {}
 
 
 def _match_systems(document: dict[str, Any], spellings: Mapping[str, str]) -> None:

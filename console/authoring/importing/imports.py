@@ -32,7 +32,7 @@ from registry.design.record.findings import Finding, InvalidRecord, Problem, Sev
 from registry.design.record.pointers import format_key_step
 from registry.design.rules import check
 from registry.formats import importers
-from registry.models import Integration, Person, Revision, System, Upload
+from registry.models import Integration, Person, Revision, System, Team, Upload
 from registry.services.authoring import attachments, descriptions, integrations, revisions, uploads, verdicts
 from registry.services.catalog import entries
 from registry.support.errors import Conflict, DomainError, Invalid, NotAllowed
@@ -293,6 +293,7 @@ def _render_preview(request: PageRequest, preview: Preview, draft: Revision | No
         "missing": import_preview.summarize_missing(findings, Severity.ERROR),
         "doubtful": import_preview.summarize_missing(findings, Severity.WARNING),
         "new_systems": new_systems,
+        "teams": Team.objects.values_list("slug", "name")[:MAX_SYSTEMS],
         "operations": sum(group.count for group in preview.parsed.groups),
     }
     return _render_page(request, preview.upload, preview.answers, draft, **context, **outcome)

@@ -62,7 +62,7 @@ def test_import_page_query_counts(
         assert browser.get(IMPORT_INTO_DRAFT).status_code == 200
     upload_file(browser, read_sample("van-positions.asyncapi3.yaml"))
     key = Upload.objects.get().pk
-    with django_assert_num_queries(12):
+    with django_assert_num_queries(13):
         assert browser.get(reverse("import-new", args=[key])).status_code == 200
     with django_assert_num_queries(17):
         assert browser.get(reverse("import-into", args=["orders-to-payments", key])).status_code == 200
@@ -559,3 +559,13 @@ def test_import_adds_only_the_systems_that_the_catalog_lacks(browser: Client, an
     assert resubmit(browser, page, create="1").status_code == 302
     assert System.objects.filter(slug="gift-cards", name="Gift Cards", team__slug="checkout").exists()
     assert System.objects.filter(slug="payment-service", team__slug="payments").exists()
+
+
+@pytest.mark.parametrize(("chosen", "team"), [("payments", "payments"), ("", None), ("gone\x00", None)])
+def test_the_preview_asks_for_the_team_of_a_new_system(browser: Client, chosen: str, team: str | None) -> None:
+    page = upload_file(browser, GIFT_CARDS.replace("Gift Cards | Checkout", "Gift Cards |"), "design.md")
+    assert "will be added to the catalog as gift-cards. Its team:" in text(page)
+    page = resubmit(browser, page, **{"team:gift-cards": chosen})
+    assert resubmit(browser, page, create="1").status_code == 302
+    assert System.objects.values_list("team__slug", flat=True).get(slug="gift-cards") == team
+    assert Revision.objects.latest("pk").record.parties[0].team == team
