@@ -15,6 +15,7 @@ from registry.models import (
     Environment,
     Integration,
     Person,
+    Release,
     Revision,
     Version,
     find_version,
@@ -87,6 +88,7 @@ def get_version(integration: Integration, name: str) -> Version:
 def build_head_context(integration: Integration, *, by: Person, tab: str) -> dict[str, Any]:
     """Return the context for components/integration_head.html."""
     record = (integration.in_force or integration.current or Revision()).document or {}
+    in_production = Release.objects.filter(integration=integration, environment__is_production=True)
     return {
         "integration": integration,
         "tab": tab,
@@ -94,7 +96,8 @@ def build_head_context(integration: Integration, *, by: Person, tab: str) -> dic
         "integration_status": status.decide(integration),
         "has_topics": bool(record.get("topics")),
         "may_edit": permissions.may_edit(by, integration),
-        # Costs a query, and most pages only need it in an outage.
+        # Each costs a query, and most pages only need them in an outage.
+        "has_retries": lambda: any(release.has_retries for release in in_production.in_force()),
         "may_override": lambda: permissions.may_override(by) and integration.state != Integration.State.RETIRED,
         "links": [link for link in record.get("overview", {}).get("links", ()) if link.get("url")],
     }

@@ -1,6 +1,5 @@
 """Shows live settings as the configuration of a library, and the settings that the library handles differently."""
 
-import json
 from dataclasses import dataclass
 from typing import Any
 
@@ -87,7 +86,7 @@ def _select_settings(request: PageRequest, integration: Integration) -> ChosenSe
         release = issued.select_related("revision").order_by("-number").first()
         if release is not None:
             origin = f"version {release.revision.version}, as it is live"
-            return ChosenSettings(environment, json.loads(bytes(release.body)), "", origin)
+            return ChosenSettings(environment, release.settings, "", origin)
     revision = subject.get_revision(integration, version)
     settings = compile_settings(revision.record, environment.slug)
     return ChosenSettings(environment, settings, revision.version, f"version {revision.version}, as written")

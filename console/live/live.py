@@ -61,7 +61,7 @@ def live(request: PageRequest, slug: str) -> HttpResponse:
 
 
 def _build_settings_context(release: Release) -> dict[str, Any]:
-    body = json.loads(bytes(release.body))
+    body = release.settings
     designed = compile_settings(release.revision.record, release.environment.slug) if release.override else body
     record, _ = build_served_record(release)
     drawn_contracts = record.contracts[: policy_picture.MAX_PICTURES]
@@ -92,6 +92,9 @@ def _build_instance_context(integration: Integration, selected: EnvironmentStatu
     """Return what the instances in one environment report, including the results of their calls."""
     environment = selected.environment
     breakers = board.load_breakers(integration, environment)
+    for name, contract in selected.release.settings["contracts"].items() if selected.release else ():
+        if name in breakers and "circuit_breaker" not in contract:  # The SDKs report these as closed.
+            breakers[name] = [breaker for breaker in breakers[name] if breaker.state != "closed"]
     traffic = {row.contract: row for row in board.load_traffic(integration, environment)}
     return {
         "lines": board.list_instance_statuses(integration, environment, selected.release, limit=MAX_INSTANCES),

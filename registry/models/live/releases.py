@@ -1,5 +1,9 @@
 """Releases: the settings of an integration as they are served in one environment."""
 
+import json
+from functools import cached_property
+from typing import Any
+
 from django.db import models
 from django.db.models import BinaryField, Exists, F, Func, OuterRef, Q, Value
 from django.db.models.functions import Concat
@@ -94,6 +98,16 @@ class Release(models.Model):
     def etag(self) -> str:
         """The strong ETag of the body."""
         return f'"{self.number}-{self.sha256}"'
+
+    @cached_property
+    def settings(self) -> dict[str, Any]:
+        return dict(json.loads(bytes(self.body)))
+
+    @property
+    def has_retries(self) -> bool:
+        contracts = self.settings["contracts"].values()
+        policies = (policy for contract in contracts for policy in (contract, *contract.get("operations", ())))
+        return any(policy.get("retry", {}).get("max_retries") for policy in policies)
 
 
 class ReleaseCounter(models.Model):

@@ -94,6 +94,16 @@ def test_live_page_shows_the_breaker_and_no_charts(send_report: Any, browse: Any
     assert "style=" not in page.split("<main")[1]
 
 
+def test_a_contract_without_a_breaker_shows_none(send_report, browse, approved, ann, sign):
+    report = {"counters": {"payments-api": Counters(calls=120)}}
+    report["breakers"] = {"payments-api": Breaker("closed", datetime.now(UTC))}
+    send_report("a", release=1, **report)
+    assert "Breaker closed" in text(browse(ann).get(LIVE))
+    approve_next(approved, ann, sign, lambda policy: policy.pop("circuit_breaker"))
+    page = text(browse(ann).get(LIVE))
+    assert "Breaker closed" not in page and "last hour" in page
+
+
 def test_htmx_request_returns_only_the_board(approved: Integration, browse: Any, ann: Person) -> None:
     for address in (LIVE, "/problems/"):
         part = browse(ann).get(address, headers={"HX-Request": "true", "HX-Target": "board"}).content.decode()

@@ -67,6 +67,16 @@ def test_an_outage_has_the_same_status_everywhere(approved, oncall, mallory, las
     assert expected not in text(browse(mallory).get("/"))
 
 
+def test_stopping_retries_is_only_offered_while_there_are_some(approved, oncall):
+    take_samples((0, 0, "closed"), (100, 0, "closed"), (300, 0, "open"))
+    browser, pages = browse(oncall), (f"/integrations/{SLUG}/", f"/integrations/{SLUG}/live/")
+    for page in pages:
+        assert "Stop retries" in text(browser.get(page))
+    browser.post(f"/integrations/{SLUG}/live/stop-retries/", {"reason": "Down"})
+    for page in map(browser.get, pages):
+        assert "Open the breaker" in text(page) and "Stop retries" not in text(page)
+
+
 @pytest.mark.parametrize(
     ("failed", "share"), [(0, ""), (1, ""), (150, " 50 % of the calls in the last 5 minutes failed.")]
 )
