@@ -91,18 +91,20 @@ def connect(request: PageRequest, slug: str) -> HttpResponse:
     contract = next((contract for contract in record.contracts if contract.protocol in HTTP), None)
     addresses = {address.environment: address.url for address in contract.base_urls} if contract else {}
     environment = form.cleaned_data.get("environment") if form.is_bound else form.initial["environment"]
+    needs_address = bool(contract and environment and not addresses.get(environment.slug))
     context |= {
-        "without_address": environment if contract and environment and not addresses.get(environment.slug) else None,
+        "without_address": environment if needs_address else None,
         "form": form if permissions.may_issue_tokens(by) else None,
-        "snippets": _build_snippets(integration.slug, contract, url, secret or "paste the token here"),
+        "snippets": _build_snippets(integration.slug, contract, url, secret or "paste the token here", needs_address),
     }
     return render(request, "console/set_up/connect.html", context, status=400 if form.errors else 200)
 
 
-def _build_snippets(slug: str, contract: Contract | None, url: str, secret: str) -> list[Snippet]:
+def _build_snippets(slug: str, contract: Contract | None, url: str, secret: str, needs_address: bool) -> list[Snippet]:
     shell = [
         f"export REGISTRY_URL={shlex.quote(url)}",
         f"export REGISTRY_TOKEN={shlex.quote(secret)}",
+        *(["export PROVIDER_URL='paste the address of the provider here'"] if needs_address else []),
         f'curl -i -H "Authorization: Bearer $REGISTRY_TOKEN" "$REGISTRY_URL/api/v1/settings/{slug}"',
     ]
     python = [
@@ -126,9 +128,11 @@ def _build_snippets(slug: str, contract: Contract | None, url: str, secret: str)
         f'const integration = await registry.integration("{slug}");',
     ]
     if contract and (name := contract.name):
-        python.append(f'client = integration.http("{name}")  # an httpx.Client')
+        python_option = ', base_url=os.environ["PROVIDER_URL"]' if needs_address else ""
+        node_option = ", { baseUrl: process.env.PROVIDER_URL }" if needs_address else ""
+        python.append(f'client = integration.http("{name}"{python_option})  # an httpx.Client')
         java.append(f'var client = integration.http("{name}"); // a java.net.http.HttpClient')
-        node.append(f'const client = integration.http("{name}"); // works like fetch')
+        node.append(f'const client = integration.http("{name}"{node_option}); // works like fetch')
         python.append('print(client.get("/").status_code)')
         node.append('console.log((await client("/")).status);')
     node.append("await registry.close(); // at shutdown: lets the process exit")

@@ -10,7 +10,7 @@ from registry.models import Environment, Event, Integration, Organisation, Perso
 from registry.services.authoring import revisions
 from registry.services.set_up import organisation
 from server import prepare
-from tests import landscape, letters, telemetry
+from tests import database, landscape, letters, telemetry
 from tests.console.browsing import browse, text
 
 SET_UP = {"name": "Acme", "own_name": "Ada Adams", "environments": "Dev, QA, Prod", "review_mode": "alone"}
@@ -277,7 +277,7 @@ def test_reloading_issues_no_second_token(approved, ada, url, action, prefix):
 def test_the_connect_page_keeps_the_environment(approved, ada, requested, chosen):
     page = browse(ada).get(CONNECT, {"environment": requested})
     assert f'<option value="{chosen}" selected>' in page.text
-    assert "has no address" not in text(page)
+    assert "has no address" not in text(page) and "PROVIDER_URL" not in text(page)
 
 
 def test_the_connect_page_says_where_the_provider_has_no_address(approved, ada):
@@ -286,6 +286,17 @@ def test_the_connect_page_says_where_the_provider_has_no_address(approved, ada):
     issued = browser.post(CONNECT, {"system": "order-service", "environment": "qa", "days": "90"})
     for page in (browser.get(CONNECT, {"environment": "qa"}), issued):
         assert "The design has no address for the provider in QA" in text(page)
+        assert 'http("payments-api", base_url=os.environ["PROVIDER_URL"])' in text(page)
+        assert 'http("payments-api", { baseUrl: process.env.PROVIDER_URL })' in text(page)
+
+
+def test_the_connect_page_prefers_an_environment_with_an_address(approved, ada):
+    revision = approved.revisions.get()
+    [contract] = revision.document["contracts"]
+    contract["base_urls"] = [{"environment": "production"}, {"environment": "staging", "url": "https://pay.example"}]
+    with database.without_triggers():
+        approved.revisions.update(document=revision.document)
+    assert '<option value="staging" selected>' in browse(ada).get(CONNECT).text
 
 
 def test_only_administrators_get_a_token_on_the_connect_page(approved, ann):
