@@ -133,7 +133,7 @@ def build_timeline(contract: Contract, label: str = "") -> Timeline | None:
     length_ms = sum(segment.length_ms for segment in segments)
     sentence = f"Worst case: {format_count(attempts, 'attempt')} in {format_ms(length_ms)}"
     if attempts < (policy.retry.attempts or 1):
-        sentence += f"; the total timeout leaves no time for {(policy.retry.attempts or 1) - attempts} more"
+        sentence = f"Worst case: {format_ms(length_ms)}, with time for {attempts} of {policy.retry.attempts} attempts"
     return Timeline(label, segments, policy.timeouts.total_ms, f"{sentence}.{_describe_load(contract)}")
 
 
@@ -170,7 +170,7 @@ def _describe_load(contract: Contract) -> str:
     if percent := contract.policy.retry_budget.share_percent:
         return f" The retry budget keeps the extra load on a failing provider to about {percent} %."
     calls = f": {expected * attempts:,} calls a minute instead of {expected:,}" if expected else ""
-    return f" A failing provider gets up to {attempts} times the load{calls}."
+    return f" A provider that fails at once gets up to {attempts} times the load{calls}."
 
 
 def _build_bar(segment: Segment, scale_ms: int) -> Bar:

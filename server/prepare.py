@@ -27,7 +27,7 @@ def main() -> int:
     try:
         if sys.argv[1:] == ["--history"]:
             return load_demo_history()
-        with step("Creating tables", out=sys.stderr):
+        with step("Bringing the tables up to date", out=sys.stderr):
             call_quietly("migrate", interactive=False)
         if settings.APP_DATABASE_URL:
             call_quietly("grant_app_role")

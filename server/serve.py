@@ -61,7 +61,8 @@ def serve(folder: Path, *, with_front: bool) -> None:
         while True:
             time.sleep(0.2)
             for child in (*webs, *fronts):
-                child.restart_if_ended(log.error)
+                if message := child.restart_if_ended():
+                    log.error(message)
     finally:
         ignore_signals()
         for group in (fronts, webs):

@@ -89,7 +89,8 @@ class Child:
     def has_ended(self) -> bool:
         return self.process is not None and self.process.poll() is not None
 
-    def restart_if_ended(self, report: Callable[[str], None]) -> None:
+    def restart_if_ended(self) -> str:
+        """Return what to report, if the process has just ended."""
         now = time.monotonic()
         if self.due_at and now >= self.due_at:
             self.due_at = 0.0
@@ -101,7 +102,8 @@ class Child:
             wait_s = FIRST_WAIT_S if now - self.started_at > STABLE_AFTER_S else self.wait_s
             self.due_at = now + wait_s
             self.wait_s = min(wait_s * 2, MAX_WAIT_S)
-            report(f"{self.name} ended ({describe_exit(self.process)}); it starts again in {wait_s:.0f} s. {self.log}")
+            return f"{self.name} ended ({describe_exit(self.process)}); it starts again in {wait_s:.0f} s."
+        return ""
 
 
 @dataclass
@@ -210,7 +212,8 @@ class Supervisor:
         while True:
             for child in (*self.servers, *self.workers):
                 try:
-                    child.restart_if_ended(print_status)
+                    if message := child.restart_if_ended():
+                        print_status(f"{message} {child.log}")
                 except StartError as error:
                     print_status(str(error))
                 rotate(child.log)

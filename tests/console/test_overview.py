@@ -165,8 +165,8 @@ def test_the_time_line_has_attempts_and_waits_until_the_total_timeout():
         (2_300, 200),
     ]
     assert timeline.sentence == (
-        "Worst case: 3 attempts in 2.5 s; the total timeout leaves no time for 1 more."
-        " A failing provider gets up to 4 times the load: 400 calls a minute instead of 100."
+        "Worst case: 2.5 s, with time for 3 of 4 attempts."
+        " A provider that fails at once gets up to 4 times the load: 400 calls a minute instead of 100."
     )
 
 

@@ -384,7 +384,7 @@ def _describe_absence(part: type[Part], name: str) -> str:
     title = _get_title(part, name)
     if name in _AMBIGUOUS_FIELDS and part is not Overview:
         title = f"{part.TITLE} {name}"
-    is_plural = title.endswith("s") and not title.endswith(("status", "errors"))
+    is_plural = title.endswith("s") and not title.endswith(("ss", "status", "errors"))
     return f"Nothing is listed under {title}." if is_list else f"{title} {'are' if is_plural else 'is'} not stated."
 
 

@@ -58,7 +58,8 @@ class Command(RegistryCommand):
         with explain_errors(fix), transaction.atomic():
             self._create_role(role, password)
             self._grant(role)
-        self.stdout.write(f"{role} may do what the registry does, and nothing more.")
+        if options["verbosity"]:
+            self.stdout.write(f"{role} may do what the registry does, and nothing more.")
 
     def _create_role(self, role: str, password: str) -> None:
         with connection.cursor() as cursor:

@@ -29,7 +29,7 @@ class Command(RegistryCommand):
             finally:
                 cursor.execute("RESET lock_timeout")
         if settings.APP_DATABASE_URL:
-            call_command("grant_app_role", stdout=self.stdout)
+            call_command("grant_app_role", verbosity=options["verbosity"], stdout=self.stdout)
 
     def _migrate(self, verbosity: int) -> None:
         locks = migration_locks.Locks()

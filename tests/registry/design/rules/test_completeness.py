@@ -7,7 +7,7 @@ import pytest
 from registry.design.record import documents
 from registry.design.record.findings import Finding, Severity
 from registry.design.rules import RULES, check
-from registry.design.rules.completeness import CRITICALITIES, REQUIREMENTS, Requirement
+from registry.design.rules.completeness import CRITICALITIES, REQUIREMENTS, Requirement, _describe_absence
 
 from .sample import SAMPLE, edit_sample, list_findings
 from .test_coherence import CASES
@@ -104,6 +104,14 @@ def test_the_finding_names_the_field_and_shows_an_example() -> None:
 def test_a_field_that_many_parts_have_is_named_with_its_part() -> None:
     [finding] = list_findings("authentication-missing", {"contracts.0.authentication.type": None})
     assert finding.message == "Authentication type is not stated."
+
+
+def test_only_plural_titles_take_a_plural_verb():
+    fields = [(requirement.part, name) for requirement in REQUIREMENTS for name in requirement.fields]
+    sentences = {_describe_absence(part, name) for part, name in fields}
+    plurals = {sentence.removesuffix(" are not stated.") for sentence in sentences if " are " in sentence}
+    assert "Rotation process is not stated." in sentences
+    assert {title.split()[-1].lower() for title in plurals} == {"hours", "retries", "calls", "partitions", "details"}
 
 
 def test_one_of_something_is_singular() -> None:
