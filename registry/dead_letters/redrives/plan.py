@@ -448,10 +448,7 @@ def _select_sendable(
     forbidden_groups = [group for group in failures if group.clause]
     if not forbidden_groups:
         return letters
-    conditions = [
-        _filter_equal("failed_status", group.status) & _filter_equal("failed_code", group.code)
-        for group in forbidden_groups
-    ]
+    conditions = [Q(failed_status=group.status, failed_code=group.code) for group in forbidden_groups]
     # exclude() would also remove messages without a status.
     is_left_out = Case(When(reduce(or_, conditions), then=Value(True)), default=Value(False))
     return (
@@ -459,10 +456,6 @@ def _select_sendable(
         .annotate(is_left_out=is_left_out)
         .filter(is_left_out=False)
     )
-
-
-def _filter_equal(name: str, value: str | None) -> Q:
-    return Q(**{f"{name}__isnull": True}) if value is None else Q(**{name: value})
 
 
 def _count_overtaken(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> Overtaken:
