@@ -9,6 +9,7 @@ from django.views.decorators.cache import never_cache
 
 from console.current_user import get_user
 from console.dead_letters.forms import BrokerForm
+from console.dead_letters.retry_dialog import get_dialog_url
 from console.forms import add_form_errors
 from console.requests import PageRequest
 from registry.access import permissions
@@ -33,6 +34,8 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
             messages.warning(request, f"{name} is saved, but the connection test failed. {test.words}")
             return redirect("broker-edit", saved.pk)
         messages.success(request, f"{name} is saved. {'It responds.' if saved.is_active else 'It is not in use.'}")
+        if dialog_url := get_dialog_url(request):
+            return redirect(dialog_url)
         return redirect("broker-queues" if broker is None and saved.is_active else "broker-edit", saved.pk)
     context: dict[str, Any] = {"form": form, "broker": broker, "place": request.POST.get("place", "")}
     if is_test and broker:

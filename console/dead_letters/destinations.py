@@ -7,12 +7,14 @@ from django import forms
 from django.contrib import messages
 from django.http import HttpResponse, QueryDict
 from django.shortcuts import get_object_or_404, redirect, render
+from django.utils.http import urlencode
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
 from console.current_user import get_user
 from console.dead_letters.forms import build_kind_field
 from console.dead_letters.letters import select_sources
+from console.dead_letters.retry_dialog import get_dialog_url
 from console.forms import add_form_errors
 from console.numbers import parse_number
 from console.requests import PageRequest
@@ -25,6 +27,11 @@ from registry.support.errors import Conflict, Invalid
 
 
 class DestinationForm(forms.Form):
+    topic = forms.CharField(
+        max_length=300,
+        label="Send to",
+        help_text="To reach only the consumer that failed, enter its own queue or retry topic.",
+    )
     origin = forms.CharField(
         required=False,
         max_length=300,
@@ -33,11 +40,6 @@ class DestinationForm(forms.Form):
     )
     consumer = forms.CharField(
         required=False, max_length=300, label="Consumer group", help_text="Leave it empty for all of them."
-    )
-    topic = forms.CharField(
-        max_length=300,
-        label="Send to",
-        help_text="To reach only the consumer that failed, enter its own queue or retry topic.",
     )
 
     def __init__(self, *args: Any, broker: Broker, **kwargs: Any) -> None:
@@ -53,17 +55,21 @@ def source_destinations(request: PageRequest, source: int) -> HttpResponse:
     by = get_user(request)
     letter_source = get_object_or_404(select_sources(), pk=source)
     is_adding = request.method == "POST" and not {"remove", "remove_alias"} & request.POST.keys()
-    initial = {name: request.GET.get(name, "") for name in ("origin", "consumer")}
-    form = DestinationForm(request.POST if is_adding else None, broker=letter_source.broker, initial=initial)
+    dialog_url = get_dialog_url(request)
+    form = DestinationForm(request.POST if is_adding else None, broker=letter_source.broker, initial=request.GET.dict())
     if request.method == "POST":
         message = _add(letter_source, form, by) if is_adding else _remove(letter_source, request.POST, by)
         if message:
             messages.success(request, message)
-            return redirect("source-destinations", source)
+            if is_adding and dialog_url:
+                answer = {f"to:{request.GET.get('question', '')}": form.cleaned_data["topic"]}
+                return redirect(f"{dialog_url}&{urlencode(answer)}")
+            return redirect(request.path if is_adding else request.get_full_path())
     context = {
         "source": letter_source,
         "destinations": letter_source.destinations.select_related("proposed_by", "confirmed_by"),
         "form": form,
+        "dialog_url": dialog_url,
         "may_keep": permissions.may_manage_sources(by, letter_source.owner),
     }
     status = HTTPStatus.UNPROCESSABLE_ENTITY if form.errors else HTTPStatus.OK
@@ -81,7 +87,7 @@ def _add(source: DeadLetterSource, form: DestinationForm, by: Person) -> str:
     except Invalid as error:
         add_form_errors(form, error)
         return ""
-    return f"Messages that failed in {destination.origin} go to {destination.topic}."
+    return f"{destination.topic} is a destination now."
 
 
 def _remove(source: DeadLetterSource, posted: QueryDict, by: Person) -> str:

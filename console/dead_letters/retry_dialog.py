@@ -6,10 +6,12 @@ from uuid import uuid4
 
 from django.db.models import QuerySet
 from django.http import HttpResponse, QueryDict
-from django.shortcuts import get_object_or_404, redirect, render
+from django.shortcuts import get_object_or_404, redirect, render, resolve_url
+from django.utils.http import urlencode
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
+from console.accounts.session import get_next_page
 from console.current_user import get_user
 from console.dead_letters.forms import read_line
 from console.dead_letters.letter_filters import LABELS, LetterFilters, describe_value
@@ -45,7 +47,7 @@ def retry(request: PageRequest, source: int) -> HttpResponse:
     letters = selector.select(letter_source).of_state(DeadLetter.State.OPEN).order_by()
     may_accept = permissions.may_manage_sources(by, letter_source.owner)
     questions = proposals.list_questions(letter_source, letters)
-    _answer(questions, posted, may_accept=may_accept)
+    _answer(questions, request, may_accept=may_accept)
     choices = proposals.preview(letter_source, questions, by=by)
     rate = parse_number(posted.get("rate_per_minute", "").strip())
     options: dict[str, Any] = {"sends_forbidden": bool(read_line(posted, "override_reason")), "rate_per_minute": rate}
@@ -69,6 +71,8 @@ def retry(request: PageRequest, source: int) -> HttpResponse:
         "plans": plans,
         "questions": questions,
         "may_accept": may_accept,
+        "may_administer": lambda: permissions.may_manage_catalog(by),
+        "next_query": urlencode({"next": f"{request.path}?{request.GET.urlencode()}"}),
         "may_choose": any(_list_allowed(question, may_accept=may_accept) for question in questions),
         "sending": sending,
         "seen": seen,
@@ -88,6 +92,12 @@ def retry(request: PageRequest, source: int) -> HttpResponse:
     return render(request, "console/dead_letters/redrives/new.html", context, status=status)
 
 
+def get_dialog_url(request: PageRequest) -> str:
+    """Return the dialog that led to this page, or "". Its link may be passed on to someone who can't retry."""
+    url = get_next_page(request)
+    return url if url.startswith(resolve_url("dead-letters")) and permissions.may_redrive(get_user(request)) else ""
+
+
 def _find_started(source: DeadLetterSource, posted: QueryDict, by: Person) -> RedriveJob | None:
     """Return the redrive that this form started, if it is submitted twice."""
     key = posted.get("idempotency_key", "").replace("\x00", "")
@@ -98,14 +108,13 @@ def _list_allowed(question: Question, *, may_accept: bool) -> list[Option]:
     return [option for option in question.options if may_accept or not option.new_origin]
 
 
-def _answer(questions: list[Question], posted: QueryDict, *, may_accept: bool) -> None:
-    """A page that is opened has the likely answers selected. Only what a form sends counts for a redrive."""
+def _answer(questions: list[Question], request: PageRequest, *, may_accept: bool) -> None:
+    """An opened page selects the answers in its link, or else the likely ones. A redrive only takes the form's."""
     for question in questions:
         options = _list_allowed(question, may_accept=may_accept)
-        topic = posted.get(f"to:{question.key}")
-        question.answer = next(
-            (option for option in options if option.topic == topic or (option.hint and not posted)), None
-        )
+        likely_topic = next((option.topic for option in options if option.hint and not request.POST), None)
+        topic = (request.POST or request.GET).get(f"to:{question.key}", likely_topic)
+        question.answer = next((option for option in options if option.topic == topic), None)
 
 
 def _require_as_seen(plans: list[Plan], questions: list[Question], seen: int, posted: QueryDict) -> None:

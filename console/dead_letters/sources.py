@@ -12,6 +12,7 @@ from django.views.decorators.http import require_http_methods
 from console import subject
 from console.current_user import get_user
 from console.dead_letters.forms import EditSourceForm, SourceForm
+from console.dead_letters.retry_dialog import get_dialog_url
 from console.error_pages import describe_error, get_status
 from console.forms import add_form_errors
 from console.numbers import parse_number
@@ -112,7 +113,7 @@ def source_settings(request: PageRequest, source: int) -> HttpResponse:
         try:
             if message := _save(letter_source, form, request.POST, by):
                 messages.success(request, message)
-                return redirect("source-settings", letter_source.pk)
+                return redirect(get_dialog_url(request) or request.path)
         except DomainError as error:
             problems, status = describe_error(error, LABELS), get_status(error)
     route = load_route(letter_source)

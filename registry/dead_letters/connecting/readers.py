@@ -20,6 +20,7 @@ from registry.support.sealing import SourceCipher
 
 MAX_EXAMINED = 200
 """Of more messages than these, the routing keys aren't read."""
+MISSING = "The broker doesn't have it. Create it, and check again."
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,6 +47,10 @@ class Audience:
     problem: str = ""
     """Why nothing can be sent now: the broker doesn't answer, or doesn't have the destination."""
 
+    @property
+    def is_missing(self) -> bool:
+        return self.problem.startswith(MISSING)
+
 
 def find_audience(route: Route, letters: QuerySet[DeadLetter], *, asks_broker: bool) -> Audience:
     """Combine the readers that the broker names with the consumer groups of the design."""
@@ -53,7 +58,7 @@ def find_audience(route: Route, letters: QuerySet[DeadLetter], *, asks_broker: b
     try:
         listed_names = _fetch_readers(route, letters) if asks_broker else None
     except NoSuchPlace as error:
-        return Audience(problem=f"The broker doesn't have it. Create it, and check again. {truncate(str(error), 400)}")
+        return Audience(problem=f"{MISSING} {truncate(str(error), 400)}")
     except Unreachable as error:
         return Audience(problem=truncate(str(error), 500))
     except BrokerError as error:

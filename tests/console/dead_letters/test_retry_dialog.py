@@ -62,7 +62,7 @@ def test_a_lead_accepts_the_proposal_and_the_messages_go_at_once(source, valkey,
 def test_someone_who_may_not_set_destinations_cannot_accept_one(source, valkey, ops_on_call):
     dialog = open_dialog(ops_on_call, source)
     assert "Only a lead or an administrator can allow it" in text(dialog)
-    assert f"can't be retried yet. Ask an administrator or a lead of {source.owner.name} to allow" in text(dialog)
+    assert f"Ask an administrator or a lead of {source.owner.name} to set a destination" in text(dialog)
     assert b'value="send"' not in dialog.content
     assert "Choose where" in text(send(ops_on_call, dialog, **{f"to:origin:{TOPIC}": TOPIC}))
     assert not source.destinations.exists() and not RedriveJob.objects.exists()
