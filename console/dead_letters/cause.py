@@ -62,6 +62,7 @@ def cause(request: PageRequest, source: int, group: int) -> HttpResponse:
         ),
         "changes": _list_changes_before(letter_source, letter_group),
         "counted_up_to": MAX_COUNT,
+        "may_keep": lambda: permissions.may_manage_sources(by, letter_source.owner),
         "may_redrive": permissions.may_redrive(by),
     }
     if context["may_redrive"]:

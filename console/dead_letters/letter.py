@@ -230,6 +230,7 @@ def _build_context(dead_letter: DeadLetter, by: Person) -> dict[str, Any]:
             (attempt, letter_history.describe_outcome(attempt)) for attempt in attempts.order_by("-number")[:MAX_MOVES]
         ],
         "lineage": _list_lineage(dead_letter),
+        "may_keep": lambda: permissions.may_manage_sources(by, dead_letter.source.owner),
         "may_redrive": permissions.may_redrive(by),
         "may_reopen": dead_letter.state in actions.REOPENABLE and content.form != "gone",
         "is_decided_on": dead_letter.state in DECIDABLE_STATES,

@@ -178,7 +178,9 @@ def change_conventions(source: DeadLetterSource, *, by: Person, **conventions: A
     locked_source = lock_source(source)
     names = ("masked", "searchable", "retention_days", "max_redrives", "unknown_policy", "returns_within_seconds")
     settings = {name: getattr(locked_source, name) for name in names}
-    return change(locked_source, **settings, **conventions, is_active=locked_source.is_active, by=by)
+    changed_source = change(locked_source, **settings, **conventions, is_active=locked_source.is_active, by=by)
+    refreshing.refresh_batch(source.pk, source.letters.all())
+    return changed_source
 
 
 @transaction.atomic
