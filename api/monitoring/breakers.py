@@ -11,12 +11,13 @@ until it reports again or calls succeed. The rules then keep the last value.
 
 from collections.abc import Iterator
 from datetime import timedelta
-from typing import Any
 
-from django.db import connection
 from django.utils import timezone
 from prometheus_client.core import GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
+
+from registry.models import sql
+from registry.models.live.instances import SILENT_AFTER, TRAFFIC_RETENTION
 
 LABELS = ("integration", "environment", "contract")
 TRIAL_TIME = timedelta(minutes=5)
@@ -45,7 +46,8 @@ _BREAKERS = """
         END AS is_open
         FROM breaker
     )
-    SELECT integration.slug, environment.slug, judged.contract, count(*) FILTER (WHERE is_open AND NOT is_silent)
+    SELECT integration.slug AS integration, environment.slug AS environment, judged.contract,
+        count(*) FILTER (WHERE is_open AND NOT is_silent) AS open_count
     FROM judged
     JOIN registry_integration integration ON integration.id = judged.integration_id
     JOIN registry_environment environment ON environment.id = judged.environment_id
@@ -67,19 +69,14 @@ class BreakerCollector(Collector):
     """Collects the open circuit breakers."""
 
     def collect(self) -> Iterator[Metric]:
-        # Models can only be imported after Django has started, but this module is also needed before.
-        from registry.models.live.instances import SILENT_AFTER, TRAFFIC_RETENTION
-
         now = timezone.now()
-        times: dict[str, Any] = {
-            "silent_before": now - SILENT_AFTER,
-            "forgotten_before": now - SILENT_AFTER - MISSED_FOR,
-            "idle_before": now - TRAFFIC_RETENTION,
-            "trial_time": TRIAL_TIME,
-        }
-        with connection.cursor() as cursor:
-            cursor.execute(_BREAKERS, times)
-            rows = cursor.fetchall()
+        rows = sql.select(
+            _BREAKERS,
+            silent_before=now - SILENT_AFTER,
+            forgotten_before=now - SILENT_AFTER - MISSED_FOR,
+            idle_before=now - TRAFFIC_RETENTION,
+            trial_time=TRIAL_TIME,
+        )
         text = "Instances whose circuit breaker opened and has not closed again."
         gauge = GaugeMetricFamily("registry_integration_circuit_open", text, labels=LABELS)
         for *labels, count in rows:

@@ -5,9 +5,11 @@ the number of time series is bounded.
 from collections.abc import Iterator
 from itertools import accumulate
 
-from django.db import connection
 from prometheus_client.core import CounterMetricFamily, HistogramMetricFamily, Metric
 from prometheus_client.registry import Collector
+
+from registry.delivery.reports import LATENCY_BUCKETS_MS
+from registry.models import sql
 
 LABELS = ("integration", "environment", "contract")
 COUNTERS = {
@@ -28,7 +30,7 @@ _IS_IN_DESIGN = """EXISTS (
     )
 ) AND integration.state <> 'retired'"""
 _TOTALS = f"""
-    SELECT integration.slug, environment.slug, total.contract,
+    SELECT integration.slug AS integration, environment.slug AS environment, total.contract,
         {", ".join(f"total.{name}" for name in COUNTERS)}, total.latency
     FROM registry_traffictotal total
     JOIN registry_integration integration ON integration.id = total.integration_id
@@ -41,12 +43,7 @@ class TrafficCollector(Collector):
     """Collects the totals and the latencies."""
 
     def collect(self) -> Iterator[Metric]:
-        # Models can only be imported after Django has started, but this module is also needed before.
-        from registry.delivery.reports import LATENCY_BUCKETS_MS
-
-        with connection.cursor() as cursor:
-            cursor.execute(_TOTALS)
-            totals = cursor.fetchall()
+        totals = sql.select(_TOTALS)
         for column, (name, text) in enumerate(COUNTERS.values(), start=len(LABELS)):
             counter = CounterMetricFamily(f"registry_integration_{name}", text, labels=LABELS)
             for row in totals:
@@ -55,8 +52,8 @@ class TrafficCollector(Collector):
         text = "Duration of calls in milliseconds, from the SDKs that report it."
         histogram = HistogramMetricFamily("registry_integration_latency_ms", text, labels=LABELS)
         for row in totals:
-            if row[-1]:
-                *buckets, sum_ms = row[-1]
+            if row.latency:
+                *buckets, sum_ms = row.latency
                 limits = [*map(str, LATENCY_BUCKETS_MS), "+Inf"]
                 counts = list(zip(limits, accumulate(buckets), strict=True))
                 histogram.add_metric(row[: len(LABELS)], counts, sum_ms)

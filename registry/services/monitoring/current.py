@@ -2,12 +2,10 @@
 
 from dataclasses import dataclass
 from datetime import timedelta
-from typing import Any
 
-from django.db import connection
 from django.utils import timezone
 
-from registry.models import Environment, Integration
+from registry.models import Environment, Integration, sql
 from registry.models.live.instances import SILENT_AFTER
 from registry.services.monitoring.waiting_letters import WAITING
 
@@ -43,25 +41,27 @@ _CURRENT = f"""
     SELECT environment.id, traffic.*, breakers.*, lags.*, letters.*
     FROM registry_environment environment
     CROSS JOIN LATERAL (
-        SELECT sum(calls)::bigint, sum(failures + rejected)::bigint, sum(rejected)::bigint FROM registry_trafficminute
+        SELECT sum(calls)::bigint AS calls, sum(failures + rejected)::bigint AS failed,
+            sum(rejected)::bigint AS rejected
+        FROM registry_trafficminute
         WHERE integration_id = %(integration)s AND environment_id = environment.id AND minute >= %(since)s
     ) traffic
     CROSS JOIN LATERAL (
         SELECT count(DISTINCT report.id)
-            FILTER (WHERE breaker.value ->> 'state' IN ('open', 'forced_open', 'half_open')),
-            count(breaker.key)
+            FILTER (WHERE breaker.value ->> 'state' IN ('open', 'forced_open', 'half_open')) AS open_count,
+            count(breaker.key) AS breaker_count
         FROM registry_instancereport report, jsonb_each(report.breakers) breaker
         WHERE report.integration_id = %(integration)s AND report.environment_id = environment.id
         AND report.reported_at >= %(reported_since)s
     ) breakers
     CROSS JOIN LATERAL (
-        SELECT sum(lag.messages)::bigint FROM registry_consumerlag lag
+        SELECT sum(lag.messages)::bigint AS lag FROM registry_consumerlag lag
         JOIN registry_broker broker ON broker.id = lag.broker_id AND broker.environment_id = environment.id
         JOIN registry_indexedtopic topic ON topic.revision_id = %(in_force)s AND topic.name = lag.topic
             AND topic.broker = broker.slug AND lag.consumer_group = ANY(topic.consumer_groups)
     ) lags
     CROSS JOIN LATERAL (
-        SELECT sum({WAITING})::bigint FROM registry_deadlettersource source
+        SELECT sum({WAITING})::bigint AS waiting FROM registry_deadlettersource source
         JOIN registry_broker broker ON broker.id = source.broker_id
         WHERE source.integration_id = %(integration)s AND broker.environment_id = environment.id
         AND source.is_active AND broker.is_active
@@ -72,15 +72,14 @@ _CURRENT = f"""
 def load_by_environment(integration: Integration) -> list[EnvironmentHealth]:
     """Return all environments in their order."""
     now = timezone.now()
-    params: dict[str, Any] = {
-        "integration": integration.pk,
-        "in_force": integration.in_force_id,
-        "since": now - WINDOW,
-        "reported_since": now - SILENT_AFTER,
-    }
-    with connection.cursor() as cursor:
-        cursor.execute(_CURRENT, params)
-        values_by_id = {key: values for key, *values in cursor.fetchall()}
+    rows = sql.select(
+        _CURRENT,
+        integration=integration.pk,
+        in_force=integration.in_force_id,
+        since=now - WINDOW,
+        reported_since=now - SILENT_AFTER,
+    )
+    values_by_id = {key: values for key, *values in rows}
 
     def build_health(environment: Environment) -> EnvironmentHealth:
         values = values_by_id.get(environment.pk, [None] * 7)

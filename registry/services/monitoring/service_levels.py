@@ -1,5 +1,6 @@
 """How an integration performs, compared with its service levels: latency, and the error budget that is left."""
 
+from collections import defaultdict
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from decimal import Decimal
@@ -10,7 +11,7 @@ from django.db import connection
 from django.utils import timezone
 
 from registry.delivery.reports import LATENCY_BUCKETS_MS
-from registry.models import Integration
+from registry.models import Integration, sql
 
 WINDOW = timedelta(days=30)
 HOURLY_RETENTION = timedelta(days=2)
@@ -51,8 +52,9 @@ _PRUNE = """
 """
 # A total without a snapshot from before the period began during it, at zero.
 _PERFORMANCE = """
-    SELECT total.environment_id, total.calls - coalesce(before.calls, 0), total.failures - coalesce(before.failures, 0),
-        total.rejected - coalesce(before.rejected, 0), total.latency, coalesce(recent.latency, '{}')
+    SELECT total.environment_id, total.latency, coalesce(recent.latency, '{}') AS earlier_latency,
+        total.calls + total.rejected - coalesce(before.calls + before.rejected, 0) AS attempted,
+        total.failures + total.rejected - coalesce(before.failures + before.rejected, 0) AS failed
     FROM registry_traffictotal total
     LEFT JOIN LATERAL (
         SELECT * FROM registry_trafficsnapshot WHERE total_id = total.id AND at <= %(since)s ORDER BY at DESC LIMIT 1
@@ -76,27 +78,18 @@ def take_snapshot(*, at: datetime | None = None) -> None:
 def load_by_environment(integration: Integration) -> dict[int, Performance]:
     """Return the performance in each environment with reports, by its key."""
     now = timezone.now()
-    params: dict[str, Any] = {
-        "integration": integration.pk,
-        "since": now - WINDOW,
-        "hour_ago": now - timedelta(hours=1),
-    }
-    with connection.cursor() as cursor:
-        cursor.execute(_PERFORMANCE, params)
-        rows = cursor.fetchall()
-    performances = {}
-    for environment in {row[0] for row in rows}:
-        environment_rows = [row[1:] for row in rows if row[0] == environment]
-        calls, failures, rejected, latencies, earlier = zip(*environment_rows, strict=True)
-        counts = [_subtract_buckets(current, previous) for current, previous in zip(latencies, earlier, strict=True)]
-        buckets = [sum(bucket_counts) for bucket_counts in zip(*filter(None, counts), strict=True)][
-            : len(LATENCY_BUCKETS_MS) + 1
-        ]
-        performances[environment] = Performance(
-            sum(calls) + sum(rejected), sum(failures) + sum(rejected),
-            estimate_percentile(buckets, 50), estimate_percentile(buckets, 99),
-        )  # fmt: skip
-    return performances
+    totals = sql.select(_PERFORMANCE, integration=integration.pk, since=now - WINDOW, hour_ago=now - timedelta(hours=1))
+    by_environment = defaultdict(list)
+    for total in totals:
+        by_environment[total.environment_id].append(total)
+    return {key: _add_up(environment_totals) for key, environment_totals in by_environment.items()}
+
+
+def _add_up(totals: list[Any]) -> Performance:
+    latencies = [_subtract_buckets(total.latency, total.earlier_latency) for total in totals if total.latency]
+    buckets = [sum(counts) for counts in zip(*latencies, strict=True)][: len(LATENCY_BUCKETS_MS) + 1]
+    attempted, failed = sum(total.attempted for total in totals), sum(total.failed for total in totals)
+    return Performance(attempted, failed, estimate_percentile(buckets, 50), estimate_percentile(buckets, 99))
 
 
 def estimate_percentile(buckets: list[int], percent: int) -> int | None:
