@@ -86,7 +86,18 @@ def _build_event(
 
 def serialize(event: Event) -> bytes:
     """Serialize an event with exactly the texts from which its hash was computed."""
-    event_fields = {
+    return to_canonical_bytes(_get_hashed_fields(event) | {"hash": event.hash}) + b"\n"
+
+
+def compute_event_hash(event: Event) -> str:
+    """Compute the hash of an event from its fields. `hash_fields` does the same without Django."""
+    return hash_fields(*_get_hashed_fields(event).values())
+
+
+def _get_hashed_fields(event: Event) -> dict[str, str]:
+    """Return the texts in the order in which they are hashed."""
+    return {
+        "previous_hash": event.previous_hash,
         "chain": event.chain,
         "sequence": str(event.sequence),
         "at": format_time(event.at),
@@ -97,42 +108,17 @@ def serialize(event: Event) -> bytes:
         "kind": event.kind,
         "subject": event.subject,
         "data": event.data,
-        "previous_hash": event.previous_hash,
-        "hash": event.hash,
     }
-    return to_canonical_bytes(event_fields) + b"\n"
-
-
-def compute_event_hash(event: Event) -> str:
-    """Compute the hash of an event from its fields. `hash_fields` does the same without Django."""
-    return hash_fields(
-        event.previous_hash,
-        event.chain,
-        str(event.sequence),
-        format_time(event.at),
-        "" if event.actor_id is None else str(event.actor_id),
-        event.actor_name,
-        event.origin_ip,
-        event.request_id,
-        event.kind,
-        event.subject,
-        event.data,
-    )
 
 
 def hash_fields(*fields: str) -> str:
     """Return the SHA-256 of the fields, each encoded as "<bytes>:<text>". The database computes the same (migration
     0002).
     """
-    return hashlib.sha256(b"".join(_encode_with_lengths(fields))).hexdigest()
+    contents = (text.encode() for text in fields)
+    return hashlib.sha256(b"".join(b"%d:%b" % (len(content), content) for content in contents)).hexdigest()
 
 
 def format_time(at: datetime) -> str:
     """Format a time for the hash: in UTC, with microseconds."""
     return at.astimezone(UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
-
-
-def _encode_with_lengths(fields: Iterable[str]) -> Iterator[bytes]:
-    for text in fields:
-        content = text.encode()
-        yield f"{len(content)}:".encode() + content
