@@ -55,9 +55,9 @@ def parse_body(request: Request, shape: type[Shape], *, max_size: int = MAX_BODY
         return shape.model_validate(parse_object(request, max_size=max_size))
     except ValidationError as error:
         details = error.errors(include_url=False, include_input=False, include_context=False)
+        fix = f"Valid values: {', '.join(shape.model_fields)}."
         problems = [
-            Problem(".".join(map(str, detail["loc"])), _lower_first(detail["msg"]), _suggest_fix(shape))
-            for detail in details[:100]
+            Problem(".".join(map(str, detail["loc"])), _lower_first(detail["msg"]), fix) for detail in details[:100]
         ]
         raise ApiError("invalid", errors=problems) from None
 
@@ -89,10 +89,6 @@ def to_utf8(request: HttpRequest, body: bytes) -> bytes:
 
 def _lower_first(message: str) -> str:
     return message[:1].lower() + message[1:]
-
-
-def _suggest_fix(shape: type[BaseModel]) -> str:
-    return f"Valid values: {', '.join(shape.model_fields)}."
 
 
 class VisibleJson(JSONRenderer):

@@ -23,7 +23,6 @@ from registry.services.authoring import plans, verdicts
 
 MAX_FILES = 500
 MAX_BODY_SIZE = 20_000_000
-PROBLEMS = ("malformed", "too-large", "unsupported-type", "invalid")
 
 
 class RecordFiles(Shape):
@@ -178,7 +177,7 @@ class Plan(Endpoint):
 
     saves_nothing = True
 
-    @describe(RecordPlan, *PROBLEMS, request=RecordFiles, operation_id="plan_records")
+    @describe(RecordPlan, request=RecordFiles, operation_id="plan_records")
     def post(self, request: Request) -> RecordPlan:
         """Check design records and configuration, and compare them with the registry. Nothing is saved."""
         body = bodies.parse_body(request, RecordFiles, max_size=MAX_BODY_SIZE)
@@ -189,7 +188,7 @@ class Plan(Endpoint):
 class Apply(Endpoint):
     """Apply files."""
 
-    @describe(RecordPlan, *PROBLEMS, "conflict", request=RecordFilesToApply, operation_id="apply_records")
+    @describe(RecordPlan, "conflict", request=RecordFilesToApply, operation_id="apply_records")
     def post(self, request: Request) -> Response:
         """Save the configuration, save design records to drafts, and submit them if requested: all files, or none.
 

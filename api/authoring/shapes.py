@@ -180,17 +180,13 @@ class LandscapeFinding(Elsewhere, Fixable):
     """The fields in other integrations. Long lists are shortened."""
 
 
-class LandscapeFindings(Shape):
+class LandscapeFindings(Page):
     """A page of findings across integrations, the most severe first."""
 
     taken_at: datetime | None
     """When all integrations were last checked. Null if they never were."""
     items: list[LandscapeFinding]
     """Up to 50 findings, or the number given as `size`."""
-    next: str | None
-    """The URL of the next page. Null on the last page."""
-    previous: str | None
-    """The URL of the previous page. Null on the first page."""
 
 
 class Submission(Shape):

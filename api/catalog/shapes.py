@@ -31,7 +31,7 @@ class TopicPage(Page):
     """Up to 50 topics, or the number given as `size`."""
 
 
-class Declared(Shape):
+class Declaration(Shape):
     """The description in one design record. Fields that are not set are empty."""
 
     integration: str = Field(examples=["orders-to-payments"])
@@ -44,7 +44,7 @@ class Declared(Shape):
     """The URL of its document."""
 
 
-class TopicDeclaration(Declared):
+class TopicDeclaration(Declaration):
     """A topic or queue as described in one design record."""
 
     kind: str
@@ -112,7 +112,7 @@ class EventPage(Page):
     """Up to 50 event types, or the number given as `size`."""
 
 
-class EventDeclaration(Declared):
+class EventDeclaration(Declaration):
     """An event type as described in one design record."""
 
     name: str

@@ -91,13 +91,12 @@ def _serialize_topic(declaration: Declaration) -> shapes.TopicDeclaration:
 
 
 def _serialize_event(row: IndexedEvent) -> shapes.EventDeclaration:
-    return shapes.EventDeclaration(
+    return shapes.EventDeclaration.from_attributes(
+        row,
         **_describe_origin(row.revision),
-        name=row.name,
         publisher=row.publisher_slug,
         consumers=row.consumer_slugs,
         topics=[topic.name for topic in row.revision.indexed_topics.all() if topic.name],
-        schema_hash=row.schema_hash,
     )
 
 

@@ -27,7 +27,6 @@ from registry.support.errors import Conflict
 UNPAGED = ("environments", "systems", "teams")
 """Lists that release 0.1.0 returned whole."""
 PARAMETERS = {"slug": "<name:slug>", "id": "<int:key>", "username": "<text:username>"}
-BODY_PROBLEMS = ("malformed", "too-large", "unsupported-type", "invalid", "conflict")
 OTHER_OPERATION_IDS = {"list_dead_letter_sources": "list_dead_letter_source_settings"}
 """Replacements for names that other endpoints have."""
 NO_STORE = {"Cache-Control": "no-store"}
@@ -135,13 +134,13 @@ def _describe_methods(resource: Resource[Any]) -> dict[type[ResourceEndpoint], d
         return describe(response_type, *problems, operation_id=operation_id, description=text, **options)
 
     paging = () if resource.name in UNPAGED else PAGING_PARAMETERS
-    problems = ("not-found", *BODY_PROBLEMS)
+    problems = ("not-found", "conflict")
     deletion = f"{resource.deletion.capitalize()} the {noun}."
     return {
         EntryList: {
             "get": describe_method("list", f"List all {resource.name}.", shapes.page, "invalid", parameters=paging),
             "post": describe_method(
-                "create", f"Create the {noun}.", shapes.created, *BODY_PROBLEMS, status=201, request=shapes.new
+                "create", f"Create the {noun}.", shapes.created, "conflict", status=201, request=shapes.new
             ),
         },
         EntryDetail: {

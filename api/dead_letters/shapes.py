@@ -124,7 +124,7 @@ class SearchAct(Shape):
     """The action."""
 
 
-class LetterPage(Shape):
+class LetterPage(Page):
     """A page of dead letters."""
 
     items: list[Letter]
@@ -133,10 +133,6 @@ class LetterPage(Shape):
     """How far the search for `body` has got. Null without `body`."""
     not_indexed: int
     """The number of messages that `fact` can't find, because their fields aren't read. Counted up to 10,000."""
-    next: str | None
-    """The URL of the next page. Null on the last page."""
-    previous: str | None
-    """The URL of the previous page. Null on the first page."""
 
 
 class LetterHeader(Shape):

@@ -58,11 +58,6 @@ def parse_settings(release: ServedRelease) -> dict[str, Any]:
     return settings
 
 
-def get_newest_number(grant: Grant) -> int:
-    """Return the highest release number in the grant, or 0 if there are no releases."""
-    return max((release.number for release in grant.releases), default=0)
-
-
 def parse_body(request: HttpRequest) -> dict[str, Any]:
     """Return the JSON object in the request body. Raise ValueError with a description of the problem."""
     length = request.headers.get("Content-Length", "0")
@@ -90,7 +85,7 @@ def respond(
     """Return the body with its ETag, or 304 if the client has it. The use of the token is recorded after
     the response.
     """
-    tag = tag or wire.compute_document_etag(get_newest_number(grant), body)
+    tag = tag or wire.compute_document_etag(grant.newest_number, body)
     response_headers = {**wire.build_headers(tag), **(headers or {})}
     if is_unchanged(request.headers.get("If-None-Match"), tag):
         return signed_settings.respond_not_modified(grant, response_headers)

@@ -20,7 +20,7 @@ FILTER_PARAMETERS = (
     query_parameter("environment", "The environment's slug. Default: all."),
     *PAGING_PARAMETERS,
 )
-PROBLEMS = ("malformed", "not-found", "conflict", "too-large", "unsupported-type", "invalid")
+PROBLEMS = ("not-found", "conflict")
 
 
 class ReleaseList(Endpoint):

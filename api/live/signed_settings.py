@@ -59,7 +59,7 @@ def integration_settings(request: HttpRequest, slug: str) -> HttpResponseBase:
         return problem_response(request, "not-found", access.NOT_SERVED)
     [release] = grant.releases
     headers = wire.build_headers(release.etag, key_id=release.key_id, signature=release.signature)
-    return _respond(request, grant, release.body, headers, release.number)
+    return _respond(request, grant, release.body, headers)
 
 
 @settings_view
@@ -72,8 +72,7 @@ def all_settings(request: HttpRequest) -> HttpResponseBase:
     body = wire.build_document(
         grant.system, grant.environment, [(release.integration, release.body) for release in grant.releases]
     )
-    newest = max((release.number for release in grant.releases), default=0)
-    return _respond(request, grant, body, wire.build_headers(wire.compute_document_etag(newest, body)), newest)
+    return _respond(request, grant, body, wire.build_headers(wire.compute_document_etag(grant.newest_number, body)))
 
 
 @settings_view
@@ -98,13 +97,13 @@ def _check_grant(request: HttpRequest, grant: Grant | None) -> HttpResponse | No
     return None
 
 
-def _respond(request: HttpRequest, grant: Grant, body: bytes, headers: dict[str, str], newest: int) -> HttpResponseBase:
+def _respond(request: HttpRequest, grant: Grant, body: bytes, headers: dict[str, str]) -> HttpResponseBase:
     etag = headers["ETag"]
     try:
         wait = access.parse_wait(request.META.get("QUERY_STRING", ""))
     except access.BadQuery as error:
         return problem_response(request, "invalid", errors=[Problem(error.name, error.message, error.fix)])
-    is_old = wait is not None and not wait.is_over(newest, grant.counter)
+    is_old = wait is not None and not wait.is_over(grant.newest_number, grant.counter)
     if is_old or is_unchanged(request.headers.get("If-None-Match"), etag):
         # Without this header, Django would add Content-Length: 0. In a 304 response, HTTP only allows the length of the
         # full body.

@@ -16,6 +16,7 @@ from django.views.decorators.csrf import csrf_exempt
 
 from api.live import protocol_clients
 from registry.delivery.settings_query import Grant, ServedRelease
+from registry.design.record.characters import to_unicode_escapes
 from registry.formats.dialects import resilience4j
 
 WITH_ORIGINS = "application/vnd.spring-cloud.config-server.v2+json"
@@ -232,13 +233,8 @@ def _format_property(value: Any) -> str:
 
 def _escape_to_ascii(text: str) -> str:
     escaped = text.replace("\\", "\\\\").replace("\n", "\\n").replace("\r", "\\r")
-    return "".join(char if char.isascii() else _escape_unicode(char) for char in escaped)
-
-
-def _escape_unicode(char: str) -> str:
-    """Return the character as Unicode escapes, because Java reads these files as Latin-1."""
-    units = char.encode("utf-16-be").hex()
-    return "".join(f"\\u{units[index : index + 4]}" for index in range(0, len(units), 4))
+    # Java reads these files as Latin-1.
+    return re.sub(r"[^\x00-\x7f]", to_unicode_escapes, escaped)
 
 
 def _list_candidate_names(joined: str) -> Iterator[list[str]]:

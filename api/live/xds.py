@@ -8,17 +8,15 @@ from typing import Any
 
 from django.http import HttpRequest, HttpResponse
 from django.utils import timezone
-from django.utils.decorators import method_decorator
-from django.views import View
 from django.views.decorators.csrf import csrf_exempt
 
 from api.live import access, protocol_clients, xds_sent
 from registry.delivery import wire
+from registry.delivery.reports import IntegrationReport, Refusal
 from registry.delivery.settings_query import Grant, ServedRelease
 from registry.formats.dialects import envoy
 from registry.models import Environment, InstanceReport, System
 from registry.services.live import instances
-from registry.services.live.instances import IntegrationReport, Refusal
 from registry.support.errors import Invalid
 
 TYPES = {"clusters": envoy.CLUSTER, "routes": envoy.ROUTES}
@@ -38,51 +36,44 @@ class DiscoveryRequest:
     """The file with the CA certificates by which this Envoy verifies providers. Empty for the default file."""
 
 
-class Discovery(View):
-    """Returns the resources of one type, or 304 if Envoy has the current version."""
-
-    http_method_names = ["post"]
-
-    @method_decorator(csrf_exempt)
-    def dispatch(self, request: HttpRequest, *args: Any, **place: Any) -> HttpResponse:
-        if request.method != "POST":
-            return build_error_response(405, "Send POST.", {"Allow": "POST"})
-        return super().dispatch(request, *args, **place)  # type: ignore[return-value]
-
-    def post(self, request: HttpRequest, kind: str) -> HttpResponse:
-        try:
-            body = protocol_clients.parse_body(request)
-            discovery = _parse_request(body, TYPES[kind])
-        except ValueError as unreadable:
-            return build_error_response(400, f"{str(unreadable).capitalize()}.")
-        try:
-            # Envoy's REST client can't send custom headers, but it sends the metadata of its node.
-            grant = protocol_clients.load_grant(
-                protocol_clients.hash_request_token(request)
-                or protocol_clients.hash_token(_get_metadata(body, "registry_token"))
-            )
-        except protocol_clients.AccessError as error:
-            return build_error_response(error.status, error.detail, access.CHALLENGE if error.status == 401 else None)
-        resources = _build_resources(grant, kind, discovery.authorities)
-        digest = hashlib.sha256(protocol_clients.dump_json(resources)).hexdigest()
-        version = f"{protocol_clients.get_newest_number(grant)}-{digest[:16]}"
-        try:
-            _record_node(grant, kind, discovery, version)
-        except Invalid as invalid:
-            return build_error_response(400, f"{invalid.problems[0].path} {invalid.problems[0].message}.")
-        if discovery.version == version and not discovery.refusal:
-            return HttpResponse(status=304, headers=wire.CACHING)
-        requested = [resource for resource in resources if not discovery.names or resource["name"] in discovery.names]
-        response_body = protocol_clients.dump_json(
-            {
-                "version_info": version,
-                "resources": requested,
-                "type_url": TYPES[kind],
-                "nonce": version,
-                "control_plane": {"identifier": "integration-registry"},
-            }
+@csrf_exempt
+def discover(request: HttpRequest, kind: str) -> HttpResponse:
+    """Return the resources of one type, or 304 if Envoy has the current version."""
+    if request.method != "POST":
+        return build_error_response(405, "Send POST.", {"Allow": "POST"})
+    try:
+        body = protocol_clients.parse_body(request)
+        discovery = _parse_request(body, TYPES[kind])
+    except ValueError as unreadable:
+        return build_error_response(400, f"{str(unreadable).capitalize()}.")
+    try:
+        # Envoy's REST client can't send custom headers, but it sends the metadata of its node.
+        grant = protocol_clients.load_grant(
+            protocol_clients.hash_request_token(request)
+            or protocol_clients.hash_token(_get_metadata(body, "registry_token"))
         )
-        return protocol_clients.respond(request, grant, response_body, "application/json", f'"{version}"')
+    except protocol_clients.AccessError as error:
+        return build_error_response(error.status, error.detail, access.CHALLENGE if error.status == 401 else None)
+    resources = _build_resources(grant, kind, discovery.authorities)
+    digest = hashlib.sha256(protocol_clients.dump_json(resources)).hexdigest()
+    version = f"{grant.newest_number}-{digest[:16]}"
+    try:
+        _record_node(grant, kind, discovery, version)
+    except Invalid as invalid:
+        return build_error_response(400, f"{invalid.problems[0].path} {invalid.problems[0].message}.")
+    if discovery.version == version and not discovery.refusal:
+        return HttpResponse(status=304, headers=wire.CACHING)
+    requested = [resource for resource in resources if not discovery.names or resource["name"] in discovery.names]
+    response_body = protocol_clients.dump_json(
+        {
+            "version_info": version,
+            "resources": requested,
+            "type_url": TYPES[kind],
+            "nonce": version,
+            "control_plane": {"identifier": "integration-registry"},
+        }
+    )
+    return protocol_clients.respond(request, grant, response_body, "application/json", f'"{version}"')
 
 
 def _parse_request(body: dict[str, Any], type_url: str) -> DiscoveryRequest:

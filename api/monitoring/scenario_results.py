@@ -143,5 +143,5 @@ def _serialize_result(title: str, last: models.ScenarioResult | None) -> Scenari
         return ScenarioResult(
             scenario=title, outcome="not_checked", detail="", url="", reported_by=None, reported_at=None
         )
-    reporter = last.person.username if last.person else last.system and last.system.slug
-    return ScenarioResult.from_attributes(last, reported_by=reporter)
+    system_slug = last.system.slug if last.system else None
+    return ScenarioResult.from_attributes(last, reported_by=last.person.username if last.person else system_slug)

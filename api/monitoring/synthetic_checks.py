@@ -140,14 +140,11 @@ def _load_result(owner: Integration, environment: str, contract: str) -> Synthet
 def _serialize_result(target: CheckTarget) -> SyntheticCheckResult:
     check = target.check
     request = target.request
-    return SyntheticCheckResult(
+    return SyntheticCheckResult.from_attributes(
+        target,
         environment=target.environment.slug,
-        contract=target.contract,
         method=request.method if request else "",
         url=request.url if request else "",
-        why_not=target.why_not,
-        is_running=target.is_running,
-        outcome=target.outcome,
         detail=check.detail if check else "",
         duration_ms=check.duration_ms if check else None,
         checked_at=check.checked_at if check else None,

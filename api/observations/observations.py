@@ -9,7 +9,7 @@ from api import query_params
 from api.auth import get_person
 from api.endpoints import Endpoint
 from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
-from api.shapes import Shape
+from api.shapes import Page, Shape
 from registry.models import Environment, Observation, paginate
 
 PARAMETERS = (
@@ -72,17 +72,13 @@ class TelemetryState(Shape):
     """The last reading that succeeded."""
 
 
-class ObservationPage(Shape):
+class ObservationPage(Page):
     """A page of observations."""
 
     telemetry: list[TelemetryState]
     """The state of each environment. Empty for external users."""
     items: list[ObservationEntry]
     """Up to 50 entries, or the number given as `size`."""
-    next: str | None
-    """The URL of the next page. Null on the last page."""
-    previous: str | None
-    """The URL of the previous page. Null on the first page."""
 
 
 class ObservationList(Endpoint):

@@ -13,13 +13,13 @@ from api import bodies, query_params
 from api.auth import get_person
 from api.endpoints import Endpoint, build_json_response, get_revision
 from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
-from api.shapes import Shape, Text
+from api.shapes import Page, Shape, Text
 from registry.access import permissions
 from registry.models import Comment, Thread, paginate
 from registry.services.review import threads
 
 STATES = ("open", "resolved")
-PROBLEMS = ("malformed", "not-found", "conflict", "too-large", "unsupported-type", "invalid")
+PROBLEMS = ("not-found", "conflict")
 
 
 class NewComment(Shape):
@@ -75,15 +75,11 @@ class CommentThread(Shape):
     """The comments, the oldest first."""
 
 
-class ThreadPage(Shape):
+class ThreadPage(Page):
     """A page of threads."""
 
     items: list[CommentThread]
     """The threads, the oldest first."""
-    next: str | None
-    """The URL of the next page."""
-    previous: str | None
-    """The URL of the previous page."""
 
 
 class ThreadList(Endpoint):

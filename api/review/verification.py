@@ -67,11 +67,10 @@ def _serialize_review(verified: verification.VerifiedReview) -> shapes.VerifiedR
 
 def _serialize_release(verified: verification.VerifiedRelease) -> shapes.VerifiedRelease:
     release = verified.release
-    return shapes.VerifiedRelease(
+    return shapes.VerifiedRelease.from_attributes(
+        release,
         integration=release.integration.slug,
         environment=release.environment.slug,
-        number=release.number,
-        etag=release.etag,
         in_force=verified.is_in_force,
         genuine=verified.is_genuine,
         checks=_serialize_checks(verified.checks),

@@ -80,6 +80,10 @@ class Grant:
     counter: int
     """The last release number of the environment."""
 
+    @property
+    def newest_number(self) -> int:
+        return max((release.number for release in self.releases), default=0)
+
 
 def load_grant(digest: str, integration: str) -> Grant | None:
     """Return the access of a token, with the release in force of one integration if the token may read it. Return None

@@ -57,10 +57,10 @@ def remove_hidden(text: str) -> str:
 
 def escape_hidden(text: str) -> str:
     """Escape hidden characters in JSON or quoted YAML. The data stays the same, and all characters become visible."""
-    return text if is_plain(text) else _HIDDEN_PATTERN.sub(_escape, text)
+    return text if is_plain(text) else _HIDDEN_PATTERN.sub(to_unicode_escapes, text)
 
 
-def _escape(match: re.Match[str]) -> str:
+def to_unicode_escapes(match: re.Match[str]) -> str:
     units = match[0].encode("utf-16-be")
     return "".join(f"\\u{units[offset : offset + 2].hex()}" for offset in range(0, len(units), 2))
 
