@@ -150,9 +150,10 @@ def _render_review_page(
     base = selected_round.revision.based_on
     is_newest = selected_round.pk == rounds[0].pk
     visit = Visit.objects.filter(person=by, revision=selected_round.revision_id).select_related("review").first()
-    comparison_base = _get_comparison_base(request, base, visit)
+    is_since_visit = visit is not None and request.GET.get("since") == "seen"
+    comparison_base = visit.review if visit and is_since_visit else base
     verdict = judge_review(selected_round)
-    own_verdict = None if _is_since_visit(request, visit) else verdict
+    own_verdict = None if is_since_visit else verdict
     difference = build_diff_context(integration, comparison_base, selected_round.version, record, own_verdict)
     discussion_context = _build_discussion_context(
         request, selected_round, record, difference["comparison"], visit, thread=thread, comment_problem=comment_problem
@@ -169,7 +170,7 @@ def _render_review_page(
         "viewed": viewed.get_sections(selected_round, by=by),
         "seen": visit,
         "text_changed": visit is not None and visit.review.content_hash != selected_round.content_hash,
-        "since_seen": _is_since_visit(request, visit),
+        "since_seen": is_since_visit,
         "act": request.POST.get("act", ""),
         "words": request.POST.get("words", ""),
         "notice": notice,
@@ -200,6 +201,7 @@ def _build_signing_context(
     open_seats = [seat for seat in open_seats if not (seat.offer.other_side and seat.role == Role.PROVIDER_LEAD)]
     signs_last = bool(open_seats) and sum(seat.missing for seat in seats) == len(open_seats[0].offer.parts)
     has_signed = "signed" in request.GET
+    next_to_sign = Review.objects.waiting_for(by).exclude(pk=selected_round.pk).first() if has_signed else None
     forecast = forecast_approval(selected_round.integration, selected_round.record) if is_open else Forecast([])
     return {
         "verdict": verdict,
@@ -207,7 +209,7 @@ def _build_signing_context(
         "yours": open_seats,
         "last": describe_last_signature(selected_round, verdict, forecast) if signs_last else None,
         "forecast": forecast,
-        "next_to_sign": _find_next_to_sign(by, selected_round) if has_signed else None,
+        "next_to_sign": next_to_sign,
         "has_signed": has_signed,
         "signed": sum(len(seat.valid) for seat in seats),
         "required": selected_round.required_signature_count,
@@ -306,19 +308,6 @@ def describe_last_signature(open_review: Review, verdict: verdicts.Verdict, fore
     major, minor = reviews.compute_approved_version(open_review.revision.based_on, open_review.revision, verdict)
     names = tuple(environment.name for environment in forecast.released)
     return LastSignature(f"{major}.{minor}", names, reviews.count_blocking_threads(open_review))
-
-
-def _find_next_to_sign(by: Person, selected_round: Review) -> Review | None:
-    return Review.objects.waiting_for(by).exclude(pk=selected_round.pk).first()
-
-
-def _is_since_visit(request: PageRequest, visit: Visit | None) -> bool:
-    return visit is not None and request.GET.get("since") == "seen"
-
-
-def _get_comparison_base(request: PageRequest, base: Revision | None, visit: Visit | None) -> Revision | Review | None:
-    """Return what to compare with: the revision that this one is based on, or the version that this user saw last."""
-    return visit.review if visit is not None and _is_since_visit(request, visit) else base
 
 
 def render_with_error(request: PageRequest, slug: str, notice: str, *, thread: int = 0) -> HttpResponse:

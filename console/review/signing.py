@@ -98,9 +98,8 @@ def _sign(
 ) -> HttpResponse:
     by = get_user(request)
     password = request.POST.get("password", "")
-    sign_review = reviews.carry_over if carried else reviews.sign
     try:
-        sign_off = sign_review(
+        sign_off = reviews.sign(
             review,
             role=offer.role,
             by=by,
@@ -108,6 +107,7 @@ def _sign(
             identity=identity,
             seen_hash=seen,
             seen_forecast=seen_forecast,
+            carry_over=carried,
         )
     except reviews.StaleForecast as error:
         return _render_page(request, integration, review, offer, carried=carried, error=error, status=409)

@@ -61,7 +61,9 @@ def submit(request: PageRequest, slug: str) -> HttpResponse:
         return _render_submit_page(request, integration, draft, invalid.problems, notice, status=422)
     except Stale:
         notice = "The draft has changed since you opened this page. Read the changes, then submit again."
-        return _render_submit_page(request, *_reload(integration, draft), [], notice, status=409)
+        fresh = Revision.objects.get(pk=draft.pk)
+        fresh.integration = integration
+        return _render_submit_page(request, integration, fresh, [], notice, status=409)
     except DomainError as error:
         return _render_submit_page(request, integration, draft, [], f"{error.message} {error.fix}", status=409)
     other_signers = list_signers(review, review.minimums)[1:]
@@ -80,12 +82,6 @@ def _wants_to_sign(request: PageRequest, review: Review) -> bool:
     if "later" in request.POST:
         return False
     return request.POST.get("meaning") == review.get_meaning(Role.AUTHOR) and request.POST.get("password") != ""
-
-
-def _reload(integration: Integration, draft: Revision) -> tuple[Integration, Revision]:
-    fresh = Revision.objects.get(pk=draft.pk)
-    fresh.integration = integration
-    return integration, fresh
 
 
 @dataclass(frozen=True, slots=True)

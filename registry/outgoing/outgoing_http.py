@@ -60,11 +60,6 @@ def check_url(url: str, allowed: Iterable[Network] = ()) -> str:
     return ""
 
 
-def post(url: str, body: bytes, headers: Mapping[str, str], *, allowed: Iterable[Network] = ()) -> Response:
-    """Send a POST request, as `send` does."""
-    return send("POST", url, body, headers, allowed=allowed)
-
-
 def send(
     method: str,
     url: str,

@@ -170,7 +170,6 @@ def _issue(
     token.created_at = now
     token.expires_at = expires_at
     token.save()
-    expiry = expires_at.isoformat() if expires_at else None
-    data = {"name": token.name, "kind": str(token.kind), "scope": token.scope, "expires_at": expiry, **owner_data}
+    data = {**_describe_token(token), "kind": str(token.kind), "scope": token.scope, **owner_data}
     events.record("token.issued", by=by, subject=f"token/{token.prefix}", data=data)
     return token, plaintext

@@ -44,11 +44,6 @@ class Uptake:
         return sum(self.counts.values())
 
     @property
-    def worst(self) -> State:
-        """The state that needs attention first, or unknown if there are no reports."""
-        return next((state for state in uptake.ORDER if self.counts.get(state)), "unknown")
-
-    @property
     def in_order(self) -> list[tuple[State, int]]:
         """The states with at least one instance, the worst first."""
         return [(state, self.counts[state]) for state in uptake.ORDER if self.counts.get(state)]
@@ -127,15 +122,13 @@ def to_served(release: Release | None) -> ServedRelease | None:
     return ServedRelease(release.number, (release.content_hash, release.sha256, *rolled_out))
 
 
-def count_uptake(
-    releases: Iterable[Release], *, now: datetime | None = None
-) -> dict[IntegrationEnvironmentKey, Uptake]:
+def count_uptake(releases: Iterable[Release]) -> dict[IntegrationEnvironmentKey, Uptake]:
     """Count the instances by state for these releases, which must be in force. Rollouts add a second query."""
     releases = list(releases)
     rollouts = Prefetch("rollout", Rollout.objects.select_related("revision").defer("revision__document"))
     prefetch_related_objects([release for release in releases if release.kind == Release.Kind.ROLLOUT], rollouts)
     served_by_key = {(release.integration_id, release.environment_id): to_served(release) for release in releases}
-    silent_before = (now or timezone.now()) - SILENT_AFTER
+    silent_before = timezone.now() - SILENT_AFTER
     reports = InstanceReport.objects.filter(
         integration__in={integration for integration, _ in served_by_key},
         environment__in={environment_id for _, environment_id in served_by_key},

@@ -37,7 +37,10 @@ def publish(
     require_releasable(integration, locked_revision)
     require_served_before(locked_revision, environment)
     before = require_seen_in_force(integration, environment, seen_release)
-    return _issue_and_record(locked_revision, environment, Release.Kind.PUBLISHED, before, by=by, reason=reason)
+    kind = Release.Kind.PUBLISHED
+    [release] = issue(locked_revision, [environment], kind=kind, by=by, at=timezone.now(), reason=reason)
+    record_event("release.published", release, before, by=by)
+    return release
 
 
 @transaction.atomic
@@ -62,7 +65,10 @@ def promote(
             f"{environment.name} serves {source_release.revision.version} already.", "There is nothing to promote."
         )
     require_releasable(locked_integration, source_release.revision)
-    return _issue_and_record(source_release.revision, environment, Release.Kind.PROMOTED, before, by=by, reason=reason)
+    kind = Release.Kind.PROMOTED
+    [release] = issue(source_release.revision, [environment], kind=kind, by=by, at=timezone.now(), reason=reason)
+    record_event("release.promoted", release, before, by=by)
+    return release
 
 
 @transaction.atomic
@@ -268,20 +274,6 @@ def require_seen_in_force(
             f"{environment.name} serves release {number} now; you saw {seen_release or 'none'}.",
             "Check what is served now and try again.",
         )
-    return release
-
-
-_EVENTS = {
-    Release.Kind.PUBLISHED: "release.published",
-    Release.Kind.PROMOTED: "release.promoted",
-}
-
-
-def _issue_and_record(
-    revision: Revision, environment: Environment, kind: Release.Kind, before: Release | None, *, by: Person, reason: str
-) -> Release:
-    [release] = issue(revision, [environment], kind=kind, by=by, at=timezone.now(), reason=reason)
-    record_event(_EVENTS[kind], release, before, by=by)
     return release
 
 

@@ -61,7 +61,8 @@ def cancel(scheduled: ScheduledRelease, *, by: Person, note: str = "") -> Schedu
     permissions.require_schedule_canceller(by)
     note = clean_remark("note", note)
     locks.lock_integration(scheduled.integration_id)
-    locked_schedule = _lock_schedule(scheduled.pk)
+    rows = ScheduledRelease.objects.select_for_update(of=("self",))
+    locked_schedule = rows.select_related("integration", "environment", "revision").get(pk=scheduled.pk)
     if locked_schedule.state != ScheduledRelease.State.WAITING:
         raise Conflict(f"It is {locked_schedule.get_state_display().lower()} already.", "There is nothing to cancel.")
     _finish(locked_schedule, ScheduledRelease.State.CANCELLED, note, by=by, at=timezone.now())
@@ -161,11 +162,6 @@ def _require_schedulable(
 
 def _select_waiting(integration: Integration) -> QuerySet[ScheduledRelease]:
     return ScheduledRelease.objects.waiting().filter(integration=integration)
-
-
-def _lock_schedule(key: int) -> ScheduledRelease:
-    rows = ScheduledRelease.objects.select_for_update(of=("self",))
-    return rows.select_related("integration", "environment", "revision").get(pk=key)
 
 
 def _finish(

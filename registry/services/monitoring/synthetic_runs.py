@@ -132,16 +132,12 @@ def _store(check: SyntheticCheck, result: Result) -> None:
     locked_check.duration_ms = result.duration_ms
     locked_check.checked_at = now
     locked_check.save(update_fields=("outcome", "detail", "duration_ms", "checked_at"))
-    _count(locked_check.pk, result, now.replace(minute=0, second=0, microsecond=0))
+    hour = now.replace(minute=0, second=0, microsecond=0)
+    with connection.cursor() as cursor:
+        cursor.execute(_COUNT, [locked_check.pk, hour, int(not has_failed), int(has_failed)])
     if has_failed and before != locked_check.Outcome.FAILED:
         SyntheticCheckOutage.objects.create(synthetic_check=locked_check, started_at=now, detail=locked_check.detail)
         synthetic_checks.record_event("check.failed", check, {"detail": locked_check.detail}, by=None)
     elif not has_failed and before == locked_check.Outcome.FAILED:
         SyntheticCheckOutage.objects.filter(synthetic_check=locked_check, ended_at__isnull=True).update(ended_at=now)
         synthetic_checks.record_event("check.recovered", check, {}, by=None)
-
-
-def _count(key: int, result: Result, hour: datetime) -> None:
-    failed = int(bool(result.problem))
-    with connection.cursor() as cursor:
-        cursor.execute(_COUNT, [key, hour, 1 - failed, failed])

@@ -4,6 +4,7 @@ import heapq
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime
+from itertools import islice
 from operator import attrgetter
 from typing import Any
 
@@ -65,4 +66,4 @@ def list_latest(
             )
 
     merged = heapq.merge(*(iter_entries(*query) for query in queries), key=lambda entry: entry.at, reverse=True)
-    return [entry for entry, _ in zip(merged, range(limit), strict=False)]
+    return list(islice(merged, limit))

@@ -138,7 +138,7 @@ def _attempt(webhook: Webhook, delivery: Delivery) -> tuple[int | None, str, tim
             old_secrets = _list_replaced_secrets(webhook, now)
             url = webhook.url
             headers = build_signed_headers(decrypt_secret(webhook), delivery.event_id, body, now, *old_secrets)
-        response = outgoing_http.post(url, body, HEADERS | headers, allowed=settings.WEBHOOK_NETWORKS)
+        response = outgoing_http.send("POST", url, body, HEADERS | headers, allowed=settings.WEBHOOK_NETWORKS)
     except outgoing_http.BlockedAddressError as error:
         return None, f"Not connected: {error}"[:500], no_delay
     except outgoing_http.RequestError as request_error:

@@ -84,11 +84,12 @@ def notify_changes_requested(review: Review) -> None:
     _notify_round_ended(review, _select_authors(review), "review.changes_requested", "Changes requested", action)
 
 
-def notify_approved(review: Review, *, held: list[Environment]) -> None:
-    """Notify all authors and signers. `held` are the environments that stay rolled back."""
+def notify_approved(review: Review, *, held_environments: list[Environment]) -> None:
+    """Notify all authors and signers. `held_environments` stay rolled back."""
     signed_people = Person.objects.filter(pk__in=SignOff.objects.filter(review=review).values("person"))
     name = f"{review.integration.name} {review.revision.version}"
-    exception = f", except where they were rolled back: {', '.join(map(str, held))}" if held else ""
+    held_names = ", ".join(map(str, held_environments))
+    exception = f", except where they were rolled back: {held_names}" if held_environments else ""
     _notify(
         _select_authors(review) | signed_people,
         "revision.approved",
@@ -273,39 +274,31 @@ def notify_delegation_used(review: Review, sign_off: SignOff) -> None:
 
 
 def notify_comment(thread: Thread, comment: Comment) -> None:
-    """Notify all participants of a thread and all authors of the record, except the writer of the comment."""
-    revision = thread.revision
-    is_participant = Q(pk__in=thread.comments.values("by"))
-    is_author = Q(pk__in=Contribution.objects.filter(revision=revision).values("person"))
-    version_name = f"{revision.integration.name} {revision.version}"
     comment_text = comment.text or "A value is proposed."
-    _notify(
-        Person.objects.filter(is_participant | is_author).exclude(pk=comment.by_id),
-        "thread.moved",
-        f"{comment.by.name} on {version_name}",
-        f"{comment.by.name} wrote about {thread.path or 'the whole record'}:\n\n{comment_text}",
-        f"{_build_review_url(revision.integration)}#thread-{thread.pk}",
-    )
+    text = f"{comment.by.name} wrote about {thread.path or 'the whole record'}:\n\n{comment_text}"
+    _notify_participants(thread.revision, [thread.pk], text, by=comment.by)
 
 
 def notify_comments(revision: Revision, comments: list[Comment], *, by: Person) -> None:
-    """Notify them about comments that were sent together, with one notice per user about the relevant comments."""
-    if not comments:
-        return
-    threads = [comment.thread_id for comment in comments]
-    is_participant = Q(pk__in=Comment.objects.filter(thread__in=threads).values("by"))
-    is_author = Q(pk__in=Contribution.objects.filter(revision=revision).values("person"))
-    version_name = f"{revision.integration.name} {revision.version}"
+    """Send one notice about comments that were sent together."""
     count_text = "a comment" if len(comments) == 1 else f"{len(comments)} comments"
     comment_text = "\n\n".join(
         f"{comment.thread.path or 'The whole record'}: {comment.text or 'A value is proposed.'}" for comment in comments
     )
+    thread_ids = [comment.thread_id for comment in comments]
+    _notify_participants(revision, thread_ids, f"{by.name} sent {count_text}:\n\n{comment_text}", by=by)
+
+
+def _notify_participants(revision: Revision, thread_ids: list[int], text: str, *, by: Person) -> None:
+    """Notify all participants of these threads and all authors of the record, except the writer."""
+    is_participant = Q(pk__in=Comment.objects.filter(thread__in=thread_ids).values("by"))
+    is_author = Q(pk__in=Contribution.objects.filter(revision=revision).values("person"))
     _notify(
         Person.objects.filter(is_participant | is_author).exclude(pk=by.pk),
         "thread.moved",
-        f"{by.name} on {version_name}",
-        f"{by.name} sent {count_text}:\n\n{comment_text}",
-        f"{_build_review_url(revision.integration)}#thread-{threads[0]}",
+        f"{by.name} on {revision.integration.name} {revision.version}",
+        text,
+        f"{_build_review_url(revision.integration)}#thread-{thread_ids[0]}",
     )
 
 

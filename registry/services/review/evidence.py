@@ -88,15 +88,12 @@ def _iter_files(review: Review) -> Iterator[tuple[str, bytes]]:
         yield file, bytes(release.body)
         release_entries.append(_describe_release(release, file))
     yield "releases.json", _dump_json(release_entries)
-    yield "trail.jsonl", b"".join(events.serialize(event) for event in _iter_events(review))
+    trail = Event.objects.filter(chain=review.integration.slug).order_by("sequence")
+    yield "trail.jsonl", b"".join(map(events.serialize, streaming.iterate(trail)))
     for checkpoint in ChainCheckpoint.objects.filter(chain=review.integration.slug).newest():
         if integrity.is_signed(checkpoint):
-            yield (
-                "archived.json",
-                _dump_json(
-                    {"events": checkpoint.sequence, "head": checkpoint.hash, "archive": checkpoint.archive_sha256}
-                ),
-            )
+            archived = {"events": checkpoint.sequence, "head": checkpoint.hash, "archive": checkpoint.archive_sha256}
+            yield "archived.json", _dump_json(archived)
     for name, content in exports.load_attachments(review.record).items():
         yield f"attachments/{compute_digest(content)}/{to_file_name(name)}", content
     cover = exports.build_cover(review.revision)
@@ -177,7 +174,3 @@ def _describe_release(release: Release, file: str) -> dict[str, Any]:
         "signature": release.signature,
         "released_at": release.released_at.isoformat(),
     }
-
-
-def _iter_events(review: Review) -> Iterator[Event]:
-    return streaming.iterate(Event.objects.filter(chain=review.integration.slug).order_by("sequence"))

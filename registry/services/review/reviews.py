@@ -1,7 +1,6 @@
 """Reviews: signing, requesting changes, and withdrawing."""
 
 from datetime import datetime
-from functools import partial
 from typing import Any
 
 from django.db import transaction
@@ -73,6 +72,7 @@ def sign(
 
     The user proves who they are with their `password`, or with the `identity` from a new single sign-on.
     `seen_forecast` is the digest of the forecast that a page showed. If it is outdated, the call fails.
+    `carry_over` applies their signature of an earlier round. All sections of the role must be unchanged.
     """
     if role not in Role.values:
         raise Invalid([Problem("role", "is not a role of a review", f"Choose from {', '.join(Role.values)}.")])
@@ -88,10 +88,6 @@ def sign(
         if not sent_count:
             raise
         raise Conflict(f"{format_count(sent_count, 'comment')} sent. {error.message}", error.fix) from None
-
-
-carry_over = partial(sign, carry_over=True)
-"""Apply the user's signature of an earlier round to this one. All sections of the role must be unchanged."""
 
 
 @transaction.atomic
@@ -241,7 +237,7 @@ def sign_confirmed(
     events.record(
         "revision.approved", by=by, integration=integration, subject=format_subject(revision), data=event_data
     )
-    notices.notify_approved(review, held=forecast.held)
+    notices.notify_approved(review, held_environments=forecast.held)
     pending.hand_back(revision)
     return sign_off
 
@@ -355,11 +351,8 @@ def _format_on_behalf(delegation: Delegation | None) -> str:
     if delegation is None:
         return ""
     holder = delegation.holder
-    return (
-        f"{holder.name} ({holder.username}), who is away until {delegation.last_moment:%d %B %Y}: {delegation.reason}"[
-            :400
-        ]
-    )
+    absence = f"who is away until {delegation.last_moment:%d %B %Y}: {delegation.reason}"
+    return f"{holder.name} ({holder.username}), {absence}"[:400]
 
 
 def _describe_displayed_page(integration: Integration, review: Review, forecast: Forecast) -> dict[str, Any]:

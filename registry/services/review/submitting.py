@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 from dataclasses import asdict
-from datetime import datetime, timedelta
+from datetime import timedelta
 from typing import Any
 
 from django.db import transaction
@@ -14,7 +14,7 @@ from registry.design.diff import compare
 from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding, Problem, Severity
-from registry.models import Environment, Integration, Person, Review, Revision
+from registry.models import Environment, Person, Review, Revision
 from registry.models.live.releases import MAX_BODY_SIZE
 from registry.services import locks, requirements
 from registry.services.accounts import machines
@@ -74,7 +74,8 @@ def submit(
     locked_draft.change_note = note
     locked_draft.updated_at = now
     locked_draft.save(update_fields=("state", "change_note", "updated_at"))
-    _touch(integration, now)
+    integration.updated_at = now
+    integration.save(update_fields=("updated_at",))
     review = Review.objects.create(
         integration=integration,
         revision=locked_draft,
@@ -171,8 +172,3 @@ def _dump_finding(finding: Finding) -> dict[str, Any]:
         "others": [asdict(other) for other in finding.others],
         **({"is_checklist": True} if finding.is_checklist else {}),
     }
-
-
-def _touch(integration: Integration, at: datetime) -> None:
-    integration.updated_at = at
-    integration.save(update_fields=("updated_at",))

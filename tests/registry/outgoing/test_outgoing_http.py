@@ -47,7 +47,8 @@ def receiver() -> Iterator[str]:
 
 
 def post(url: str, **options: Any) -> outgoing_http.Response:
-    return outgoing_http.post(url, b"{}", {"Content-Type": "application/json"}, **({"allowed": LOOPBACK} | options))
+    headers = {"Content-Type": "application/json"}
+    return outgoing_http.send("POST", url, b"{}", headers, **({"allowed": LOOPBACK} | options))
 
 
 @pytest.mark.parametrize("status", [200, 204, 302, 404, 500])

@@ -70,7 +70,7 @@ def configure(**changes):
 
 
 def post(port, host="localhost", allowed=LOOPBACK):
-    return outgoing_http.post(f"https://{host}:{port}/", b"{}", {}, allowed=allowed)
+    return outgoing_http.send("POST", f"https://{host}:{port}/", b"{}", {}, allowed=allowed)
 
 
 def test_proxy_gets_the_checked_address_and_the_server_gets_no_proxy_password(proxy, port):

@@ -310,14 +310,18 @@ def test_signature_is_carried_over_if_its_sections_are_unchanged(
     sign(review, "consumer_lead", "provider_lead")
     first = SignOff.objects.get(role="consumer_lead")
     second = start_next_round(review, ann, "consistency", {"model": "strong", "notes": "One ledger."})
-    carried = reviews.carry_over(second, role="consumer_lead", by=cora, password="cora", seen_hash=second.content_hash)
+    carried = reviews.sign(
+        second, carry_over=True, role="consumer_lead", by=cora, password="cora", seen_hash=second.content_hash
+    )
     assert (carried.carried_from, carried.carried_signature) == (first, first.signature)
     assert (carried.content_hash, carried.section_hashes) == (second.content_hash, first.section_hashes)
     assert carried.statement["carried_from"] == first.signature
     assert signing.verify(carried.signed_bytes, key_id=carried.key_id, signature=carried.signature)
     assert Event.objects.filter(kind="review.signed").latest("id").details["carried_from_round"] == 1
     with pytest.raises(Conflict, match="have changed"):
-        reviews.carry_over(second, role="provider_lead", by=paul, password="paul", seen_hash=second.content_hash)
+        reviews.sign(
+            second, carry_over=True, role="provider_lead", by=paul, password="paul", seen_hash=second.content_hash
+        )
 
 
 def test_only_the_signer_can_carry_over_a_signature(
@@ -327,7 +331,9 @@ def test_only_the_signer_can_carry_over_a_signature(
     sign(review, "consumer_lead")
     second = start_next_round(review, ann, "consistency", {"model": "strong"})
     with pytest.raises(Conflict):
-        reviews.carry_over(second, role="consumer_lead", by=mallory, password="mallory", seen_hash=second.content_hash)
+        reviews.sign(
+            second, carry_over=True, role="consumer_lead", by=mallory, password="mallory", seen_hash=second.content_hash
+        )
 
 
 def test_former_lead_cannot_carry_over_a_signature(review: Review, ann: Person, cora: Person, sign: Sign) -> None:
@@ -335,7 +341,9 @@ def test_former_lead_cannot_carry_over_a_signature(review: Review, ann: Person, 
     second = start_next_round(review, ann, "consistency", {"model": "strong"})
     Membership.objects.filter(person=cora).delete()
     with pytest.raises(NotAllowed):
-        reviews.carry_over(second, role="consumer_lead", by=cora, password="cora", seen_hash=second.content_hash)
+        reviews.sign(
+            second, carry_over=True, role="consumer_lead", by=cora, password="cora", seen_hash=second.content_hash
+        )
 
 
 def test_delegation_uses_the_given_time(cora: Person, mia: Person) -> None:

@@ -126,8 +126,13 @@ def test_superusers_and_administrators_have_no_other_review_rights(
         person.is_superuser = person.is_staff = True
         person.save()
         for action in (
-            lambda by=person: reviews.carry_over(
-                review, role="consumer_lead", by=by, password=by.username, seen_hash=review.content_hash
+            lambda by=person: reviews.sign(
+                review,
+                carry_over=True,
+                role="consumer_lead",
+                by=by,
+                password=by.username,
+                seen_hash=review.content_hash,
             ),
             lambda by=person: reviews.request_changes(review, by=by, comment="No"),
             lambda by=person: reviews.withdraw(review, by=by, reason="No"),

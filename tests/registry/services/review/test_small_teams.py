@@ -127,7 +127,9 @@ def test_both_signatures_are_carried_over(one_team, ann, cora, ada):
     review = submit(ann, parties=one_team)
     sign_as(review, "consumer_lead", cora)
     restarted = reviews.restart(review, by=ada, reason="New rules")
-    reviews.carry_over(restarted, role="consumer_lead", by=cora, password="cora", seen_hash=review.content_hash)
+    reviews.sign(
+        restarted, carry_over=True, role="consumer_lead", by=cora, password="cora", seen_hash=review.content_hash
+    )
     carried = set(restarted.sign_offs.values_list("role", "carried_from__role"))
     assert carried == {("consumer_lead", "consumer_lead"), ("provider_lead", "provider_lead")}
 
