@@ -28,7 +28,6 @@ from registry.models import (
 from registry.models.monitoring.observations import DETOUR
 from registry.models.review.versions import Version
 from registry.services.live import board, releases
-from registry.services.monitoring import periods
 from registry.support.errors import Conflict
 
 State = Literal["passed", "failed", "not_checked"]
@@ -158,14 +157,16 @@ def _check_observed_errors(integration: Integration, revision: Revision, environ
         return []
     now = timezone.now()
     points = HealthPoint.objects.filter(integration=integration, environment=environment, step_seconds=60)
-    recent = points.filter(starts_at__gte=now - RECENT).exclude(calls=None).order_by("starts_at")
-    period = periods.to_period(list(recent))
-    if period is None or period.calls <= 0 or period.last.sampled_at < now - RECENT / 2:
+    totals = list(points.filter(starts_at__gte=now - RECENT).exclude(calls=None).order_by("starts_at"))
+    # SDKs replace telemetry while they report, and each has its own totals.
+    totals = [point for point in totals if bool(point.source) == bool(totals[-1].source)]
+    calls = (totals[-1].calls or 0) - (totals[0].calls or 0) if totals else 0
+    if calls <= 0 or totals[-1].sampled_at < now - RECENT / 2:
         text = f"No calls in {environment.name} were counted lately. Sampled traces don't count."
         return [Check("observed_errors", "not_checked", text)]
-    calls, failed = period.calls, period.failed_calls
+    failed = (totals[-1].failed or 0) - (totals[0].failed or 0)
     allowed_percent = float(revision.record.sla.error_rate_percent or DEFAULT_ERROR_PERCENT)
-    text = f"{period.source}: {failed:,} of {calls:,} calls in {environment.name} failed lately."
+    text = f"{totals[-1].source or 'SDK reports'}: {failed:,} of {calls:,} calls in {environment.name} failed lately."
     if failed >= MIN_FAILURES and 100 * failed > allowed_percent * calls:
         return [Check("observed_errors", "failed", text, f"Wait until at most {allowed_percent:g} % fail.")]
     return [Check("observed_errors", "passed", text)]

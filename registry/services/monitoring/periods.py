@@ -65,7 +65,7 @@ def load_observed(integration: Integration, length: timedelta) -> dict[int, Peri
     by_environment: dict[int, list[HealthPoint]] = {}
     for point in points.exclude(calls=None).order_by("starts_at"):
         by_environment.setdefault(point.environment_id, []).append(point)
-    periods = {key: to_period(history) for key, history in by_environment.items() if history[-1].source}
+    periods = {key: _span(history) for key, history in by_environment.items() if history[-1].source}
     return {
         key: period for key, period in periods.items() if period and period.last.sampled_at > now - timedelta(minutes=5)
     }
@@ -87,10 +87,10 @@ def load_around(release: Release) -> tuple[Period | None, Period | None]:
     points = list(history.order_by("starts_at"))
     before = [point for point in points if point.sampled_at <= at]
     after = [point for point in points if point.sampled_at > at]
-    return to_period(before), to_period(after)
+    return _span(before), _span(after)
 
 
-def to_period(points: list[HealthPoint]) -> Period | None:
+def _span(points: list[HealthPoint]) -> Period | None:
     """SDKs replace telemetry while they report, and the totals of the two don't continue each other."""
     alike = [point for point in points if bool(point.source) == bool(points[-1].source)]
     return Period(alike[0], alike[-1]) if len(alike) > 1 else None
