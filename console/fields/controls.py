@@ -8,6 +8,7 @@ from django.utils.safestring import SafeString
 from console.policy_picture import Picture
 from registry.design.record.contracts import Contract
 from registry.design.record.findings import Finding, Problem, Severity
+from registry.design.record.policy import EnvironmentPolicy
 from registry.telemetry.estimates import Estimate
 
 from . import relevance
@@ -223,6 +224,8 @@ class Group(Node):
             return self.open_text == "1"
         if self.index is None:
             return bool(self.count or self.notes)
+        if self.spec.inner is EnvironmentPolicy:  # It repeats all fields of the policy, and most stay empty.
+            return bool(self.notes)
         return self.index == 0 and (self.is_last or self.name.count(".") == 1)
 
     @property

@@ -283,6 +283,16 @@ def test_htmx_row_action_returns_only_the_list_with_focus(browser: Client) -> No
     assert "<html" not in part
 
 
+def test_the_policy_of_an_environment_is_folded(browser: Client) -> None:
+    staging = "contracts.0.policy.environments.0"
+    typed = read_form(browser.get(CONTRACTS)) | {
+        f"{staging}.environment": "staging",
+        f"{staging}.timeouts.connect_ms": "400",
+    }
+    browser.post(CONTRACTS, typed)
+    assert '<details class="fold-item" id="f-contracts-0-policy-environments-0">' in markup(browser.get(CONTRACTS))
+
+
 def test_blocks_stay_open_as_they_were_left(browser: Client) -> None:
     typed = read_form(browser.get(CONTRACTS)) | {"contracts.0.~open": "0", "contracts.0.operations.0.~open": "1"}
     page = markup(browser.post(CONTRACTS, typed | {"check": "1"}))
