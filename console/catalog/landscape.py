@@ -63,7 +63,7 @@ def landscape(request: PageRequest) -> HttpResponse:
 def _draw(view: maps.MapView, statuses: dict[str, LineStatus | None]) -> dict[str, Any]:
     """Return the map for the template, or why there is none."""
     try:
-        svg = maps.draw(view, maps.build_url, statuses)
+        svg = maps.draw(view, statuses)
     except LayoutError as error:
         return {"map_timed_out": isinstance(error, LayoutTimeout)}
     # The map comes from the project's own exporter, which escapes its text.

@@ -1,8 +1,7 @@
 """Selects the part of the landscape that fits on the page, lays it out, and finds the systems that are affected."""
 
-import hashlib
 import logging
-from collections.abc import Callable, Iterable
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -10,7 +9,9 @@ from django.core.cache import cache
 from django.urls import reverse
 
 from registry.access import scoping
+from registry.design.attached_files import compute_digest
 from registry.formats.exporters.landscape import (
+    Agreement,
     Graph,
     Layout,
     LayoutError,
@@ -69,11 +70,7 @@ def build_view(filters: MapFilters, system: str) -> MapView:
     if system:
         return _build_view_around(system, filters)
     agreements = rows.list_agreements(filters, MAX_TEAM_AGREEMENTS if filters.team else MAX_AGREEMENTS)
-    graph = (
-        build_graph(agreements, rows.list_catalog_systems(_collect_systems(agreements)))
-        if agreements
-        else Graph({}, ())
-    )
+    graph = _build_graph(agreements) if agreements else Graph({}, ())
     if agreements and _is_readable(graph):
         return MapView(graph)
     if agreements and filters.team and _is_readable(graph := focus_on_team(graph, filters.team)):
@@ -88,7 +85,7 @@ def _is_readable(graph: Graph) -> bool:
 
 def _build_view_around(system: str, filters: MapFilters) -> MapView:
     agreements, is_complete = rows.list_agreements_near(system, filters)
-    graph = build_graph(agreements, rows.list_catalog_systems(_collect_systems(agreements)))
+    graph = _build_graph(agreements)
     if system not in graph.places:
         return MapView()
     affected = find_blast_radius(graph, system)
@@ -103,8 +100,8 @@ def _build_view_around(system: str, filters: MapFilters) -> MapView:
     )
 
 
-def _collect_systems(agreements: Iterable[Any]) -> set[str]:
-    """Return every system that these integrations name."""
+def _build_graph(agreements: Sequence[Agreement]) -> Graph:
+    """Return the graph of these integrations, with the catalog's entry of every system that they name."""
     slugs = [party.system for agreement in agreements for party in agreement.parties]
     slugs += [
         side
@@ -116,12 +113,12 @@ def _collect_systems(agreements: Iterable[Any]) -> set[str]:
     slugs += [
         slug for agreement in agreements for event in agreement.events for slug in (event.publisher, *event.consumers)
     ]
-    return set(slugs) - {""}
+    return build_graph(agreements, rows.list_catalog_systems(set(slugs) - {""}))
 
 
 def _count_team_uses(filters: MapFilters) -> tuple[list[tuple[str, str, int]], dict[str, str]]:
     """Count uses between teams. The result is cached for a minute, because the query reads many rows."""
-    key = scoping.build_cache_key(f"landscape:uses:{_hash(repr(filters))}")
+    key = scoping.build_cache_key(f"landscape:uses:{compute_digest(repr(filters).encode())}")
     cached = cache.get(key)
     if cached is None:
         cached = rows.count_uses_between_teams(filters)
@@ -130,18 +127,18 @@ def _count_team_uses(filters: MapFilters) -> tuple[list[tuple[str, str, int]], d
     return counts, names
 
 
-def draw(view: MapView, url_for: Callable[[Place | Link], str], statuses: dict[str, LineStatus | None]) -> str:
+def draw(view: MapView, statuses: dict[str, LineStatus | None]) -> str:
     """Return the SVG. Raises LayoutError if Graphviz failed, and LayoutTimeout if it found no layout in time."""
     layout = _find_layout(build_layout_request(view.graph))
     focus = view.focus.key if view.focus else ""
     return render_landscape_svg(
-        view.graph, Layout.read(layout), address=url_for, focus=focus, affected=view.affected, statuses=statuses
+        view.graph, Layout.read(layout), address=build_url, focus=focus, affected=view.affected, statuses=statuses
     )
 
 
 def _find_layout(graph_json: str) -> dict[str, Any]:
     """Return the layout, which is cached for a day. A timeout is cached for a minute, as an empty layout."""
-    key = f"landscape:upright-layout:{_hash(graph_json)}"
+    key = f"landscape:upright-layout:{compute_digest(graph_json.encode())}"
     layout: dict[str, Any] | None = cache.get(key)
     if layout == {}:
         raise LayoutTimeout("took too long a moment ago")
@@ -177,8 +174,4 @@ def build_url(element: Place | Link) -> str:
 
 def build_line_id(link: Link) -> str:
     """Return the anchor of the list entry for a line."""
-    return f"line-{_hash(link.key)[:12]}"
-
-
-def _hash(text: str) -> str:
-    return hashlib.sha256(text.encode()).hexdigest()
+    return f"line-{compute_digest(link.key.encode())[:12]}"

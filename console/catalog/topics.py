@@ -1,5 +1,6 @@
 """Topics and events, with what all records that name them say."""
 
+from functools import partial
 from typing import Any, get_args
 
 from django.http import Http404, HttpResponse
@@ -63,15 +64,9 @@ def events(request: PageRequest) -> HttpResponse:
             "page": read.paginate_events(list_query.filters, cursor=list_query.cursor, reverse=list_query.is_descending)
         }
 
-    def list_systems() -> Any:
-        return list_pages.load_choices("systems")
-
-    return list_pages.render_list(
-        request,
-        EVENTS,
-        results=build_results,
-        menus=(("publisher", "Published by", list_systems), ("consumer", "Read by", list_systems)),
-    )
+    list_systems = partial(list_pages.load_choices, "systems")
+    menus = (("publisher", "Published by", list_systems), ("consumer", "Read by", list_systems))
+    return list_pages.render_list(request, EVENTS, results=build_results, menus=menus)
 
 
 def event(request: PageRequest, type: str) -> HttpResponse:  # noqa: A002 - the field's own name

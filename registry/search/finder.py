@@ -179,17 +179,13 @@ def find(question: SearchQuery, *, by: Person, per_kind: int = PER_KIND) -> Sear
     limit = MAX_OF_ONE_KIND if len(question.kinds) == 1 else per_kind
     try:
         with transaction.atomic():
-            _set_query_limits()
+            with connection.cursor() as cursor:
+                cursor.execute(SET_LIMITS, [str(MAX_MS)])
             return _run_search(question, by, limit)
     except OperationalError as error:
         if "statement timeout" not in str(error):
             raise
         return SearchResults(question, took_too_long=True)
-
-
-def _set_query_limits() -> None:
-    with connection.cursor() as cursor:
-        cursor.execute(SET_LIMITS, [str(MAX_MS)])
 
 
 def _run_search(question: SearchQuery, by: Person, limit: int) -> SearchResults:

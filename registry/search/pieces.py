@@ -14,7 +14,7 @@ from typing import Any, Literal, get_args, get_origin
 from pydantic.fields import FieldInfo
 
 from registry.design.record import SECTIONS, DesignRecord, labels, pointers
-from registry.design.record.base import Part
+from registry.design.record.base import Part, holds_parts
 from registry.design.record.contracts import Contract, ErrorRow, Frame, Operation
 from registry.design.record.events import Event
 from registry.design.record.findings import InvalidRecord
@@ -176,9 +176,8 @@ def _list_marks(record: DesignRecord) -> list[str]:
         ("type", record.overview.type),
         ("criticality", record.overview.criticality),
     ]
-    filters += [("team", party.team) for party in record.parties] + [
-        ("system", party.system) for party in record.parties
-    ]
+    filters += [("team", party.team) for party in record.parties]
+    filters += [("system", party.system) for party in record.parties]
     return list(dict.fromkeys(f"@{name}={value}" for name, value in filters if value))
 
 
@@ -186,7 +185,7 @@ def _read_field(value: Any, name: str, pointer: str, anchor: str, parent: Piece)
     """Add the text of a section or field to the piece `parent`, and return the separate pieces in it."""
     if isinstance(value, Part):
         return _read_part(value, pointer, anchor, parent)
-    if not isinstance(value, tuple) or not value or not isinstance(value[0], Part):
+    if not holds_parts(value):
         return []
     pieces: list[Piece] = []
     for position, (step, part) in enumerate(zip(pointers.list_item_steps(value), value, strict=True), start=1):
@@ -222,7 +221,7 @@ def _read_part(part: Part, pointer: str, anchor: str, parent: Piece) -> list[Pie
     pieces: list[Piece] = []
     for field_pointer, name, value in pointers.iter_fields(part, pointer):
         field_anchor = FIELD_ANCHORS.get(name, "{}").format(anchor)
-        if isinstance(value, Part) or (isinstance(value, tuple) and value and isinstance(value[0], Part)):
+        if holds_parts(value):
             pieces += _read_field(value, name, field_pointer, field_anchor, parent)
         elif (text := _extract_text(value)) and text not in (parent.title, *parent.title.split()):
             parent.lines.append(_build_line(part, name, field_anchor, text))

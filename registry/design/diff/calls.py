@@ -256,11 +256,9 @@ def _assess_behavior(old: Side, new: Side, path: str) -> Iterator[Consequence]:
 
 
 def _assess_retries(old: Retry, new: Retry, retry_path: str) -> Iterator[Consequence]:
-    before = old.retry_on_statuses
-    after = new.retry_on_statuses
+    statuses = old.retry_on_statuses, new.retry_on_statuses
     path = f"{retry_path}.retry_on_statuses"
-    yield from compare_lists("", "now tried again after", "no longer tried again after", before, after, path=path)
-    old_flag = old.retry_on_network_errors
-    new_flag = new.retry_on_network_errors
+    yield from compare_lists("", "now tried again after", "no longer tried again after", *statuses, path=path)
+    flags = old.retry_on_network_errors, new.retry_on_network_errors
     path = f"{retry_path}.retry_on_network_errors"
-    yield from compare_choice("", "tried again after network errors", old_flag, new_flag, path=path)
+    yield from compare_choice("", "tried again after network errors", *flags, path=path)

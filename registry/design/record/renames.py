@@ -26,7 +26,7 @@ def suggest(record: DesignRecord) -> tuple[Rename, ...]:
     topics = [topic.name for topic in record.topics if topic.name]
     used = list(_iter_topic_references(record))
     # An event may already name the new topic, while the rest of the record doesn't.
-    settled = {record.topology.queue, *(row.topic for row in record.ordering), *_iter_dead_letter_queues(record)}
+    settled = {record.topology.queue, *(row.topic for row in record.ordering), *iter_dead_letter_queues(record)}
     unsettled = [name for name in topics if name not in settled]
     unused = [name for name in unsettled if name not in used] or unsettled
     suggestions = []
@@ -69,11 +69,11 @@ def _iter_topic_references(record: DesignRecord) -> Iterator[str]:
 
 
 def _count_uses(record: DesignRecord, old: str) -> int:
-    name_counts = Counter([*_iter_topic_references(record), *filter(None, _iter_dead_letter_queues(record))])
+    name_counts = Counter([*_iter_topic_references(record), *filter(None, iter_dead_letter_queues(record))])
     return sum(count for name, count in name_counts.items() if _belongs_to_topic(name, old))
 
 
-def _iter_dead_letter_queues(record: DesignRecord) -> Iterator[str | None]:
+def iter_dead_letter_queues(record: DesignRecord) -> Iterator[str | None]:
     yield record.topology.dead_letter_queue
     yield from (topic.dead_letter for topic in record.topics)
 

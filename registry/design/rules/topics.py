@@ -9,6 +9,7 @@ from ..record.deduplication import Deduplication
 from ..record.events import Event
 from ..record.findings import Severity
 from ..record.ordering import Ordering
+from ..record.renames import iter_dead_letter_queues
 from ..record.saga import Saga
 from ..record.topics import Topic
 from ..record.topology import Topology
@@ -25,12 +26,6 @@ _TOPIC_REFERENCES: dict[type[Part], tuple[str, ...]] = {
 
 def find_topic(record: DesignRecord, name: str | None) -> Topic | None:
     return next((topic for topic in record.topics if name is not None and topic.name == name), None)
-
-
-def get_dead_letter_names(record: DesignRecord) -> set[str]:
-    return {
-        name for name in (*(topic.dead_letter for topic in record.topics), record.topology.dead_letter_queue) if name
-    }
 
 
 @merged_rule(
@@ -94,8 +89,9 @@ def check_dead_letter_retention(place: Place[Topic]) -> RuleResults:
     if target is None or target is place.part or target.retention is None or place.part.retention is None:
         return
     if to_seconds(target.retention) <= to_seconds(place.part.retention):
-        kept, own = format_duration(target.retention), format_duration(place.part.retention)
-        yield "dead_letter", f"{target.name} keeps {kept}, this topic {own}.", "Keep dead letters longer than messages."
+        retention, own_retention = format_duration(target.retention), format_duration(place.part.retention)
+        message = f"{target.name} keeps {retention}, this topic {own_retention}."
+        yield "dead_letter", message, "Keep dead letters longer than messages."
 
 
 @rule("queue-partitions", Severity.WARNING, "A queue with partitions", on=Topic)
@@ -155,11 +151,9 @@ def check_ordering_uncovered(place: Place[Topic]) -> RuleResults:
     """
     name = place.part.name
     record = place.record
-    if (
-        name
-        and record.ordering
-        and name not in get_dead_letter_names(record) | {ordering.topic for ordering in record.ordering}
-    ):
+    if not name or not record.ordering:
+        return
+    if name not in {*iter_dead_letter_queues(record), *(ordering.topic for ordering in record.ordering)}:
         message = f"Ordering is not stated for {name}."
         yield "name", message, "Add it to the ordering section, even if the order is none."
 

@@ -159,7 +159,7 @@ class Contract:
         """Mark a part as used because it has no effect with these settings, so that it causes no losses."""
         self.handled |= {f"{part}.{name}" for name in self.peek(part) or {}}
 
-    def lose_part(self, part: str, instead: str, severity: Severity = Severity.WARNING, *, but: str = "") -> None:
+    def lose_part(self, part: str, instead: str, *, but: str = "") -> None:
         """Record one loss for a whole part instead of one for each value, except for the one named `but`."""
         stated_paths = set(self.iter_stated_paths()) - {f"{part}.{but}"}
         relevant = {name: value for name, value in (self.peek(part) or {}).items() if f"{part}.{name}" in stated_paths}
@@ -170,7 +170,7 @@ class Contract:
             in_order += [name for name in relevant if name not in part_fields]
             description = ", ".join(_describe_setting(name, relevant[name]) for name in in_order)
             self.losses.append(
-                Loss(f"{self.pointer}.{part}", f"{labels.format_field(part)}: {description}", instead, severity)
+                Loss(f"{self.pointer}.{part}", f"{labels.format_field(part)}: {description}", instead, Severity.WARNING)
             )
 
     def lose_breaker_and_limits(self) -> None:

@@ -13,6 +13,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from console.catalog import landscape_map as maps
+from registry.design.attached_files import compute_digest
 from registry.formats.exporters.landscape import build_layout_request
 from registry.models import Environment, HealthPoint, Integration, Person
 from registry.models.landscape import MapFilters
@@ -174,11 +175,11 @@ def test_teams_are_counted_once_a_minute(
 
 def test_map_layout_is_cached_across_users(mapped_integration: Integration) -> None:
     map_view = maps.build_view(MapFilters(), "")
-    first = maps.draw(map_view, maps.build_url, {})
-    key = f"landscape:upright-layout:{maps._hash(build_layout_request(map_view.graph))}"
+    first = maps.draw(map_view, {})
+    key = f"landscape:upright-layout:{compute_digest(build_layout_request(map_view.graph).encode())}"
     layout = cache.get(key)
     cache.set(key, layout | {"size": [123.0, 45.0]})
-    assert (first.count("<a "), 'width="131" height="53"' in maps.draw(map_view, maps.build_url, {})) == (7, True)
+    assert (first.count("<a "), 'width="131" height="53"' in maps.draw(map_view, {})) == (7, True)
 
 
 def test_layout_timeout_still_shows_the_list(
