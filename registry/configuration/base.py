@@ -186,6 +186,6 @@ def _find_reference(metadata: list[Any]) -> Reference | None:
     return next((mark for mark in metadata if isinstance(mark, Reference)), None)
 
 
-class Numbered(Entry):
+class IdFacts(Entry):
     id: int
     """The number in its URL."""

@@ -11,8 +11,8 @@ from registry.configuration.base import (
     Entry,
     Fields,
     FindDraft,
+    IdFacts,
     Names,
-    Numbered,
     Reference,
     Resource,
     Saved,
@@ -65,7 +65,7 @@ class Brokers(Resource[Broker]):
     name = "brokers"
     noun = "broker"
     entry = BrokerEntry
-    facts = Numbered
+    facts = IdFacts
     key = ("environment", "slug")
     address = "id"
     fixed = ("slug", "environment", "kind")
@@ -97,7 +97,7 @@ def _sort_destinations(entries: list[DestinationEntry]) -> list[DestinationEntry
     return sorted(entries, key=lambda entry: (entry.origin, entry.consumer))
 
 
-class SourceFacts(Numbered):
+class SourceFacts(IdFacts):
     unconfirmed_destinations: list[str]
     """The topics whose first redrive takes a second person, under the rule `by_design`."""
 

@@ -6,7 +6,7 @@ from django.db.models import QuerySet
 from pydantic import AfterValidator, Field
 
 from registry.access import permissions
-from registry.configuration.base import Entry, Fields, Names, Numbered, Resource, Saved, list_of, one_of
+from registry.configuration.base import Entry, Fields, IdFacts, Names, Resource, Saved, list_of, one_of
 from registry.design.custom_values import KINDS
 from registry.design.record import SECTIONS
 from registry.design.record.classification import FILTER_VALUES
@@ -60,7 +60,7 @@ class ApprovalRules(Resource[ApprovalRule]):
     name = "approval-rules"
     noun = "approval rule"
     entry = ApprovalRuleEntry
-    facts = Numbered
+    facts = IdFacts
     key = ("name",)
     address = "id"
     fixed = ()

@@ -8,7 +8,7 @@ from django.utils import timezone
 from pydantic import Field
 
 from registry.access import permissions
-from registry.configuration.base import Entry, Fields, Numbered, Reference, Resource, Saved, refuse
+from registry.configuration.base import Entry, Fields, IdFacts, Reference, Resource, Saved, refuse
 from registry.models import Environment, Person, System, Token
 from registry.services.accounts import tokens
 
@@ -40,7 +40,7 @@ class MachineTokenEntry(TokenEntry):
     """Whether it can only read and plan."""
 
 
-class TokenFacts(Numbered):
+class TokenFacts(IdFacts):
     prefix: str
     """The characters after `reg_`, which identify the token."""
     expires_at: datetime | None

@@ -5,7 +5,7 @@ from typing import Annotated
 from django.db.models import QuerySet
 
 from registry.access import permissions
-from registry.configuration.base import Entry, Fields, Names, Numbered, Reference, Resource, Saved, list_of, one_of
+from registry.configuration.base import Entry, Fields, IdFacts, Names, Reference, Resource, Saved, list_of, one_of
 from registry.models import Person, Team, Webhook
 from registry.services.audit.webhook_queue import KINDS
 from registry.services.notifications import webhooks
@@ -32,7 +32,7 @@ class Webhooks(Resource[Webhook]):
     name = "webhooks"
     noun = "webhook"
     entry = WebhookEntry
-    facts = Numbered
+    facts = IdFacts
     key = ("name",)
     address = "id"
     fixed = ("format",)

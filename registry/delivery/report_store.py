@@ -136,14 +136,14 @@ class Batch:
     rollouts: dict[int, Counter[str]] = field(default_factory=lambda: defaultdict(Counter))
     claims: dict[LimitKey, dict[str, Claim]] = field(default_factory=lambda: defaultdict(dict))
 
-    def add(self, report: Report, slug: str, instance_id: int, place: Place, known: Mapping[int, Previous]) -> None:
-        """Add the part of a report about one integration. `known` has the earlier reports of its process."""
-        reported, previous = report.integrations[slug], known.get(place.integration_id, Previous())
+    def add(self, report: Report, slug: str, instance_id: int, place: Place, earlier: Mapping[int, Previous]) -> None:
+        """Add the part of a report about one integration. `earlier` has the earlier reports of its process."""
+        reported, previous = report.integrations[slug], earlier.get(place.integration_id, Previous())
         if is_late(reported, previous.counters, previous.shares):
             return
         is_fresh = report.started_at > self.now - SILENT_RETENTION
         # The totals of an old process that is unknown may have been counted and deleted, so counting starts here.
-        is_counted = is_fresh or bool(known)
+        is_counted = is_fresh or bool(earlier)
         counters = dict(previous.counters)
         for contract, reported_counters in reported.counters.items():
             before = counters.get(contract, {})

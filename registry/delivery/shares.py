@@ -224,7 +224,8 @@ def compute_targets(demands: Mapping[str, float | None], calls_per_minute: int |
     equal_part = 1 / len(demands)
     total_demand = sum(demand or 0 for demand in demands.values())
     # A daily quota alone has no rate. Half of it follows the demand.
-    capacity = calls_per_minute * TARGET_PPM / MILLION if calls_per_minute else 2 * HEADROOM * total_demand or 1
+    quota_capacity = 2 * HEADROOM * total_demand or 1
+    capacity = calls_per_minute * TARGET_PPM / MILLION if calls_per_minute else quota_capacity
     needs = {
         name: equal_part if demand is None else max(HEADROOM * demand / capacity, RESERVED_PART * equal_part)
         for name, demand in demands.items()

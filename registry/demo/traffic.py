@@ -171,7 +171,7 @@ def _build_points(
                 latency=list(sample.latency),
                 month_calls=sample.calls - month_ago.calls,
                 month_failed=sample.failures - month_ago.failures,
-                open_breakers=max(sample.open_breakers, (earlier.open_breakers or 0) if earlier else 0),
+                open_breakers=max(sample.open_breakers, (earlier and earlier.open_breakers) or 0),
                 consumer_lag=None if failure_times is None else 0,
                 dead_letters=None if failure_times is None else bisect_right(failure_times, sample.at),
             )

@@ -123,8 +123,10 @@ def _compare_queries(old: DocumentNode, new: DocumentNode) -> Iterator[Effect]:
     """Compare the operations and fragments that a consumer has written out. They break no one."""
     before, after = _index_queries(old), _index_queries(new)
     for name in before | after:
-        if before.get(name) != after.get(name):
-            what = "is new" if name not in before else "changed" if name in after else "is no longer used"
+        if name not in before:
+            yield Effect("harmless", name, "the operation is new", reaches=(name,))
+        elif before[name] != after.get(name):
+            what = "changed" if name in after else "is no longer used"
             yield Effect("harmless", name, f"the operation {what}", reaches=(name,))
 
 

@@ -74,8 +74,9 @@ def apply_modes(effects: Iterable[Effect], record: DesignRecord) -> list[Effect]
 
 def format_operation(operation: Operation) -> str:
     """Return the name that an API description has for the operation."""
-    address = operation.webhook or operation.path
-    return " ".join(filter(None, (operation.method, address))) if address else operation.name or "An operation"
+    if address := operation.webhook or operation.path:
+        return " ".join(filter(None, (operation.method, address)))
+    return operation.name or "An operation"
 
 
 class _Judge:

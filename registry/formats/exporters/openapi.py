@@ -146,7 +146,8 @@ class _Paths:
 
 def _iter_parameters(contract: Contract, operation: Operation) -> Iterator[dict[str, Any]]:
     """The stated parameters come first. Those that only the path names allow any value."""
-    path, _, query = ("" if operation.webhook else operation.path or "").partition("?")
+    address = None if operation.webhook else operation.path
+    path, _, query = (address or "").partition("?")
     for parameter in operation.parameters:
         is_in_path = parameter.location == "path"
         if parameter.name and (not is_in_path or parameter.name in PARAMETER.findall(path)):

@@ -121,7 +121,8 @@ class MarkdownReader(DocumentBuilder):
         self.caption = ""
         place = find_place(block.title)
         if not self.is_template:
-            self.place = "cover" if block == self.title else place or "other"
+            place = "cover" if block == self.title else place
+            self.place = place or "other"
             return
         if match := _ITEM_HEADING.fullmatch(title):
             if self._read_named_heading(block, match[1].capitalize().replace("contract", "Contract"), match[2]):

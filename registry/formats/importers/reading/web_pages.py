@@ -58,12 +58,16 @@ def _find_language(block: Tag) -> str:
     elements = [block, *block.find_all("code", limit=1)]
     hints = " ".join(str(value) for element in elements for value in element.attrs.values())
     match = _LANGUAGE.search(hints)
-    return match[1] or match[2] if match else ""
+    if match is None:
+        return ""
+    return match[1] or match[2]
 
 
 def _find_index_sign(node: Tag, style: str) -> str:
     """Offsets also serve the layout, so they only make an index of text that is attached to a word or number."""
-    sign = "^" if _RAISED.search(style) else "_" if _LOWERED.search(style) else ""
+    sign = "_" if _LOWERED.search(style) else ""
+    if _RAISED.search(style):
+        sign = "^"
     if sign and "align:su" not in style:
         before = node.previous_sibling.text[-1:] if node.previous_sibling else ""
         sign = sign if node.name in ("span", "font", "small", "b", "i") and re.match(r"[\w)]", before) else ""

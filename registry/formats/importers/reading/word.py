@@ -89,8 +89,8 @@ class _Writer:
             case "r":
                 return self.write_run(element, properties)
             case "t" | "delText" | "sym":
-                text = chr(int(element.attrib["char"], 16)) if name == "sym" else element.text or ""
-                return escape(decode_symbols(text, element.get("font") or properties.get("rFonts", "")))
+                text = chr(int(element.attrib["char"], 16)) if name == "sym" else element.text
+                return escape(decode_symbols(text or "", element.get("font") or properties.get("rFonts", "")))
             case "fldChar" | "instrText":
                 return _write_field(element)
             case "drawing" | "pict" | "object":
