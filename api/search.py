@@ -21,8 +21,6 @@ PARAMETERS = (
 
 
 class Search(Endpoint):
-    """Search."""
-
     @describe(shapes.SearchAnswer, "invalid", parameters=PARAMETERS, operation_id="search")
     def get(self, request: Request) -> shapes.SearchAnswer:
         """Search integrations and their latest documents, the catalog, people, versions, releases and the audit log.

@@ -39,8 +39,6 @@ class AttachmentList(Endpoint):
 
 
 class AttachmentContent(Endpoint):
-    """The content of an attachment."""
-
     content_negotiation_class = FormatFromPath
 
     @describe(ExportedFile, "not-found", media_types=(DOWNLOAD,), operation_id="get_attachment")

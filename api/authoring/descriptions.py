@@ -93,8 +93,6 @@ class DescriptionFile(RootModel[str]):
 
 
 class DescriptionList(Endpoint):
-    """API descriptions of an integration."""
-
     @describe(ApiDescriptions, "not-found", "invalid", parameters=(VERSION,), operation_id="list_descriptions")
     def get(self, request: Request, slug: str) -> ApiDescriptions:
         """List the API descriptions of a version."""

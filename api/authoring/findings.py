@@ -19,8 +19,6 @@ PARAMETERS = (
 
 
 class LandscapeFindings(Endpoint):
-    """Findings across integrations."""
-
     @describe(shapes.LandscapeFindings, "invalid", parameters=PARAMETERS, operation_id="list_landscape_findings")
     def get(self, request: Request) -> shapes.LandscapeFindings:
         """List findings across integrations, the most severe first. Each finding is listed once."""

@@ -60,8 +60,6 @@ class FollowedSources(Shape):
 
 
 class FollowedSourceList(Endpoint):
-    """Sources of an integration."""
-
     @describe(FollowedSources, "not-found", operation_id="list_followed_sources")
     def get(self, request: Request, slug: str) -> FollowedSources:
         """List the sources that an integration follows."""
@@ -89,8 +87,6 @@ class FollowedSourceList(Endpoint):
 
 
 class FollowedSourceDetail(Endpoint):
-    """A source."""
-
     @describe(FollowedSource, "not-found", operation_id="unfollow_source")
     def delete(self, request: Request, slug: str, key: int) -> FollowedSource:
         """Stop following a source. What was imported from it stays."""
@@ -100,8 +96,6 @@ class FollowedSourceDetail(Endpoint):
 
 
 class ReadFollowedSource(Endpoint):
-    """Read a source."""
-
     @describe(FollowedSource, "not-found", operation_id="read_source")
     def post(self, request: Request, slug: str, key: int) -> FollowedSource:
         """Read a source now. A change is saved to a draft. The request has no body."""

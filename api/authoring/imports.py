@@ -40,8 +40,6 @@ PARAMETERS = (
 
 
 class Import(Endpoint):
-    """Import a file."""
-
     @describe(
         shapes.ImportedFile,
         request=dict.fromkeys(TYPES, OpenApiTypes.BINARY),

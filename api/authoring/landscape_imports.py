@@ -46,8 +46,6 @@ class ImportedLandscape(Shape):
 
 
 class LandscapeImport(Endpoint):
-    """Import a landscape."""
-
     @describe(
         ImportedLandscape,
         request=dict.fromkeys((imports.TYPES[0], "text/csv", "application/yaml"), OpenApiTypes.BINARY),

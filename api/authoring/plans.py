@@ -186,8 +186,6 @@ class Plan(Endpoint):
 
 
 class Apply(Endpoint):
-    """Apply files."""
-
     @describe(RecordPlan, "conflict", request=RecordFilesToApply, operation_id="apply_records")
     def post(self, request: Request) -> Response:
         """Save the configuration, save design records to drafts, and submit them if requested: all files, or none.

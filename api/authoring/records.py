@@ -73,8 +73,6 @@ DOCUMENT_TYPES = ("application/json", "application/yaml")
 
 
 class IntegrationList(Endpoint):
-    """Integrations."""
-
     @describe(record_shapes.IntegrationPage, "invalid", parameters=FILTER_PARAMETERS, operation_id="list_integrations")
     def get(self, request: Request) -> record_shapes.IntegrationPage:
         """List integrations, with the same filters and sort orders as the console."""
@@ -107,8 +105,6 @@ class IntegrationList(Endpoint):
 
 
 class IntegrationDetail(Endpoint):
-    """An integration."""
-
     @describe(record_shapes.Integration, "not-found", operation_id="get_integration")
     def get(self, request: Request, slug: str) -> record_shapes.Integration:
         """Get an integration with its latest version and the version in force."""
@@ -135,8 +131,6 @@ class IntegrationDetail(Endpoint):
 
 
 class RevisionList(Endpoint):
-    """Versions of an integration."""
-
     @describe(record_shapes.Revisions, "not-found", operation_id="list_revisions")
     def get(self, request: Request, slug: str) -> record_shapes.Revisions:
         """List the versions of an integration, newest first, without their documents."""
@@ -203,8 +197,6 @@ class RevisionDetail(Endpoint):
 
 
 class RevisionFindings(Endpoint):
-    """Findings of a version."""
-
     @describe(record_shapes.Findings, "not-found", operation_id="list_findings")
     def get(self, request: Request, slug: str, version: str) -> record_shapes.Findings:
         """List the findings of a version: errors, warnings and suggestions, with how to fix them."""
@@ -219,8 +211,6 @@ class RevisionFindings(Endpoint):
 
 
 class RevisionSubmit(Endpoint):
-    """Submit a draft for review."""
-
     @describe(
         record_shapes.Review,
         "not-found",
@@ -257,8 +247,6 @@ class RevisionSubmit(Endpoint):
 
 
 class RevisionRestore(Endpoint):
-    """Restore an older version."""
-
     @describe(
         record_shapes.Revision,
         "not-found",
@@ -287,8 +275,6 @@ class RevisionRestore(Endpoint):
 
 
 class Diff(Endpoint):
-    """Compare two versions."""
-
     @describe(
         record_shapes.Difference,
         "not-found",
@@ -316,8 +302,6 @@ class Diff(Endpoint):
 
 
 class ReviewList(Endpoint):
-    """Reviews of an integration."""
-
     @describe(record_shapes.Reviews, "not-found", operation_id="list_reviews")
     def get(self, request: Request, slug: str) -> record_shapes.Reviews:
         """List all review rounds with their signatures, newest first."""

@@ -26,8 +26,6 @@ EVENT_PARAMETERS = (
 
 
 class TopicList(Endpoint):
-    """Topics and queues."""
-
     @describe(shapes.TopicPage, "invalid", parameters=TOPIC_PARAMETERS, operation_id="list_topics")
     def get(self, request: Request) -> shapes.TopicPage:
         """List the topics and queues of active integrations by name."""
@@ -39,8 +37,6 @@ class TopicList(Endpoint):
 
 
 class TopicDetail(Endpoint):
-    """One topic or queue."""
-
     @describe(shapes.DeclaredTopic, "not-found", operation_id="get_topic")
     def get(self, request: Request, topic: str) -> shapes.DeclaredTopic:
         """Get the description of a topic in each design record, and the differences."""
@@ -53,8 +49,6 @@ class TopicDetail(Endpoint):
 
 
 class EventList(Endpoint):
-    """Event types."""
-
     @describe(shapes.EventPage, "invalid", parameters=EVENT_PARAMETERS, operation_id="list_events")
     def get(self, request: Request) -> shapes.EventPage:
         """List the event types of active integrations."""
@@ -66,8 +60,6 @@ class EventList(Endpoint):
 
 
 class EventDetail(Endpoint):
-    """An event type."""
-
     @describe(shapes.DeclaredEvent, "not-found", operation_id="get_event")
     def get(self, request: Request, event: str) -> shapes.DeclaredEvent:
         """Get the description of an event type in each design record. Different values of `schema_hash` mean different

@@ -13,8 +13,6 @@ from registry.support.errors import NotAllowed
 
 
 class Configuration(Endpoint):
-    """The configuration."""
-
     @describe(ConfigurationFiles, operation_id="read_configuration")
     def get(self, request: Request) -> ConfigurationFiles:
         """Get teams, systems, people and all other lists as the files that `plan` and `apply` take, without secrets."""

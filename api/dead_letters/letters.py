@@ -94,8 +94,6 @@ describe_letters = partial(describe, tags=["dead letters"])
 
 
 class SourceList(Endpoint):
-    """Sources of dead letters."""
-
     @describe_letters(
         shapes.SourcePage, "invalid", parameters=PAGING_PARAMETERS, operation_id="list_dead_letter_sources"
     )
@@ -108,8 +106,6 @@ class SourceList(Endpoint):
 
 
 class LetterList(Endpoint):
-    """Dead letters of a source."""
-
     @describe_letters(
         shapes.LetterPage, "not-found", "invalid", parameters=FILTER_PARAMETERS, operation_id="list_dead_letters"
     )
@@ -153,8 +149,6 @@ class SearchControl(Endpoint):
 
 
 class LetterDetail(Endpoint):
-    """A dead letter."""
-
     @describe_letters(shapes.WholeLetter, "not-found", operation_id="get_dead_letter")
     def get(self, request: Request, key: int) -> shapes.WholeLetter:
         """Get a dead letter with its body and headers as text. Masked values stay masked."""
@@ -177,8 +171,6 @@ class LetterDetail(Endpoint):
 
 
 class RedriveList(Endpoint):
-    """Redrives of a source."""
-
     @describe_letters(
         shapes.Redrives, "not-found", "invalid", parameters=PAGING_PARAMETERS, operation_id="list_redrives"
     )
@@ -223,8 +215,6 @@ class RedriveList(Endpoint):
 
 
 class RedriveDetail(Endpoint):
-    """A redrive."""
-
     @describe_letters(shapes.Redrive, "not-found", operation_id="get_redrive")
     def get(self, request: Request, key: int) -> shapes.Redrive:
         """Get a redrive with its current progress."""

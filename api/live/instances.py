@@ -16,8 +16,6 @@ from registry.services.live import instances
 
 
 class InstanceReports(APIView):
-    """Reports of instances."""
-
     permission_classes: list[type[BasePermission]] = [IsService]
     metadata_class = None
 

@@ -68,8 +68,6 @@ class RetirementChecks(Shape):
 
 
 class CanRelease(Endpoint):
-    """Whether a version can be released."""
-
     @describe(ReleaseChecks, "not-found", "invalid", parameters=PARAMETERS, operation_id="can_release")
     def get(self, request: Request, slug: str) -> ReleaseChecks:
         """Check approval, promotion, instances, circuit breakers, alerts, dead letters and overrides.
@@ -91,8 +89,6 @@ class CanRelease(Endpoint):
 
 
 class CanRetire(Endpoint):
-    """Whether an integration can be retired."""
-
     @describe(RetirementChecks, "not-found", operation_id="can_retire")
     def get(self, request: Request, slug: str) -> RetirementChecks:
         """Check for open reviews, instances that still use the settings, and open dead letters."""

@@ -24,8 +24,6 @@ PROBLEMS = ("not-found", "conflict")
 
 
 class ReleaseList(Endpoint):
-    """Releases of an integration."""
-
     @describe(shapes.ReleasePage, "not-found", "invalid", parameters=FILTER_PARAMETERS, operation_id="list_releases")
     def get(self, request: Request, slug: str) -> shapes.ReleasePage:
         """List releases, newest first, without the settings."""
@@ -41,8 +39,6 @@ class ReleaseList(Endpoint):
 
 
 class RollBack(Endpoint):
-    """Roll back a release."""
-
     @describe(shapes.Release, *PROBLEMS, status=201, request=shapes.RollBack, operation_id="roll_back")
     def post(self, request: Request, slug: str) -> Response:
         """Create a release with the settings of an older one. Approvers only."""
@@ -63,8 +59,6 @@ class RollBack(Endpoint):
 
 
 class Promote(Endpoint):
-    """Promote a release."""
-
     @describe(shapes.Release, *PROBLEMS, status=201, request=shapes.Promotion, operation_id="promote_release")
     def post(self, request: Request, slug: str) -> Response:
         """Release the version that the previous environment serves. Approvers only."""
@@ -79,8 +73,6 @@ class Promote(Endpoint):
 
 
 class OverrideList(Endpoint):
-    """Overrides of an integration."""
-
     @describe(shapes.Overrides, "not-found", operation_id="list_overrides")
     def get(self, request: Request, slug: str) -> shapes.Overrides:
         """List the last hundred overrides, newest first."""
@@ -111,8 +103,6 @@ class OverrideList(Endpoint):
 
 
 class EndOverride(Endpoint):
-    """End an override."""
-
     @describe(shapes.Override, *PROBLEMS, request=shapes.EndOfOverride, operation_id="end_override")
     def post(self, request: Request, slug: str, key: int) -> shapes.Override:
         """End an override early. On-call engineers and approvers only."""

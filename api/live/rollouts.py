@@ -18,8 +18,6 @@ from registry.services.live import rollouts
 
 
 class RolloutList(Endpoint):
-    """Rollouts of an integration."""
-
     @describe(shapes.Rollouts, "not-found", operation_id="list_rollouts")
     def get(self, request: Request, slug: str) -> shapes.Rollouts:
         """List the last hundred rollouts, newest first."""
@@ -50,8 +48,6 @@ class RolloutList(Endpoint):
 
 
 class RolloutDetail(Endpoint):
-    """A rollout."""
-
     @describe(shapes.Rollout, "not-found", operation_id="get_rollout")
     def get(self, request: Request, slug: str, key: int) -> shapes.Rollout:
         """Get the state of a rollout, and the errors with both versions."""
@@ -59,8 +55,6 @@ class RolloutDetail(Endpoint):
 
 
 class CompleteRollout(Endpoint):
-    """Complete a rollout."""
-
     @describe(shapes.Rollout, *PROBLEMS, request=shapes.EndOfRollout, operation_id="complete_rollout")
     def post(self, request: Request, slug: str, key: int) -> shapes.Rollout:
         """Release the version to all instances now. Approvers only."""
@@ -72,8 +66,6 @@ class CompleteRollout(Endpoint):
 
 
 class RollBackRollout(Endpoint):
-    """Roll back a rollout."""
-
     @describe(shapes.Rollout, *PROBLEMS, request=shapes.EndOfRollout, operation_id="roll_back_rollout")
     def post(self, request: Request, slug: str, key: int) -> shapes.Rollout:
         """Return all instances to the previous version. On-call engineers and approvers only."""

@@ -108,8 +108,6 @@ class IntegrationAlerts(Shape):
 
 
 class AlertWebhook(Endpoint):
-    """Alertmanager's webhook."""
-
     @describe(
         AlertsReceived,
         request=AlertmanagerMessage,
@@ -129,8 +127,6 @@ class AlertWebhook(Endpoint):
 
 
 class AlertList(Endpoint):
-    """Alerts of an integration."""
-
     @describe(IntegrationAlerts, "not-found", operation_id="list_alerts")
     def get(self, request: Request, slug: str) -> IntegrationAlerts:
         """List the last hundred alerts, newest first."""

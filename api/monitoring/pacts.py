@@ -45,8 +45,6 @@ class PactContent(BaseModel):
 
 
 class PactList(Endpoint):
-    """Pact files of an integration."""
-
     @describe(Pacts, "not-found", "invalid", parameters=VERSION, operation_id="list_pacts")
     def get(self, request: Request, slug: str) -> Pacts:
         """List the Pact files, which describe what each consumer expects of its provider."""
@@ -65,8 +63,6 @@ class PactList(Endpoint):
 
 
 class PactDetail(Endpoint):
-    """A Pact file."""
-
     @describe(PactContent, "not-found", "invalid", parameters=VERSION, operation_id="get_pact")
     def get(self, request: Request, slug: str, consumer: str, provider: str) -> HttpResponse:
         """Get the file for a consumer and a provider, both named by their slugs. Providers verify it in their CI."""

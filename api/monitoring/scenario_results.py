@@ -74,8 +74,6 @@ class ScenarioResults(Shape):
 
 
 class ScenarioResultList(Endpoint):
-    """Results of test scenarios."""
-
     permission_classes: list[type[BasePermission]] = [IsPersonOrReportingService]
 
     @describe(

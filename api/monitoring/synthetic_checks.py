@@ -83,8 +83,6 @@ class SyntheticChecks(Shape):
 
 
 class SyntheticCheckList(Endpoint):
-    """Synthetic checks of an integration."""
-
     @describe(SyntheticChecks, "not-found", operation_id="list_synthetic_checks")
     def get(self, request: Request, slug: str) -> SyntheticChecks:
         """List the synthetic checks with their results and outages."""
@@ -97,8 +95,6 @@ class SyntheticCheckList(Endpoint):
 
 
 class SyntheticCheckDetail(Endpoint):
-    """A synthetic check."""
-
     @describe(
         SyntheticCheckResult,
         "not-found",

@@ -83,8 +83,6 @@ class ThreadPage(Page):
 
 
 class ThreadList(Endpoint):
-    """Comment threads of a version."""
-
     @describe(
         ThreadPage,
         "not-found",
@@ -114,8 +112,6 @@ class ThreadList(Endpoint):
 
 
 class Reply(Endpoint):
-    """Reply in a thread."""
-
     @describe(CommentThread, *PROBLEMS, status=201, request=NewComment, operation_id="reply_in_thread")
     def post(self, request: Request, slug: str, key: int) -> Response:
         """Add a comment to a thread. A resolved thread is opened again."""
@@ -128,8 +124,6 @@ class Reply(Endpoint):
 
 
 class Resolve(Endpoint):
-    """Resolve a thread."""
-
     @describe(CommentThread, "not-found", "conflict", operation_id="resolve_thread")
     def post(self, request: Request, slug: str, key: int) -> CommentThread:
         """Resolve a thread, as the user who opened it or as an approver who is not an author."""

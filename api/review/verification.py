@@ -16,8 +16,6 @@ from registry.support import signing
 
 
 class Verify(Endpoint):
-    """Verify a document or release."""
-
     @describe(shapes.Verification, "not-found", operation_id="verify")
     def get(self, request: Request, digest: str) -> shapes.Verification:
         """Verify all signatures for a content hash, a release hash or a release's ETag."""
