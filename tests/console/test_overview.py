@@ -219,6 +219,16 @@ def test_an_outage_is_the_same_when_the_source_of_its_counts_changes(approved, a
     assert failure in page if failure else "% errors" not in page
 
 
+def test_a_healthy_place_whose_source_changed_hides_no_outage(approved):
+    totals = {"production": [("Istio", 9_000, 5_000), ("", 10, 0), ("", 110, 0)], "staging": [("", 0, 0), ("", 90, 90)]}
+    for environment in Environment.objects.filter(slug__in=totals):
+        place = {"integration": approved, "environment": environment, "step_seconds": 60}
+        for minutes_ago, (source, calls, failed) in enumerate(reversed(totals[environment.slug])):
+            at = timezone.now() - timedelta(minutes=minutes_ago)
+            HealthPoint.objects.create(**place, starts_at=at, sampled_at=at, source=source, calls=calls, failed=failed)
+    assert [outage.health.failure for outage in troubles.list_outages(limit=1)] == ["100 % errors"]
+
+
 @pytest.mark.parametrize("is_reporting", [True, False])
 def test_an_emergency_says_if_no_instance_is_known_to_follow(approved, oncall, report, is_reporting):
     report(0 if is_reporting else 3, 10)

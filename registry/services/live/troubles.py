@@ -60,12 +60,14 @@ def list_outages(*, limit: int, only_production: bool = False) -> list[Outage]:
     places = places.annotate(newest=Max("sampled_at")).filter(newest__gte=now - CURRENT_WITHIN)
     has_errors = Q(new_calls__gt=0, new_failures__gte=F("new_calls") * (FAILING_PERCENT / 100))
     # The totals of two sources say nothing until they are taken apart.
-    places = list(places.filter(Q(breakers__gt=0) | has_errors | Q(source_count__gt=1)).order_by(*_WORST_FIRST)[:limit])
-    if not places:
-        return []
-    history = _load_samples(points.filter(_match_places(places)))
-    outages = (_find_outage(place, history[place.integration_id, place.environment_id]) for place in places)
-    return list(filter(None, outages))
+    suspects = list(places.filter(Q(breakers__gt=0) | has_errors | Q(source_count__gt=1)).order_by(*_WORST_FIRST))
+    outages: list[Outage] = []
+    while suspects and len(outages) < limit:
+        batch, suspects = suspects[:limit], suspects[limit:]
+        history = _load_samples(points.filter(_match_places(batch)))
+        candidates = (_find_outage(place, history[place.integration_id, place.environment_id]) for place in batch)
+        outages += filter(None, candidates)
+    return outages[:limit]
 
 
 def _match_places(places: list[Any]) -> Q:
