@@ -11,7 +11,6 @@ from django.utils.http import urlencode
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
-from console.accounts.session import get_next_page
 from console.current_user import get_user
 from console.dead_letters.forms import read_line
 from console.dead_letters.letter_filters import LABELS, LetterFilters, describe_value
@@ -94,7 +93,7 @@ def retry(request: PageRequest, source: int) -> HttpResponse:
 
 def get_dialog_url(request: PageRequest) -> str:
     """Return the dialog that led to this page, or "". Its link may be passed on to someone who can't retry."""
-    url = get_next_page(request)
+    url = request.GET.get("next", "")
     return url if url.startswith(resolve_url("dead-letters")) and permissions.may_redrive(get_user(request)) else ""
 
 
