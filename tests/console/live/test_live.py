@@ -95,9 +95,8 @@ def test_live_page_shows_the_breaker_and_no_charts(send_report: Any, browse: Any
 
 
 def test_a_contract_without_a_breaker_shows_none(send_report, browse, approved, ann, sign):
-    report = {"counters": {"payments-api": Counters(calls=120)}}
-    report["breakers"] = {"payments-api": Breaker("closed", datetime.now(UTC))}
-    send_report("a", release=1, **report)
+    breaker = Breaker("closed", datetime.now(UTC))
+    send_report("a", release=1, counters={"payments-api": Counters(calls=120)}, breakers={"payments-api": breaker})
     assert "Breaker closed" in text(browse(ann).get(LIVE))
     approve_next(approved, ann, sign, lambda policy: policy.pop("circuit_breaker"))
     page = text(browse(ann).get(LIVE))

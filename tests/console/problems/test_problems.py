@@ -73,8 +73,8 @@ def test_stopping_retries_is_only_offered_while_there_are_some(approved, oncall)
     for page in pages:
         assert "Stop retries" in text(browser.get(page))
     browser.post(f"/integrations/{SLUG}/live/stop-retries/", {"reason": "Down"})
-    for page in map(browser.get, pages):
-        assert "Open the breaker" in text(page) and "Stop retries" not in text(page)
+    for page_text in (text(browser.get(page)) for page in pages):
+        assert "Open the breaker" in page_text and "Stop retries" not in page_text
 
 
 @pytest.mark.parametrize(

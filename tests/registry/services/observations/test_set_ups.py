@@ -263,7 +263,7 @@ def test_a_draft_has_the_observed_protocol_and_nothing_invented(observe, ada):
         ("profile", 40),
     ]
     documents = [
-        adopting.start_design(Observation.objects.get(provider=name), adopting.Answers("Shop", "Shop"), by=ada)
+        adopting.start_design(Observation.objects.get(provider=name), adopting.Answers("Shop", "Shop"), by=ada)[0]
         .revisions.get()
         .document
         for name in ("profile", "redis")
