@@ -16,9 +16,11 @@ from console.current_user import get_user
 from console.form_pages import FormData, Link
 from console.requests import PageRequest
 from registry.access import permissions
+from registry.design.record.findings import Problem
 from registry.models import Environment, System, Team
 from registry.services.catalog import entries, removal
-from registry.support.errors import NotAllowed
+from registry.support.errors import Invalid, NotAllowed
+from registry.support.names import derive_slug
 
 
 def edit_system(request: PageRequest, slug: str = "") -> HttpResponse:
@@ -66,9 +68,15 @@ def _edit(
     def build_form(posted: QueryDict | None) -> forms.Form:
         form: forms.Form = form_type(posted, initial=form_type.build_initial(instance) if instance else None)
         form.fields["slug"].disabled = instance is not None
+        form.fields["slug"].required = instance is not None
         return form
 
     def submit(cleaned: FormData) -> HttpResponse:
+        cleaned["slug"] = cleaned["slug"] or derive_slug(cleaned["name"])
+        namesake = None if instance else model._default_manager.filter(slug=cleaned["slug"]).first()
+        # For an administrator, the service would replace its values.
+        if namesake and permissions.may_manage_catalog(by):
+            raise Invalid([Problem("slug", f"is that of the {noun} {namesake}", "Choose another, or edit that one.")])
         save(**cleaned, by=by)
         messages.success(request, f"{cleaned['name']} is saved.")
         return redirect(noun, cleaned["slug"])

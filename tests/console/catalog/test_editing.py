@@ -67,7 +67,17 @@ def test_an_administrator_adds_an_environment(by_ada: Client) -> None:
     assert Environment.objects.get(slug="test").position == 3
 
 
-@pytest.mark.parametrize("slug", ["", "No Spaces", "a\x00", "-", "a" * 101])
+@pytest.mark.parametrize("model", [System, Team, Environment])
+def test_a_new_entry_gets_a_short_name_and_never_replaces_another(by_ada, model):
+    address = reverse(f"{model.__name__.lower()}-new")
+    assert by_ada.post(address, {"name": "Gift Cards", "position": "3"}).status_code == 302
+    for posted in ({"name": "gift cards"}, {"name": "Vouchers", "slug": "gift-cards"}):
+        response = by_ada.post(address, posted | {"position": "4"})
+        assert response.status_code == 400 and "Choose another, or edit that one." in response.text
+    assert model.objects.get(slug="gift-cards").name == "Gift Cards"
+
+
+@pytest.mark.parametrize("slug", ["No Spaces", "a\x00", "-", "a" * 101])
 def test_an_odd_short_name_is_refused_beside_the_field(by_ada: Client, slug: str) -> None:
     response = by_ada.post(reverse("system-new"), {"name": "Ledger", "slug": slug})
     assert response.status_code == 400
