@@ -18,6 +18,8 @@ from registry.telemetry.names import is_nameless
 from registry.telemetry.summary import Summary
 
 NOTE = "Describes calls that already run, as they were observed."
+LOAD_KNOWN_AFTER_S = 900
+"""The first averages of five minutes include time without calls, so they are too low."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,6 +123,8 @@ def _describe_calls(measurement: Measurement, parties: list[dict[str, str]]) -> 
         contract["protocol"] = measurement.protocol
     if BY_NAME[measurement.source].is_sampled or not summary.usual_per_minute:
         return {"contracts": [contract]}
-    contract["expected_requests_per_minute"] = proposals.round_up(summary.usual_per_minute, proposals.MAX_PER_MINUTE)
+    if summary.active_seconds >= LOAD_KNOWN_AFTER_S:
+        expected = proposals.round_up(summary.usual_per_minute, proposals.MAX_PER_MINUTE)
+        contract["expected_requests_per_minute"] = expected
     latency_ms = proposals.propose_latency_ms(summary)
     return {"contracts": [contract], **({"sla": {"latency_p99_ms": latency_ms}} if latency_ms else {})}

@@ -186,6 +186,13 @@ def test_proposed_settings_break_no_rule_about_a_policy(calls, ann):
     assert System.objects.filter(name="api.bank.example").exists()
 
 
+@pytest.mark.parametrize(("minutes_ago", "expected"), [((2, 1, 0), None), (range(20, -1, -5), 300)])
+def test_a_draft_states_no_load_from_the_first_minutes(approved, ann, minutes_ago, expected):
+    observe(Calls("payment-service", "bank", 300), minutes_ago=minutes_ago)
+    integration, _ = adopting.start_design(Observation.objects.get(state="undesigned"), ANSWERS, by=ann)
+    assert integration.revisions.get().record.contracts[0].expected_requests_per_minute == expected
+
+
 def test_a_fix_is_a_draft_with_the_evidence_and_releases_nothing(approved, ann):
     observe(Calls(per_minute=300, shares=SLOW))
     release_count = Release.objects.count()

@@ -275,7 +275,6 @@ def test_a_draft_has_the_observed_protocol_and_nothing_invented(observe, ada):
                 "consumer": "app",
                 "provider": "profile",
                 "protocol": "grpc",
-                "expected_requests_per_minute": 40,
             }
         ],
         [{"name": "redis", "consumer": "app", "provider": "redis", "protocol": "database"}],
