@@ -32,13 +32,17 @@ def integrations(request: PageRequest) -> HttpResponse:
 
     def build_results(list_query: ListQuery) -> dict[str, Any]:
         rows = Integration.objects.listing(**list_query.to_arguments(by))
+        keys = list(rows.order_by().values_list("pk", flat=True)[: MAX_COUNT + 1])
+        if list_query.filters["q"] and len(keys) <= MAX_COUNT:
+            # PostgreSQL may take a rare word for a common one, and then reads all rows in the list's order.
+            rows = rows.filter(pk__in=keys)
         annotated = status.annotate(rows.with_tags().with_party_systems())
         annotated = annotated.annotate(owner_name=select_display_name("owner"))
         return {
             "page": paginate(
                 annotated.values_list(*LIST_FIELDS, named=True), order=list_query.field, cursor=list_query.cursor
             ),
-            "count": rows.order_by()[: MAX_COUNT + 1].count(),
+            "count": len(keys),
             "counted_up_to": MAX_COUNT,
             "may_edit": may_edit,
         }

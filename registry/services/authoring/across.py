@@ -55,17 +55,19 @@ WITH RECURSIVE down(system, hops) AS (
     WHERE up.hops < %(longest)s
 ), below AS MATERIALIZED (SELECT system, hops FROM down LIMIT %(reached)s
 ), above AS MATERIALIZED (SELECT system, hops FROM up LIMIT %(reached)s
-), consumers AS (SELECT system, min(hops) AS hops FROM below WHERE hops < %(longest)s GROUP BY system
-), providers AS (SELECT system, min(hops) AS hops FROM above WHERE hops < %(longest)s GROUP BY system
+), consumers AS (SELECT system, min(hops) AS hops FROM below WHERE hops < %(longest)s GROUP BY system ORDER BY 2, 1
+), providers AS (SELECT system, min(hops) AS hops FROM above WHERE hops < %(longest)s GROUP BY system ORDER BY 2, 1
 ), sharing AS MATERIALIZED (
     SELECT call.id FROM registry_indexedcontract call
     WHERE call.provider_slug = ANY(%(providers)s) AND IS_CALL
     ORDER BY call.provider_requests_per_minute, call.requests_per_minute DESC NULLS LAST, call.id
     LIMIT %(sharing)s
 ), near(id, hops) AS (
-    SELECT call.id, hops FROM consumers JOIN registry_indexedcontract call ON call.consumer_slug = system AND IS_CALL
+    (SELECT call.id, hops FROM consumers JOIN registry_indexedcontract call ON call.consumer_slug = system AND IS_CALL
+        ORDER BY hops, system, call.id LIMIT %(most)s)
     UNION ALL
-    SELECT call.id, hops FROM providers JOIN registry_indexedcontract call ON call.provider_slug = system AND IS_CALL
+    (SELECT call.id, hops FROM providers JOIN registry_indexedcontract call ON call.provider_slug = system AND IS_CALL
+        ORDER BY hops, system, call.id LIMIT %(most)s)
     UNION ALL
     SELECT id, 0 FROM sharing
 ), nearest(id) AS MATERIALIZED (SELECT id FROM near GROUP BY id ORDER BY min(hops), id LIMIT %(most)s
