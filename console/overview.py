@@ -52,7 +52,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     if request.htmx.target == "monitoring":
         return render(request, "console/monitoring/monitoring.html", checks)
     record = revision.record
-    system_names, team_names = load_names(record)
+    system_names, team_names, owner_names = load_names(record)
     environments = list(Environment.objects.all())
     environment = history_charts.choose_environment(request, environments) if integration.in_force else None
     breakers = board.load_breakers(integration, environment) if environment else {}
@@ -73,6 +73,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
             (party, system_names.get(party.system or "", party.system), team_names.get(party.team or "", party.team))
             for party in record.parties
         ],
+        "owner_names": owner_names,
         "environment": environment,
         "environments": environments,
         # The exporter escapes its text.

@@ -35,7 +35,7 @@ def document(request: PageRequest, slug: str) -> HttpResponse:
     version.revision.integration = integration
     record = version.record
     findings = revisions.list_findings(version.revision) if version.state in OPEN_STATES else []
-    system_names, team_names = load_names(record)
+    system_names, team_names, _ = load_names(record)
     topology = render_topology_svg(record, system_names=system_names, team_names=team_names)
     saga = render_saga_svg(_name_saga_systems(record, system_names))
     context = subject.build_head_context(integration, by=get_user(request), tab="design")
@@ -85,8 +85,8 @@ def start_draft(request: PageRequest, slug: str) -> HttpResponse:
     return redirect("edit", slug, section if section in SECTIONS else "overview")
 
 
-def load_names(record: DesignRecord) -> tuple[dict[str, str], dict[str, str]]:
-    """Return the names of the systems and of the teams in a record, by slug. One query."""
+def load_names(record: DesignRecord) -> tuple[dict[str, str], dict[str, str], dict[str, str]]:
+    """Return by slug the names of a record's systems, of its teams, and of the systems' owners. One query."""
     slugs = {record.saga.orchestrator, record.testing.pact.consumer, record.testing.pact.provider}
     slugs.update(party.system for party in record.parties)
     slugs.update(topic.producer for topic in record.topics)
@@ -97,11 +97,11 @@ def load_names(record: DesignRecord) -> tuple[dict[str, str], dict[str, str]]:
         slugs.update((event.published_by, *event.consumed_by))
     systems = System.objects.filter(slug__in=slugs).order_by()
     teams = Team.objects.filter(slug__in=[party.team for party in record.parties]).order_by()
-    rows = sorted(
-        systems.values_list("slug", "name", Value(True)).union(teams.values_list("slug", "name", Value(False)))
-    )
-    system_names = {slug: name for slug, name, is_system in rows if is_system}
-    return system_names, {slug: name for slug, name, is_system in rows if not is_system}
+    team_rows = teams.values_list("slug", "name", Value(False), Value(""))
+    rows = sorted(systems.values_list("slug", "name", Value(True), "team__name").union(team_rows))
+    system_names = {slug: name for slug, name, is_system, _ in rows if is_system}
+    team_names = {slug: name for slug, name, is_system, _ in rows if not is_system}
+    return system_names, team_names, {slug: owner for slug, _, _, owner in rows if owner}
 
 
 def _name_saga_systems(record: DesignRecord, system_names: dict[str, str]) -> DesignRecord:

@@ -13,6 +13,7 @@ from django.utils.safestring import mark_safe
 from django.views.decorators.http import require_http_methods
 
 from console import policy_picture
+from console.accounts import single_sign_on
 from console.authoring import progress
 from console.authoring.document import load_names
 from console.authoring.editor import load_draft, render_no_draft
@@ -32,7 +33,7 @@ from registry.models import (
 from registry.services import requirements
 from registry.services.authoring import across, consumers, readiness, revisions, verdicts
 from registry.services.live.forecasts import forecast_approval
-from registry.services.review import coverage, submitting
+from registry.services.review import coverage, reviews, submitting
 from registry.services.signers import list_signers
 from registry.support.errors import DomainError, Invalid, Stale
 
@@ -47,6 +48,7 @@ def submit(request: PageRequest, slug: str) -> HttpResponse:
         return progress.reveal_findings(_render_submit_page(request, integration, draft), draft)
     justifications = {name.removeprefix("why:"): request.POST[name] for name in request.POST if name.startswith("why:")}
     try:
+        _check_password(request, draft)
         review = submitting.submit(
             draft,
             by=get_user(request),
@@ -65,7 +67,8 @@ def submit(request: PageRequest, slug: str) -> HttpResponse:
         fresh.integration = integration
         return _render_submit_page(request, integration, fresh, [], notice, status=409)
     except DomainError as error:
-        return _render_submit_page(request, integration, draft, [], f"{error.message} {error.fix}", status=409)
+        notice = f"Not submitted. {error.message} {error.fix}"
+        return _render_submit_page(request, integration, draft, [], notice, status=409)
     other_signers = list_signers(review, review.minimums)[1:]
     names = ", ".join(dict.fromkeys(person.name for signers in other_signers for person in signers.people))
     message = f"Submitted. Waiting for signatures: {names}." if names else "Submitted."
@@ -75,6 +78,13 @@ def submit(request: PageRequest, slug: str) -> HttpResponse:
         return redirect("sign", slug, Role.AUTHOR.value, preserve_request=True)
     messages.success(request, f"{message} Sign as author next.")
     return redirect("review", slug)
+
+
+def _check_password(request: PageRequest, draft: Revision) -> None:
+    """Refuse a wrong password before anyone is asked to review."""
+    by, password = get_user(request), request.POST.get("password", "")
+    if password and "later" not in request.POST and not single_sign_on.is_needed_to_sign(by):
+        reviews.confirm_signer(by, password, None, signed=draft, role=Role.AUTHOR)
 
 
 def _wants_to_sign(request: PageRequest, review: Review) -> bool:
@@ -203,7 +213,7 @@ def build_diff_context(
     params = {"from": base.version, "to": name} if base else {"to": name}
     first_version = {
         # The exporter escapes its text.
-        "topology": lambda: mark_safe(render_topology_svg(after, NO_LIVE_STATE, *load_names(after))),  # noqa: S308
+        "topology": lambda: mark_safe(render_topology_svg(after, NO_LIVE_STATE, *load_names(after)[:2])),  # noqa: S308
         "pictures": lambda: [
             policy_picture.draw(contract) for contract in after.contracts[: policy_picture.MAX_PICTURES]
         ],

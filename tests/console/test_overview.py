@@ -238,3 +238,10 @@ def test_an_emergency_says_if_no_instance_is_known_to_follow(approved, oncall, r
         assert "in Production until" in page
         assert ("Calls only change for services that fetch" in page) != is_reporting
     assert "needs review" not in page
+
+
+def test_who_to_call_names_an_owner_that_the_design_does_not(approved, ann):
+    address = reverse("integration", args=[approved.slug])
+    assert "In the catalog" not in text(browse(ann).get(address))
+    System.objects.filter(slug="payment-service").update(team=System.objects.get(slug="order-service").team)
+    assert text(browse(ann).get(address)).count("In the catalog, it belongs to Checkout.") == 1

@@ -8,6 +8,7 @@ from registry.delivery.differences import SettingChange, compare_settings
 from registry.delivery.document import compile_settings
 from registry.delivery.overrides import apply_override, apply_patch
 from registry.design.record import DesignRecord
+from registry.design.record.contracts import HTTP
 from registry.design.record.documents import to_canonical_bytes
 from registry.design.record.findings import InvalidRecord
 from registry.models import Environment, Integration, Override, Release, ScheduledRelease
@@ -30,6 +31,8 @@ class EnvironmentForecast:
     """From the values of the active override to those of the record."""
     ends_override: bool = False
     cancelled_schedule: ScheduledRelease | None = None
+    lacks_address: bool = False
+    """Whether this is production, and a contract for HTTP in a first version has no base URL there."""
 
     @property
     def releases_on_approval(self) -> bool:
@@ -104,10 +107,17 @@ class Forecast:
         return hashlib.sha256(to_canonical_bytes(summary)).hexdigest() if summary else ""
 
 
+def _lacks_address(record: DesignRecord, environment: Environment) -> bool:
+    addresses = (contract.base_urls for contract in record.contracts if contract.protocol in HTTP)
+    return any(environment.slug not in {row.environment for row in rows if row.url} for rows in addresses)
+
+
 def forecast_approval(integration: Integration, record: DesignRecord) -> Forecast:
     """Compare a record with what each environment serves. To act on the result, hold the lock on the integration."""
     forecasts = [EnvironmentForecast(environment) for environment in Environment.objects.all()]
     if integration.in_force_id is None:
+        for forecast in forecasts:
+            forecast.lacks_address = forecast.environment.is_production and _lacks_address(record, forecast.environment)
         return Forecast(forecasts)
     in_force = Release.objects.filter(integration=integration).in_force().defer("body")
     releases = {

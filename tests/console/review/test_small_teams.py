@@ -1,5 +1,6 @@
 """The pages of reviews with few people: submitting and signing at once, shortages, and the mark of working alone."""
 
+import copy
 import io
 import subprocess
 import sys
@@ -8,8 +9,9 @@ import zipfile
 import pytest
 from django.core.management import call_command
 
-from registry.models import Membership, Review, SignOff, Team
+from registry.models import Event, Membership, Review, SignOff, Team
 from registry.services.accounts import tokens
+from registry.services.authoring import revisions
 from registry.services.review import reviews
 from registry.services.set_up import organisation
 from tests import landscape
@@ -36,9 +38,21 @@ def test_the_author_can_sign_later(draft, ann, fields):
     assert not SignOff.objects.exists()
 
 
-def test_a_wrong_password_keeps_the_submission_and_asks_again(draft, ann):
-    assert "Not signed." in text(send_submit_form(browse(ann), password="wrong"))
-    assert (Review.objects.get().is_open, SignOff.objects.count()) == (True, 0)
+def test_a_wrong_password_submits_nothing_and_keeps_the_note(draft, ann):
+    page = send_submit_form(browse(ann), password="wrong")
+    assert "Not submitted. Wrong password." in text(page) and form(page)["change_note"] == "First"
+    assert not Review.objects.exists()
+    assert Event.objects.filter(kind="review.password_refused").count() == 1
+
+
+def test_a_missing_address_in_production_is_said_before_the_first_approval(draft, ann):
+    notice = "no address for the provider in Production"
+    assert notice not in text(browse(ann).get(SUBMIT))
+    document = copy.deepcopy(draft.document)
+    [contract] = document["contracts"]
+    contract["base_urls"] = [row for row in contract["base_urls"] if row["environment"] != "production"]
+    revisions.save(draft, document, by=ann, if_match=draft.etag)
+    assert notice in text(browse(ann).get(SUBMIT))
 
 
 def test_nothing_is_approved_alone_from_a_page_that_did_not_say_so(draft, ann, ada):
