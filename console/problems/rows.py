@@ -26,7 +26,7 @@ def describe_outages(outages: Iterable[troubles.Outage]) -> Iterator[ActionRow]:
         facts = [f"{format_count(health.open_breakers, 'breaker')} open."] if health.open_breakers else []
         # Calls that an open breaker rejects may not be counted, so 0 % would be untrue.
         if health.error_percent >= 1:
-            facts.append(f"{health.error_percent:.0f} % of the calls in the last 5 minutes failed.")
+            facts.append(f"{health.error_percent:.0f} % of the calls in the last 5 minutes failed or were rejected.")
         yield ActionRow(
             NOW if health.is_outage and place.environment__is_production else DUE,
             outage.since,

@@ -37,7 +37,8 @@
     const values = measures.map((measure) => {
       const value = health.series[measure][index];
       const prefix = measures.length > 1 ? `${health.labels[measure]} ` : "";
-      return prefix + (value === null || value === undefined ? "–" : `${numbers.format(value)} ${figure.dataset.unit}`);
+      const unit = value === 1 ? figure.dataset.unit.replace(/^(\w{3,})s\b/, "$1") : figure.dataset.unit;
+      return prefix + (value === null || value === undefined ? "–" : `${numbers.format(value)} ${unit}`);
     });
     const start = health.times[index];
     const isCurrent = index >= health.times.length - 2;

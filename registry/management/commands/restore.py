@@ -31,4 +31,5 @@ class Command(RegistryCommand):
         try:
             call_command("raise_epoch", by=options["by"], stdout=self.stdout)
         except CommandError as error:
-            raise CommandError(f"{error} The data is restored. Before you start, run raise_epoch.") from None
+            next_step = "Before you start, run `raise_epoch --by USERNAME` with an approver's username."
+            raise CommandError(f"{error} The data is restored. {next_step}") from None

@@ -78,7 +78,7 @@ def test_stopping_retries_is_only_offered_while_there_are_some(approved, oncall)
 
 
 @pytest.mark.parametrize(
-    ("failed", "share"), [(0, ""), (1, ""), (150, " 50 % of the calls in the last 5 minutes failed.")]
+    ("failed", "share"), [(0, ""), (1, ""), (150, " 50 % of the calls in the last 5 minutes failed or were rejected.")]
 )
 def test_an_outage_never_says_that_no_call_failed(approved, oncall, failed, share):
     take_samples((0, 0, "closed"), (100, 0, "closed"), (400, failed, "open"))
