@@ -109,7 +109,8 @@ def main() -> None:
         headers, port = site.fill(), find_free_port()
         site.run("manage.py", "collectstatic", "--no-input")
         web = site.start("server.web", DATABASE_POOL_SIZE="10")
-        worker, beat, _ = (site.start("server", name, PORT=str(port)) for name in ("worker", "beat", "front"))
+        for name in ("worker", "beat", "front"):
+            site.start("server", name, PORT=str(port))
         wait_for(port)
         urls, release = [site.postgres.app_url, start_replica(site).app_url], Releases(port, headers["ops"])
         rows = "\n".join(
@@ -118,7 +119,6 @@ def main() -> None:
         pages = measure_throughput(
             "document", lambda _: call(port, "/integrations/orders-to-payments/", headers["browser"]), web.pid
         )
-        web_mb, worker_mb, beat_mb = (measure_megabytes(process.pid) for process in (web, worker, beat))
         print(*site.errors()[:10], sep="\n")
     text = f"""## Many instances
 
@@ -138,8 +138,6 @@ One web process with the demo data, {REQUESTS} requests from four clients:
 | request | per second | processor time of the web process |
 |---|---:|---:|
 {pages}
-
-Memory afterwards (PSS): web process {web_mb} MB, worker with four processes {worker_mb} MB, beat {beat_mb} MB.
 """
     print(text)
     if options.write:
