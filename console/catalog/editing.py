@@ -28,21 +28,34 @@ def edit_system(request: PageRequest, slug: str = "") -> HttpResponse:
 
 
 def delete_system(request: PageRequest, slug: str) -> HttpResponse:
+    return _delete(request, System, removal.delete_system, slug)
+
+
+def delete_team(request: PageRequest, slug: str) -> HttpResponse:
+    return _delete(request, Team, removal.delete_team, slug)
+
+
+def delete_environment(request: PageRequest, slug: str) -> HttpResponse:
+    return _delete(request, Environment, removal.delete_environment, slug)
+
+
+def _delete(request: PageRequest, model: type[Model], delete: Callable[..., None], slug: str) -> HttpResponse:
     by = get_user(request)
     permissions.require_catalog_editor(by)
-    system = get_object_or_404(System, slug=slug)
+    instance: Any = get_object_or_404(model._default_manager.all(), slug=slug)
+    noun = model.__name__.lower()
 
     def submit(_: FormData) -> HttpResponse:
-        removal.delete_system(system, by=by)
-        messages.success(request, f"{system.name} is deleted.")
-        return redirect("systems")
+        delete(instance, by=by)
+        messages.success(request, f"{instance.name} is deleted.")
+        return redirect(f"{noun}s")
 
     context = {
-        "title": f"Delete {system.name}?",
-        "lead": "That is only possible if no design, approval rule or token uses it.",
+        "title": f"Delete {instance.name}?",
+        "lead": "That is only possible if nothing uses it.",
         "button": "Delete",
         "is_danger": True,
-        "crumb": Link(system.name, reverse("system", args=[slug])),
+        "crumb": Link(instance.name, reverse(noun, args=[slug])),
     }
     return form_pages.handle(request, form_pages.TEMPLATE, forms.Form, submit, lambda: context)
 
@@ -76,7 +89,7 @@ def _edit(
         namesake = None if instance else model._default_manager.filter(slug=cleaned["slug"]).first()
         # For an administrator, the service would replace its values.
         if namesake and permissions.may_manage_catalog(by):
-            raise Invalid([Problem("slug", f"is that of the {noun} {namesake}", "Choose another, or edit that one.")])
+            raise Invalid([Problem("slug", f"{namesake} has this short name", f"Choose another, or edit that {noun}.")])
         save(**cleaned, by=by)
         messages.success(request, f"{cleaned['name']} is saved.")
         return redirect(noun, cleaned["slug"])
@@ -85,6 +98,6 @@ def _edit(
         "title": f"Edit {instance.name}" if instance else f"New {noun}",
         "crumb": Link(f"{noun.capitalize()}s", reverse(f"{noun}s")),
         "cancel_url": reverse(noun, args=[slug]) if instance else "",
-        "links": [Link("Delete…", reverse("system-delete", args=[slug]))] if instance and model is System else [],
+        "links": [Link("Delete…", reverse(f"{noun}-delete", args=[slug]))] if instance else [],
     }
     return form_pages.handle(request, form_pages.TEMPLATE, build_form, submit, lambda: context)

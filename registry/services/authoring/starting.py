@@ -1,5 +1,6 @@
 """Starts an integration between two systems from a template, and adds unknown systems and teams to the catalog."""
 
+import difflib
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
 
@@ -16,6 +17,7 @@ from registry.support.errors import Invalid, NotAllowed
 from registry.support.names import derive_slug
 
 Entry = TypeVar("Entry", System, Team)
+MISTYPED_SIMILARITY = 0.85
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,6 +137,11 @@ class _Resolver:
             return None
         if added_team := Team.objects.filter(slug=slug).first():
             return added_team
+        team_names = dict(Team.objects.values_list("slug", "name"))
+        if similar := difflib.get_close_matches(slug, team_names, n=1, cutoff=MISTYPED_SIMILARITY):
+            fix = f"Write {team_names[similar[0]]}, or add the new team under Teams first."
+            self.validator.add_error(path, "looks mistyped", fix)
+            return None
         self.additions.append(f"team {name}")
         return entries.save_team(slug=slug, name=name, by=self.by)
 

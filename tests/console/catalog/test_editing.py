@@ -73,8 +73,21 @@ def test_a_new_entry_gets_a_short_name_and_never_replaces_another(by_ada, model)
     assert by_ada.post(address, {"name": "Gift Cards", "position": "3"}).status_code == 302
     for posted in ({"name": "gift cards"}, {"name": "Vouchers", "slug": "gift-cards"}):
         response = by_ada.post(address, posted | {"position": "4"})
-        assert response.status_code == 400 and "Choose another, or edit that one." in response.text
+        assert response.status_code == 400 and "Gift Cards has this short name." in response.text
     assert model.objects.get(slug="gift-cards").name == "Gift Cards"
+
+
+@pytest.mark.parametrize(("model", "used"), [(System, "order-service"), (Team, "checkout"), (Environment, "staging")])
+def test_only_an_unused_entry_can_be_deleted(approved, by_ada, django_assert_num_queries, model, used):
+    noun = model.__name__.lower()
+    by_ada.post(reverse(f"{noun}-new"), {"name": "Tpyo", "position": "3"})
+    address = reverse(f"{noun}-delete", args=["tpyo"])
+    assert f'href="{address}"' in by_ada.get(reverse(f"{noun}-edit", args=["tpyo"])).text
+    with django_assert_num_queries(4):
+        by_ada.get(address)
+    assert "Tpyo is deleted." in by_ada.post(address, follow=True).text
+    assert by_ada.post(reverse(f"{noun}-delete", args=[used])).status_code == 400
+    assert list(model.objects.filter(slug__in=("tpyo", used)).values_list("slug", flat=True)) == [used]
 
 
 @pytest.mark.parametrize("slug", ["No Spaces", "a\x00", "-", "a" * 101])
