@@ -21,7 +21,8 @@ from console.requests import PageRequest
 from registry.access import permissions
 from registry.brokers import BROKERS
 from registry.dead_letters import destinations
-from registry.dead_letters.connecting import places
+from registry.dead_letters.connecting import places, readers
+from registry.dead_letters.redrives.route import load_route
 from registry.models import Broker, DeadLetterSource, Person
 from registry.support.errors import Conflict, Invalid
 
@@ -64,6 +65,8 @@ def source_destinations(request: PageRequest, source: int) -> HttpResponse:
             if is_adding and dialog_url:
                 answer = {f"to:{request.GET.get('question', '')}": form.cleaned_data["topic"]}
                 return redirect(f"{dialog_url}&{urlencode(answer)}")
+            if is_adding:
+                _warn_if_missing(request, letter_source, form.cleaned_data["topic"])
             return redirect(request.path if is_adding else request.get_full_path())
     context = {
         "source": letter_source,
@@ -88,6 +91,11 @@ def _add(source: DeadLetterSource, form: DestinationForm, by: Person) -> str:
         add_form_errors(form, error)
         return ""
     return f"{destination.topic} is a destination now."
+
+
+def _warn_if_missing(request: PageRequest, source: DeadLetterSource, topic: str) -> None:
+    if readers.find_audience(load_route(source, topic), source.letters.none(), asks_broker=True).is_missing:
+        messages.warning(request, f"The broker doesn't have {topic}. Create it there, or remove this destination.")
 
 
 def _remove(source: DeadLetterSource, posted: QueryDict, by: Person) -> str:

@@ -63,6 +63,12 @@ def test_a_misspelled_destination_is_replaced_on_the_way(source, letter, lead):
     assert "Retry 2 messages" in text(submit(lead, page, "add", topic=TOPIC))
 
 
+@pytest.mark.parametrize("topic", [TOPIC, "misspelled"], ids=["known", "misspelled"])
+def test_saving_a_destination_warns_if_the_broker_lacks_it(source, lead, topic):
+    page = submit(lead, browse(lead).get(f"/dead-letters/{source.pk}/destinations/"), "add", topic=topic)
+    assert (f"The broker doesn't have {topic}." in text(page)) == (topic == "misspelled")
+
+
 def test_a_source_that_is_switched_off_links_its_settings(source, lead, ops_on_call):
     destinations.add(source, topic=TOPIC, by=lead)
     DeadLetterSource.objects.update(is_active=False)
