@@ -3,6 +3,7 @@
 from pathlib import Path
 from typing import Any
 
+from django.conf import settings
 from django.core.management.base import CommandParser
 
 from registry.management.base import RegistryCommand
@@ -20,3 +21,7 @@ class Command(RegistryCommand):
         with explain_errors():
             rows = sum(backups.write(options["folder"])["rows"].values())
         self.stdout.write(f"{rows:,} rows are in {options['folder']}. Keep SECRET_KEY and SIGNING_KEY separately.")
+        if (key_file := Path(settings.STATE_DIR, "secret_key")).exists():
+            self.stdout.write(
+                f"Unless you set them, they are the files secret_key and signing_key in {key_file.parent}."
+            )
