@@ -125,10 +125,12 @@ def describe_error(error: DomainError, labels: Mapping[str, str]) -> list[str]:
     """Describe an error in sentences, using the page's labels for the fields."""
     if not isinstance(error, Invalid):
         return [f"{error.message} {error.fix}".strip()]
-    return [
-        f"“{labels.get(problem.path, problem.path)}” {problem.message.removesuffix('.')}. {problem.fix}".strip()
-        for problem in error.problems
-    ]
+    return [_describe_problem(problem, labels.get(problem.path, problem.path)) for problem in error.problems]
+
+
+def _describe_problem(problem: Problem, label: str) -> str:
+    subject = "" if problem.message.startswith(label) else f"“{label}” "
+    return f"{subject}{problem.message.removesuffix('.')}. {problem.fix}".strip()
 
 
 def get_status(error: DomainError) -> HTTPStatus:

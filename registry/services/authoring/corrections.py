@@ -4,7 +4,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.models import Description, Integration, Notice, Person, Revision, sql
+from registry.models import Description, Integration, Notice, Observation, Person, Revision, sql
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import indexing, revisions
@@ -68,6 +68,7 @@ def delete(integration: Integration, *, by: Person) -> None:
         "integration.deleted", integration, {"name": integration.name, "content_hash": draft.content_hash}, by=by
     )
     Notice.objects.filter(url__startswith=build_path("integration", integration.slug)).delete()
+    Observation.objects.filter(draft_slug=integration.slug).update(draft_slug="")
     sql.select("SELECT registry_delete_reviews_of_proposal(%(key)s)", key=integration.pk)
     Integration.objects.filter(pk=integration.pk).update(current=None)
     draft.delete()

@@ -3,7 +3,7 @@
 import pytest
 
 from registry.models import Integration, Membership, NameRule, Observation, Revision, TelemetryServer
-from registry.services.authoring import revisions
+from registry.services.authoring import corrections, revisions
 from registry.services.observations import comparing, name_rules
 from registry.services.review import submitting
 from tests import landscape
@@ -104,11 +104,12 @@ def test_selected_entries_that_left_the_list_are_counted(observed, ann, action, 
     assert "The list has changed: 2 of 3 selected are no longer in it." in page and outcome in page
 
 
-def test_a_mistyped_team_is_not_added_silently(observed, ada):
+def test_a_mistyped_team_is_refused_and_a_new_one_is_named(observed, ada):
     ada.groups.add(landscape.get_group("lead-architects"))
     posted = {"draft": Observation.objects.get(consumer="cron").pk, "consumer_team": "Paymnets"}
-    page = browse(ada).post("/observations/decide/", posted, follow=True)
-    assert "Added to the catalog: team Paymnets, system cron, system payments.example." in text(page)
+    assert "looks mistyped. Write Payments," in text(browse(ada).post("/observations/decide/", posted, follow=True))
+    page = browse(ada).post("/observations/decide/", posted | {"consumer_team": "Batch jobs"}, follow=True)
+    assert "Added to the catalog: team Batch jobs, system cron, system payments.example." in text(page)
 
 
 def test_a_missing_answer_is_named_once_and_the_selection_stays(observed, ann):
@@ -117,7 +118,17 @@ def test_a_missing_answer_is_named_once_and_the_selection_stays(observed, ann):
     page = browser.post("/observations/decide/", posted, follow=True)
     assert text(page).count("of the providers” is missing") == 1 and page.context["selected_keys"] == set(keys)
     page = browser.post("/observations/decide/", posted | {"consumer_team": "payments"}, follow=True)
-    assert "and 1 more: “Criticality”" in text(page) and "2 of 2 drafted." in text(page)
+    assert "and 1 more: Criticality is not stated." in text(page) and "2 of 2 drafted." in text(page)
+
+
+def test_calls_are_without_a_draft_once_it_is_deleted(observed, ann):
+    entry = Observation.objects.get(consumer="cron")
+    browse(ann).post("/observations/decide/", {"draft": entry.pk, "consumer_team": "payments"})
+    integration = Integration.objects.latest("pk")
+    overview = text(browse(ann).get(f"/integrations/{integration.slug}/"))
+    assert "Expected load: not stated Usually 900 a minute" in overview
+    corrections.delete(integration, by=ann)
+    assert "Not in force yet" not in text(browse(ann).get("/problems/?source=undesigned"))
 
 
 def test_ignoring_can_be_undone(observed, ann):
