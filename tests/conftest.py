@@ -52,8 +52,8 @@ def _tables_are_emptied_after_tests_with_real_transactions() -> Iterator[None]:
     requests = database.RequestCounter()
 
     def empty_tables(_: TransactionTestCase) -> None:
-        requests.wait()
-        database.empty()
+        with requests.hold():
+            database.empty()
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(TransactionTestCase, "_fixture_teardown", empty_tables)

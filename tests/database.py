@@ -1,7 +1,6 @@
 """The test database: its roles, what only the owner of its tables may do, and how it is emptied."""
 
 import threading
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import cache
@@ -139,17 +138,22 @@ class RequestCounter:
 
     def __init__(self) -> None:
         self.in_flight = 0
+        self.changed = threading.Condition()
         request_started.connect(self.begin)
         request_finished.connect(self.end)
 
     def begin(self, **_: Any) -> None:
-        self.in_flight += is_server_thread()
+        with self.changed:
+            self.in_flight += is_server_thread()
 
     def end(self, **_: Any) -> None:
-        self.in_flight -= is_server_thread()
+        with self.changed:
+            self.in_flight -= is_server_thread()
+            self.changed.notify_all()
 
-    def wait(self, seconds: float = 10) -> None:
-        """Wait until all requests are finished."""
-        deadline = time.monotonic() + seconds
-        while self.in_flight > 0 and time.monotonic() < deadline:
-            time.sleep(0.005)
+    @contextmanager
+    def hold(self, seconds: float = 10) -> Iterator[None]:
+        """Wait until all requests are finished. One that arrives later only starts after the block."""
+        with self.changed:
+            self.changed.wait_for(lambda: self.in_flight <= 0, seconds)
+            yield

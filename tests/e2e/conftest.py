@@ -211,6 +211,8 @@ def list_layout_problems(
             else:
                 # The page's scripts only hear of the new width with the next frame.
                 page.evaluate("new Promise(requestAnimationFrame)")
+            # A page that opens at a field scrolls by a varying distance, and the top bar would cover other controls.
+            page.evaluate("document.fonts.ready.then(() => scrollTo(0, 0))")
             if prepare:
                 prepare(page)
             picture(page, f"{name}-{width}-light")
