@@ -68,6 +68,7 @@ const codeEditors = (() => {
     editor.getInputField().setAttribute("aria-describedby", textarea.getAttribute("aria-describedby") ?? "");
     editor.on("update", allowKeyboardScrolling);
     allowKeyboardScrolling(editor);
+    new ResizeObserver(() => allowKeyboardScrolling(editor)).observe(editor.getWrapperElement());
     editors.set(textarea, editor);
     forwardToEditor(textarea, editor);
     forwardToTextarea(editor, textarea);

@@ -212,7 +212,9 @@ def list_layout_problems(
                 # The page's scripts only hear of the new width with the next frame.
                 page.evaluate("new Promise(requestAnimationFrame)")
             # A page that opens at a field scrolls by a varying distance, and the top bar would cover other controls.
-            page.evaluate("document.fonts.ready.then(() => scrollTo(0, 0))")
+            page.evaluate(
+                "document.fonts.ready.then(() => scrollTo(0, 0)).then(() => new Promise(requestAnimationFrame))"
+            )
             if prepare:
                 prepare(page)
             picture(page, f"{name}-{width}-light")
