@@ -86,18 +86,26 @@ def _edit(
 
     def submit(cleaned: FormData) -> HttpResponse:
         cleaned["slug"] = cleaned["slug"] or derive_slug(cleaned["name"])
-        namesake = None if instance else model._default_manager.filter(slug=cleaned["slug"]).first()
-        # For an administrator, the service would replace its values.
-        if namesake and permissions.may_manage_catalog(by):
-            raise Invalid([Problem("slug", f"{namesake} has this short name", f"Choose another, or edit that {noun}.")])
+        # For an administrator, the service would replace the values of an entry with this short name.
+        if not instance and permissions.may_manage_catalog(by):
+            _refuse_namesake(model, cleaned["name"], cleaned["slug"])
         save(**cleaned, by=by)
         messages.success(request, f"{cleaned['name']} is saved.")
         return redirect(noun, cleaned["slug"])
 
     context = {
         "title": f"Edit {instance.name}" if instance else f"New {noun}",
+        "lead": "It can't be deleted once it has a release." if model is Environment and not instance else "",
         "crumb": Link(f"{noun.capitalize()}s", reverse(f"{noun}s")),
         "cancel_url": reverse(noun, args=[slug]) if instance else "",
         "links": [Link("Delete…", reverse(f"{noun}-delete", args=[slug]))] if instance else [],
     }
     return form_pages.handle(request, form_pages.TEMPLATE, build_form, submit, lambda: context)
+
+
+def _refuse_namesake(model: type[Model], name: str, slug: str) -> None:
+    fix = f"Choose another, or edit that {model.__name__.lower()}."
+    if namesake := model._default_manager.filter(name__iexact=name).first():
+        raise Invalid([Problem("name", f"{namesake} has this name", fix)])
+    if namesake := model._default_manager.filter(slug=slug).first():
+        raise Invalid([Problem("slug", f"{namesake} has this short name", fix)])

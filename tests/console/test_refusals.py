@@ -41,3 +41,8 @@ def test_deactivating_a_person_first_lists_what_depends_on_them(review, ada, pau
     assert "The only lead of Payments." in page
     assert "Asked to sign: Orders to payments" in page
     assert "The last person among the approvers." in text(browse(ada).get(f"/people/{zoe.pk}/"))
+
+
+def test_the_menu_says_how_to_delete_an_integration_in_its_first_review(review, ann):
+    menu = BeautifulSoup(browse(ann).get(f"{SLUG}/").content, "lxml").select(".page-head .menu-panel a")
+    assert (menu[-1].text, menu[-1]["href"]) == ("To delete it, withdraw its review", f"{SLUG}/review/")

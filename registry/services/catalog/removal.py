@@ -56,9 +56,9 @@ def delete_environment(environment: Environment, *, by: Person) -> None:
     permissions.require_catalog_editor(by)
     environment = Environment.objects.select_for_update().get(pk=environment.pk)
     name = f"The environment {environment.slug}"
-    fix = "Keep it. Releases are never deleted."
+    fix = "Releases are never deleted. Rename it, or promote to it from another one, so that approvals leave it alone."
     refuse_if_used(name, environment.releases.all(), "releases of", fix, label="integration__slug")
-    refuse_if_used(name, environment.promotes_to.all(), "environments", "Change their promoted_from.", label="slug")
+    refuse_if_used(name, environment.promotes_to.all(), "environments", "Promote them from another.", label="slug")
     refuse_if_used(name, environment.brokers.all(), "brokers", "Delete them first.", label="slug")
     _delete_ended_tokens(name, Token.objects.filter(environment=environment))
     _delete("environment", environment, {}, by=by)
@@ -66,7 +66,7 @@ def delete_environment(environment: Environment, *, by: Person) -> None:
 
 def _refuse_if_party(name: str, parties: QuerySet[IndexedParty]) -> None:
     current_parties = parties.filter(pk__in=IndexedParty.objects.not_retired().values("pk"))
-    fix = "Remove it from their newest and approved versions, or retire them."
+    fix = "Remove it from their newest and approved versions. Or retire them, or delete those never approved."
     refuse_if_used(name, current_parties, "integrations", fix, label="revision__integration__slug")
 
 
