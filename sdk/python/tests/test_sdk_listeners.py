@@ -61,10 +61,11 @@ def test_failing_or_hanging_listener_blocks_nothing(
 def offline() -> Iterator[OfflineRegistry]:
     retry = {"max_retries": 2, "delays_ms": [1], "retry_on_statuses": [503]}
     contract = {"endpoint": "http://payments.example/v1", "retry": retry}
-    threads = threading.active_count()
+    threads = set(threading.enumerate())
     with OfflineRegistry({NAME: {"contracts": {"payments-api": contract}, "topics": {"orders": {}}}}) as registry:
         yield registry
-        assert threading.active_count() == threads
+        # Threads of earlier tests may end meanwhile.
+        assert set(threading.enumerate()) <= threads
 
 
 def test_offline_registry_uses_no_thread_or_network(offline: OfflineRegistry, monkeypatch: pytest.MonkeyPatch) -> None:
