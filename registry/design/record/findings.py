@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass, field
 from enum import StrEnum
+from typing import Any
 
 MAX_OTHERS = 8
 """The maximum number of integrations that a finding names. A topic may have hundreds."""
@@ -33,6 +34,16 @@ class RelatedPlace:
 
 
 @dataclass(frozen=True, slots=True)
+class Repair:
+    """A change of the record that removes a finding."""
+
+    label: str
+    """The text of its button, such as "Set the total to 14 s"."""
+    values: tuple[tuple[str, Any], ...]
+    """Pointers with their new plain values, to be passed to `documents.replace_value` in this order."""
+
+
+@dataclass(frozen=True, slots=True)
 class Finding:
     """A problem in a record: its place, and how to fix it."""
 
@@ -45,6 +56,7 @@ class Finding:
     """The places in other integrations that were compared."""
     is_checklist: bool = False
     """Whether it is a hint about something that is not stated yet, because completeness is not required."""
+    repair: Repair | None = field(default=None, compare=False)
 
     @property
     def section(self) -> str:
