@@ -9,7 +9,7 @@ help: ## Say what there is
 	@echo "make run     everything, with a demo: http://127.0.0.1:8000/   (PORT=... for another port)"
 	@echo "make start   an empty registry of your own, in var/own; prints the link to its first account"
 	@echo "make demo-clients   more consumers beside it, also in Java and Node.js, and Prometheus"
-	@echo "make test    the tests that need only PostgreSQL and Valkey    (ARGS=--all for every test)"
+	@echo "make test    the quick tests, which need only PostgreSQL and Valkey    (ARGS=--all for every test)"
 	@echo "make check   lint, types, layers, templates, migrations, API description"
 	@echo "make format  write Python and templates the way the checks want them"
 	@echo "make lock    requirements/*.in to hash-locked requirements/*.txt (needs uv)"

@@ -21,6 +21,7 @@ def list_commands() -> dict[str, list[str]]:
         "settings": [*django, "check", "--fail-level", "WARNING"],
         "migrations": [*django, "makemigrations", "--check", "--dry-run"],
         "API description": [*django, "spectacular", "--fail-on-warn", "--validate", "--file", os.devnull],
+        "test lanes": [sys.executable, "-m", "tests.support.lane_check"],
     }
 
 

@@ -20,9 +20,10 @@ from tests.support import template_database
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """When all tests run, start one RabbitMQ for all workers."""
+    """In the lanes with many tests of brokers, start one RabbitMQ for all workers."""
     is_selection = config.option.file_or_dir or config.option.markexpr or config.option.keyword
-    if config.option.all and not is_selection and config.getoption("numprocesses", None) and servers.RABBITMQ.exists():
+    has_brokers = config.option.lane in ("all", "gate", "brokers")
+    if has_brokers and not is_selection and config.getoption("numprocesses", None) and servers.RABBITMQ.exists():
         stack = ExitStack()
         config.add_cleanup(stack.close)
         home = Path(stack.enter_context(TemporaryDirectory()))

@@ -6,8 +6,6 @@ from typing import NoReturn
 
 import pytest
 
-from tests.support.skips import LEFT_OUT
-
 FROM_CONDA_FORGE = {
     "helm": "kubernetes-helm",
     "docker-compose": "docker-compose",
@@ -31,19 +29,19 @@ DEBIAN_PACKAGES = {
     "pdftotext": "poppler-utils",
 }
 """The packages that aren't named like their program."""
-_are_programs_refused = False
+_are_programs_allowed = True
 
 
-def refuse_programs() -> None:
-    """Leave out every test that asks for a program, whether or not it is installed."""
-    global _are_programs_refused
-    _are_programs_refused = True
+def allow_programs(is_allowed: bool) -> None:
+    """Say whether the next test may use programs. A quick test may not, even if they are installed."""
+    global _are_programs_allowed
+    _are_programs_allowed = is_allowed
 
 
 def find_program(*names: str) -> str:
     """Return the path of a program that has one of these names, or skip the test."""
-    if _are_programs_refused:
-        pytest.skip(f"{LEFT_OUT}with other projects' programs")
+    if not _are_programs_allowed:
+        pytest.fail(f"A quick test can't use {names[0]}. Add the mark `programs` or `long`.")
     path = f"{os.environ['PATH']}{os.pathsep}/usr/sbin"
     return next(filter(None, (shutil.which(name, path=path) for name in names)), None) or skip_without(names[0])
 

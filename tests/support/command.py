@@ -32,7 +32,7 @@ def run(arguments: list[str]) -> int:
 
 @contextmanager
 def compiling(environment: dict[str, str]) -> Iterator[None]:
-    """In a new checkout, compile all test modules while the servers start. Otherwise each worker would do it."""
+    """In a new checkout, compile the quick test modules while the servers start. Otherwise each worker would do it."""
     if (PROJECT / "tests" / "__pycache__").exists():
         yield
         return
@@ -53,7 +53,9 @@ def choose_worker_options(arguments: list[str]) -> list[str]:
     if any(argument.startswith(("-n", "--numprocesses")) for argument in arguments):
         return []
     cores = os.cpu_count() or 1
-    workers = cores + (cores + 1) // 2 if "--all" in arguments else cores
+    workers = cores
+    if any(argument.startswith(("--all", "--lane")) for argument in arguments):
+        workers += (cores + 1) // 2
     return ["-n", str(workers), "--dist", "loadfile", "--no-loadscope-reorder"]
 
 

@@ -1,6 +1,6 @@
 """With PASSED_TESTS=file, a run leaves out the tests that the file lists, and adds those that pass.
 
-The gate uses it to run each test once, although it calls `make test` before it has installed everything.
+A long run can then be repeated without the tests that have already passed.
 """
 
 import os

@@ -1,25 +1,25 @@
-"""Without `--all` or a path, only the tests run that need no program but PostgreSQL and Valkey."""
+"""Selects the tests of one lane. `--all` runs every lane, and so does a path without `--lane`."""
 
 import pytest
 
 from tests import programs
-from tests.support.skips import LEFT_OUT
+from tests.support import lanes
 
-MARKS = {"browser": "in a browser", "brokers": "with brokers", "faults": "with killed or racing processes"}
-"""The marks of the tests that are left out, with the words for them."""
-FOLDERS = {
-    "tests/bench/": "of benchmarks",
-    "tests/formats/": "of upgrades from released databases",
-    "tests/sdk/": "of the SDKs",
-    "sdk/python/tests/": "of the SDKs",
-    "tests/server/": "of the front, the supervisor and the deployment",
-}
-"""The folders that are left out, because their tests start other processes."""
+ALL = "all"
 
 
 def pytest_addoption(parser):
-    parser.addoption("--all", action="store_true", help="also run the tests that need a browser, brokers and so on")
-    parser.addoption("--quick", action="store_false", dest="all", help="leave those tests out, which is the default")
+    parser.addoption("--lane", choices=[*lanes.LANES, ALL], help="run the tests of this lane")
+    parser.addoption("--all", action="store_const", dest="lane", const=ALL, help="run the tests of every lane")
+    parser.addoption("--quick", action="store_const", dest="lane", const=lanes.QUICK, help="the same as --lane=quick")
+
+
+def get_selected_lane(config):
+    if config.option.lane:
+        return config.option.lane
+    if config.option.file_or_dir:
+        return ALL
+    return lanes.QUICK
 
 
 def pytest_make_parametrize_id(val, argname):
@@ -27,16 +27,28 @@ def pytest_make_parametrize_id(val, argname):
     return argname if isinstance(val, bytes) else None
 
 
+def pytest_ignore_collect(collection_path, config):
+    """Save the quick lane the import of files and folders that belong to other lanes as a whole."""
+    if get_selected_lane(config) != lanes.QUICK or not collection_path.is_relative_to(config.rootpath):
+        return None
+    path = collection_path.relative_to(config.rootpath).as_posix()
+    if lanes.find_lane_by_pattern(f"{path}/"):
+        return True
+    return None
+
+
+@pytest.hookimpl(trylast=True)  # after Hypothesis has added its marks
 def pytest_collection_modifyitems(config, items):
-    if config.option.all or config.option.file_or_dir:
-        return
-    programs.refuse_programs()
-    for item in items:
-        if kind := find_left_out_kind(item):
-            item.add_marker(pytest.mark.skip(reason=LEFT_OUT + kind), append=False)
+    lane = get_selected_lane(config)
+    if lane != ALL:
+        items[:] = [test for test in items if lanes.find_lane(test) == lane]
 
 
-def find_left_out_kind(item):
-    kinds = [kind for mark, kind in MARKS.items() if item.get_closest_marker(mark)]
-    kinds += [kind for folder, kind in FOLDERS.items() if item.nodeid.startswith(folder)]
-    return kinds[0] if kinds else ""
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item):
+    programs.allow_programs(lanes.find_lane(item) != lanes.QUICK)
+
+
+def pytest_terminal_summary(terminalreporter, config):
+    if get_selected_lane(config) == lanes.QUICK:
+        terminalreporter.line("These were the quick tests. .ci/run and .ci/long run the others, as does ARGS=--all.")

@@ -10,8 +10,6 @@ EXPECTED_REASONS = {
     "RabbitMQ 3 keeps no tables in the headers of a stream.",
 }
 """Cases that don't apply. Every other reason names what is missing, and how to install it."""
-LEFT_OUT = "left out: "
-"""Begins the reason of a test that only runs with `--all`."""
 
 
 def count_unexpected_skips(config: pytest.Config) -> Counter[str]:
@@ -29,14 +27,7 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
 @pytest.hookimpl(trylast=True)
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
     skips = count_unexpected_skips(config).most_common()
-    left_out = [(reason.removeprefix(LEFT_OUT), count) for reason, count in skips if reason.startswith(LEFT_OUT)]
-    missing = [(reason, count) for reason, count in skips if not reason.startswith(LEFT_OUT)]
-    print_skips(terminalreporter, "left out; make test ARGS=--all runs them too", left_out)
-    print_skips(terminalreporter, "not tested, because something is missing", missing)
-
-
-def print_skips(reporter: pytest.TerminalReporter, title: str, skips: list[tuple[str, int]]) -> None:
     if skips:
-        reporter.section(title, yellow=True)
+        terminalreporter.section("not tested, because something is missing", yellow=True)
     for reason, count in skips:
-        reporter.line(f"{count:5}  {reason}")
+        terminalreporter.line(f"{count:5}  {reason}")

@@ -1,6 +1,7 @@
-"""Which tests run by default, and where they may connect."""
+"""Which tests run in which lane, and where they may connect."""
 
 import os
+import re
 import socket
 import subprocess
 import sys
@@ -10,55 +11,78 @@ from pytest_socket import SocketConnectBlockedError
 
 from server.places import PROJECT
 
-SAMPLE = """
+MARKED_TESTS = """
 import base64, gzip, os, pytest
 from tests.programs import find_program
 
 @pytest.mark.parametrize("body", [base64.b64encode(gzip.compress(b"text", mtime=os.getpid()))])
 def test_plain(body): pass
 
-@pytest.mark.browser
-def test_page(): pass
-
+@pytest.mark.programs
 def test_shell(): find_program("sh")
+
+@pytest.mark.slow
+@pytest.mark.long("sweeps")
+def test_sweep(): pass
+"""
+BROWSER_TESTS = """
+def test_page(): pass
+def test_is_accessible_and_fits(): pass
 """
 
 
-def run_sample(folder, *arguments, no_skips="", passed_tests=""):
-    (folder / "test_sample.py").write_text(SAMPLE)
-    environment = os.environ | {"NO_SKIPS": no_skips, "PYTHONPATH": str(PROJECT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+@pytest.fixture
+def project(tmp_path):
+    (tmp_path / "test_sample.py").write_text(MARKED_TESTS)
+    (tmp_path / "tests" / "e2e").mkdir(parents=True)
+    (tmp_path / "tests" / "e2e" / "test_new.py").write_text(BROWSER_TESTS)
+    return tmp_path
+
+
+def run_pytest(project, *arguments, passed_tests=""):
+    environment = os.environ | {"NO_SKIPS": "1", "PYTHONPATH": str(PROJECT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
     environment["PASSED_TESTS"] = str(passed_tests)
     plugins = ["-ptests.support.skips", "-ptests.support.selection", "-ptests.support.passed_tests", "-pxdist.plugin"]
-    command = [sys.executable, "-m", "pytest", "-q", *plugins, *arguments]
-    return subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
+    command = [sys.executable, "-m", "pytest", "-q", "-rp", *plugins, *arguments]
+    return subprocess.run(command, cwd=project, env=environment, capture_output=True, text=True, check=False)
 
 
-@pytest.mark.parametrize("arguments", [["-n2"], ["--quick"]])
-def test_default_run_says_what_it_left_out(tmp_path, arguments):
-    run = run_sample(tmp_path, *arguments)
+@pytest.mark.parametrize(
+    ("argument", "expected"),
+    [
+        ("-n2", {"plain"}),
+        ("--quick", {"plain"}),
+        ("--lane=gate", {"shell", "page"}),
+        ("--lane=sweeps", {"sweep"}),
+        ("--lane=accessibility", {"is_accessible_and_fits"}),
+        ("--all", {"plain", "shell", "sweep", "page", "is_accessible_and_fits"}),
+        ("test_sample.py", {"plain", "shell", "sweep"}),
+    ],
+)
+def test_run_has_the_selected_tests_and_skips_none(project, argument, expected):
+    run = run_pytest(project, argument)
     assert run.returncode == 0, run.stdout
-    assert "1  in a browser" in run.stdout
-    assert "1  with other projects' programs" in run.stdout
-    assert "1 passed, 2 skipped" in run.stdout
+    assert set(re.findall(r"PASSED \S+::test_(\w+)", run.stdout)) == expected
+    assert "skipped" not in run.stdout
 
 
-@pytest.mark.parametrize("argument", ["--all", "test_sample.py"])
-def test_nothing_is_left_out_with_all_or_a_path(tmp_path, argument):
-    assert "3 passed" in run_sample(tmp_path, argument, no_skips="1").stdout
+def test_quick_test_that_needs_a_program_fails(project):
+    (project / "test_sample.py").write_text(MARKED_TESTS.replace("@pytest.mark.programs", ""))
+    run = run_pytest(project, "test_sample.py")
+    assert "1 failed, 2 passed" in run.stdout
+    assert "A quick test can't use sh" in run.stdout
 
 
-def test_second_run_only_leaves_out_what_passed_in_the_first(tmp_path):
-    passed_tests = tmp_path / "passed.txt"
-    assert "1 passed, 2 skipped" in run_sample(tmp_path, "-n2", passed_tests=passed_tests).stdout
-    assert "2 passed, 1 deselected" in run_sample(tmp_path, "--all", no_skips="1", passed_tests=passed_tests).stdout
-    assert "3 passed" in run_sample(tmp_path, "test_sample.py", passed_tests=passed_tests).stdout
+def test_second_run_only_leaves_out_what_passed_in_the_first(project):
+    passed_tests = project / "passed.txt"
+    assert "1 passed" in run_pytest(project, "-n2", passed_tests=passed_tests).stdout
+    assert "4 passed, 1 deselected" in run_pytest(project, "--all", passed_tests=passed_tests).stdout
+    assert "3 passed" in run_pytest(project, "test_sample.py", passed_tests=passed_tests).stdout
 
 
-def test_strict_run_fails_if_something_was_left_out(tmp_path):
-    assert run_sample(tmp_path, no_skips="1").returncode == 1
-
-
-def test_connection_to_another_machine_fails():
-    # Connecting a UDP socket sends nothing, even without the guard.
-    with socket.socket(type=socket.SOCK_DGRAM) as probe, pytest.warns(), pytest.raises(SocketConnectBlockedError):
-        probe.connect(("192.0.2.1", 9))
+def test_connection_to_a_host_that_is_not_listed_fails():
+    # The guard doesn't know this short form of 127.0.0.1. Without the guard, the test only reaches its own server.
+    with socket.create_server(("127.0.0.1", 0)) as server, socket.socket() as client:
+        port = server.getsockname()[1]
+        with pytest.warns(), pytest.raises(SocketConnectBlockedError):
+            client.connect(("127.1", port))

@@ -1,0 +1,105 @@
+# What .ci/run and .ci/long share: timed steps, and the installation of programs on Debian as root.
+# Nothing is installed twice. Programs that aren't Debian's are kept in this folder.
+tools="${XDG_CACHE_HOME:-$HOME/.cache}/integration-registry/test-tools"
+mkdir -p "$tools"
+logs=$(mktemp -d)
+trap 'rm -rf "$logs"' EXIT
+
+has() {
+    PATH="$PATH:/usr/sbin" command -v "$1" >/dev/null
+}
+
+# Runs a command, and prints its time.
+step() (
+    label=$1
+    shift
+    started=$(date +%s)
+    status=0
+    "$@" || status=$?
+    echo "== $label: $(($(date +%s) - started)) s, exit status $status"
+    exit $status
+)
+
+# Runs a command, and only shows its output if it fails. Downloads get a second try.
+run_quietly() {
+    log=$(mktemp -p "$logs")
+    "$@" >"$log" 2>&1 || "$@" >"$log" 2>&1 || {
+        cat "$log"
+        return 1
+    }
+}
+
+install() {
+    label=$1
+    shift
+    step "Installing $label" run_quietly "$@"
+}
+
+# install_into FOLDER VERSION LABEL COMMAND...: runs the command, unless it has filled the folder with this version.
+install_into() {
+    folder=$1 version=$2
+    shift 2
+    if [ "$(cat "$folder/.installed" 2>/dev/null)" != "$version" ]; then
+        rm -rf --one-file-system "$folder"
+        install "$@"
+        echo "$version" >"$folder/.installed"
+    fi
+}
+
+find_debian_package() {
+    case $1 in
+    amtool) echo prometheus-alertmanager ;;
+    go) echo golang ;;
+    javac) echo default-jdk-headless ;;
+    mvn) echo maven ;;
+    nginx) echo nginx-light ;;
+    pdftotext) echo poppler-utils ;;
+    tinyproxy) echo tinyproxy-bin ;;
+    *) echo "$1" ;;
+    esac
+}
+
+install_from_debian() {
+    packages=
+    for program in "$@"; do
+        has "$program" || packages="$packages $(find_debian_package "$program")"
+    done
+    if [ -n "$packages" ]; then
+        install "the list of packages" apt-get update -qq
+        # RUNLEVEL=1 keeps the installed services from starting. The tests start their own.
+        # shellcheck disable=SC2086
+        install "${packages# }" env RUNLEVEL=1 DEBIAN_FRONTEND=noninteractive apt-get install -qq -y $packages
+    fi
+}
+
+# install_from_conda_forge NAME PACKAGE...: installs the packages into $tools/NAME.
+install_from_conda_forge() {
+    prefix="$tools/$1"
+    shift
+    install_into "$prefix" "$*" "$*" micromamba create -q -y -p "$prefix" -c conda-forge "$@"
+}
+
+install_node_tools() {
+    install_from_debian npm
+    install_into tests/tools/node_modules "$(cksum <tests/tools/package-lock.json)" "parsers and servers for Node.js" \
+        npm ci --prefix tests/tools --no-audit --no-fund --ignore-scripts
+}
+
+install_brokers() {
+    install_from_debian rabbitmq-server nats-server javac mvn
+    install_into tests/tools/kafka/jars "$(cksum <tests/tools/kafka/pom.xml)" Kafka \
+        mvn -q -B -f tests/tools/kafka dependency:copy-dependencies
+}
+
+install_keycloak() {
+    install_from_debian javac mvn
+    install_into tests/tools/keycloak/server "$(cksum <tests/tools/keycloak/install)" Keycloak tests/tools/keycloak/install
+}
+
+# RabbitMQ 4 is part of the next Debian release.
+install_rabbitmq_4() {
+    install_from_debian debootstrap
+    install_into "$tools/rabbitmq" trixie "RabbitMQ 4" \
+        debootstrap --variant=minbase --include=rabbitmq-server trixie "$tools/rabbitmq"
+    echo "127.0.0.1 localhost" >"$tools/rabbitmq/etc/hosts"
+}

@@ -1,0 +1,107 @@
+"""Part of `make check`: every test is in a lane that a script runs, and the two short lanes cover what they promise."""
+
+import re
+import sys
+from collections import defaultdict
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from server.places import PROJECT
+from tests.support import lanes
+
+TestsByLane = dict[str | None, list[str]]
+
+SOURCE_FOLDERS = ("api", "bench", "console", "deploy", "registry", "sdk/contract", "sdk/python", "server", "tests")
+FEATURE_FOLDER = re.compile(r"tests/(api|console|registry/services|registry)/\w+/")
+MAIN_JOB = (
+    "tests/console/review/test_quick_change.py",
+    "tests/api/live/test_signed_settings.py",
+    "tests/console/dead_letters/test_retry_dialog.py",
+    "tests/registry/dead_letters/redrives/test_sending.py",
+)
+"""From a draft to a served setting and a retried message. Each pattern needs a quick test."""
+BROKERS = ("redis-streams", "nats", "kafka", "sqs", "rabbitmq-quorum", "rabbitmq-classic", "rabbitmq-stream")
+FORMATS = [dump.name.partition(".")[0] for dump in (PROJECT / "tests" / "formats").glob("*.sql.xz")]
+GUARANTEES = (
+    "tests/e2e/",
+    *(f"tests/registry/dead_letters/brokers/test_contract.py::*[{broker}" for broker in BROKERS),
+    "tests/registry/dead_letters/brokers/test_kafka.py",
+    "sdk/python/tests/test_sdk_contract.py",
+    "tests/sdk/test_java.py",
+    "tests/sdk/test_node.py",
+    "tests/faults/test_redrive_under_kills.py",
+    *(f"tests/formats/test_older_databases.py::*[format {number}]" for number in FORMATS),
+)
+"""A browser, each broker, each SDK, a killed worker and each released database. Each needs a test in the gate."""
+
+
+class LaneCollector:
+    """A pytest plugin that sorts the IDs of the collected tests by lane."""
+
+    def __init__(self) -> None:
+        self.tests: TestsByLane = defaultdict(list)
+
+    def pytest_collection_finish(self, session: pytest.Session) -> None:
+        for test in session.items:
+            self.tests[lanes.find_lane(test)].append(test.nodeid)
+        session.items.clear()  # pytest would print them all
+
+
+def list_test_ids(tests: TestsByLane) -> list[str]:
+    return [test_id for test_ids in tests.values() for test_id in test_ids]
+
+
+def list_files_with_tests(project: Path) -> Iterator[str]:
+    for folder in SOURCE_FOLDERS:
+        for path in (project / folder).rglob("*.py"):
+            name = path.relative_to(project).as_posix()
+            is_installed = "/node_modules/" in name or "/." in name
+            is_test_code = "tests/" in name or path.name.startswith("test")
+            if is_test_code and not is_installed and re.search(rb"(?m)^ *(async )?def test_", path.read_bytes()):
+                yield name
+
+
+def find_tests_without_lane(tests: TestsByLane, project: Path) -> Iterator[str]:
+    for test_id in tests[None]:
+        yield f"{test_id} is in no lane: its mark `long` needs one of {', '.join(lanes.LONG_GROUPS)}."
+    collected_files = {test_id.partition("::")[0] for test_id in list_test_ids(tests)}
+    for name in sorted(set(list_files_with_tests(project)) - collected_files):
+        yield f"{name} is in no lane: pytest doesn't collect its tests."
+
+
+def compare_groups(long_script: str) -> Iterator[str]:
+    [groups] = re.findall(r'(?m)^groups="(.*)"', long_script)
+    for group in sorted(set(groups.split()) ^ set(lanes.LONG_GROUPS)):
+        yield f"The group {group} has to be in both .ci/long and tests/support/lanes.py."
+
+
+def find_unmatched_patterns(tests: TestsByLane) -> Iterator[str]:
+    features = {match[0] for match in map(FEATURE_FOLDER.match, list_test_ids(tests)) if match}
+    expected_patterns = {lanes.QUICK: (*MAIN_JOB, *sorted(features)), lanes.GATE: GUARANTEES, **lanes.LONG_GROUPS}
+    for lane, patterns in expected_patterns.items():
+        for pattern in patterns:
+            if not lanes.has_match(pattern, tests[lane]):
+                yield f"The lane {lane} has no test that matches {pattern}"
+
+
+def main() -> int:
+    collector = LaneCollector()
+    status = pytest.main(["--collect-only", "--all", "-qq"], plugins=[collector])
+    if status not in (pytest.ExitCode.OK, pytest.ExitCode.NO_TESTS_COLLECTED):
+        return status
+    for lane in lanes.LANES:
+        print(f"{len(collector.tests[lane]):6}  {lane}")
+    problems = [
+        *find_tests_without_lane(collector.tests, PROJECT),
+        *compare_groups((PROJECT / ".ci" / "long").read_text(encoding="utf-8")),
+        *find_unmatched_patterns(collector.tests),
+    ]
+    for problem in problems:
+        print(problem)
+    return 1 if problems else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
