@@ -12,6 +12,8 @@ from registry.models import DeadLetter, DeadLetterSource, Environment, Integrati
 from registry.services.audit import integrity
 from tests import database, landscape, letters, states
 
+pytestmark = pytest.mark.slow
+
 ALWAYS_NEW = re.compile(
     r"""(?<="people":)\[[\d,]+\]|(?<="team_id":)\d+"""
     r"""|md5\$\w+\$\w+|[0-9a-f]{40,}|[A-Za-z0-9+/]{80,}={0,2}"""

@@ -14,7 +14,7 @@ from server.access import PERSONAL_ROUTES
 from tests import landscape
 from tests.access import company
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.slow]
 HEAD, *ROWS = (line.split() for line in Path(__file__).with_name("matrix.txt").read_text().splitlines())
 MATRIX = {row[-1]: dict(zip(HEAD[:-1], row[:-1], strict=True)) for row in ROWS}
 QUERIES = (

@@ -9,6 +9,8 @@ from registry.models import Person, Revision
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory
 
+pytestmark = pytest.mark.slow
+
 LIST = "/api/v1/integrations"
 DRAFT = f"{LIST}/orders-to-payments/revisions/draft"
 BOMB = b"a: &a [x,x,x,x,x,x,x,x,x]\n" + b"".join(

@@ -13,6 +13,8 @@ from registry.services.accounts import tokens
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory, TokenFactory, make_token_client
 
+pytestmark = pytest.mark.slow
+
 CALLERS = ("none", "revoked", "foreign service", "own service", "mallory", "ann")
 EXPECTED = {
     #                                            none revoked foreign own mallory ann
@@ -255,6 +257,7 @@ def test_statuses_match_the_matrix_for_each_caller(
     assert statuses == dict(zip(CALLERS, EXPECTED[endpoint], strict=True))
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("name", sorted({name for name, _ in EXPECTED} - {"api-nothing"}))
 def test_unsupported_methods_return_405(callers: dict[str, CheckedClient], name: str) -> None:
     offered = {method for url_name, method in EXPECTED if url_name == name}

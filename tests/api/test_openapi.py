@@ -20,10 +20,12 @@ PUBLIC = ("/api/v1/keys",)
 PAGES = ("/api/docs/", "/api/redoc/")
 
 
+@pytest.mark.slow
 def test_the_description_is_made_without_a_warning(tmp_path: Path) -> None:
     call_command("spectacular", "--file", str(tmp_path / "api.yaml"), "--fail-on-warn", "--validate")
 
 
+@pytest.mark.slow
 def test_the_description_is_valid_openapi(client: Client) -> None:
     response = client.get("/api/schema/")
     assert response["Content-Type"] == "application/vnd.oai.openapi+json"

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from datetime import timedelta
 from typing import Any
 
+import pytest
 from django.db.models import F
 from django.test import Client
 from django.utils import timezone
@@ -46,6 +47,7 @@ def rewrite(review: Review, by: Person) -> Revision:
     return revisions.save_section(draft, "sla", {"rto": "PT2H"}, by=by, if_match=draft.etag)
 
 
+@pytest.mark.slow
 def test_thread_waits_for_the_author_then_for_the_asker(
     review: Review, ann: Person, cora: Person, paul: Person
 ) -> None:
@@ -62,6 +64,7 @@ def test_thread_waits_for_the_author_then_for_the_asker(
     assert [count_inbox_rows(person)["to_answer"] for person in (ann, cora, paul)] == [0, 0, 0]
 
 
+@pytest.mark.slow
 def test_reply_by_any_coauthor_clears_the_thread_for_all_authors(
     draft: Revision, ann: Person, zoe: Person, cora: Person
 ) -> None:
@@ -90,6 +93,7 @@ def test_threads_of_approved_versions_leave_the_inbox(
     assert count_inbox_rows(ann)["to_answer"] == 0
 
 
+@pytest.mark.slow
 def test_seen_or_signed_review_reappears_after_changes_by_others(
     review: Review, ann: Person, cora: Person, paul: Person, ivy: Person, sign: Callable[..., None]
 ) -> None:
@@ -123,6 +127,7 @@ def test_requested_changes_are_one_row_with_their_comments_and_notices(
     assert (context["drafts"].rows, context["submitted"].rows) == ((), ())
 
 
+@pytest.mark.slow
 def test_news_are_one_row_until_they_are_dismissed(
     review: Review, sign: Callable[..., None], ann: Person, cora: Person
 ) -> None:
@@ -152,6 +157,7 @@ def test_signature_count_follows_the_approval_rule(
     assert "1 of 3 signed" in text(get_home_page(ann))
 
 
+@pytest.mark.slow
 def test_inbox_is_truncated_with_a_constant_query_count(
     review: Review, ann: Person, cora: Person, django_assert_num_queries: DjangoAssertNumQueries
 ) -> None:
@@ -175,6 +181,7 @@ def list_urgent_sources(person: Person) -> list[tuple[str, int, bool]]:
     return [(row.place, row.opened, row.is_mine) for row in services.list_longest_waiting(person, limit=5)]
 
 
+@pytest.mark.slow
 def test_sources_are_sorted_by_own_team_then_oldest_open_letter(
     approved: Integration, ann: Person, ops: Person, cora: Person, django_assert_num_queries: DjangoAssertNumQueries
 ) -> None:

@@ -70,6 +70,7 @@ def test_all_menus_together_have_at_most_18_places(db: None) -> None:
     assert bar.count(reverse("notices-count")) == 1
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize(("kind", "count"), [("member", 6), ("operator", 6), ("auditor", 6), ("external", 5)])
 def test_everyone_can_open_each_page_in_their_settings(db: None, kind: str, count: int) -> None:
     client = sign_in(company.set_up(kind)[0])
@@ -81,6 +82,7 @@ def test_everyone_can_open_each_page_in_their_settings(db: None, kind: str, coun
         assert re.findall(r'href="([^"]+)" aria-current', read_side_list(response)) == [url]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "expected"),
     [
@@ -121,6 +123,7 @@ def test_former_pages_lead_to_their_sections(ann: Person, old: str, new: str) ->
     assert sign_in(ann).get(old)["Location"] == new
 
 
+@pytest.mark.slow
 def test_the_palette_leads_to_sections_that_exist(db: None) -> None:
     client = sign_in(company.set_up("operator")[0])
     for page in navigation.OTHER_PAGES:

@@ -51,6 +51,7 @@ def load_charts(person, integration, **params):
     return browse(person).get(reverse("chart-data", args=[integration.slug]), {"format": "json", **params}).json()
 
 
+@pytest.mark.slow
 def test_samples_become_rates_percentiles_and_gaps(approved, ann, report):
     report(3, 100)
     report(2, 300, 10, breaker="open")
@@ -64,6 +65,7 @@ def test_samples_become_rates_percentiles_and_gaps(approved, ann, report):
     assert set(series["consumer_lag"]) == {None}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("period", "length"), [("day", 96), ("week", 84), ("month", 360), ("other", 60)])
 def test_each_period_has_a_fixed_number_of_points_and_queries(
     approved, ann, report, period, length, django_assert_num_queries
@@ -197,6 +199,7 @@ def test_an_operation_has_its_own_time_line_and_the_budget_limits_the_load():
     assert (export.label, len(export_bars), common_bars[0].label) == ("export", 1, "1 s")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("totals", "failure"),
     [
@@ -229,6 +232,7 @@ def test_a_healthy_place_whose_source_changed_hides_no_outage(approved):
     assert [outage.health.failure for outage in troubles.list_outages(limit=1)] == ["100 % errors"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_reporting", [True, False])
 def test_an_emergency_says_if_no_instance_is_known_to_follow(approved, oncall, report, is_reporting):
     report(0 if is_reporting else 3, 10)

@@ -102,6 +102,7 @@ def test_page_query_counts(
     assert response.status_code == 200
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
     [
@@ -129,6 +130,7 @@ def test_empty_pages_show_an_empty_state(by_ann: Client, name: str) -> None:
         assert 'class="empty' in response.content.decode()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("page", urlpatterns, ids=lambda page: str(page.name))
 def test_nobody_sees_a_page_before_signing_in(client: Client, page: Any) -> None:
     examples = {
@@ -164,6 +166,7 @@ def test_nobody_sees_a_page_before_signing_in(client: Client, page: Any) -> None
     assert response["Location"].startswith(reverse("sign-in"))
 
 
+@pytest.mark.slow
 def test_integration_list_query_count_is_constant(
     by_ann: Client, ann: Person, catalog: landscape.Catalog, django_assert_num_queries: Count
 ) -> None:
@@ -176,6 +179,7 @@ def test_integration_list_query_count_is_constant(
             by_ann.get(reverse("integrations"))
 
 
+@pytest.mark.slow
 def test_pages_of_the_list_go_forth_and_back(by_ann: Client, ann: Person) -> None:
     for number in range(55):
         integrations.create(name=f"Number {number:03}", slug=f"n-{number}", by=ann)
@@ -209,6 +213,7 @@ ODD = [
 ]
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("text", ODD, ids=range(len(ODD)))
 @pytest.mark.parametrize(
     ("name", "parameters"),

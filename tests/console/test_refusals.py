@@ -8,6 +8,7 @@ from tests.console.browsing import browse, text
 SLUG = "/integrations/orders-to-payments"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("username", "url", "fields", "label"),
     [

@@ -68,6 +68,7 @@ def test_request_id_search_links_to_its_events(approved: Integration, by_ann: Cl
     assert "revision.started" not in text(by_ann.get(reverse("audit-log"), {"request": "another"}))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("story", files.load_stories(), ids=lambda story: story.slug)
 def test_every_search_anchor_exists_in_the_document(by_ann: Client, ann: Person, story: files.Story) -> None:
     integration = integrations.create(name=story.name, slug=story.slug, document=story.steps[-1].document, by=ann)

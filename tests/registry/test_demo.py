@@ -48,6 +48,8 @@ from registry.services.live import board, instances
 from registry.services.monitoring import health_history
 from tests.letters import count_imbalance
 
+pytestmark = pytest.mark.slow
+
 STORIES = files.load_stories()
 STEPS = [(story, step) for story in STORIES for step in story.steps]
 DEMO_CATALOG = files.load_catalog()

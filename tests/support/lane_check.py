@@ -1,9 +1,11 @@
 """Part of `make check`: every test is in a lane that a script runs, and the two short lanes cover what they promise."""
 
+import io
 import re
 import sys
 from collections import defaultdict
 from collections.abc import Iterator
+from contextlib import redirect_stdout
 from pathlib import Path
 
 import pytest
@@ -46,7 +48,6 @@ class LaneCollector:
     def pytest_collection_finish(self, session: pytest.Session) -> None:
         for test in session.items:
             self.tests[lanes.find_lane(test)].append(test.nodeid)
-        session.items.clear()  # pytest would print them all
 
 
 def list_test_ids(tests: TestsByLane) -> list[str]:
@@ -88,8 +89,10 @@ def find_unmatched_patterns(tests: TestsByLane) -> Iterator[str]:
 
 def main() -> int:
     collector = LaneCollector()
-    status = pytest.main(["--collect-only", "--all", "-qq"], plugins=[collector])
-    if status not in (pytest.ExitCode.OK, pytest.ExitCode.NO_TESTS_COLLECTED):
+    with redirect_stdout(io.StringIO()) as output:
+        status = pytest.main(["--collect-only", "--all", "-qq"], plugins=[collector])
+    if status != pytest.ExitCode.OK:
+        print(output.getvalue())
         return status
     for lane in lanes.LANES:
         print(f"{len(collector.tests[lane]):6}  {lane}")

@@ -46,6 +46,7 @@ def edit(old, new):
     return before[: before.index(old)].count("\n") + 1
 
 
+@pytest.mark.slow
 def test_the_ci_examples_submit_a_change_once(run):
     edit("parties:", "# ours\nparties:")
     run("pull --records --to integrations")
@@ -66,6 +67,7 @@ def test_the_ci_examples_submit_a_change_once(run):
     assert "is in review" in run("push integrations", 1)
 
 
+@pytest.mark.slow
 def test_lint_reports_lines_in_every_format_and_house_rules_block_review(run):
     shutil.copy(EXAMPLES / "house-rules.yaml", ".")
     run("lint integrations")
@@ -85,6 +87,7 @@ def test_lint_reports_lines_in_every_format_and_house_rules_block_review(run):
     )
 
 
+@pytest.mark.slow
 def test_push_keeps_edits_from_the_registry_and_saves_all_files_or_none(run, ann):
     edit("connect_ms: 500", "connect_ms: 400")
     run("push integrations")
@@ -99,6 +102,7 @@ def test_push_keeps_edits_from_the_registry_and_saves_all_files_or_none(run, ann
     assert Integration.objects.get(slug="a-to-b").name == "Ä to B"
 
 
+@pytest.mark.slow
 def test_sync_sends_a_folder_and_exit_codes_tell_failures_apart(run, file_host, monkeypatch):
     for files, code, output in (
         (PAYMENTS, 0, "draft 1.1"),
@@ -119,6 +123,7 @@ def colleague(approved):
     return landscape.create_person("bea", "Bea Brook", group="lead-architects")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["apply --yes", "apply --yes --force", "push --submit"])
 def test_a_pulled_draft_is_only_submitted_when_it_is_taken_over(run, approved, colleague, command):
     draft = revisions.start_draft(approved, by=colleague)
@@ -141,6 +146,7 @@ def test_a_colleagues_broken_draft_does_not_block_the_plan(run, approved, collea
     assert "0 to change, 1 unchanged, 0 blocked" in run("apply integrations --yes -m Faster")
 
 
+@pytest.mark.slow
 def test_a_draft_from_a_colleagues_file_is_theirs(run, ann, colleague, monkeypatch):
     own_token = os.environ["REGISTRY_TOKEN"]
     monkeypatch.setenv("REGISTRY_TOKEN", tokens.issue_personal(name="ci", person=colleague, by=colleague)[1])
@@ -161,6 +167,7 @@ def write_description(files):
         Path(path).write_bytes(text.encode())
 
 
+@pytest.mark.slow
 def test_a_description_replaces_a_colleagues_edit_only_with_force(run, ann, colleague, file_host):
     write_description(PAYMENTS)
     run("sync orders-to-payments api")

@@ -13,6 +13,8 @@ from registry.services.review import submitting
 from tests import states
 from tests.registry.services.authoring.test_verdicts import API, submit
 
+pytestmark = pytest.mark.slow
+
 
 def build_proto(service, package="gate.v1"):
     service_text = f"service {service} {{ rpc Open(Gate) returns (Gate); }}" if service else ""

@@ -2,6 +2,7 @@
 
 import json
 
+import pytest
 from django.test import Client
 
 from registry.models import Description, Event, Integration, System
@@ -41,6 +42,7 @@ def test_a_source_is_followed_read_and_removed(integration, ann, client_for, fil
     assert client.get(f"{HOME}/sources").json() == {"items": []}
 
 
+@pytest.mark.slow
 def test_a_landscape_is_saved_on_request_and_only_as_a_whole(ann, client_for, django_assert_num_queries):
     client, url, content = (
         client_for(ann),

@@ -100,6 +100,7 @@ BODIES: dict[str, Any] = {
 }
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("name", BODIES)
 @pytest.mark.large_input
 def test_hostile_files_are_read_or_refused_without_hanging(ann: Person, client_for: ClientFactory, name: str) -> None:

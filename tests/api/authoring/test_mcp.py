@@ -39,6 +39,7 @@ def connect(server):
         yield Agent(portal, client)
 
 
+@pytest.mark.slow
 def test_agent_finds_checks_and_saves_a_draft_through_the_command(live_server, approved, ann):
     environment = {
         "REGISTRY_URL": live_server.url,
@@ -88,6 +89,7 @@ def test_refusals_reach_the_agent_with_their_reason(live_server, approved, ann, 
         assert "unknown, expired or revoked" in agent.get_error("search", query="orders")
 
 
+@pytest.mark.slow
 def test_command_names_the_extra_if_it_is_missing(monkeypatch, capsys):
     monkeypatch.setenv("REGISTRY_TOKEN", "reg_unused")
     monkeypatch.delitem(sys.modules, "integration_registry.mcp_server")

@@ -115,6 +115,7 @@ def test_every_kind_has_a_case():
     assert {*CASES, "dead-letter-sources"} == set(RESOURCES)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
 def test_an_entry_is_created_changed_and_deleted_with_one_event_each(admin, ada, name):
     machines.create(username="ci", name="", owner=ada, access=people.Access(), by=ada)

@@ -60,6 +60,7 @@ def test_the_sdk_knows_every_list_and_none_is_a_section_of_records():
     assert not files.LISTS & set(SECTIONS)
 
 
+@pytest.mark.slow
 def test_a_folder_is_planned_applied_once_and_pulled_back(run):
     events = Event.objects.count()
     plan = run("plan company")
@@ -97,6 +98,7 @@ def test_a_mistake_in_one_file_is_named_and_nothing_of_the_folder_is_saved(run):
     assert not Team.objects.exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "line", "words"),
     [

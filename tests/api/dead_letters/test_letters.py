@@ -160,6 +160,7 @@ def served(source: DeadLetterSource, monkeypatch: pytest.MonkeyPatch) -> DeadLet
     return source
 
 
+@pytest.mark.slow
 def test_redrive_accepts_every_letter_list_filter(
     served: DeadLetterSource, client_for: ClientFactory, oncall: Person
 ) -> None:

@@ -21,6 +21,7 @@ def send(client: Any, address: str, body: Any) -> Any:
     return client.post(f"{DETAIL}/{address}", body, content_type="application/json")
 
 
+@pytest.mark.slow
 def test_releases_are_listed_and_rolled_back(second: None, client_for: ClientFactory, zoe: Person) -> None:
     client = client_for(zoe)
     page = client.get(f"{DETAIL}/releases?environment=staging&size=1").json()

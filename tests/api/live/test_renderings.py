@@ -21,6 +21,7 @@ def service(approved: Integration, issue_service_token: TokenFactory) -> Checked
     return make_token_client(issue_service_token("order-service", "production")[1])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("dialect", DIALECTS, ids=lambda dialect: dialect.name)
 def test_the_file_is_the_release_in_that_dialect(service: CheckedClient, dialect: Dialect) -> None:
     release = Release.objects.get(environment__slug="production")

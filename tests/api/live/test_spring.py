@@ -162,6 +162,7 @@ public class Read {
 """
 
 
+@pytest.mark.long("formats")
 def test_java_reads_every_property_unchanged(tmp_path: Path) -> None:
     properties = {
         "topics[arn:aws:sns:eu]": "a = b",
@@ -181,6 +182,7 @@ def test_java_reads_every_property_unchanged(tmp_path: Path) -> None:
     assert dict(zip(decoded[::2], decoded[1::2], strict=True)) == properties
 
 
+@pytest.mark.long("formats")
 def test_stock_node_client_reads_the_settings(
     transactional_db: None, live_server: Any, approved: Integration, issue_service_token: TokenFactory
 ) -> None:

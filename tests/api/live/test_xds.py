@@ -183,6 +183,7 @@ def run_envoy(live_server: Any, issue_service_token: TokenFactory, home: Path) -
             running.terminate()
 
 
+@pytest.mark.programs
 def test_real_envoy_applies_clusters_and_routes(
     transactional_db: None, live_server: Any, approved: Integration, issue_service_token: TokenFactory, tmp_path: Path
 ) -> None:
@@ -195,6 +196,7 @@ def test_real_envoy_applies_clusters_and_routes(
     assert set(InstanceReport.objects.values_list("refused_number", flat=True)) == {None}
 
 
+@pytest.mark.programs
 def test_real_envoy_refusal_is_recorded(
     transactional_db: None,
     live_server: Any,

@@ -13,6 +13,8 @@ from tests import landscape
 from tests.api.conftest import TokenFactory
 from tests.api.live.test_xds import run_envoy
 
+pytestmark = pytest.mark.programs
+
 
 @pytest.fixture
 def design_document() -> dict[str, Any]:

@@ -12,7 +12,7 @@ from registry.services.live.instances import Breaker, BreakerState, IntegrationR
 from tests.api.monitoring.test_metrics import scrape_metrics
 from tests.landscape import Catalog
 
-pytestmark = pytest.mark.usefixtures("approved")
+pytestmark = [pytest.mark.usefixtures("approved"), pytest.mark.slow]
 GAUGE = "registry_integration_circuit_open{contract=payments-api,environment=production,integration=orders-to-payments}"
 
 

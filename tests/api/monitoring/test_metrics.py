@@ -34,6 +34,7 @@ def scrape_metrics(client: Client) -> dict[str, float]:
     }
 
 
+@pytest.mark.slow
 def test_metrics_count_integrations_reviews_and_releases(approved: Integration, client: Client) -> None:
     samples = scrape_metrics(client)
     assert {
@@ -53,12 +54,14 @@ def test_metrics_count_integrations_reviews_and_releases(approved: Integration, 
     assert samples["registry_outbox_waiting{}"] > 0
 
 
+@pytest.mark.slow
 def test_an_open_review_has_an_age(review: Review, client: Client) -> None:
     samples = scrape_metrics(client)
     assert samples["registry_reviews_open{}"] == 1
     assert samples["registry_reviews_oldest_open_seconds{}"] >= 0
 
 
+@pytest.mark.slow
 def test_metrics_report_dead_letters_and_ledger_imbalance(approved: Integration, ops: Person, client: Client) -> None:
     broker = letters.create_broker(Environment.objects.get(slug="production"))
     source = letters.create_source(approved, broker, by=ops, place="orders.dead", depth=7, looked_at=timezone.now())
@@ -79,6 +82,7 @@ def test_metrics_report_dead_letters_and_ledger_imbalance(approved: Integration,
     assert scrape_metrics(client)["registry_ledger_imbalance{}"] == 2
 
 
+@pytest.mark.slow
 def test_metrics_report_the_age_of_the_ledger_check(approved: Integration, ops: Person, client: Client) -> None:
     hour_ago = timezone.now() - timedelta(hours=1)
     broker = letters.create_broker(Environment.objects.get(slug="production"))
@@ -103,6 +107,7 @@ def test_scrape_does_not_query_dead_letter_tables(
     assert not re.search(r"registry_(deadletter|ledger)\b", sql)
 
 
+@pytest.mark.slow
 def test_reads_of_settings_are_counted_by_result(
     approved: Integration, client: Client, issue_service_token: TokenFactory
 ) -> None:
@@ -121,6 +126,7 @@ def test_reads_of_settings_are_counted_by_result(
     assert grown == {"sent": 1, "not_modified": 1, "not_found": 1, "token_refused": 1}
 
 
+@pytest.mark.slow
 def test_requests_are_counted_by_route_and_never_by_address(db: None, client: Client) -> None:
     for number in range(5):
         client.get(f"/api/v1/integrations/some-{number}")
@@ -176,6 +182,7 @@ def test_request_metrics_are_served_while_the_database_is_down(
     assert re.search("^# .*the database does not answer$", text, re.M)
 
 
+@pytest.mark.slow
 def test_counts_of_several_processes_are_summed(tmp_path: Path) -> None:
     script = "from api.monitoring.request_metrics import SETTINGS; SETTINGS.labels('sent').inc(2)"
     read = "from api.monitoring.request_metrics import render_request_metrics; print(render_request_metrics().decode())"
@@ -186,6 +193,7 @@ def test_counts_of_several_processes_are_summed(tmp_path: Path) -> None:
     assert 'registry_settings_requests_total{result="sent"} 4.0' in process.stdout
 
 
+@pytest.mark.slow
 def test_metrics_report_worker_silence(db: None, client: Client) -> None:
     cache.set(heartbeat.KEY, time.time() - 90, None)
     assert 90 <= scrape_metrics(client)["registry_worker_silent_seconds{}"] < 120

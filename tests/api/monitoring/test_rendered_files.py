@@ -20,6 +20,7 @@ def reader(mallory: Person, client_for: ClientFactory) -> CheckedClient:
     return client_for(mallory)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("where", [DETAIL, ALL])
 @pytest.mark.parametrize("rendering", RENDERINGS, ids=lambda rendering: rendering.name)
 def test_rendered_file_returns_304_until_changed(
@@ -71,6 +72,7 @@ class TestRecordWithAlerts:
         document["contracts"][0]["policy"].setdefault("circuit_breaker", {})["alert_after_seconds"] = 17
         return document
 
+    @pytest.mark.slow
     def test_the_breaker_alert_has_the_delay_of_the_contract(
         self, approved: Integration, reader: CheckedClient
     ) -> None:

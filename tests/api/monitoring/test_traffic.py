@@ -57,6 +57,7 @@ def test_metrics_report_calls_breakers_and_latency(approved: Integration, catalo
     assert buckets[f"registry_integration_latency_ms_bucket{{{PLACE},le=30000}}"] == 8
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("state", ["retired", "active"])
 def test_retired_integrations_have_no_traffic_metrics(
     approved: Integration, catalog: Catalog, client: Client, state: str

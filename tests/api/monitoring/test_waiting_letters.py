@@ -13,6 +13,8 @@ from registry.services.monitoring import current
 from tests import letters
 from tests.api.monitoring.test_metrics import scrape_metrics
 
+pytestmark = pytest.mark.slow
+
 GAUGE = "registry_dead_letters_waiting{environment=production,integration=orders-to-payments,place=dead}"
 
 

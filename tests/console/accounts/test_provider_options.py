@@ -48,6 +48,7 @@ def add_first_app(client):
     return add_app(client, "")[0]
 
 
+@pytest.mark.programs
 def test_administrator_sees_the_claims_and_the_reason_of_a_refusal(provider, settings, ada, django_assert_num_queries):
     settings.OIDC_GROUPS = {"board": ["role:approver"]}
     provider.knows(
@@ -77,6 +78,7 @@ def test_deploy_check_names_unknown_roles_and_a_public_provider_without_domains(
     assert deploy_checks.check_single_sign_on() == []
 
 
+@pytest.mark.programs
 def test_client_that_is_registered_for_basic_works_with_the_setting(provider, settings):
     settings.OIDC_CLIENT_ID = "only-basic"
     assert not is_signed_in(sign_in_with_sso())
@@ -85,6 +87,7 @@ def test_client_that_is_registered_for_basic_works_with_the_setting(provider, se
     assert is_signed_in(sign_in_with_sso())
 
 
+@pytest.mark.programs
 def test_name_and_address_follow_the_provider_and_the_username_stays(provider):
     sign_in_with_sso()
     provider.knows("s-1", preferred_username="river", name="Sam River", email="river@example.com", groups=["staff"])
@@ -96,6 +99,7 @@ def test_name_and_address_follow_the_provider_and_the_username_stays(provider):
     assert (get_sam().name, get_sam().email) == ("Sam River", "river@example.com")
 
 
+@pytest.mark.programs
 def test_only_verified_addresses_of_the_allowed_domains_sign_in(provider, settings):
     settings.OIDC_GROUPS, settings.OIDC_DOMAINS = {"*": []}, ("example.com",)
     cases = [("example.org", True, False), ("example.com", False, False), ("example.com", True, True)]
@@ -104,6 +108,7 @@ def test_only_verified_addresses_of_the_allowed_domains_sign_in(provider, settin
         assert is_signed_in(sign_in_with_sso()) == is_admitted
 
 
+@pytest.mark.programs
 @pytest.mark.parametrize("group", ["staff", "guests", "audit"])
 def test_groups_never_remove_the_last_administrator(provider, settings, group):
     settings.OIDC_GROUPS = GROUPS | {"admins": ["role:administrators"], "audit": ["role:auditors"]}
@@ -130,6 +135,7 @@ def test_machine_account_cannot_remove_the_last_administrator(ada):
         people.change_access(ada, Access(), by=machine)
 
 
+@pytest.mark.programs
 def test_single_sign_on_only_refuses_every_other_way_in(provider, settings, ann, client):
     settings.OIDC_ONLY = True
     invitation, reset = links.INVITATION.build_url(ann), links.RESET.build_url(ann)
@@ -141,6 +147,7 @@ def test_single_sign_on_only_refuses_every_other_way_in(provider, settings, ann,
     assert is_signed_in(sign_in_with_sso())
 
 
+@pytest.mark.programs
 def test_sign_out_at_the_provider_can_be_turned_off(provider, settings):
     settings.OIDC_SIGN_OUT = False
     assert sign_in_with_sso().post("/sign-out/")["Location"] == "/sign-in/"
@@ -159,6 +166,7 @@ def test_provider_that_lists_no_methods_gets_basic_authentication(settings, rf, 
     assert openid_connect.Adapter(rf.get("/"), "sso").basic_auth
 
 
+@pytest.mark.programs
 def test_code_confirms_a_signature_where_the_provider_cannot(without_auth_time, review):
     client = sign_in_with_sso()
     assert "add a passkey or an authenticator app" in text(client.get(SIGN))
@@ -181,6 +189,7 @@ def test_code_confirms_a_signature_where_the_provider_cannot(without_auth_time, 
     assert "Confirmed with the signer's code" in text(client.get(f"/verify/{review.content_hash}/"))
 
 
+@pytest.mark.programs
 def test_code_does_not_sign_for_someone_who_lost_the_role_at_the_provider(without_auth_time, review):
     client = sign_in_with_sso()
     secret = add_first_app(client)
@@ -190,6 +199,7 @@ def test_code_does_not_sign_for_someone_who_lost_the_role_at_the_provider(withou
     assert not SignOff.objects.exists()
 
 
+@pytest.mark.programs
 def test_second_factor_is_only_replaced_with_the_current_one(without_auth_time):
     client = sign_in_with_sso()
     secret = add_first_app(client)
@@ -201,10 +211,12 @@ def test_second_factor_is_only_replaced_with_the_current_one(without_auth_time):
     assert client.get("/account/security/password/")["Location"] == "/account/"
 
 
+@pytest.mark.programs
 def test_second_factors_are_not_offered_where_the_provider_confirms(provider):
     assert sign_in_with_sso().get(APP)["Location"] == "/account/"
 
 
+@pytest.mark.programs
 def test_personal_tokens_pause_until_the_next_single_sign_on(provider, ada, client):
     assert "tokens pause on" in text(sign_in_with_sso().get("/account/"))
     secret = tokens.issue_personal(name="script", person=get_sam(), by=get_sam())[1]

@@ -37,6 +37,7 @@ def test_failed_sign_ins_are_logged_and_counted_without_unknown_names(client, an
     assert count_failures("password") == before + 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("limit", "name", "address"),
     [(10, "ann", "192.0.2.1"), (30, "ann", "192.0.2.{}"), (50, "user{}", "2001:db8::{}")],
@@ -100,6 +101,7 @@ def test_a_new_password_ends_a_sign_in_that_waits_for_its_code(client, ann):
     assert not is_signed_in(client)
 
 
+@pytest.mark.slow
 def test_second_factors_only_change_with_the_password(ann):
     client = browse(ann)
     secret = client.get("/account/security/app/").context["secret"]

@@ -23,6 +23,8 @@ from tests.console.accounts.steps import get_mailed_link, is_signed_in, list_per
 from tests.console.browsing import browse, form, text
 from tests.tools import identity_provider
 
+pytestmark = pytest.mark.programs
+
 SIGN = "/integrations/orders-to-payments/review/sign/approver/"
 GROUPS = {"staff": [], "board": ["role:approvers"], "pay": ["lead:payments"], "guests": ["external", "team:checkout"]}
 

@@ -85,6 +85,7 @@ def test_a_replaced_file_changes_the_hash_of_the_record(draft, ann):
     assert (len(hashes), len(draft.record.attachments)) == (2, 1)
 
 
+@pytest.mark.slow
 def test_the_evidence_contains_attachments_and_notices_a_replaced_one(draft, ann, sign, tmp_path):
     attach(ann, {"flow.png": PNG})
     sign(states.submit(add_note(draft, ann), by=ann))

@@ -60,6 +60,7 @@ def read(client: Client) -> str:
     return browsing.text(page)
 
 
+@pytest.mark.slow
 def test_a_proto_source_is_shown_as_methods_and_types(browser: Client, write: Any) -> None:
     write({"protocol": "grpc", "definition": {"proto": PROTO}})
     page_text = read(browser)
@@ -150,6 +151,7 @@ HOSTILE: dict[str, dict[str, Any]] = {
 }
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("name", HOSTILE)
 def test_hostile_definitions_break_no_page(browser: Client, write: Any, name: str) -> None:
     texts = {field: text for field, text in HOSTILE[name].items() if isinstance(text, str)}
@@ -185,6 +187,7 @@ def test_syntax_problem_appears_beside_the_field_with_a_position_link(browser: C
     assert '<a href="#f-contracts-0-definition-proto" data-at="9:70">Line 9, column 70</a>' in page.content.decode()
 
 
+@pytest.mark.slow
 def test_example_is_validated_when_example_or_schema_changes(browser: Client, write: Any) -> None:
     write({"protocol": "rest", "operations": [{"name": "a", "request_schema": SCHEMA, "request_example": '{"id": 3}'}]})
     page = browser.get(CONTRACTS)
@@ -213,6 +216,7 @@ def test_an_example_is_made_from_the_schema_with_and_without_javascript(browser:
     assert 'id="rail"' in part
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("typed", "act", "notice"),
     [

@@ -20,6 +20,7 @@ def upload(client, url, files):
     return client.post(url, body.encode(), content_type="multipart/form-data; boundary=edge")
 
 
+@pytest.mark.slow
 def test_uploaded_folder_becomes_a_searchable_reference_and_downloads_unchanged(
     integration, ann, mallory, django_assert_num_queries
 ):

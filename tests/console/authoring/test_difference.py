@@ -66,6 +66,7 @@ def test_side_by_side_layout_is_remembered(drafted: Revision, by_ann: Client) ->
     assert "is-apart" not in by_ann.get(f"{DIFF}?view=upside-down").content.decode()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("query", "expected"),
     [
@@ -118,6 +119,7 @@ def test_identical_versions_show_no_differences(approved: Integration, by_ann: C
     assert "No differences" in text(by_ann.get(f"{DIFF}?from=1.0&to=1.0"))
 
 
+@pytest.mark.slow
 def test_a_large_difference_is_shown_a_page_at_a_time(approved: Integration, ann: Person, by_ann: Client) -> None:
     steps = [{"name": f"step {number}", "action": "POST /"} for number in range(200)]
     scenarios = [{"title": f"case {number}", "expected": "Fine."} for number in range(60)]

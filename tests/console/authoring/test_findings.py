@@ -15,6 +15,8 @@ from registry.services.review import submitting
 from tests import landscape
 from tests.console.browsing import markup, text
 
+pytestmark = pytest.mark.slow
+
 FINDINGS = "/problems/?source=findings"
 
 

@@ -43,6 +43,7 @@ def second(just_now: None, approved: Integration, ann: Person, sign: Signs) -> I
     return Integration.objects.select_related("current", "in_force").get(pk=approved.pk)
 
 
+@pytest.mark.slow
 def test_versions_reviews_and_releases_are_one_time_line(second: Integration, by_ann: Client) -> None:
     page = text(by_ann.get(HISTORY)).replace(" ,", ",")
     expected = (
@@ -57,6 +58,7 @@ def test_versions_reviews_and_releases_are_one_time_line(second: Integration, by
     assert "release 2" not in page
 
 
+@pytest.mark.slow
 def test_an_environment_shows_its_roll_backs_and_overrides(
     second: Integration, by_ann: Client, zoe: Person, oncall: Person
 ) -> None:
@@ -79,6 +81,7 @@ def test_a_newer_version_is_rolled_forward_to(second: Integration, client: Clien
     assert "Roll forward to 1.2" in text(client.get(f"{BASE}/live/roll-back/?environment=staging&to=2"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [1, 2])
 def test_pages_have_each_entry_once(
     second: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch, size: int
@@ -117,6 +120,7 @@ def test_any_two_versions_are_compared_without_javascript(second: Integration, b
     assert by_ann.get(f"{BASE}/diff/?from=1.1&to=1.2").status_code == 200
 
 
+@pytest.mark.slow
 def test_history_query_count_is_constant(
     second: Integration, ann: Person, by_ann: Client, sign: Signs, django_assert_num_queries: Callable[[int], Any]
 ) -> None:

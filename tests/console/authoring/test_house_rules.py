@@ -18,6 +18,7 @@ def rule(draft, ada, ann, client):
     return house_rules.save("few-retries", definition, by=ada)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("page", ["edit/contracts/?at=contracts", "submit/"])
 def test_the_editor_and_the_submit_page_show_the_finding_with_a_link(rule, client, page):
     response = client.get(f"/integrations/orders-to-payments/{page}")

@@ -66,6 +66,7 @@ def test_list_is_filtered_by_tag_and_owner(by_ann: Client, feeds: list[Integrati
     assert {query: list_names(by_ann.get(f"{LIST}?{query}")) for query in names_by_query} == names_by_query
 
 
+@pytest.mark.slow
 def test_every_sort_order_pages_forward_and_back(by_ann: Client, ann: Person) -> None:
     for number in range(53):
         integrations.create(name=f"Feed {number:02}", slug=f"feed-{number}", by=ann)
@@ -236,6 +237,7 @@ def test_only_architects_label(client: Client, feeds: list[Integration], cora: P
     assert client.post(LABELS, {"act": "tag", "keys": str(feeds[0].pk), "tags": "x"}).status_code == 403
 
 
+@pytest.mark.slow
 def test_label_preview_query_count_is_constant(by_ann: Client, ann: Person, django_assert_num_queries: Count) -> None:
     for number in range(40):
         integrations.create(name=f"Feed {number}", slug=f"feed-{number}", by=ann)
@@ -244,6 +246,7 @@ def test_label_preview_query_count_is_constant(by_ann: Client, ann: Person, djan
             by_ann.get(LABELS, {"act": "tag", "chosen": slugs})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("odd", ODD, ids=range(len(ODD)))
 def test_unusual_input_causes_no_server_error(by_ann: Client, feeds: list[Integration], odd: str) -> None:
     for name in ("act", "chosen", "query", "keys", "all"):
@@ -269,6 +272,7 @@ def read_csv(response: Any) -> list[dict[str, str]]:
     return list(csv.DictReader(io.StringIO(response.getvalue().decode(), newline=""), strict=True))
 
 
+@pytest.mark.slow
 def test_csv_export_includes_all_pages(by_ann: Client, ann: Person) -> None:
     for number in range(60):
         integrations.create(name=f"=cmd|'/C calc'!A{number}", slug=f"feed-{number}", by=ann)

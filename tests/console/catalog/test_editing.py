@@ -201,6 +201,7 @@ def test_team_page_shows_integrations_and_waiting_reviews(
     assert "Reviews waiting" not in text(by_ann.get(reverse("team", args=["platform"])))
 
 
+@pytest.mark.slow
 def test_environment_page_shows_current_releases(
     by_ann: Client, approved: Integration, ann: Person, sign: Callable[..., None], zoe: Person, ada: Person
 ) -> None:
@@ -223,6 +224,7 @@ def test_environment_page_shows_current_releases(
     assert "Orders to payments 1.1 1.1 1.1 1.0, not 1.1 Nothing" in text(by_ann.get(reverse("environments")))
 
 
+@pytest.mark.slow
 def test_catalog_page_query_counts_are_constant(
     by_ann: Client, approved: Integration, ann: Person, django_assert_num_queries: Count
 ) -> None:

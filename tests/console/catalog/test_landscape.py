@@ -88,6 +88,7 @@ def test_system_focus_lists_dependencies_separately(mapped_integration: Integrat
     assert "Dependencies of this system 1 Payment Service" in page_text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("query", "expected"),
     [
@@ -148,6 +149,7 @@ def test_line_with_several_integrations_links_to_the_list(
     assert f'<tr id="{anchor}">' in html
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("query", "first", "again"), [("", 13, 13), ("?system=payment-service", 17, 17), ("?team=payments", 13, 13)]
 )
@@ -223,6 +225,7 @@ def test_markup_in_names_is_escaped(integration: Integration, by_ann: Client, an
     assert "<script>alert" not in by_ann.get(PAGE).content.decode()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("newest", "age_seconds", "level", "words"),
     [

@@ -92,6 +92,7 @@ def test_topic_is_listed_once_with_all_producers_and_consumers(by_ann: Client, s
     assert (topic_row.integrations, topic_row.differing) == (2, ["partitions"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("query", "count"),
     [
@@ -204,6 +205,7 @@ def test_a_schema_laid_out_differently_is_the_same(by_ann: Client, shared: list[
 ODD = ["a/b", "a//b", "/", "a b", "%", "ä", "?#&", "<script>alert(1)</script>", "x" * 300, "'\"--\\"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ODD)
 def test_topic_and_event_pages_accept_any_name(by_ann: Client, ann: Person, name: str) -> None:
     document = {"topics": [build_topic(name=name)], "events": [build_event(type=name)]}

@@ -28,6 +28,7 @@ def build_url(source: DeadLetterSource, **query: Any) -> str:
     return reverse("letters-all", args=[source.pk], query=query)
 
 
+@pytest.mark.slow
 def test_group_is_archived_after_confirming_the_count(
     source: DeadLetterSource, client: Client, django_assert_num_queries: Any
 ) -> None:

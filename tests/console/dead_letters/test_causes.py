@@ -68,6 +68,7 @@ def test_binary_headers_are_decoded_as_numbers_or_times(source: DeadLetterSource
     assert "x-mine U+0000 U+0000 U+0000 U+0005" in odd
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name, _ in SPRING[2:]])
 def test_masked_headers_are_hidden_in_failure_details(name: str, source: DeadLetterSource, ann: Person) -> None:
     source.masked = [name]

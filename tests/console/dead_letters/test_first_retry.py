@@ -16,6 +16,8 @@ from tests.console.dead_letters.test_team_sources import source as source
 from tests.console.dead_letters.test_team_sources import valkey as valkey
 from tests.on_call import ops_on_call as ops_on_call
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def letter(source, valkey):

@@ -106,6 +106,7 @@ def build_url(place: str, job: RedriveJob) -> str:
     }[place]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("place", PLACES)
 def test_masked_values_appear_on_no_page_or_export(place: str, job: RedriveJob, oncall: Person) -> None:
     client = browse(oncall)
@@ -120,6 +121,7 @@ def test_masked_values_appear_on_no_page_or_export(place: str, job: RedriveJob, 
         assert masked_value not in content.decode(), masked_value
 
 
+@pytest.mark.slow
 def test_masked_values_are_not_searchable(job: RedriveJob, oncall: Person) -> None:
     client = browse(oncall)
     for name, value in (("q", "has no card"), ("q", KEY), ("ordering_key", KEY)):
@@ -146,6 +148,7 @@ def test_letters_with_the_same_masked_key_still_share_a_key(job: RedriveJob) -> 
     assert other.group_id == same_key.group_id
 
 
+@pytest.mark.slow
 def test_masking_keeps_groups_and_separates_different_causes(job: RedriveJob) -> None:
     before = DeadLetter.objects.get(state="open")
     same, other = collect(job.source, build_message(3), build_message(4, failure_text="The card is blocked"))

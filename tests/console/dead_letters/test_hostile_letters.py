@@ -27,6 +27,8 @@ from tests.console.browsing import browse
 from tests.registry.dead_letters.redrives import redriving
 from tests.states import shared_fixture
 
+pytestmark = pytest.mark.slow
+
 CONTROL_CHARACTERS = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u200b-\u200f\u202a-\u202e\u2066-\u2069]")
 MESSAGE_FIELDS = ("wire_id", "ordering_key", "reason", "error_class", "message", "origin", "event_type", "content_type")
 TEXT_FIELDS = (*MESSAGE_FIELDS, "schema_problem", "position", "partition", "why")

@@ -105,6 +105,7 @@ def build_form_data(page: Any, **more: Any) -> dict[str, Any]:
     } | more
 
 
+@pytest.mark.slow
 def test_an_untouched_form_changes_nothing(source: DeadLetterSource, oncall: Person) -> None:
     DeadLetterSource.objects.update(masked=[])
     headers = [("tenant", " a\nb\r\rc\u202e "), ("\u0007bell ", b"\xff"), ("nul", "\x00"), ("n", 3), ("t", {"a": [1]})]
@@ -282,6 +283,7 @@ def test_masked_content_needs_reveal_permission_to_download(letter: DeadLetter, 
 ODD_NAMES = ("a.b", "a/b", "~1", "", " two  spaces ", "line\r\nend", "\u202ename", "x" * 900, "9", "•••••")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ODD_NAMES)
 def test_masked_value_is_revealed_under_unusual_key_names(source: DeadLetterSource, oncall: Person, name: str) -> None:
     letter = letters.create_letter(source, body=json.dumps({name: [{name: {"email": f"\u202e{SECRET}"}}]}).encode())
@@ -308,6 +310,7 @@ def test_a_hidden_header_is_revealed(source: DeadLetterSource, oncall: Person, v
     assert Event.objects.get(kind="letter.revealed").details["path"] == "headers/Email"
 
 
+@pytest.mark.slow
 def test_revealing_an_unmasked_path_is_refused(letter: DeadLetter, oncall: Person) -> None:
     for path in ("body", "body/total", "headers/tenant", "body/email/x", "", "headers/", "x" * 10_000, "\x00"):
         form_data = {"act": "reveal", "path": path, "why": "Curious"}
@@ -342,6 +345,7 @@ DASHBOARD = "https://grafana.example.com/d/orders"
 TRACED = landscape.build_document(monitoring={"tracing": {"tool": "Tempo", "dashboard_url": DASHBOARD}})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("design_document", [TRACED], ids=["traced"])
 def test_a_message_leads_to_its_trace(source: DeadLetterSource, oncall: Person) -> None:
     trace = "4bf92f3577b34da6a3ce929d0e0e4736"

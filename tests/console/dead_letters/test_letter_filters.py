@@ -58,6 +58,7 @@ FILTER_CASES: dict[str, tuple[dict[str, str | list[str]], str]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", FILTER_CASES)
 def test_filter_applies_to_list_chips_and_export(
     source: DeadLetterSource, matching_letter: DeadLetter, by_ann: Client, case: str
@@ -108,6 +109,7 @@ INVALID_FILTERS: list[tuple[dict[str, str], str]] = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("params", "field"), INVALID_FILTERS)
 def test_invalid_filter_is_reported_by_name(
     source: DeadLetterSource, matching_letter: DeadLetter, by_ann: Client, params: dict[str, str], field: str

@@ -116,6 +116,7 @@ def test_source_page_lists_failure_causes(
     assert "The oldest was 5\xa0hours old at the last check" in page.content.decode()
 
 
+@pytest.mark.slow
 def test_redrive_is_offered_only_when_possible(source: DeadLetterSource, oncall: Person) -> None:
     parked = letters.create_letter(source, error_class="ValueError")
     ledger.move(parked, State.PARKED, by=oncall)

@@ -25,7 +25,7 @@ from tests.registry.dead_letters.redrives.conftest import design_document as des
 from tests.registry.dead_letters.redrives.conftest import stream as stream
 from tests.registry.dead_letters.redrives.redriving import Stream
 
-pytestmark = pytest.mark.usefixtures("ann_in_team")
+pytestmark = [pytest.mark.usefixtures("ann_in_team"), pytest.mark.slow]
 
 MASKED = ["name", "customer.email"]
 FEIGN = "[503 Service Unavailable] during [POST] to [http://tax/quote]"

@@ -85,6 +85,7 @@ def build_plan_url(source: DeadLetterSource, **filters: Any) -> str:
     return reverse("redrive-new", args=[source.pk], query=filters or {"q": ""})
 
 
+@pytest.mark.slow
 def test_plan_previews_the_redrive_without_starting(
     source: DeadLetterSource, browse: Browse, ops_on_call: Person, django_assert_num_queries: Count
 ) -> None:
@@ -196,6 +197,7 @@ def test_user_not_on_call_views_but_cannot_control_redrives(
     assert client.get(reverse("redrives")).status_code == 200
 
 
+@pytest.mark.slow
 def test_critical_redrive_requires_second_approver(
     critical: DeadLetterSource, browse: Browse, ops_on_call: Person, zoe: Person
 ) -> None:
@@ -220,6 +222,7 @@ def test_critical_redrive_requires_second_approver(
     assert (job.state, job.approved_by) == ("canary", zoe)
 
 
+@pytest.mark.slow
 def test_second_approver_sees_edits_with_author_reason_and_changes(
     source: DeadLetterSource, browse: Browse, ops_on_call: Person, zoe: Person, django_assert_num_queries: Count
 ) -> None:
@@ -246,6 +249,7 @@ def test_second_approver_sees_edits_with_author_reason_and_changes(
     assert "Edited 1 Otto Ops just now" in text(client.get(reverse("letter", args=[letter.pk])))
 
 
+@pytest.mark.slow
 def test_redrive_is_paused_resumed_and_cancelled_with_feedback(
     source: DeadLetterSource, browse: Browse, ops_on_call: Person
 ) -> None:
@@ -289,6 +293,7 @@ def test_page_with_form_errors_keeps_input_and_stops_refreshing(
     assert "data-refreshes" in browse(ops_on_call).get(address).content.decode()
 
 
+@pytest.mark.slow
 def test_running_redrive_page_refreshes_with_constant_query_count(
     source: DeadLetterSource, browse: Browse, ops_on_call: Person, django_assert_num_queries: Count
 ) -> None:
@@ -311,6 +316,7 @@ def test_running_redrive_page_refreshes_with_constant_query_count(
     assert "style=" not in part
 
 
+@pytest.mark.slow
 def test_finished_redrive_refreshes_until_its_return_window_ends(
     source: DeadLetterSource, browse: Browse, ops_on_call: Person, django_assert_num_queries: Count
 ) -> None:
@@ -422,6 +428,7 @@ def test_refused_settlement_keeps_the_note_in_its_own_form(
     assert job.items.get(letter=both[1]).note == "Otto Ops: It is in their log"
 
 
+@pytest.mark.slow
 def test_redrive_list_query_count_is_constant(
     source: DeadLetterSource, browse: Browse, ops_on_call: Person, django_assert_num_queries: Count
 ) -> None:
@@ -482,6 +489,7 @@ def test_uncertain_messages_are_settled_together(source: DeadLetterSource, brows
     assert "2 sent messages are not known to be read yet." in text(client.get(address))
 
 
+@pytest.mark.slow
 def test_waiting_redrive_offers_to_stop_waiting(source: DeadLetterSource, browse: Browse, ops_on_call: Person) -> None:
     both = [letters.create_letter(source) for _ in range(2)]
     job = select_messages(redriving.start_redrive(source, *both, by=ops_on_call))
@@ -497,6 +505,7 @@ def test_waiting_redrive_offers_to_stop_waiting(source: DeadLetterSource, browse
     assert "It continues without waiting" in text(page)
 
 
+@pytest.mark.slow
 def test_plan_estimates_hours_and_minutes(source: DeadLetterSource, browse: Browse, ops_on_call: Person) -> None:
     for _ in range(70):
         letters.create_letter(source)

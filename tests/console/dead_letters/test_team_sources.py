@@ -26,6 +26,8 @@ from tests.console.browsing import browse, form, text
 from tests.on_call import ops_on_call as ops_on_call
 from tests.registry.dead_letters.redrives import redriving
 
+pytestmark = pytest.mark.slow
+
 TOPIC = f"orders.events.{os.getpid()}"
 DEAD, RETRY = f"{TOPIC}.dead", f"{TOPIC}.billing-retry"
 

@@ -44,6 +44,7 @@ def test_pages_default_to_the_first_production_environment(by_ann: Client, appro
     assert "1.0 is live in Production" in text(by_ann.get(reverse("live", args=["orders-to-payments"])))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("dialect", DIALECTS, ids=lambda dialect: dialect.name)
 def test_library_page_shows_losses_and_offers_the_file(by_ann: Client, approved: Integration, dialect: Any) -> None:
     page = by_ann.get(build_dialect_url(dialect.name))

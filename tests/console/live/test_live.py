@@ -62,6 +62,7 @@ def second(just_now: None, approved: Integration, ann: Person, sign: Any) -> Rev
     return Revision.objects.get(integration=approved, major=1, minor=1)
 
 
+@pytest.mark.slow
 def test_board_shows_each_instance_status(send_report: Any, second: Revision, browse: Any, mallory: Person) -> None:
     send_report("a", release=2, content_hash=second.content_hash)
     send_report("b", release=1)
@@ -94,6 +95,7 @@ def test_live_page_shows_the_breaker_and_no_charts(send_report: Any, browse: Any
     assert "style=" not in page.split("<main")[1]
 
 
+@pytest.mark.slow
 def test_a_contract_without_a_breaker_shows_none(send_report, browse, approved, ann, sign):
     breaker = Breaker("closed", datetime.now(UTC))
     send_report("a", release=1, counters={"payments-api": Counters(calls=120)}, breakers={"payments-api": breaker})
@@ -110,6 +112,7 @@ def test_htmx_request_returns_only_the_board(approved: Integration, browse: Any,
         assert "<main" not in part
 
 
+@pytest.mark.slow
 def test_board_query_count_is_constant(
     send_report: Any, browse: Any, ann: Person, django_assert_num_queries: Any
 ) -> None:
@@ -147,6 +150,7 @@ def test_the_page_reloads_when_other_settings_go_live(
     assert ("HX-Refresh" in response.headers) == reloads
 
 
+@pytest.mark.slow
 def test_rollback_shows_the_values_that_an_override_hides(second, browse, zoe, oncall, approved) -> None:
     patch = {"contracts": {"payments-api": {"timeouts": {"total_ms": 8_000}}}}
     overrides.begin(approved, Environment.objects.get(slug="staging"), patch=patch, reason="x", by=oncall)
@@ -155,6 +159,7 @@ def test_rollback_shows_the_values_that_an_override_hides(second, browse, zoe, o
     assert "The values of the active override stay until it ends." in page
 
 
+@pytest.mark.slow
 def test_rollback_requires_a_reason(second: Revision, browse: Any, zoe: Person, approved: Integration) -> None:
     client = browse(zoe)
     address = f"{LIVE}roll-back/?environment=staging&to=1"
@@ -178,6 +183,7 @@ def test_rollback_requires_a_reason(second: Revision, browse: Any, zoe: Person, 
     assert client.get(f"{LIVE}diff/?environment=staging&to=3").status_code == 200
 
 
+@pytest.mark.slow
 def test_promotion_runs_now_or_is_scheduled_and_cancelled(
     approved: Integration, second: Revision, browse: Any, zoe: Person, ada: Person
 ) -> None:
@@ -210,6 +216,7 @@ def test_promotion_runs_now_or_is_scheduled_and_cancelled(
     assert "1.1 is live in Later already" in text(client.get(address))
 
 
+@pytest.mark.slow
 def test_on_call_override_is_shown_on_every_page(
     approved: Integration, browse: Any, oncall: Person, zoe: Person
 ) -> None:
@@ -319,6 +326,7 @@ def with_newer_settings(just_now: None, approved: Integration, ann: Person, sign
     approve_next(approved, ann, sign, change)
 
 
+@pytest.mark.slow
 def test_board_says_which_instances_ignore_which_setting(
     send_report: Any, with_newer_settings: None, browse: Any, ann: Person
 ) -> None:
@@ -337,6 +345,7 @@ def test_board_says_which_instances_ignore_which_setting(
     assert "Only 3.0 calls a minute without the registry." in text(browse(ann).get(LIVE))
 
 
+@pytest.mark.slow
 def test_one_operation_is_overridden(with_newer_settings: None, browse: Any, oncall: Person) -> None:
     address = f"{reverse('override-new', args=[SLUG])}?environment=production&operation=export"
     client = browse(oncall)

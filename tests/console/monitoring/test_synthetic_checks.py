@@ -13,6 +13,7 @@ API = "/api/v1/integrations/orders-to-payments/synthetic-checks"
 CHECK_URL = f"{API}/production/payments-api"
 
 
+@pytest.mark.slow
 def test_an_administrator_starts_changes_and_stops_a_check(approved: Integration, ada: Person, mallory: Person) -> None:
     assert FORM not in browse(mallory).get(PAGE).content.decode()
     assert browse(mallory).get(FORM).status_code == 403

@@ -30,6 +30,7 @@ def test_without_telemetry_the_pages_say_not_observed(ann):
     assert "no connected telemetry had any" in text(browse(ann).get(f"{PAYMENTS}/observations/", follow=True))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("path", "query_count", "expected"),
     [
@@ -95,6 +96,7 @@ def test_a_selection_follows_entries_whose_name_became_a_system(approved, ann):
     assert Integration.objects.filter(slug__endswith="-to-tax-api").count() == 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("action", "outcome"), [("draft", "1 of 3 drafted."), ("ignore", "1 pair ignored.")])
 def test_selected_entries_that_left_the_list_are_counted(observed, ann, action, outcome):
     posted = {action: "", "consumer_team": "payments", "selected": [*select_all(), 999_999]}
@@ -139,6 +141,7 @@ def test_ignoring_can_be_undone(observed, ann):
     assert not NameRule.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_proposed_fix_has_its_measurements_in_the_editor_and_the_review(observed, ann, cora):
     url = f"/observations/{Observation.objects.get(kind='timeout').pk}/fix/"
     assert browse(cora).post(url).status_code == 403

@@ -49,6 +49,7 @@ def test_an_empty_list_says_what_it_does_not_cover(approved, mallory):
     assert "Calls are not observed in:" in page
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("last_minute", "expected"),
     [((300, 0, "open"), "Breaker open"), ((300, 60, "closed"), "30 % errors"), ((300, 22, "closed"), "11 % errors")],

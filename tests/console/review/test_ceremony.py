@@ -1,5 +1,7 @@
 """What the pages say about wording, the checklist and justifications."""
 
+import pytest
+
 from registry.models import Organisation, Review
 from registry.services.authoring import revisions
 from registry.services.set_up import organisation
@@ -31,6 +33,7 @@ def test_the_pages_say_that_the_rule_for_wording_applied(approved, ada, ann):
     assert "rule for wording" in text(browser.get(REVIEW))
 
 
+@pytest.mark.slow
 def test_one_reason_submits_all_warnings_and_reviewers_see_the_checklist(draft, ada, ann, zoe):
     organisation.set_rules(**organisation.FIRST_RULES, by=ada)
     save(draft, build_record_with_warnings(), ann)

@@ -40,6 +40,7 @@ def sign_for_privacy(review, person):
     reviews.sign(review, role="privacy", by=person, password=person.username, seen_hash=review.content_hash)
 
 
+@pytest.mark.slow
 def test_personal_data_is_only_approved_with_privacy_and_the_page_says_by_whom(draft, ada, ann, zoe, petra, sign):
     require("privacy", classifications=["personal"], by=ada)
     review = states.submit(draft, by=ann)
@@ -70,6 +71,7 @@ def test_other_classifications_need_no_privacy(draft, ada, ann):
     assert "privacy" not in states.submit(draft, by=ann).requirement["minimums"]
 
 
+@pytest.mark.slow
 def test_the_owner_is_asked_once_and_confirms_from_the_inbox(approved, ada, ann, without_triggers):
     without_triggers("UPDATE registry_revision SET approved_at = now() - interval '13 months'")
     organisation.set_review_periods({"low": 12}, by=ada)

@@ -14,6 +14,8 @@ from registry.support.errors import Conflict, NotAllowed
 from tests import landscape
 from tests.console.browsing import markup, read_fragment_form, text
 
+pytestmark = pytest.mark.slow
+
 BASE = "/integrations/orders-to-payments"
 REVIEW_URL, THREADS, COMMENTS = f"{BASE}/review/", f"{BASE}/threads/", f"{BASE}/comments/"
 RETRIES = "contracts[payments-api].policy.retry.max_retries"

@@ -69,6 +69,7 @@ def test_one_form_drafts_submits_and_signs_once(approved: Integration, ann: Pers
     assert list(kinds)[-4:] == ["revision.started", "revision.saved", "revision.submitted", "review.signed"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("values", "message"),
     [
@@ -98,6 +99,7 @@ def test_the_same_value_in_another_unit_is_no_change(approved: Integration, ann:
     assert "No value is different." in text(client.post(CHANGE, fill(client, same)))
 
 
+@pytest.mark.slow
 def test_a_stale_form_is_noticed_and_undoes_nothing(approved: Integration, ann: Person, sign: Any) -> None:
     client = browse(ann)
     posted = fill(client, FASTER)
@@ -108,6 +110,7 @@ def test_a_stale_form_is_noticed_and_undoes_nothing(approved: Integration, ann: 
     assert (load_newest_policy().retry.max_retries, load_newest_policy().timeouts.connect_ms) == (1, 321)
 
 
+@pytest.mark.slow
 def test_a_new_warning_is_shown_before_the_note_justifies_it(approved: Integration, ann: Person) -> None:
     client = browse(ann)
     response = client.post(CHANGE, fill(client, {"retry.jitter": "none"}))
@@ -116,6 +119,7 @@ def test_a_new_warning_is_shown_before_the_note_justifies_it(approved: Integrati
     assert SIGNED["change_note"] in Review.objects.get(state="open").justifications.values()
 
 
+@pytest.mark.slow
 def test_an_older_warning_keeps_its_justification(approved: Integration, ann: Person, sign: Any) -> None:
     approve_next(approved, ann, sign, lambda policy: policy["retry"].update(jitter="none"))
     client = browse(ann)
@@ -132,12 +136,14 @@ def test_alone_fewer_retries_are_live_at_once(with_own_policies: None, ann: Pers
     assert load_served()["operations"][0]["retry"]["delays_ms"] == [50, 60]
 
 
+@pytest.mark.slow
 def test_more_retries_than_delays_are_explained(with_own_policies: None, ann: Person) -> None:
     client = browse(ann)
     previewed = form(client.post(CHANGE, fill(client, {"retry.max_retries": "3", "preview": "1"})))
     assert "2 delays for 3 retries. List 3" in text(client.post(CHANGE, previewed | SIGNED))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("environment", "scope", "timeouts_ms"),
     [("staging", "Changes only in Staging", (500, 321)), ("production", "change for Staging", (321, 444))],
@@ -152,6 +158,7 @@ def test_an_environment_keeps_or_changes_its_own_value(
     assert (policy.timeouts.connect_ms, policy.environments[0].timeouts.connect_ms) == timeouts_ms
 
 
+@pytest.mark.slow
 def test_one_operation_is_changed(with_own_policies: None, ann: Person) -> None:
     client, address = browse(ann), f"{CHANGE}&operation=export"
     client.post(address, fill(client, FASTER, address))
@@ -159,6 +166,7 @@ def test_one_operation_is_changed(with_own_policies: None, ann: Person) -> None:
     assert (policy.timeouts.connect_ms, policy.operations[0].timeouts.connect_ms) == (500, 321)
 
 
+@pytest.mark.slow
 def test_an_open_draft_is_added_to_and_not_submitted(approved: Integration, ann: Person) -> None:
     client = browse(ann)
     posted = fill(client, FASTER)
@@ -169,6 +177,7 @@ def test_an_open_draft_is_added_to_and_not_submitted(approved: Integration, ann:
     assert (Revision.objects.latest("number").state, load_newest_policy().timeouts.connect_ms) == ("draft", 321)
 
 
+@pytest.mark.slow
 def test_during_a_review_the_typed_value_goes_to_an_override(approved: Integration, ann: Person) -> None:
     ann.groups.add(landscape.get_group("on-call"))
     client, override = browse(ann), f"{LIVE}override/?environment=production"
@@ -179,6 +188,7 @@ def test_during_a_review_the_typed_value_goes_to_an_override(approved: Integrati
     assert Override.objects.get().patch == {"contracts": {"payments-api": {"retry": {"max_retries": 1}}}}
 
 
+@pytest.mark.slow
 def test_query_count_and_access(
     approved: Integration, ann: Person, oncall: Person, django_assert_num_queries: Any
 ) -> None:
@@ -189,6 +199,7 @@ def test_query_count_and_access(
     assert client.post(f"{LIVE}stop-retries/", {"reason": "Down"}).status_code == 403
 
 
+@pytest.mark.slow
 def test_emergencies_add_to_the_running_override(with_own_policies: None, oncall: Person) -> None:
     integration, production = Integration.objects.get(), Environment.objects.get(slug="production")
     parts = {"timeouts": {"connect_ms": 321}, "operations": {"export": {"retry": {"max_retries": 1}}}}
@@ -215,6 +226,7 @@ def test_a_refused_override_does_not_look_like_success(approved: Integration, on
     assert not Override.objects.exists()
 
 
+@pytest.mark.slow
 def test_one_click_drafts_the_version_that_keeps_a_roll_back(
     approved: Integration, ann: Person, zoe: Person, sign: Any
 ) -> None:
@@ -238,6 +250,7 @@ def test_an_attempt_timeout_that_equals_the_read_timeout_follows_it(approved, an
     assert (load_newest_policy().timeouts.read_ms, load_newest_policy().retry.attempt_timeout_ms) == (1_900, 1_900)
 
 
+@pytest.mark.slow
 def test_the_diagram_shows_what_a_rolled_back_environment_serves(approved, ann, zoe, sign):
     approve_next(approved, ann, sign, lambda policy: policy["retry"].update(max_retries=1))
     browse(zoe).post(
@@ -256,6 +269,7 @@ def test_without_javascript_submit_saves_the_chapter_first(draft, ann):
     assert load_newest_policy().timeouts.connect_ms == 800
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_published", [False, True])
 def test_a_roll_back_is_shown_after_an_override_until_it_is_undone(approved, ann, zoe, oncall, sign, is_published):
     first = approved.releases.get(environment__slug="production")

@@ -93,6 +93,7 @@ def with_a_warning(draft: Revision, ann: Person) -> Revision:
     return save_section(draft, "contracts", contracts, by=ann)
 
 
+@pytest.mark.slow
 def test_each_warning_asks_for_a_justification_that_reviewers_read(
     as_: SignInAs, with_a_warning: Revision, ann: Person, cora: Person
 ) -> None:
@@ -156,6 +157,7 @@ def list_offered_roles(page: Any) -> list[str]:
     return re.findall(r'/review/sign/(\w+)/\?seen=[0-9a-f]{64}"', page.content.decode())
 
 
+@pytest.mark.slow
 def test_each_person_is_offered_the_role_they_hold(
     as_: SignInAs, review: Review, ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person, mallory: Person
 ) -> None:
@@ -172,6 +174,7 @@ def test_each_person_is_offered_the_role_they_hold(
     }
 
 
+@pytest.mark.slow
 def test_user_without_roles_reads_a_review_but_cannot_act(
     as_: SignInAs, review: Review, mallory: Person, zoe: Person
 ) -> None:
@@ -325,6 +328,7 @@ def test_submit_and_review_pages_show_effects_on_other_integrations(
 # --- signing ----------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_fifth_signature_approves_and_releases_the_version(
     as_: SignInAs, review: Review, ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person
 ) -> None:

@@ -16,6 +16,8 @@ from tests.fleet import Fleet
 from tests.registry.services.live.test_overrides import approve_next
 from tests.states import shared_fixture
 
+pytestmark = pytest.mark.slow
+
 BASE = "/integrations/orders-to-payments"
 SUBMIT, REVIEW, SIGN = f"{BASE}/submit/", f"{BASE}/review/", f"{BASE}/review/sign/approver/"
 FIRST_ROLES = ("author", "consumer_lead", "provider_lead", "platform")

@@ -94,6 +94,7 @@ def test_an_administrator_restarts_a_stuck_review_for_all_to_see(review, ann, iv
     assert "Restarted under the current rules" in text(browse(ann).get(f"{BASE}/changes/"))
 
 
+@pytest.mark.slow
 def test_a_version_approved_alone_says_so_wherever_its_signature_is_shown(draft, ann, ada, client, tmp_path):
     ann.groups.add(landscape.get_group("approvers"))
     organisation.change(name="", review_mode="alone", by=ada)

@@ -153,6 +153,7 @@ def test_a_new_integration_adds_its_systems_and_teams(set_up):
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("template", [template.name for template in skeletons.TEMPLATES if template.name != "complete"])
 def test_a_template_leaves_only_purpose_and_criticality_to_the_author(set_up, template):
     set_up.post(NEW, SIDES | {"start": template})
@@ -167,6 +168,7 @@ def test_one_team_is_enough_when_working_alone(set_up, teams):
     assert list(System.objects.values_list("team__name", flat=True)) == ["Shop", "Shop"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["rest", "grpc", "websocket", "complete"])
 def test_the_address_is_that_of_production(set_up, kind):
     set_up.post(NEW, SIDES | {"start": kind, "address": "https://api.example.com"})
@@ -200,6 +202,7 @@ def test_known_systems_are_found_by_name_and_bring_their_team(catalog, ann):
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("change", "field", "message"),
     [
@@ -251,6 +254,7 @@ def test_the_connect_page_issues_a_token_that_reads_the_settings(approved, ada, 
     assert settings.json()["environment"] == "production"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("url", "action", "prefix"), [(CONNECT, CONNECT, ""), ("/account/", "/account/tokens/", "service-")]
 )

@@ -69,6 +69,7 @@ def test_avro_is_decoded_before_masking_and_indexing_and_stored_unchanged(source
     assert "pat@example.com" not in page
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("answer", "problem"),
     [

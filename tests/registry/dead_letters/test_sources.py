@@ -60,6 +60,7 @@ def get_problem(action: Callable[..., Any], **kwargs: Any) -> tuple[str, str]:
     return problem.path, problem.message
 
 
+@pytest.mark.slow
 def test_team_lead_defines_a_source_in_counting_mode(define: Define, cora: Person) -> None:
     source = define(masked=["customer.email", " "], searchable=["order"])
     assert (source.mode, source.masked, source.searchable, source.harvested) == (
@@ -270,6 +271,7 @@ def test_resending_beyond_the_design_is_graded_at_least_once(approved: Integrati
     assert get_policy_and_grade(source) == ("hold", "hold and ask")
 
 
+@pytest.mark.slow
 def test_guarantee_follows_the_design_served_in_the_sources_environment(
     approved: Integration, production: Environment, ann: Person, sign: Any, without_triggers: Callable[[str], None]
 ) -> None:

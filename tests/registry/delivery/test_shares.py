@@ -34,6 +34,7 @@ def recycle(fleet: Fleet, workers: list[Process], every_s: float, *, is_killed: 
     fleet.repeat(1 / every_s, replace_one)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("limits", [(MINUTE,), (MINUTE, SECOND, replace(QUOTA, calls=500_000))], ids=["one", "all"])
 @pytest.mark.parametrize("burst", [1, 5])
 @pytest.mark.parametrize("load", [0.25, 0.5])
@@ -77,6 +78,7 @@ def test_workers_that_start_together_are_not_rejected() -> None:
     assert (len(fleet.sent_at), fleet.rejections) == (240, [])
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize(
     ("limit", "overload"),
     [(MINUTE, 5), (MINUTE, 1.3), (replace(MINUTE, calls=3_000), 2), (replace(SECOND, calls=50), 3)],
@@ -92,6 +94,7 @@ def test_overloaded_fleet_with_recycled_workers_uses_its_limit(limit: Limit, ove
     assert min(fleet.count_calls(70, 200)) >= 0.8 * per_minute
 
 
+@pytest.mark.slow
 def test_overloaded_fleet_keeps_to_a_limit_per_second() -> None:
     fleet = Fleet(replace(SECOND, calls=100))
     start_workers(fleet, 8, 300)
@@ -99,6 +102,7 @@ def test_overloaded_fleet_keeps_to_a_limit_per_second() -> None:
     assert max(fleet.count_calls(10, 70, seconds=1)) <= 110
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_killed", [False, True], ids=["closed", "killed"])
 def test_short_jobs_do_not_exceed_the_limit(is_killed: bool) -> None:
     fleet = Fleet(MINUTE)
@@ -117,6 +121,7 @@ def test_calls_that_wait_are_sent_evenly() -> None:
     assert min(fleet.count_calls(0, 150, seconds=5)) >= 10
 
 
+@pytest.mark.slow
 def test_shares_last_through_an_outage_and_are_not_given_out_twice_after_it() -> None:
     fleet = Fleet(replace(MINUTE, calls=1_200))
     fleet.outage = (140, 240)
@@ -126,6 +131,7 @@ def test_shares_last_through_an_outage_and_are_not_given_out_twice_after_it() ->
     assert 0.75 * 1_200 <= min(counts) <= max(counts) <= 1.1 * 1_200
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("older", ["registry", "SDKs"])
 def test_fleet_with_older_parts_keeps_its_pace(older: str) -> None:
     fleet = Fleet(MINUTE)
@@ -136,6 +142,7 @@ def test_fleet_with_older_parts_keeps_its_pace(older: str) -> None:
     assert 0.8 * 600 <= min(fleet.count_calls(15, 150)) <= max(fleet.count_calls(0, 150)) <= 1.1 * 600
 
 
+@pytest.mark.slow
 def test_daily_quota_is_used_up_but_not_exceeded() -> None:
     fleet = Fleet(replace(QUOTA, calls=5_000))
     recycle(fleet, start_workers(fleet, 20, 40), 3)

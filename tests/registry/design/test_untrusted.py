@@ -128,6 +128,7 @@ def test_a_pair_of_surrogate_escapes_is_one_character() -> None:
     assert parse_untrusted('["\\ud83d\\ude00 \\\\ud800"]') == ["\U0001f600 \\ud800"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "message"),
     [
@@ -202,6 +203,7 @@ JSON_REFUSALS = {
 JSON_PARSED = {"fewer brackets": [[]] * 210_001, "escapes": "A" * 330_000}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", HOSTILE_JSON)
 @pytest.mark.large_input
 def test_hostile_json_is_read_or_refused(name: str) -> None:
@@ -274,6 +276,7 @@ LONG_YAML_REFUSALS = {
 LONG_YAML_PARSED = {"comments": None, "quotes": "'" * 999_997}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", HOSTILE_YAML)
 @pytest.mark.large_input
 def test_hostile_long_yaml_is_read_or_refused(name: str) -> None:

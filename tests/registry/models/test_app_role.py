@@ -41,6 +41,7 @@ TAMPERING = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("statement", TAMPERING)
 def test_app_role_cannot_change_history(approved: Integration, statement: str) -> None:
     with connection.cursor() as cursor, pytest.raises(DatabaseError), transaction.atomic():

@@ -75,6 +75,7 @@ def test_map_shows_the_version_in_force_over_a_draft(approved: Integration, ann:
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("filters", "expected"),
     [
@@ -128,6 +129,7 @@ def test_cycles_terminate(make: Make) -> None:
     assert sorted(list_slugs(list_agreements_near("a", MapFilters())[0])) == ["a-to-b", "b-to-c", "c-to-a"]
 
 
+@pytest.mark.slow
 def test_query_count_is_independent_of_the_number_of_integrations(
     make: Make, django_assert_num_queries: Callable[[int], Any]
 ) -> None:

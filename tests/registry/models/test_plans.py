@@ -15,6 +15,8 @@ from registry.models import NOBODY, Integration, Person, paginate_values, topics
 from registry.models.topics import list_declarations, list_event_declarations
 from tests import database
 
+pytestmark = pytest.mark.slow
+
 LONG_TABLES = "integration|revision|indexed[a-z]*|tagging"
 FILTERS: dict[str, tuple[dict[str, Any], str]] = {
     # the filter, and the index that it uses

@@ -73,11 +73,13 @@ def post(port, host="localhost", allowed=LOOPBACK):
     return outgoing_http.send("POST", f"https://{host}:{port}/", b"{}", {}, allowed=allowed)
 
 
+@pytest.mark.programs
 def test_proxy_gets_the_checked_address_and_the_server_gets_no_proxy_password(proxy, port):
     assert json.loads(post(port).body)["headers"] == ["Host", "Content-Length"]
     assert proxy.list_requests() == [f"CONNECT 127.0.0.1:{port}"]
 
 
+@pytest.mark.programs
 def test_internal_address_is_refused_before_the_proxy_is_asked(proxy, port):
     configure(proxy_domains=("host", "example.com"))
     for host in ("localhost", "127.0.0.1"):
@@ -86,12 +88,14 @@ def test_internal_address_is_refused_before_the_proxy_is_asked(proxy, port):
     assert proxy.list_requests() == []
 
 
+@pytest.mark.programs
 def test_trusted_domain_reaches_the_proxy_by_name(proxy, port):
     configure(proxy_domains=("localhost",))
     assert post(port, allowed=()).status == 200
     assert proxy.list_requests() == [f"CONNECT localhost:{port}"]
 
 
+@pytest.mark.programs
 def test_private_networks_and_listed_domains_are_reached_directly(proxy, port, settings):
     for direct_hosts in (settings.OUTGOING_NO_PROXY, ("localhost",)):
         configure(direct_hosts=direct_hosts)
@@ -100,6 +104,7 @@ def test_private_networks_and_listed_domains_are_reached_directly(proxy, port, s
     assert proxy.list_requests() == []
 
 
+@pytest.mark.programs
 def test_certificate_is_verified_through_the_proxy(proxy, port):
     with pytest.raises(outgoing_http.RequestError, match="mismatch"):
         post(port, "127.0.0.1")
@@ -108,6 +113,7 @@ def test_certificate_is_verified_through_the_proxy(proxy, port):
         post(port)
 
 
+@pytest.mark.programs
 def test_failure_of_the_proxy_is_named_without_its_password(proxy, port):
     configure(proxy_url=proxy.url.replace("secret", "mistyped"))
     with pytest.raises(outgoing_http.RequestError, match=r"proxy refuses the connection to [0-9.:]+ 40[17] [\w ]+$"):
@@ -119,6 +125,7 @@ def test_failure_of_the_proxy_is_named_without_its_password(proxy, port):
             post(port)
 
 
+@pytest.mark.programs
 def test_prometheus_and_single_sign_on_use_the_proxy_and_the_authority(proxy, port, settings, client, db):
     settings.PROMETHEUS_URL = settings.OIDC_ISSUER = f"https://localhost:{port}"
     assert prometheus.fetch_current_values(f"orders-{port}", ["up"]) == {}
@@ -129,6 +136,7 @@ def test_prometheus_and_single_sign_on_use_the_proxy_and_the_authority(proxy, po
     assert "OUTGOING_CA_FILE" in ProviderAnswer.objects.get().refusal
 
 
+@pytest.mark.programs
 def test_mail_trusts_the_authority_and_uses_no_proxy(proxy, port):
     backend = parse_mail_url("smtps://localhost")["EMAIL_BACKEND"]
     # The web server sends no greeting, so a timeout after the handshake shows that it is trusted.

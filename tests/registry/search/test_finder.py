@@ -204,6 +204,7 @@ def test_deactivated_person_is_not_found(ann: Person, mallory: Person) -> None:
     assert list_hits("mallory", ann) == []
 
 
+@pytest.mark.slow
 def test_hits_and_counts_are_limited(integration: Integration, ann: Person) -> None:
     topics = [{"name": f"payments.{number:03}"} for number in range(120)]
     integrations.create(name="Many", slug="many", document={"topics": topics}, by=ann)
@@ -235,6 +236,7 @@ HOSTILE = [
 ]  # fmt: skip
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", HOSTILE, ids=range(len(HOSTILE)))
 def test_any_text_is_answered(ledger: Integration, ann: Person, text: str) -> None:
     search(text, ann)

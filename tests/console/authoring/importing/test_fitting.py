@@ -46,6 +46,7 @@ def list_addresses(page: Any) -> list[tuple[str, str]]:
     return [(row.environment, row.url) for row in page.context["preview"].record.contracts[0].base_urls]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("content", "name"), [(STOCK, "stock.yaml"), (SHIPPING, "shipping.md")])
 @pytest.mark.parametrize(
     ("missing", "expected"), [((), "local"), (("local",), "staging"), (("local", "staging"), "production")]
@@ -86,6 +87,7 @@ def test_a_single_change_is_in_the_singular(browser: Client, draft: Revision) ->
     assert "1 change from file.yaml is in the draft." in text(browser.get(resubmit(browser, page, create="1").url))
 
 
+@pytest.mark.slow
 def test_keeping_the_drafts_schema_is_said_to_disagree_with_the_description(
     browser: Client, draft: Revision, ann: Person, cora: Person, sign: landscape.Signs
 ) -> None:

@@ -53,6 +53,7 @@ def get_current_draft(slug: str) -> Revision:
 # --- the pages --------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_import_page_query_counts(
     browser: Client, integration: Integration, django_assert_num_queries: DjangoAssertNumQueries
 ) -> None:
@@ -70,6 +71,7 @@ def test_import_page_query_counts(
         assert browser.get(reverse("import-source", args=[key])).status_code == 200
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["import-new", "import-source"])
 def test_upload_is_visible_only_to_its_uploader(browser: Client, name: str, mallory: Person) -> None:
     upload_file(browser, read_sample("orders.openapi.yaml"))
@@ -121,6 +123,7 @@ def test_a_broken_file_comes_back_as_text_with_its_line_shown(browser: Client) -
     assert fixed.context["upload"].filename == "pasted text"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("content", "message"),
     [
@@ -141,6 +144,7 @@ def test_invalid_file_shows_an_error_and_is_not_stored(browser: Client, content:
     assert not Upload.objects.exists()
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("name", BODIES)
 @pytest.mark.parametrize("way", ["file", "text"])
 @pytest.mark.large_input
@@ -270,6 +274,7 @@ def test_htmx_preview_refresh_never_creates_an_integration(browser: Client) -> N
     assert not Integration.objects.exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [LARGE_API, *if_public("openapi3-flagsmith-800kB.yaml")])
 def test_large_api_imports_only_selected_groups(browser: Client, name: str) -> None:
     page = upload_file(browser, sample(name))
@@ -391,6 +396,7 @@ def test_a_template_begins_a_draft(browser: Client, name: str) -> None:
     assert (document.get("contracts") or document["topics"])[0]["name"].startswith("shop-to-stock")
 
 
+@pytest.mark.slow
 def test_copy_requires_a_source_integration(browser: Client, integration: Integration) -> None:
     response = browser.post(NEW, {"name": "Again", "start": "copy", "copy": ""})
     assert response.status_code == 422
@@ -507,6 +513,7 @@ def test_a_suggestion_is_added_to_the_chosen_contract_of_a_draft(browser: Client
 PARTIES = "## 1. Integration Overview & Context\n\n| Party | System |\n|---|---|\n| Consumer | {} |\n"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("way", "name", "known_slug"),
     [
@@ -561,6 +568,7 @@ def test_import_adds_only_the_systems_that_the_catalog_lacks(browser: Client, an
     assert System.objects.filter(slug="payment-service", team__slug="payments").exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("chosen", "team"), [("payments", "payments"), ("", None), ("gone\x00", None)])
 def test_the_preview_asks_for_the_team_of_a_new_system(browser: Client, chosen: str, team: str | None) -> None:
     page = upload_file(browser, GIFT_CARDS.replace("Gift Cards | Checkout", "Gift Cards |"), "design.md")

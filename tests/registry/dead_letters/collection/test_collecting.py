@@ -107,6 +107,7 @@ def test_letters_are_copied_once_and_stay_in_the_stream(stream: DeadLetterSource
     assert (client.xlen(stream.place), count_imbalance()) == (4, 0)
 
 
+@pytest.mark.slow
 def test_many_letters_are_collected_in_several_runs(stream: DeadLetterSource, client: Any) -> None:
     put(client, stream, *build_orders(1_200))
     assert collecting.collect(stream.pk, limit=600) == 1_000
@@ -194,6 +195,7 @@ def test_mask_added_during_a_read_applies_to_the_batch(stream: DeadLetterSource,
     assert (DeadLetter.objects.get().facts, bool(reader.design.mask)) == ({"region": "eu"}, True)
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_concurrent_readers_collect_each_letter_once(stream: DeadLetterSource, client: Any) -> None:
     put(client, stream, *build_orders(1_100))
@@ -236,6 +238,7 @@ def test_unreachable_broker_is_reported_and_blocks_no_other_source(
     assert (unreachable.lease_until, unreachable.looked_at is not None) == (None, True)
 
 
+@pytest.mark.slow
 def test_source_is_marked_fully_read_only_at_its_end_without_errors(
     stream: DeadLetterSource, client: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -48,6 +48,7 @@ def change_source(source, by, **changes):
     return sources.change(source, **{name: getattr(source, name) for name in names} | changes, by=by)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("query", "is_match"),
     [

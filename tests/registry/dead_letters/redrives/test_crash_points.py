@@ -28,6 +28,8 @@ from tests.registry.dead_letters.redrives.redriving import (
 )
 from tests.registry.dead_letters.redrives.wire import ValkeyProxy, run_proxy
 
+pytestmark = pytest.mark.slow
+
 Policy = DeadLetterSource.UnknownPolicy
 
 

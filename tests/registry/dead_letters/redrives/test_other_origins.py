@@ -19,6 +19,8 @@ from tests.console.browsing import browse, text
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream
 
+pytestmark = pytest.mark.slow
+
 
 def collect(source: DeadLetterSource, *origins: str) -> list[DeadLetter]:
     messages = [

@@ -20,6 +20,8 @@ from tests.letters import set_second_person_limit
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream, drive
 
+pytestmark = pytest.mark.slow
+
 
 def test_unexpected_error_in_a_redrive_blocks_no_other(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, caplog: pytest.LogCaptureFixture

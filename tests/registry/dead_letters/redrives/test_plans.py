@@ -228,6 +228,7 @@ def test_selector_round_trips_and_filters_letters(source: DeadLetterSource) -> N
     assert Selector(until=now).select(source).count() == 0
 
 
+@pytest.mark.slow
 def test_plan_query_count_is_constant(source: DeadLetterSource, ops_on_call: Person) -> None:
     letter = factories.create_letter(source, message="HTTP 400 for order 1", key=b"order-1")
     make_plan(source, Selector(), by=ops_on_call)

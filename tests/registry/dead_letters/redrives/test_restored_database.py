@@ -15,6 +15,8 @@ from tests import letters as factories
 from tests.database import owner_url
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream, drive, list_states
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def copied() -> Iterator[Callable[[], None]]:

@@ -67,6 +67,7 @@ def count_waiting(source: DeadLetterSource, by: Person) -> list[int]:
     ]
 
 
+@pytest.mark.slow
 def test_letter_that_keeps_failing_is_counted_and_kept_until_a_person_decides(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
@@ -101,6 +102,7 @@ def test_old_letter_can_be_reopened_after_its_redrive(
     assert actions.reopen(source, [letter.pk], reason="It was not processed", by=ops_on_call) == 1
 
 
+@pytest.mark.slow
 def test_uncertain_letter_is_kept_also_after_its_redrive_has_ended(
     source: DeadLetterSource, start_redrive: StartRedrive, ops_on_call: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -114,6 +116,7 @@ def test_uncertain_letter_is_kept_also_after_its_redrive_has_ended(
     assert (Payload.objects.count(), count_imbalance()) == (2, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("state", ["running", "paused", "awaiting_approval"])
 def test_letters_in_a_redrive_are_kept(source: DeadLetterSource, start_redrive: StartRedrive, state: str) -> None:
     create_old_letter(source)

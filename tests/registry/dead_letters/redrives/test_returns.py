@@ -48,6 +48,7 @@ def build_returned_message(attempt: RedriveAttempt, *extra_headers: tuple[str, s
     return BrokerMessage("1-1", b"{}", (*build_headers(attempt), *extra_headers), message_id=attempt.wire_id)
 
 
+@pytest.mark.slow
 def test_returned_letter_descends_from_the_redriven_letter(
     source: DeadLetterSource, sent_attempt: RedriveAttempt
 ) -> None:
@@ -62,6 +63,7 @@ def test_returned_letter_descends_from_the_redriven_letter(
     ), "twice changes nothing more"
 
 
+@pytest.mark.slow
 def test_returned_letter_is_only_parked_at_the_redrive_limit(
     source: DeadLetterSource, sent_attempt: RedriveAttempt
 ) -> None:
@@ -133,6 +135,7 @@ def test_return_of_an_uncertain_letter_proves_its_delivery(
     assert RedriveItem.objects.get().state == "sent"
 
 
+@pytest.mark.slow
 def test_any_returned_letter_pauses_the_first_waves(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
@@ -148,6 +151,7 @@ def test_any_returned_letter_pauses_the_first_waves(
     assert len(stream.read_ids()) == 30
 
 
+@pytest.mark.slow
 def test_return_rate_above_the_threshold_stops_the_redrive(
     source: DeadLetterSource, start_redrive: StartRedrive
 ) -> None:
@@ -169,6 +173,7 @@ def test_return_rate_above_the_threshold_stops_the_redrive(
     assert waves.find_stop_reason(job) == "", "somebody looked at those"
 
 
+@pytest.mark.slow
 def test_an_attempts_number_cannot_be_guessed(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -192,6 +197,7 @@ def test_consumer_report_resolves_a_letter_once(source: DeadLetterSource, sent_a
     assert returns.resolve(factories.get_integration(source), [sent_attempt.pk]) == 0
 
 
+@pytest.mark.slow
 def test_consumer_may_report_before_the_confirmation_is_stored(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -222,6 +228,7 @@ def test_consumer_may_report_before_the_confirmation_is_stored(
     ]
 
 
+@pytest.mark.slow
 def test_consumer_report_settles_a_letter_after_a_worker_crash(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -239,6 +246,7 @@ def test_consumer_report_settles_a_letter_after_a_worker_crash(
     assert (list_states(source), len(stream.read_ids())) == (["resolved", "presumed_resolved"], 2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("outcome", ["confirmed", "refused", "unknown", "not_sent"])
 def test_later_attempt_cannot_change_a_letter_already_reported_resolved(
     source: DeadLetterSource, start_redrive: StartRedrive, monkeypatch: pytest.MonkeyPatch, outcome: str
@@ -267,6 +275,7 @@ def test_later_attempt_cannot_change_a_letter_already_reported_resolved(
     assert drive(release_lease(job)).state == "finished"
 
 
+@pytest.mark.slow
 def test_collection_recognizes_a_returned_letter(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
@@ -322,6 +331,7 @@ def list_state_history(source: DeadLetterSource) -> list[str]:
     return list(source.letters.get().moves.order_by("version").values_list("became", flat=True))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cancelled", [False, True], ids=["queued", "open"])
 def test_letter_marked_not_arrived_is_not_resent_after_returning(
     source: DeadLetterSource,
@@ -339,6 +349,7 @@ def test_letter_marked_not_arrived_is_not_resent_after_returning(
     assert len(stream.read_ids()) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cancelled", [False, True], ids=["queued", "open"])
 def test_letter_marked_not_arrived_is_not_resent_after_consumer_report(
     source: DeadLetterSource, stream: Stream, said_not_to_have_arrived: Callable[..., RedriveJob], cancelled: bool
@@ -378,6 +389,7 @@ def set_read_through(at: datetime | None) -> None:
     DeadLetterSource.objects.update(read_through_at=at)
 
 
+@pytest.mark.slow
 def test_next_wave_waits_until_the_return_window_was_read(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -420,6 +432,7 @@ def test_redrive_waits_while_its_source_is_not_being_read(
     assert sending.advance(job.pk) == 1
 
 
+@pytest.mark.slow
 def test_letter_is_presumed_resolved_only_after_return_window_was_read(
     source: DeadLetterSource, sent_attempt: RedriveAttempt
 ) -> None:
@@ -433,6 +446,7 @@ def test_letter_is_presumed_resolved_only_after_return_window_was_read(
     assert DeadLetter.objects.get().why == "It did not fail again."
 
 
+@pytest.mark.slow
 def test_letters_of_an_unread_source_stay_sent_until_retention_ends(
     source: DeadLetterSource, sent_attempt: RedriveAttempt
 ) -> None:
@@ -443,6 +457,7 @@ def test_letters_of_an_unread_source_stay_sent_until_retention_ends(
     assert DeadLetter.objects.get().why == "Its retention period ended before its dead letters were read again."
 
 
+@pytest.mark.slow
 def test_redrive_pauses_when_its_source_becomes_count_only(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:

@@ -84,6 +84,7 @@ def test_letter_without_its_original_body_is_sent_only_if_edited(
     assert placeholder.state == "open"
 
 
+@pytest.mark.slow
 def test_letters_are_sent_in_waves(source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive) -> None:
     DeadLetterSource.objects.update(returns_within_seconds=1)
     letters = [factories.create_letter(source) for _ in range(20)]
@@ -98,6 +99,7 @@ def test_letters_are_sent_in_waves(source: DeadLetterSource, stream: Stream, sta
     assert stream.read_ids() == [letter.wire_id for letter in letters]
 
 
+@pytest.mark.slow
 def test_cancelling_a_redrive_reopens_waiting_letters(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
@@ -152,6 +154,7 @@ def test_nothing_is_sent_while_the_consumers_breaker_is_open(
     assert drive(job).state == "finished"
 
 
+@pytest.mark.slow
 def test_key_is_sent_oldest_first_and_blocked_by_uncertain_letters(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person
 ) -> None:
@@ -181,6 +184,7 @@ def test_key_is_sent_oldest_first_and_blocked_by_uncertain_letters(
     assert stream.read_ids() == [early.wire_id, other.wire_id, early.wire_id, late.wire_id]
 
 
+@pytest.mark.slow
 def test_invalid_selector_pauses_only_its_own_redrive(source: DeadLetterSource, start_redrive: StartRedrive) -> None:
     """The search text was valid when the redrive was created, but is too short for the current rules."""
     letter = factories.create_letter(source)
@@ -212,6 +216,7 @@ def test_no_broker_is_called_for_letters_that_wait_for_a_person(
         sending.advance(job.pk)
 
 
+@pytest.mark.slow
 def test_undelivered_letter_of_an_ended_redrive_is_reopened(
     source: DeadLetterSource,
     stream: Stream,
@@ -250,6 +255,7 @@ def select_messages(job: RedriveJob) -> RedriveJob:
     return job
 
 
+@pytest.mark.slow
 def test_refused_letter_is_not_overtaken_by_the_same_key(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -271,6 +277,7 @@ def test_refused_letter_is_not_overtaken_by_the_same_key(
     ]
 
 
+@pytest.mark.slow
 def test_redrive_waits_for_an_older_letter_in_another_redrive(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, django_assert_num_queries: Any
 ) -> None:
@@ -285,6 +292,7 @@ def test_redrive_waits_for_an_older_letter_in_another_redrive(
     assert stream.read_ids() == [old.wire_id, young.wire_id]
 
 
+@pytest.mark.slow
 def test_do_not_retry_letters_are_skipped_unless_overridden(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -395,6 +403,7 @@ def test_only_the_requester_starts_a_drafted_redrive(
         jobs.start(job, by=ops_on_call)
 
 
+@pytest.mark.slow
 def test_single_drive_call_advances_every_redrive(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -406,6 +415,7 @@ def test_single_drive_call_advances_every_redrive(
     assert sending.drive() == 0
 
 
+@pytest.mark.slow
 def test_letter_that_does_not_return_is_presumed_resolved(
     source: DeadLetterSource, start_redrive: StartRedrive
 ) -> None:

@@ -26,6 +26,8 @@ from tests import letters
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.redriving import StartRedrive, Stream, get_future_time, list_states
 
+pytestmark = pytest.mark.slow
+
 
 def run_cycles(job: RedriveJob, count: int = 3) -> RedriveJob:
     for _ in range(count):

@@ -128,6 +128,7 @@ def test_schema_beyond_the_limits_is_not_compared(monkeypatch):
     assert find_worst(compare({"items": TEXT}, {"items": NUMBER}, REQUEST)) == "not_compared"
 
 
+@pytest.mark.slow
 @pytest.mark.large_input
 def test_change_at_the_end_of_a_long_circular_chain_is_found():
     links = {

@@ -114,6 +114,7 @@ HOSTILE = {
 }  # fmt: skip
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", HOSTILE)
 @pytest.mark.large_input
 def test_hostile_source_is_parsed_within_limits(name: str) -> None:

@@ -27,6 +27,7 @@ def list_problems(text: str) -> list[str]:
     return [*map(str, parsed.problems), *absent]
 
 
+@pytest.mark.slow
 def test_parser_agrees_with_protoc_on_the_corpus(tmp_path: Path) -> None:
     judged = [(text, protoc.list_errors(text, tmp_path), list_problems(text)) for text in protoc.read_corpus()]
     assert [verdict for verdict in judged if bool(verdict[1]) != bool(verdict[2])] == []
@@ -75,6 +76,7 @@ def test_public_sources_are_valid_apart_from_missing_imports(name: str) -> None:
     assert proto.read(sample(name)).problems == ()
 
 
+@pytest.mark.slow
 def test_parser_reads_the_same_content_as_protoc(tmp_path: Path) -> None:
     sources = [source for source in protoc.read_corpus() if not protoc.list_errors(source, tmp_path)]
     sources.append(
@@ -256,6 +258,7 @@ HOSTILE = {
 }  # fmt: skip
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", HOSTILE)
 @pytest.mark.large_input
 def test_hostile_source_is_parsed_within_limits(name: str) -> None:

@@ -173,6 +173,7 @@ LARGE = {
 }
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("case", LARGE)
 @pytest.mark.large_input
 def test_largest_records_are_compared(case: str) -> None:

@@ -66,6 +66,7 @@ def render_outputs(record: DesignRecord) -> dict[str, Any]:
     return outputs | {name: compile_settings(record, name) for name in ("staging", "production")}
 
 
+@pytest.mark.slow
 def test_of_all_fields_only_the_listed_texts_are_wording_and_nothing_reads_them() -> None:
     outputs = render_outputs(FULL)
     assert outputs["openslo"]

@@ -2236,6 +2236,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("changes", "expected"), CASES, ids=[expected[0][0] for _, expected in CASES])
 def test_rule_reports_message_path_and_fix(changes: dict[str, Any], expected: list[tuple[str, str, str, str]]) -> None:
     code = expected[0][0]

@@ -69,6 +69,7 @@ def list_severities(needed: Requirement, criticality: str) -> str:
 WITH_OWN_CASE = {expected[0][0] for _, expected in CASES}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "needed", [row for row in REQUIREMENTS if row.code not in WITH_OWN_CASE], ids=lambda needed: needed.code
 )

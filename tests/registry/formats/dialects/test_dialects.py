@@ -77,6 +77,7 @@ def assert_readable(dialect: Dialect, rendering: Rendering) -> None:
     rendering.text.encode()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", NAMES)
 @pytest.mark.parametrize("protocol", ["rest", "grpc"])
 def test_no_value_is_dropped_silently(name: str, protocol: str) -> None:

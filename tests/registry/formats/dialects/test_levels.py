@@ -64,6 +64,7 @@ def test_limits_that_are_not_shared_are_no_loss(dialect: Dialect) -> None:
     assert render_sample(dialect.name, changes) == render_sample(dialect.name)
 
 
+@pytest.mark.long("formats")
 @pytest.mark.parametrize("name", ["envoy", "nginx", "spring-cloud-gateway"])
 def test_proxy_follows_operations_triggers_and_concurrency(name: str, tmp_path: Path) -> None:
     short = {"operation": "get", "timeouts": {"read_ms": 300}}
@@ -91,6 +92,7 @@ def test_proxy_follows_operations_triggers_and_concurrency(name: str, tmp_path: 
     assert len(providers["budget"].asked_at) == (3 if name == "spring-cloud-gateway" else 1)
 
 
+@pytest.mark.long("formats")
 def test_operations_share_the_rate_limit_in_envoy(tmp_path: Path) -> None:
     policy = {"rate_limit": {"requests_per_minute": 2}, "operations": [{"operation": "get"}]}
     with flaky.serve_http() as provider:

@@ -39,6 +39,7 @@ def open_channel(provider: flaky.Provider, config: str) -> grpc.Channel:
     return grpc.insecure_channel(f"127.0.0.1:{provider.port}", options=[("grpc.service_config", config)])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("retries", "attempts"), [(0, 1), (1, 2), (2, 3), (4, 5), (7, 5)], ids=["none", "1", "2", "4", "more than it makes"]
 )
@@ -108,6 +109,7 @@ def test_urllib3_makes_as_many_attempts_as_the_file_says(retries: int) -> None:
     assert len(provider.asked_at) == retries + 1
 
 
+@pytest.mark.slow
 def test_urllib3_first_retry_has_no_delay_as_reported() -> None:
     changes = retry_changes({"max_retries": 3, "base_delay_ms": 100, "jitter": "none"})
     reported = get_losses(render_sample("urllib3", changes))["retry.delays_ms"][0]
@@ -140,6 +142,7 @@ def test_urllib3_retries_an_answer_with_retry_after_as_the_design_says(statuses:
     assert len(provider.asked_at) == attempts
 
 
+@pytest.mark.slow
 def test_urllib3_waits_as_long_as_the_provider_asks_for() -> None:
     with flaky.serve_http(failures=1, headers={"Retry-After": "1"}) as provider:
         assert send_request(provider, retry_changes(QUICK)) == 200
@@ -156,6 +159,7 @@ def test_urllib3_does_not_reconnect_where_the_design_says_no() -> None:
 # --- opossum ---
 
 
+@pytest.mark.long("formats")
 def test_opossum_opens_after_the_minimum_calls() -> None:
     options = parse_yaml(render_sample("opossum", {"contracts.0.policy.circuit_breaker.minimum_calls": 7}))[
         "payments-api"
@@ -165,6 +169,7 @@ def test_opossum_opens_after_the_minimum_calls() -> None:
     assert report["options"]["resetTimeout"] == 30_000
 
 
+@pytest.mark.long("formats")
 def test_opossum_opens_when_every_call_fails() -> None:
     """Opossum opens above its threshold, and no rate is above 100 %."""
     report = tools.run_opossum(
@@ -178,6 +183,7 @@ def test_opossum_opens_when_every_call_fails() -> None:
 # --- Envoy ---
 
 
+@pytest.mark.slow
 def test_envoy_protobufs_accept_every_cluster_and_route() -> None:
     for changes in CASES.values():
         served = compile_settings(documents.parse(edit_sample(changes)), "production")
@@ -234,6 +240,7 @@ def strip_typed_parts(value: Any) -> Any:
     return {name: strip_typed_parts(child) for name, child in value.items() if name not in typed}
 
 
+@pytest.mark.long("formats")
 @pytest.mark.parametrize("changes", CASES.values(), ids=list(CASES))
 def test_envoy_accepts_the_file(changes: dict[str, Any], tmp_path: Path) -> None:
     (tmp_path / "envoy.yaml").write_text(render_sample("envoy", changes).text)
@@ -245,6 +252,7 @@ def test_envoy_accepts_the_file(changes: dict[str, Any], tmp_path: Path) -> None
 # --- nginx ---
 
 
+@pytest.mark.long("formats")
 @pytest.mark.parametrize("changes", CASES.values(), ids=list(CASES))
 def test_nginx_accepts_the_file(changes: dict[str, Any], tmp_path: Path) -> None:
     local_provider = {"contracts.0.base_urls": [{"environment": "production", "url": "https://127.0.0.1:9/v1"}]}

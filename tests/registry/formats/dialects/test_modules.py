@@ -20,6 +20,7 @@ def has_waited(providers):
     return first >= 38 and second >= 78
 
 
+@pytest.mark.long("formats")
 @pytest.mark.parametrize(
     ("dialect", "extra_cases"),
     [
@@ -35,6 +36,7 @@ def test_node_libraries_follow_their_files(dialect, extra_cases):
     assert has_waited(providers)
 
 
+@pytest.mark.slow
 def test_tenacity_follows_its_file():
     with (
         check_cases("tenacity", "slow-attempt") as (text, calls, statuses, providers),
@@ -47,6 +49,7 @@ def test_tenacity_follows_its_file():
     assert has_waited(providers)
 
 
+@pytest.mark.long("formats")
 @pytest.mark.parametrize(("dialect", "extra_cases"), [("failsafe-go", "limited"), ("gobreaker", "")])
 def test_go_libraries_follow_their_files(dialect, extra_cases, tmp_path):
     go, folder = find_program("go"), shutil.copytree(tools.HERE / "go", tmp_path / "go")

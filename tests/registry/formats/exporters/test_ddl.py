@@ -4,6 +4,7 @@ import getpass
 import re
 import subprocess
 
+import pytest
 from django.db import connection
 
 from tests.programs import find_program
@@ -30,6 +31,7 @@ def test_table_and_statements_work_on_postgresql(db, as_owner):
         assert [cursor.execute(statement).rowcount for statement in (*inserts, clean_up)] == [1, 1, 0, 1]
 
 
+@pytest.mark.long("formats")
 def test_table_and_statements_work_on_mysql(tmp_path):
     script, insert, clean_up = export_statements("ddl-mysql")
     small, capital = (insert.replace("?, ?", f"'{event_id}', 'g'") for event_id in "aA")

@@ -39,6 +39,7 @@ def parse_valid_openapi(text):
     return description
 
 
+@pytest.mark.slow
 def test_openapi_has_every_operation():
     for slug, text in export_demo("openapi").items():
         operation_ids = [
@@ -142,6 +143,7 @@ def test_definitions_compile(tmp_path):
     assert all(graphql.parse(text).definitions for text in export_demo("graphql").values())
 
 
+@pytest.mark.long("formats")
 def test_asyncapi_backstage_and_cloudevents_accept_the_files():
     odd = {
         "topics": [{"name": name} for name in ("заказы", "a/{b}", "x" * 90)],

@@ -257,6 +257,7 @@ def test_failed_layout_process_reports_its_error() -> None:
         arrange("{}")
 
 
+@pytest.mark.long("formats")
 def test_mermaid_parses_every_map_with_unchanged_names() -> None:
     graphs = [build_graph(CHAIN), build_teams_graph([("end", "b", 2)], {})]
     hostile = [build_named_graph([names]) for names in collect_examples(st.tuples(NAMES, NAMES, NAMES))]

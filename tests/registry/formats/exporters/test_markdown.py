@@ -219,6 +219,7 @@ def test_a_code_block_is_fenced_by_more_backticks_than_it_holds() -> None:
     assert exported[start : start + 5] == ["`````json", "````", "## 1. Integration Overview", "````", "`````"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", sorted(DEMO.glob("*.yaml")), ids=lambda path: str(path.stem))
 def test_demo_record_survives_a_round_trip(path: Path) -> None:
     record = documents.parse(yaml.safe_load(path.read_text())["document"])

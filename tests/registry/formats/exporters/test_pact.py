@@ -100,6 +100,7 @@ def write_pacts(folder: Path) -> dict[tuple[str, str], Path]:
     return files
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("served", "is_faithful"),
     [({}, True), ({"amount": "3"}, False), ({"paymentId": None}, False)],
@@ -120,6 +121,7 @@ def test_a_provider_is_verified_by_pact_itself(served: tuple[str, Provider], is_
 
 
 # Pact leaves the socket of its own server open.
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning", "ignore:unclosed:ResourceWarning")
 @pytest.mark.parametrize("order_id", ["o-999", 7], ids=["faithful", "another type"])
 def test_a_publisher_of_events_is_verified_too(order_id: Any, tmp_path: Path) -> None:

@@ -35,6 +35,7 @@ def test_export_matches_the_published_schema_and_is_stable(record: DesignRecord)
     assert write_yaml(documents.parse(yaml.safe_load(write_yaml(normalized)))) == write_yaml(normalized)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", sorted(DEMO.glob("*.yaml")), ids=lambda path: str(path.stem))
 def test_every_demo_record_survives_a_round_trip(path: Path) -> None:
     document = documents.dump(documents.parse(yaml.safe_load(path.read_text())["document"]))

@@ -32,6 +32,7 @@ def extract_text(name, content):
     return "\n".join(block.text for block in (*document.paragraphs, *cells, *document.sections[0].footer.paragraphs))
 
 
+@pytest.mark.programs
 @pytest.mark.parametrize("name", ["pdf", "docx"])
 def test_the_document_is_complete(name):
     record = load_demo()["orders-to-payments"]
@@ -49,6 +50,7 @@ def test_the_document_is_complete(name):
     assert [form for form in ("$schema", "PT15M", "retry_with_backoff", "Not stated") if form in text] == []
 
 
+@pytest.mark.programs
 @pytest.mark.parametrize("name", ["pdf", "docx"])
 def test_struck_text_is_marked_wherever_it_stands(name):
     note = "# 1.2 ~~Old~~\n\n<table><caption><s>Fees</s></caption><tr><td>1</table>\n\n<pre>a\n<del>30</del></pre>"
@@ -57,12 +59,14 @@ def test_struck_text_is_marked_wherever_it_stands(name):
     assert text.count("Old") == text.count("[deleted: Old]")
 
 
+@pytest.mark.programs
 @pytest.mark.parametrize("name", ["pdf", "docx"])
 def test_chapters_without_content_are_left_out(name):
     text = extract_text(name, export(name, {"overview": {"purpose": "To pay."}}))
     assert [title for title in ("Overview", "Parties", "Events", "Testing") if title in text] == ["Overview"]
 
 
+@pytest.mark.programs
 @pytest.mark.parametrize("name", ["pdf", "docx"])
 def test_notes_are_printed_with_their_tables_pictures_and_diagrams(name):
     note = "**Bold**\n\n| Ours |\n| - |\n| A1 |\n\n![Flow](flow.png)\n\n```mermaid\ngraph LR\n  Ward --> Lab\n```"
@@ -81,6 +85,7 @@ def test_notes_are_printed_with_their_tables_pictures_and_diagrams(name):
         assert len(docx.Document(io.BytesIO(content)).inline_shapes) == 3
 
 
+@pytest.mark.programs
 @pytest.mark.parametrize("name", ["pdf", "docx"])
 def test_markup_stays_text_and_invisible_characters_are_shown(name):
     text = extract_text(name, export(name, {"overview": {"project": f"{MARKUP} \u202e1"}}))
@@ -95,12 +100,14 @@ def test_the_files_do_not_depend_on_the_clock():
         assert parts.read("docProps/core.xml").count(b"2026-01-02") == 2
 
 
+@pytest.mark.programs
 def test_a_character_without_a_font_is_printed_by_its_number():
     text = extract_text("pdf", export("pdf", {"overview": {"project": "Zoë \U00018cd5"}}))
     assert re.search(r"Zoë \[U\+18CD5\]", text)
     assert "the server has no font for" in text
 
 
+@pytest.mark.programs
 def test_a_diagram_with_a_label_without_a_font_is_printed_as_text_and_others_are_drawn():
     diagrams = [f"```mermaid\nsequenceDiagram\n G->>Y: {label}\n```" for label in ("find \U00018cd5", "Zoë")]
     text = extract_text("pdf", export("pdf", {"notes": [{"title": "Flow", "text": "\n\n".join(diagrams)}]}))
@@ -116,6 +123,7 @@ def test_diagrams_are_drawn_with_limited_memory(monkeypatch):
     assert not pictures.draw_mermaid(["graph LR\n A --> B"])
 
 
+@pytest.mark.programs
 def test_boxes_are_printed_and_emoji_do_not_stop_the_pdf():
     assert "☐☑☒" in extract_text("pdf", export("pdf", {"overview": {"project": "☐☑☒ ✔️ 1️⃣ 👩‍💻"}}))
 

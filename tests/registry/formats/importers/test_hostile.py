@@ -15,6 +15,8 @@ from registry.formats.importers.reading.source import read_source
 
 from .corpus import read_sample
 
+pytestmark = pytest.mark.slow
+
 NAMES = [importer.name for importer in IMPORTERS]
 
 

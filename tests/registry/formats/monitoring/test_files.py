@@ -35,6 +35,7 @@ def parse_yaml_documents(text: str) -> list[Any]:
     return list(yaml.safe_load_all(text))
 
 
+@pytest.mark.long("telemetry")
 @pytest.mark.parametrize("demo_subject", list_demo_subjects(), ids=lambda entry: entry.slug)
 def test_the_tools_accept_the_files_of_the_demo(demo_subject: Subject, tmp_path: Path) -> None:
     texts = write([demo_subject], tmp_path)
@@ -43,6 +44,7 @@ def test_the_tools_accept_the_files_of_the_demo(demo_subject: Subject, tmp_path:
     assert texts == write([demo_subject], tmp_path)
 
 
+@pytest.mark.long("telemetry")
 def test_the_tools_accept_one_file_for_all_integrations(tmp_path: Path) -> None:
     texts = write(list_demo_subjects(), tmp_path)
     # Each test evaluates all rules, so these are only tested one integration at a time.
@@ -51,6 +53,7 @@ def test_the_tools_accept_one_file_for_all_integrations(tmp_path: Path) -> None:
     assert len(parse_yaml_documents(texts["prometheus-rules"])[0]["groups"]) == len(list_demo_subjects())
 
 
+@pytest.mark.long("telemetry")
 def test_the_tools_accept_files_without_content(tmp_path: Path) -> None:
     write([], tmp_path)
     assert_tools_accept(tmp_path)
@@ -58,6 +61,7 @@ def test_the_tools_accept_files_without_content(tmp_path: Path) -> None:
     assert_tools_accept(tmp_path)
 
 
+@pytest.mark.long("telemetry")
 @pytest.mark.parametrize("kind", ["gauge", "histogram"])
 def test_rule_tests_pass_if_two_integrations_use_one_metric(tmp_path: Path, kind: str) -> None:
     metric = {"name": "queue_seconds", "type": kind, "condition": "above", "threshold": "5"}
@@ -66,6 +70,7 @@ def test_rule_tests_pass_if_two_integrations_use_one_metric(tmp_path: Path, kind
     assert_tools_accept(tmp_path)
 
 
+@pytest.mark.long("telemetry")
 @given(
     monitoring=parts(Monitoring),
     sla=parts(ServiceLevels),

@@ -49,6 +49,7 @@ def test_alertmanager_resources_use_the_names_of_the_operator(texts):
     assert [config["apiURL"]["key"] for config in slack["slackConfigs"]] == ["slack-checkout"]
 
 
+@pytest.mark.long("telemetry")
 def test_merged_routes_reach_the_registry_the_record_and_the_existing_routes(texts, tmp_path):
     merged = yaml.safe_load(texts["alertmanager-routes"])
     merged["route"] = {"receiver": "ours", "routes": [*merged["route"]["routes"], {"receiver": "ours"}]}

@@ -4,6 +4,7 @@ import json
 from pathlib import Path
 from typing import Any
 
+import pytest
 import yaml
 
 from registry.formats.monitoring import Subject
@@ -78,12 +79,14 @@ def build_payments(*routes: dict[str, str]) -> Subject:
     )
 
 
+@pytest.mark.long("telemetry")
 def test_outage_alerts_start_after_the_delay_and_end_with_the_outage(tmp_path: Path) -> None:
     firing = {"11m": [], "12m": [OPEN, FAST], "29m": [OPEN, FAST], "30m": [FAST]}
     quiet: dict[str, list[str]] = {f"{minute}m": [] for minute in range(35, 420, 3)}
     assert_firing(tmp_path, [build_payments(EVERYTHING)], simulate_outage(20, total=420), firing | quiet)
 
 
+@pytest.mark.long("telemetry")
 def test_an_alert_with_receivers_of_its_own_is_not_replaced(tmp_path: Path) -> None:
     of_errors = {"condition": "Error rate", "channel": "slack", "target": "#payments"}
     firing = {"29m": [OPEN, FAST, ERROR_RATE], "31m": [FAST], "35m": []}
@@ -94,12 +97,14 @@ def test_an_alert_with_receivers_of_its_own_is_not_replaced(tmp_path: Path) -> N
     )
 
 
+@pytest.mark.long("telemetry")
 def test_a_slow_loss_of_the_error_budget_still_alerts(tmp_path: Path) -> None:
     values = simulate_outage(1, total=30) | {format_series("registry_integration_circuit_open", contract="api"): "0x30"}
     values[format_series("registry_integration_failures_total", contract="api")] = "0+1x30"
     assert_firing(tmp_path, [build_payments(EVERYTHING)], values, {"30m": [SLOWER]})
 
 
+@pytest.mark.long("telemetry")
 def test_alerts_continue_while_the_registry_restarts(tmp_path: Path) -> None:
     metrics = [
         {"name": f"integration_{name}", "condition": "above", "threshold": "0"}
@@ -117,6 +122,7 @@ def test_alerts_continue_while_the_registry_restarts(tmp_path: Path) -> None:
     assert_firing(tmp_path, [build_subject(monitoring={"metrics": metrics})], values, firing)
 
 
+@pytest.mark.long("telemetry")
 def test_each_breaker_has_the_delay_of_its_contract_and_environment(tmp_path: Path) -> None:
     contracts = [build_contract("fast", 20), build_contract("slow.v1", 240, staging=120)]
     design = build_subject(contracts=contracts, monitoring={"metrics": [BREAKER | {"lasting": "PT1M"}]})
@@ -134,6 +140,7 @@ def test_a_delay_without_a_breaker_metric_is_reported() -> None:
     assert "alert of open circuit breakers" in [problem.what for problem in left_out]
 
 
+@pytest.mark.long("telemetry")
 def test_integrations_that_share_metric_names_only_alert_on_their_own_values(tmp_path: Path) -> None:
     metrics = [
         {"name": "integration_consumer_lag", "condition": "above", "threshold": "500"},
@@ -152,6 +159,7 @@ def test_integrations_that_share_metric_names_only_alert_on_their_own_values(tmp
     assert_firing(tmp_path, subjects, values, firing, by="integration")
 
 
+@pytest.mark.long("telemetry")
 def test_a_service_reports_dead_letters_only_where_the_registry_has_no_source(tmp_path: Path) -> None:
     metric = {"name": "integration_dlq_depth", "condition": "above", "threshold": "0"}
     values = {

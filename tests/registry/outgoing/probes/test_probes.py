@@ -90,6 +90,7 @@ def test_internal_addresses_are_refused_and_silent_servers_fail(check: Check, pr
         assert ("DEADLINE" if protocol == "grpc" else "50 ms") in check(protocol, url, secret="a:b", read_ms=50)
 
 
+@pytest.mark.programs
 @pytest.mark.usefixtures("route")
 def test_grpc_check_works_with_mutual_tls(check: Check, authority: Authority, monkeypatch: pytest.MonkeyPatch) -> None:
     import grpc
@@ -126,6 +127,7 @@ def test_grpc_check_works_with_mutual_tls(check: Check, authority: Authority, mo
             server.stop(None).wait()
 
 
+@pytest.mark.programs
 @pytest.mark.usefixtures("route")
 def test_websocket_check_verifies_handshake_and_frames(check: Check, authority: Authority) -> None:
     from websockets.asyncio.server import serve
@@ -186,6 +188,7 @@ def test_amqp_check_verifies_login_and_exchange(check: Check, tmp_path: Path) ->
         assert "user:password" in check("amqp", url)
 
 
+@pytest.mark.programs
 @pytest.mark.usefixtures("route")
 def test_sftp_check_verifies_host_key_and_files(check: Check, folder: Path, tmp_path: Path) -> None:
     import asyncssh
@@ -232,6 +235,7 @@ FTPServer(("127.0.0.1", int(port)), handler).serve_forever()
 """
 
 
+@pytest.mark.programs
 @pytest.mark.usefixtures("route")
 def test_ftps_check_verifies_files_over_tls(check: Check, folder: Path, authority: Authority, tmp_path: Path) -> None:
     port, certificate = find_free_port(), authority.issue_certificate("127.0.0.1")

@@ -4,6 +4,8 @@ import ast
 from collections.abc import Iterator
 from pathlib import Path
 
+import pytest
+
 import registry
 from registry.services.audit import event_names, webhook_queue
 
@@ -27,6 +29,7 @@ DYNAMIC_KINDS = {
 """Modules that build the kind of an event at run time, and the possible results."""
 
 
+@pytest.mark.slow
 def test_exactly_the_recorded_event_kinds_have_descriptions() -> None:
     literal_kinds: set[str] = set()
     dynamic_modules: set[str] = set()

@@ -20,6 +20,8 @@ from registry.services.review import submitting
 from tests import landscape as sample
 from tests.strategies import records
 
+pytestmark = pytest.mark.slow
+
 Sign = Callable[..., None]
 
 

@@ -79,6 +79,7 @@ def test_a_draft_that_someone_saved_meanwhile_is_not_discarded(approved, ann):
     assert "The draft is discarded." in text(page)
 
 
+@pytest.mark.slow
 def test_what_was_signed_outlives_its_discarded_draft(approved, ann, sign):
     review = states.submit(start_edit(approved, ann), by=ann)
     sign(review, "author")
@@ -147,6 +148,7 @@ def test_a_system_is_deleted_once_nothing_uses_it(draft, ann, ada):
     assert "Payment Service is deleted." in text(browse(ada).post(url, follow=True))
 
 
+@pytest.mark.slow
 def test_files_are_removed_30_days_after_the_last_version_named_them(approved, ann, without_triggers):
     def pass_days(days):
         attachments.prune()

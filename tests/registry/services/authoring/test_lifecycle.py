@@ -326,6 +326,7 @@ class LifeCycle(RuleBasedStateMachine):
             assert counted == {slug: self.model.approvals for slug in everywhere if self.model.approvals}
 
 
+@pytest.mark.long("sweeps")
 def test_random_lifecycles_keep_all_invariants(
     catalog: landscape.Catalog, ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person, mallory: Person
 ) -> None:

@@ -39,6 +39,7 @@ def second(approved: Integration, ann: Person, sign: Signs) -> Integration:
     return Integration.objects.select_related("current", "in_force").get(pk=approved.pk)
 
 
+@pytest.mark.slow
 def test_restoring_starts_a_draft_with_the_old_content(second: Integration, ann: Person) -> None:
     old = get_version(second, "1.0")
     draft = revisions.restore(second, old, by=ann)
@@ -81,6 +82,7 @@ def test_version_in_force_cannot_be_restored(second: Integration, ann: Person) -
     assert Revision.objects.filter(integration=second).count() == 2
 
 
+@pytest.mark.slow
 def test_withdrawn_and_edited_version_can_be_restored(review: Review, ann: Person) -> None:
     integration = review.integration
     reviews.withdraw(review, by=ann, reason="Too early")
@@ -90,6 +92,7 @@ def test_withdrawn_and_edited_version_can_be_restored(review: Review, ann: Perso
     assert (restored.version, restored.content_hash) == ("0.2", review.content_hash)
 
 
+@pytest.mark.slow
 def test_restoring_is_refused_in_review_and_after_retirement(second: Integration, ann: Person) -> None:
     draft = create_draft(second, by=ann)
     draft = revisions.save(draft, landscape.build_document(), by=ann, if_match=draft.etag)

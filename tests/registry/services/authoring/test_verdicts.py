@@ -21,6 +21,8 @@ from tests import landscape, states
 from tests.api.conftest import client_for as client_for
 from tests.console import browsing
 
+pytestmark = pytest.mark.slow
+
 PAGES = "/integrations/orders-to-payments"
 MONEY: dict[str, Any] = {"type": "object", "required": ["cents"], "properties": {"cents": {"type": "integer"}}}
 API: dict[str, Any] = {

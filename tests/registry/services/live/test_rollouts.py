@@ -33,6 +33,7 @@ def watch_rollout(rollout: Rollout, *, is_due: bool = False) -> str:
     return rollout.state
 
 
+@pytest.mark.slow
 def test_a_healthy_version_reaches_some_instances_and_then_all(fleet: Fleet) -> None:
     before = fleet.read_served_settings()
     rollout = fleet.start(percent=50)
@@ -49,6 +50,7 @@ def test_a_healthy_version_reaches_some_instances_and_then_all(fleet: Fleet) -> 
     assert (first.kind, first.actor, last.kind, last.actor) == ("rollout.started", fleet.by, "release.published", None)
 
 
+@pytest.mark.slow
 def test_each_kind_of_trouble_rolls_the_rollout_back(fleet: Fleet, oncall: Person) -> None:
     troubles: list[tuple[str, Any]] = [
         ("30 of 100", lambda: fleet.call(failures=30)),
@@ -134,6 +136,7 @@ def test_clients_of_other_protocols_only_see_the_previous_version(fleet: Fleet, 
     assert [value for name, value in properties.items() if name.endswith(".revision")] == ["1.0"]
 
 
+@pytest.mark.slow
 def test_rollouts_are_managed_through_the_api(
     fleet: Fleet, oncall: Person, ann: Person, django_assert_num_queries: Any
 ) -> None:
@@ -171,6 +174,7 @@ def test_rollouts_are_managed_through_the_api(
         assert post(approver, f"/{key}/complete", {}).json()["state"] == "completed"
 
 
+@pytest.mark.slow
 def test_rollouts_are_managed_in_the_console(fleet: Fleet, mallory: Person, django_assert_num_queries: Any) -> None:
     approver, release = browse(fleet.by), f"{reverse('release', args=[SLUG])}?environment=production"
     form = {"when": "gradually", "percent": "10", "minutes": "5", "tolerance_percent": "0"}

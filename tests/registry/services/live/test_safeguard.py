@@ -75,6 +75,7 @@ def report(
     alerts.receive([alert], by=by)
 
 
+@pytest.mark.slow
 @WITH_ROLL_BACK
 def test_a_critical_alert_rolls_back_once(second: Integration, oncall: Person, zoe: Person) -> None:
     report(oncall)
@@ -106,6 +107,7 @@ def test_first_version_is_not_rolled_back(approved: Integration, oncall: Person)
     assert get_served_version() == "1.0"
 
 
+@pytest.mark.slow
 def test_without_agreement_the_page_offers_to_roll_back(
     second: Integration, oncall: Person, zoe: Person, mallory: Person
 ) -> None:
@@ -186,6 +188,7 @@ def test_the_timeline_names_no_person_for_an_automatic_roll_back(second: Integra
     assert re.search(r'"By">\s*the registry\s*<', browse(oncall).get("/environments/production/").text)
 
 
+@pytest.mark.slow
 @WITH_ROLL_BACK
 def test_an_alert_does_not_bring_back_a_version_that_someone_replaced(
     approved: Integration, ann: Person, zoe: Person, oncall: Person, sign: landscape.Signs

@@ -42,6 +42,7 @@ def get_served_version(environment: Environment) -> str:
     return newest.revision.version if newest else ""
 
 
+@pytest.mark.slow
 def test_an_approval_releases_only_where_approval_is_enough(second: Revision, place: dict[str, Environment]) -> None:
     assert {slug: get_served_version(environment) for slug, environment in place.items()} == {
         "local": "1.1",
@@ -52,6 +53,7 @@ def test_an_approval_releases_only_where_approval_is_enough(second: Revision, pl
     assert approval.details["releases"] == {"local": 2, "staging": 2}
 
 
+@pytest.mark.slow
 def test_promotion_serves_the_previous_environments_version(
     second: Revision, place: dict[str, Environment], zoe: Person, ann: Person, approved: Integration
 ) -> None:
@@ -67,6 +69,7 @@ def test_promotion_serves_the_previous_environments_version(
         releases.promote(approved, place["staging"], by=zoe)
 
 
+@pytest.mark.slow
 def test_publishing_cannot_bypass_the_promotion_policy(
     approved: Integration, place: dict[str, Environment], ann: Person, ada: Person, zoe: Person, sign: Any
 ) -> None:
@@ -88,6 +91,7 @@ def test_environments_cannot_promote_in_a_circle(place: dict[str, Environment], 
         Environment.objects.filter(slug="staging").update(release_policy="promote")
 
 
+@pytest.mark.slow
 def test_rolling_back_is_a_new_release_with_a_reason(
     second: Revision, place: dict[str, Environment], zoe: Person
 ) -> None:
@@ -107,6 +111,7 @@ def test_rolling_back_is_a_new_release_with_a_reason(
         releases.roll_back(first, by=zoe, reason="Again")
 
 
+@pytest.mark.slow
 def test_scheduled_release_is_made_when_due(second: Revision, place: dict[str, Environment], zoe: Person) -> None:
     due_at = timezone.now() + SOON
     scheduled = schedules.schedule(second, place["production"], due_at=due_at, by=zoe, reason="After the sale")
@@ -127,6 +132,7 @@ def test_scheduled_release_is_made_when_due(second: Revision, place: dict[str, E
     assert (event.actor, event.details["scheduled_by"]) == (None, "zoe")
 
 
+@pytest.mark.slow
 def test_scheduled_release_can_be_cancelled(
     second: Revision, place: dict[str, Environment], zoe: Person, ann: Person
 ) -> None:
@@ -143,6 +149,7 @@ def test_scheduled_release_can_be_cancelled(
     schedules.schedule(second, place["production"], due_at=due_at, by=zoe)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("offset", [timedelta(0), -SOON, timedelta(days=93)])
 def test_past_or_distant_due_time_is_refused(
     second: Revision, place: dict[str, Environment], zoe: Person, offset: timedelta
@@ -151,6 +158,7 @@ def test_past_or_distant_due_time_is_refused(
         schedules.schedule(second, place["production"], due_at=timezone.now() + offset, by=zoe)
 
 
+@pytest.mark.slow
 def test_scheduled_release_never_replaces_a_newer_version(
     approved: Integration, second: Revision, place: dict[str, Environment], ann: Person, zoe: Person, sign: Any
 ) -> None:
@@ -168,6 +176,7 @@ def test_scheduled_release_never_replaces_a_newer_version(
     assert get_served_version(place["production"]) == "1.2"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("meanwhile", ["retired", "no longer an approver"])
 def test_scheduled_release_is_refused_if_no_longer_valid_when_due(
     approved: Integration, second: Revision, place: dict[str, Environment], ann: Person, zoe: Person, meanwhile: str

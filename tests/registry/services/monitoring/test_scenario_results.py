@@ -96,6 +96,7 @@ def test_only_commenters_and_party_systems_can_report(
         report(draft, Reported(PAID, "passed"), by=party)
 
 
+@pytest.mark.slow
 def test_results_survive_the_approval_and_stay_with_their_version(approved: Integration, ann: Person) -> None:
     assert approved.in_force
     report(approved.in_force, Reported(PAID, "passed"), by=ann)
@@ -105,6 +106,7 @@ def test_results_survive_the_approval_and_stay_with_their_version(approved: Inte
     assert (get_outcomes(draft), get_outcomes(approved.in_force)) == ({PAID: "failed"}, {PAID: "passed"})
 
 
+@pytest.mark.slow
 def test_result_for_a_reviewed_text_counts_after_approval(
     review: Review, draft: Revision, ann: Person, sign: landscape.Signs
 ) -> None:

@@ -103,6 +103,7 @@ def get_release_check_state(integration: Integration) -> str:
     return next(release_check.state for release_check in checks if release_check.name == "synthetic_checks")
 
 
+@pytest.mark.slow
 def test_an_outage_lasts_from_the_first_failure_to_the_next_success(
     check: SyntheticCheck, approved: Integration, provider: Provider
 ) -> None:
@@ -243,6 +244,7 @@ def test_an_amqp_contract_is_checked_at_the_broker_of_its_environment(
     assert summary and summary.request and summary.request.url == "broker:main"
 
 
+@pytest.mark.slow
 def test_failed_checks_raise_an_alert_for_integrations_without_calls_too() -> None:
     record = DesignRecord.model_validate({"overview": {"type": "asynchronous"}})
     planned = list_alerts(Subject("orders", "Orders", "1.0", record, (), ""))

@@ -81,6 +81,7 @@ def make_due(delivery: Delivery) -> None:
     Delivery.objects.filter(pk=delivery.pk).update(next_attempt_at=timezone.now() - timedelta(seconds=1))
 
 
+@pytest.mark.slow
 def test_event_is_delivered_as_a_signed_cloud_event(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, sign: Callable[..., None]
 ) -> None:
@@ -111,10 +112,12 @@ def test_event_is_delivered_as_a_signed_cloud_event(
     assert abs(int(headers["webhook-timestamp"]) - timezone.now().timestamp()) < 60
 
 
+@pytest.mark.slow
 def test_unsubscribed_events_are_not_sent(hook: tuple[Webhook, str], integration: Integration) -> None:
     assert not Delivery.objects.exists()
 
 
+@pytest.mark.slow
 def test_rolled_back_event_is_not_sent(hook: tuple[Webhook, str], review: Review, cora: Person) -> None:
     before = Delivery.objects.count()
     with pytest.raises(NotAllowed):
@@ -122,6 +125,7 @@ def test_rolled_back_event_is_not_sent(hook: tuple[Webhook, str], review: Review
     assert Delivery.objects.count() == before
 
 
+@pytest.mark.slow
 def test_failed_delivery_is_retried_and_attempts_are_recorded(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review
 ) -> None:
@@ -140,6 +144,7 @@ def test_failed_delivery_is_retried_and_attempts_are_recorded(
     assert [headers["webhook-id"] for headers, _ in receiver.got] == [delivery.event_id] * 2
 
 
+@pytest.mark.slow
 def test_delivery_is_given_up_and_can_be_resent_manually(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, ada: Person, ann: Person
 ) -> None:
@@ -159,6 +164,7 @@ def test_delivery_is_given_up_and_can_be_resent_manually(
     assert Event.objects.filter(kind="webhook.redelivered").count() == 1
 
 
+@pytest.mark.slow
 def test_an_address_that_fails_does_not_hold_up_the_others(
     hook: tuple[Webhook, str], receiver: Receiver, ada: Person, review: Review, ann: Person, settings: Any
 ) -> None:
@@ -171,6 +177,7 @@ def test_an_address_that_fails_does_not_hold_up_the_others(
     assert len(receiver.got) == 2
 
 
+@pytest.mark.slow
 def test_internal_address_is_never_contacted(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, settings: Any
 ) -> None:
@@ -182,6 +189,7 @@ def test_internal_address_is_never_contacted(
     assert receiver.got == []
 
 
+@pytest.mark.slow
 def test_secret_is_returned_once_and_stored_sealed(hook: tuple[Webhook, str], ada: Person) -> None:
     webhook, secret = hook
     assert secret.startswith("whsec_")
@@ -195,6 +203,7 @@ def test_secret_is_returned_once_and_stored_sealed(hook: tuple[Webhook, str], ad
     assert secret not in "".join(Event.objects.values_list("data", flat=True))
 
 
+@pytest.mark.slow
 def test_invalid_webhook_is_refused_by_field(receiver: Receiver, ada: Person, ann: Person) -> None:
     with pytest.raises(Invalid) as raised:
         webhooks.save(name=" ", url="http://hooks.example.com/", kinds=["nonsense"], by=ada)
@@ -203,6 +212,7 @@ def test_invalid_webhook_is_refused_by_field(receiver: Receiver, ada: Person, an
         webhooks.save(name="Mine", url=receiver.url, kinds=["review.signed"], by=ann)
 
 
+@pytest.mark.slow
 def test_old_deliveries_are_pruned_unless_pending(hook: tuple[Webhook, str], review: Review) -> None:
     old = timezone.now() - timedelta(days=31)
     Delivery.objects.update(created_at=old)
@@ -211,6 +221,7 @@ def test_old_deliveries_are_pruned_unless_pending(hook: tuple[Webhook, str], rev
     assert deliveries.prune() == 1
 
 
+@pytest.mark.slow
 def test_status_410_deactivates_the_webhook(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, ada: Person
 ) -> None:
@@ -222,6 +233,7 @@ def test_status_410_deactivates_the_webhook(
     assert Notice.objects.get(kind="webhook.gone").person == ada
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("retry_after", "minimum", "maximum"),
     [("1800", 1_800, 1_800), ("Wed, 21 Oct 2099 07:28:00 GMT", 86_400, 86_400), ("soon", 10, 11), ("", 10, 11)],
@@ -237,6 +249,7 @@ def test_retry_after_delays_the_next_attempt(
     assert before + timedelta(seconds=minimum) <= next_at <= after + timedelta(seconds=maximum)
 
 
+@pytest.mark.slow
 def test_both_secrets_sign_during_rotation(
     hook: tuple[Webhook, str], receiver: Receiver, review: Review, ada: Person, ann: Person
 ) -> None:
@@ -266,6 +279,7 @@ def chats(receiver, ada, catalog, settings):
     return [webhooks.save(**same, format=name, team=catalog.teams[team])[0] for name, team in targets]
 
 
+@pytest.mark.slow
 def test_the_chats_of_a_party_get_a_link_to_the_review(chats, receiver, review):
     assert (deliveries.deliver(), receiver.path) == (2, "/hook?sig=s3cret")
     slack, teams = (json.loads(body) for _, body in receiver.got)
@@ -276,6 +290,7 @@ def test_the_chats_of_a_party_get_a_link_to_the_review(chats, receiver, review):
     assert receiver.got[0][0]["content-type"].startswith("application/json")
 
 
+@pytest.mark.slow
 def test_the_url_of_a_chat_is_never_shown_and_survives_an_edit(chats, client, ada):
     client.force_login(ada)
     chat, page = chats[0], reverse("webhook-edit", args=[chats[0].pk])

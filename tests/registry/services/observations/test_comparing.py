@@ -47,6 +47,7 @@ def production(catalog):
     return catalog.environments["production"]
 
 
+@pytest.mark.slow
 def test_calls_that_fit_the_design_are_in_no_list():
     observe(
         Calls(server="payments.example.com", per_minute=60), Calls(server="payment-service.shop.svc", per_minute=60)
@@ -54,6 +55,7 @@ def test_calls_that_fit_the_design_are_in_no_list():
     assert not Observation.objects.current().exists()
 
 
+@pytest.mark.slow
 def test_differences_show_both_values_and_are_announced_once(cora):
     for _ in range(2):
         observe(Calls(per_minute=500, failure_share=0.02, shares=SLOW))
@@ -74,6 +76,7 @@ def test_differences_show_both_values_and_are_announced_once(cora):
     assert "Load above the expected (payments-api). Designed: 120 a minute. Observed: 500 a minute." in notice.text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("calls", "reason"),
     [
@@ -93,6 +96,7 @@ def test_a_limit_for_each_instance_is_compared_with_the_busiest_one():
     assert list_entries("different", "kind") == ["load"]
 
 
+@pytest.mark.slow
 def test_slow_calls_may_belong_to_an_operation_with_its_own_timeouts(approved, ann, sign):
     patient = {"retry": {"attempt_timeout_ms": 9_000, "max_retries": 0}, "timeouts": {"read_ms": 9_000}}
     approve_next(
@@ -103,6 +107,7 @@ def test_slow_calls_may_belong_to_an_operation_with_its_own_timeouts(approved, a
     assert "an operation with a longer timeout" in list_entries("not_observed", "observed")[0]
 
 
+@pytest.mark.slow
 def test_contracts_between_the_same_systems_are_not_compared(ann, sign):
     twin = integrations.create(name="Twin", slug="twin", document=landscape.build_document(), by=ann)
     states.approve(states.submit(twin.revisions.get(), by=ann), sign)
@@ -111,6 +116,7 @@ def test_contracts_between_the_same_systems_are_not_compared(ann, sign):
     assert [reason[:17] for reason in list_entries("not_observed", "observed")] == ["Several contracts"] * 2
 
 
+@pytest.mark.slow
 def test_a_contract_through_a_broker_does_not_explain_direct_calls(ann):
     contract = {"name": "queue", "protocol": "amqp", "consumer": "payment-service", "provider": "order-service"}
     integrations.create(name="Queue", slug="queue", document={"contracts": [contract]}, by=ann)
@@ -121,6 +127,7 @@ def test_a_contract_through_a_broker_does_not_explain_direct_calls(ann):
     )
 
 
+@pytest.mark.slow
 def test_a_contract_is_silent_after_the_set_time_and_until_its_next_call():
     observe(Calls(), minutes_ago=(100,))
     observe(Calls(per_minute=0), minutes_ago=(50,))
@@ -131,6 +138,7 @@ def test_a_contract_is_silent_after_the_set_time_and_until_its_next_call():
     assert list_entries("silent", "title") == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("pairs", "times", "reason"),
     [
@@ -172,6 +180,7 @@ def test_aliases_and_ignored_calls_last_until_they_are_undone(catalog, ann):
     assert list_entries("undesigned", "provider") == ["logs"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "calls", [Calls(per_minute=0.2), Calls(per_minute=90_000, shares=SLOW), Calls(shares={"0.005": 1, "+Inf": 1})]
 )
@@ -186,6 +195,7 @@ def test_proposed_settings_break_no_rule_about_a_policy(calls, ann):
     assert System.objects.filter(name="api.bank.example").exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("minutes_ago", "expected"), [((2, 1, 0), None), (range(20, -1, -5), 300)])
 def test_a_draft_states_no_load_from_the_first_minutes(approved, ann, minutes_ago, expected):
     observe(Calls("payment-service", "bank", 300), minutes_ago=minutes_ago)
@@ -219,6 +229,7 @@ def test_rules_warn_about_the_measured_load_after_an_hour(approved, per_minute, 
     assert list_severities() == ["warning"]
 
 
+@pytest.mark.slow
 def test_charts_budget_and_release_check_follow_the_telemetry(approved, production):
     observe(Calls(failure_share=0.003), minutes_ago=range(14, 3, -1))
     observe(Calls(failure_share=0.5), minutes_ago=(3, 2, 1, 0))
@@ -234,6 +245,7 @@ def test_charts_budget_and_release_check_follow_the_telemetry(approved, producti
     assert checks["observed_errors"].text.startswith("OpenTelemetry HTTP client: ")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("failed", "state"), [(0, "passed"), (50, "failed")])
 def test_release_check_uses_the_calls_of_an_sdk_that_replaces_telemetry(approved, production, failed, state):
     observe(Calls(), minutes_ago=(9, 8, 7))
@@ -246,6 +258,7 @@ def test_release_check_uses_the_calls_of_an_sdk_that_replaces_telemetry(approved
     assert checks["observed_errors"].text == f"SDK reports: {failed} of 100 calls in Production failed lately."
 
 
+@pytest.mark.slow
 def test_a_release_has_the_calls_before_and_after(approved, production):
     release = Release.objects.get(environment=production)
     release.released_at = timezone.now() - timedelta(minutes=4.5)
@@ -258,6 +271,7 @@ def test_a_release_has_the_calls_before_and_after(approved, production):
     assert after and after.latency_bounds == {"p50_ms": 100, "p99_ms": 250}, "no value within a bucket"
 
 
+@pytest.mark.programs
 def test_rules_read_the_server_of_one_environment_and_pass_their_own_tests(tmp_path):
     observe(Calls())
     observe(Calls(), environment="staging")
@@ -269,6 +283,7 @@ def test_rules_read_the_server_of_one_environment_and_pass_their_own_tests(tmp_p
     tools.assert_tools_accept(tmp_path)
 
 
+@pytest.mark.slow
 def test_a_rollout_is_judged_by_the_calls_of_pods_that_count_none_themselves(
     approved, production, catalog, ann, zoe, sign
 ):

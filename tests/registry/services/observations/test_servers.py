@@ -25,6 +25,7 @@ def answer_slowly(_):
     return 200, json.dumps(EMPTY).encode()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("answer", "state", "message"),
     [

@@ -15,6 +15,8 @@ from registry.services.observations import name_rules
 from registry.telemetry.summary import Summary
 from tests import telemetry
 
+pytestmark = pytest.mark.programs
+
 NOW_S = int(time.time()) - 60
 NOW = datetime.fromtimestamp(NOW_S, UTC)
 ODD_NAME = '<b>"x"} or up{a=~".*\\$1'

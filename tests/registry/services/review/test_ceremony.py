@@ -112,6 +112,7 @@ def test_an_edit_during_the_review_loses_the_rule_for_wording(approved, new_rule
     assert revised.requirement["minimums"] == ALL_FIVE
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("criticality", ["low", "medium", "high", "critical"])
 def test_the_rest_template_is_approved_alone_without_a_justification(draft, alone, ann, criticality):
     draft = save(draft, build_rest_record(criticality), ann)

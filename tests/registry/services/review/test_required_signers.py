@@ -13,6 +13,8 @@ from registry.services.review import approvals, reviews, submitting
 from registry.support.errors import NotAllowed
 from tests import landscape, letters
 
+pytestmark = pytest.mark.slow
+
 ALL_FIVE: dict[str, int] = dict.fromkeys(FIVE_ROLES, 1)
 CONSUMER, PROVIDER = landscape.DOCUMENT["parties"]
 TREASURY = {"role": "provider", "system": "ledger", "team": "treasury", "contact": "treasury@example.com"}

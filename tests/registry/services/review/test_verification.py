@@ -248,6 +248,7 @@ FORGERIES: dict[str, tuple[str, Callable[[Path], object]]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("expected", "forge"), FORGERIES.values(), ids=FORGERIES)
 def test_altered_bundle_fails_its_check_even_with_new_checksums(
     signed: Review, tmp_path: Path, expected: str, forge: Callable[[Path], object]
