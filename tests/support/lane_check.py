@@ -47,7 +47,10 @@ class LaneCollector:
 
     def pytest_collection_finish(self, session: pytest.Session) -> None:
         for test in session.items:
-            self.tests[lanes.find_lane(test)].append(test.nodeid)
+            lane = lanes.find_lane(test)
+            if lane and not lanes.may_have_tests(session.config.rootpath, test.path, lane):
+                lane = None
+            self.tests[lane].append(test.nodeid)
 
 
 def list_test_ids(tests: TestsByLane) -> list[str]:
@@ -66,7 +69,7 @@ def list_files_with_tests(project: Path) -> Iterator[str]:
 
 def find_tests_without_lane(tests: TestsByLane, project: Path) -> Iterator[str]:
     for test_id in tests[None]:
-        yield f"{test_id} is in no lane: its mark `long` needs one of {', '.join(lanes.LONG_GROUPS)}."
+        yield f"{test_id} is in no lane: its mark `long` has to spell out one of {', '.join(lanes.LONG_GROUPS)}."
     collected_files = {test_id.partition("::")[0] for test_id in list_test_ids(tests)}
     for name in sorted(set(list_files_with_tests(project)) - collected_files):
         yield f"{name} is in no lane: pytest doesn't collect its tests."

@@ -13,6 +13,7 @@ A pattern is the beginning of a test's ID, and `*` stands for any text.
 import re
 from collections.abc import Iterable
 from functools import cache
+from pathlib import Path
 
 import pytest
 
@@ -122,6 +123,18 @@ def find_lane_by_pattern(test_id: str) -> str | None:
         if compile_patterns(*patterns).match(test_id):
             return lane
     return None
+
+
+@cache
+def may_have_tests(project: Path, file: Path, lane: str) -> bool:
+    """Return whether a file may have tests of this lane, without importing it."""
+    name = file.relative_to(project).as_posix()
+    if lane == QUICK:
+        return find_lane_by_pattern(name) is None
+    if lane in LONG_GROUPS:
+        file_patterns = [pattern.partition("::")[0] for pattern in LONG_GROUPS[lane]]
+        return bool(compile_patterns(*file_patterns).match(name)) or f'long("{lane}")' in file.read_text("utf-8")
+    return True
 
 
 def has_match(pattern: str, test_ids: Iterable[str]) -> bool:

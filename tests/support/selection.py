@@ -28,13 +28,12 @@ def pytest_make_parametrize_id(val, argname):
 
 
 def pytest_ignore_collect(collection_path, config):
-    """Save the quick lane the import of files and folders that belong to other lanes as a whole."""
-    if get_selected_lane(config) != lanes.QUICK or not collection_path.is_relative_to(config.rootpath):
+    """Don't import the test files of other lanes, which would cost each worker up to 15 seconds."""
+    if not collection_path.match("test_*.py") or not collection_path.is_relative_to(config.rootpath):
         return None
-    path = collection_path.relative_to(config.rootpath).as_posix()
-    if lanes.find_lane_by_pattern(f"{path}/"):
-        return True
-    return None
+    if lanes.may_have_tests(config.rootpath, collection_path, get_selected_lane(config)):
+        return None
+    return True
 
 
 @pytest.hookimpl(trylast=True)  # after Hypothesis has added its marks
