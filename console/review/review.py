@@ -12,6 +12,7 @@ from console import discussion, subject
 from console.comparison import Comparison
 from console.current_user import get_user
 from console.requests import PageRequest
+from console.review.earlier_rounds import choose_earlier_round
 from console.review.submit import build_diff_context
 from registry.access import permissions, scoping
 from registry.access.permissions import RoleOffer
@@ -28,10 +29,11 @@ from registry.models import (
     Visit,
     to_version,
 )
+from registry.services import coverage
 from registry.services.authoring import across, consumers, verdicts
 from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.observations.estimates import load_estimates
-from registry.services.review import coverage, reviews, viewed
+from registry.services.review import reviews, viewed
 from registry.services.signers import Signers, get_signed_ids, list_signers
 from registry.support.errors import DomainError, Invalid, NotAllowed
 
@@ -150,11 +152,12 @@ def _render_review_page(
     base = selected_round.revision.based_on
     is_newest = selected_round.pk == rounds[0].pk
     visit = Visit.objects.filter(person=by, revision=selected_round.revision_id).select_related("review").first()
-    is_since_visit = visit is not None and request.GET.get("since") == "seen"
-    comparison_base = visit.review if visit and is_since_visit else base
+    earlier = choose_earlier_round(selected_round, rounds, request.GET.get("since", ""), visit, by=by)
     verdict = judge_review(selected_round)
-    own_verdict = None if is_since_visit else verdict
-    difference = build_diff_context(integration, comparison_base, selected_round.version, record, own_verdict)
+    if earlier and earlier.is_compared:
+        difference = build_diff_context(integration, earlier.review, selected_round.version, record, None)
+    else:
+        difference = build_diff_context(integration, base, selected_round.version, record, verdict)
     discussion_context = _build_discussion_context(
         request, selected_round, record, difference["comparison"], visit, thread=thread, comment_problem=comment_problem
     )
@@ -169,8 +172,7 @@ def _render_review_page(
         "may_comment": is_newest and selected_round.revision.state in _OPEN_STATES and permissions.may_comment(by),
         "viewed": viewed.get_sections(selected_round, by=by),
         "seen": visit,
-        "text_changed": visit is not None and visit.review.content_hash != selected_round.content_hash,
-        "since_seen": is_since_visit,
+        "earlier": earlier,
         "act": request.POST.get("act", ""),
         "words": request.POST.get("words", ""),
         "notice": notice,

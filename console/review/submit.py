@@ -30,10 +30,10 @@ from registry.models import (
     Revision,
     Role,
 )
-from registry.services import requirements
+from registry.services import coverage, requirements
 from registry.services.authoring import across, consumers, readiness, revisions, verdicts
 from registry.services.live.forecasts import forecast_approval
-from registry.services.review import coverage, reviews, submitting
+from registry.services.review import reviews, submitting
 from registry.services.signers import list_signers
 from registry.support.errors import DomainError, Invalid, Stale
 

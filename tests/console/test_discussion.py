@@ -152,7 +152,7 @@ def test_review_can_show_only_changes_since_the_last_visit(by_cora: Client, revi
     start_next_round(review, ann)
     threads.open_thread(review.revision, path="sla", text="See?", by=ann)
     alone = get_html(by_cora.get(f"{REVIEW_URL}?since=seen"))
-    assert "Showing changes since your last visit" in alone
+    assert "Showing only the changes since round 1, which you opened" in " ".join(alone.split())
     assert "since 0.1" in " ".join(alone.split())
     assert Visit.objects.get().review.round == 2
 

@@ -134,6 +134,8 @@ class Visit(models.Model):
     person = models.ForeignKey(Person, on_delete=models.CASCADE, related_name="+")
     revision = models.ForeignKey(Revision, on_delete=models.CASCADE, related_name="+")
     review = models.ForeignKey(Review, on_delete=models.CASCADE, related_name="+")
+    earlier_round = models.PositiveIntegerField(null=True)
+    """The round that the user saw before `review`."""
     at = models.DateTimeField()
 
     objects = VisitQuerySet.as_manager()

@@ -413,9 +413,15 @@ def _return_to_draft(integration: Integration, revision: Revision, review: Revie
 
 def note_visit(review: Review, *, by: Person) -> None:
     """Record which text the user saw last, to highlight later changes."""
-    Visit.objects.update_or_create(
-        person=by, revision_id=review.revision_id, defaults={"review": review, "at": timezone.now()}
+    now = timezone.now()
+    visit, is_first = Visit.objects.select_related("review").get_or_create(
+        person=by, revision_id=review.revision_id, defaults={"review": review, "at": now}
     )
+    if is_first:
+        return
+    if visit.review.round < review.round:
+        visit.earlier_round = visit.review.round
+    Visit.objects.filter(pk=visit.pk).update(review=review, earlier_round=visit.earlier_round, at=now)
 
 
 def _require_open(review: Review) -> None:

@@ -7,9 +7,10 @@ from django.db import IntegrityError, transaction
 
 from registry.design.record.findings import Severity
 from registry.models import Event, Integration, Membership, Notice, Release, Review, Role, SignOff, System
+from registry.services import coverage
 from registry.services.authoring import labels, revisions
 from registry.services.catalog import entries
-from registry.services.review import approvals, coverage, reviews, verification
+from registry.services.review import approvals, reviews, verification
 from registry.services.set_up import organisation
 from registry.services.signers import list_signers
 from registry.support.errors import Conflict, Invalid, NotAllowed

@@ -1,0 +1,61 @@
+"""Chooses the earlier round that a review is compared with. Opening the review never changes that choice."""
+
+from dataclasses import dataclass
+
+from registry.models import Description, Person, Review, Visit
+
+OWN_ROUND = "seen"
+"""In place of a round's number: the round that the user knows."""
+
+
+@dataclass(frozen=True, slots=True)
+class EarlierRound:
+    review: Review
+    own_action: str
+    """What the user did with it: signed, returned, opened, or nothing."""
+    is_requested: bool
+    has_other_text: bool
+    changed_descriptions: list[str]
+
+    @property
+    def is_compared(self) -> bool:
+        """An empty comparison would leave nothing to read beside the form for signing."""
+        return self.is_requested and self.has_other_text
+
+
+def choose_earlier_round(
+    review: Review, rounds: list[Review], since: str, visit: Visit | None, *, by: Person
+) -> EarlierRound | None:
+    """Return the round with the number `since`, or else the last that the user answered, or else opened."""
+    earlier_rounds = {
+        str(other.round): other
+        for other in rounds
+        if other.revision_id == review.revision_id and other.round < review.round
+    }
+    own_actions = _list_own_actions(list(earlier_rounds.values()), visit, by)
+    earlier = earlier_rounds.get(since) or next(iter(own_actions), None)
+    if earlier is None:
+        return None
+    descriptions = Description.objects.filter(
+        revision=review.revision_id, saved_at__gt=earlier.submitted_at, saved_at__lte=review.submitted_at
+    )
+    return EarlierRound(
+        earlier,
+        own_actions.get(earlier, ""),
+        is_requested=since == OWN_ROUND or since in earlier_rounds,
+        has_other_text=earlier.document != review.document,
+        changed_descriptions=sorted(descriptions.values_list("name", flat=True)),
+    )
+
+
+def _list_own_actions(rounds: list[Review], visit: Visit | None, by: Person) -> dict[Review, str]:
+    """Return what the user did with these rounds, in their order, but answers before visits."""
+    answers, visits = {}, {}
+    for review in rounds:
+        if review.state == Review.State.CHANGES_REQUESTED and review.ended_by_id == by.pk:
+            answers[review] = "returned"
+        elif any(sign_off.person_id == by.pk for sign_off in review.sign_offs.all()):
+            answers[review] = "signed"
+        elif visit and review.round in (visit.review.round, visit.earlier_round):
+            visits[review] = "opened"
+    return answers | visits

@@ -1,0 +1,90 @@
+"""A later round shows what changed since a reviewer's answer, whatever they have looked at."""
+
+import html
+import re
+
+import pytest
+
+from registry.formats.importers import Folder
+from registry.models import Revision
+from registry.services.authoring import description_updates, revisions
+from registry.services.review import reviews, submitting
+from tests.console.browsing import browse, markup, text
+
+REVIEW = "/integrations/orders-to-payments/review/"
+
+
+def submit_again(review, by, **overview):
+    review.refresh_from_db()
+    if review.is_open:
+        reviews.withdraw(review, by=by, reason="Not ready")
+    draft = Revision.objects.get(pk=review.revision_id)
+    draft = revisions.save_section(draft, "overview", draft.document["overview"] | overview, by=by, if_match=draft.etag)
+    reasons = {finding.key: "As agreed." for finding in revisions.list_findings(draft)}
+    return submitting.submit(draft, by=by, if_match=draft.etag, change_note="Again", justifications=reasons)
+
+
+def find_changes_url(page):
+    [query] = re.findall(r'href="([^"]*)"> ?Show only changes', markup(page))
+    return REVIEW + html.unescape(query)
+
+
+def list_new_values(page):
+    return {change.after for change in page.context["comparison"].changes}
+
+
+@pytest.mark.parametrize("answer", ["signed", "returned", "opened"])
+def test_looking_never_changes_the_comparison(review, ann, cora, sign, answer):
+    browser = browse(cora)
+    if answer == "signed":
+        sign(review, "consumer_lead")
+    elif answer == "returned":
+        reviews.request_changes(review, by=cora, comment="Say why.")
+    else:
+        browser.get(REVIEW)
+    submit_again(review, ann, purpose="Pay the drivers.")
+    changes_url = find_changes_url(browser.get(REVIEW))
+    for other_url in (REVIEW, f"{REVIEW}?round=1", f"{REVIEW}sign/consumer_lead/"):
+        browser.get(other_url)
+        for url in (changes_url, f"{REVIEW}?since=seen"):
+            page = browser.get(url)
+            assert list_new_values(page) == {"Pay the drivers."}
+            assert f"since round 1, which you {answer}" in text(page)
+    assert find_changes_url(browser.get(REVIEW)) == changes_url
+    assert list_new_values(browse(ann).get(changes_url)) == {"Pay the drivers."}
+
+
+def test_a_round_that_was_only_opened_does_not_replace_the_signed_one(review, ann, cora, sign):
+    sign(review, "consumer_lead")
+    second = submit_again(review, ann, purpose="Pay the drivers.")
+    browser = browse(cora)
+    browser.get(REVIEW)
+    submit_again(second, ann, project="Payouts")
+    assert list_new_values(browser.get(f"{REVIEW}?since=seen")) == {"Pay the drivers.", "Payouts"}
+
+
+@pytest.mark.parametrize("since", ["seen", "2", "3", "-1", "x", "\x00"])
+def test_without_such_an_earlier_round_everything_is_shown(review, ann, cora, since):
+    submit_again(review, ann, purpose="Pay the drivers.")
+    browser = browse(cora)
+    browser.get(REVIEW)
+    assert '<h2 id="changes">First version</h2>' in markup(browser.get(REVIEW, {"since": since}))
+
+
+def test_a_changed_api_description_is_named_although_the_record_is_the_same(review, ann, cora):
+    def import_description(version):
+        content = f"openapi: 3.0.3\ninfo: {{title: Payments, version: '{version}'}}\npaths: {{/ping: {{get: {{}}}}}}"
+        integration = Revision.objects.get().integration
+        selection = description_updates.Selection("payments-api")
+        incoming = description_updates.read(integration, Folder({"api.yaml": content.encode()}), selection)
+        description_updates.apply(integration, incoming, by=ann)
+
+    reviews.withdraw(review, by=ann, reason="No description")
+    import_description(1)
+    second = submit_again(review, ann)
+    reviews.request_changes(second, by=cora, comment="That is the old one.")
+    import_description(2)
+    submit_again(second, ann)
+    page = text(browse(cora).get(f"{REVIEW}?since=seen"))
+    assert "No differences" not in page
+    assert "The API description of payments-api has changed since that round." in page
