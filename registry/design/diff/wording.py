@@ -3,6 +3,7 @@
 import re
 from typing import Any
 
+from ..note_markup import list_link_targets
 from ..record import DesignRecord
 from ..record.base import Part
 from ..record.consistency import Consistency
@@ -27,8 +28,8 @@ WORDING: dict[type[Part], tuple[str, ...]] = {
     Note: ("text",),
 }
 """The texts that no service, alert or verdict reads. Any other field, also a future one, is part of the design."""
-_LINK = re.compile(r"(?://|www\.|\]\(\s*|\]:\s*)\S+")
-"""An address, or the target of a link or picture in Markdown."""
+_ADDRESS = re.compile(r"(?://|www\.|\]\(\s*|\]:\s*)\S+|(?<![\w.+-])[\w.+-]++@[\w.-]*\w", re.IGNORECASE)
+"""An address that the console may show as text, but that readers copy, or that becomes a link in an export."""
 
 
 def is_wording_change(before: DesignRecord, after: DesignRecord) -> bool:
@@ -46,4 +47,8 @@ def _drop_wording(node: Any) -> Any:
     if not isinstance(node, Part):
         return node
     wording = WORDING.get(type(node), ())
-    return {name: _LINK.findall(field or "") if name in wording else _drop_wording(field) for name, field in node}
+    design = {name: _drop_wording(field) for name, field in node}
+    for name in wording:
+        text = design[name] or ""
+        design[name] = (list_link_targets(text), _ADDRESS.findall(text))
+    return design

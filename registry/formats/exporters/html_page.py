@@ -9,11 +9,12 @@ from pathlib import Path
 from markdown_it.token import Token
 
 from registry.design.attached_files import DOWNLOAD, detect_media_type
+from registry.design.note_markup import get_parser
 from registry.design.record import DesignRecord
 from registry.design.record.documents import hash_content
 
 from .markdown import Cover, write_markdown
-from .note_html import get_parser, render_note
+from .note_html import render_note
 from .saga import render_saga_svg
 from .svg_text import escape_xml
 from .topology import render_topology_svg

@@ -3,38 +3,24 @@
 import html
 import re
 from collections.abc import Callable, Mapping
-from functools import cache
 
 import nh3
-from markdown_it import MarkdownIt
 from markdown_it.token import Token
 
 from registry.design.attached_files import PICTURE_ENDINGS, to_attachment_name
+from registry.design.note_markup import ATTRIBUTES, TAGS, get_parser, parse_note
 
-TAGS = {
-    *("p", "br", "hr", "div", "span", "blockquote", "pre", "code", "kbd", "a", "img", "details", "summary"),
-    *("h1", "h2", "h3", "h4", "h5", "h6", "strong", "b", "em", "i", "u", "s", "del", "ins", "mark", "sub", "sup"),
-    *("ul", "ol", "li", "dl", "dt", "dd", "table", "caption", "thead", "tbody", "tfoot", "tr", "th", "td"),
-}
-ATTRIBUTES = {
-    "a": {"href"},
-    "img": {"src", "alt"},
-    "ol": {"start"},
-    "td": {"colspan", "rowspan"},
-    "th": {"colspan", "rowspan"},
-}
 MERMAID_CLASS = "language-mermaid"
-_TAG_START = re.compile(r"<(/?)([A-Za-z][\w:-]*)?")
 _WEB_ADDRESS = re.compile(r"https?://|mailto:", re.IGNORECASE)
 _HEADING = re.compile(r"<(/?)h([1-6])>")
 
 
 def render_note(text: str, addresses: Mapping[str, str], *, heading_level: int) -> str:
     """Return the HTML, with headings from `heading_level` on. `addresses` has the URL of each attachment by name."""
-    tokens = get_parser().parse(text)
+    tokens = parse_note(text)
     for token in tokens:
         for part in (token, *(token.children or ())):
-            _prepare(part, addresses)
+            _link_unknown_picture(part, addresses)
     safe_html = nh3.clean(
         get_parser().renderer.render(tokens, get_parser().options, {}),
         tags=TAGS,
@@ -50,23 +36,12 @@ def render_note(text: str, addresses: Mapping[str, str], *, heading_level: int) 
     return safe_html.replace("</table>", "</table></div>").replace("<pre>", '<pre class="code" tabindex="0">')
 
 
-@cache
-def get_parser() -> MarkdownIt:
-    return MarkdownIt("commonmark", {"html": True}).enable(["table", "strikethrough"])
-
-
-def _prepare(token: Token, addresses: Mapping[str, str]) -> None:
-    """Keep as text what the sanitiser would drop: placeholders such as <token>, comments, and unknown pictures."""
-    if token.type in ("html_inline", "html_block"):
-        token.content = _TAG_START.sub(_escape_unknown_tag, token.content)
-    elif token.type == "image" and not _find_picture(source := str(token.attrGet("src")), addresses):
+def _link_unknown_picture(token: Token, addresses: Mapping[str, str]) -> None:
+    """The sanitiser would drop a picture that is no attachment."""
+    if token.type == "image" and not _find_picture(source := str(token.attrGet("src")), addresses):
         name = to_attachment_name(source)
         label = html.escape(f"Picture: {token.content or name or source[:100]}")
         token.type, token.content = "html_inline", f'<a href="{html.escape(source)}">[{label}]</a>'
-
-
-def _escape_unknown_tag(match: re.Match[str]) -> str:
-    return match[0] if (match[2] or "").lower() in TAGS else html.escape(match[0])
 
 
 def _find_picture(reference: str, addresses: Mapping[str, str]) -> str | None:

@@ -1,0 +1,57 @@
+"""Parses the Markdown of notes, in one way for showing them and for comparing their links."""
+
+import html
+import re
+from functools import cache
+
+import nh3
+from markdown_it import MarkdownIt
+from markdown_it.token import Token
+
+TAGS = {
+    *("p", "br", "hr", "div", "span", "blockquote", "pre", "code", "kbd", "a", "img", "details", "summary"),
+    *("h1", "h2", "h3", "h4", "h5", "h6", "strong", "b", "em", "i", "u", "s", "del", "ins", "mark", "sub", "sup"),
+    *("ul", "ol", "li", "dl", "dt", "dd", "table", "caption", "thead", "tbody", "tfoot", "tr", "th", "td"),
+}
+ATTRIBUTES = {
+    "a": {"href"},
+    "img": {"src", "alt"},
+    "ol": {"start"},
+    "td": {"colspan", "rowspan"},
+    "th": {"colspan", "rowspan"},
+}
+_TAG_START = re.compile(r"<(/?)([A-Za-z][\w:-]*)?")
+
+
+@cache
+def get_parser() -> MarkdownIt:
+    return MarkdownIt("commonmark", {"html": True}).enable(["table", "strikethrough"])
+
+
+def parse_note(text: str) -> list[Token]:
+    """Keep as text what the sanitiser would drop: comments, and placeholders such as <token>."""
+    tokens = get_parser().parse(text)
+    for token in tokens:
+        for part in (token, *(token.children or ())):
+            if part.type in ("html_inline", "html_block"):
+                part.content = _TAG_START.sub(_escape_unknown_tag, part.content)
+    return tokens
+
+
+def list_link_targets(text: str) -> list[tuple[str, str]]:
+    """Return the tag and the target of each link and picture, whether it is written in Markdown or in HTML."""
+    if "[" not in text and "<" not in text:
+        return []
+    targets = []
+
+    def collect_target(tag: str, attribute: str, target: str) -> None:
+        if attribute in ("href", "src"):
+            targets.append((tag, target))
+
+    note_html = get_parser().renderer.render(parse_note(text), get_parser().options, {})
+    nh3.clean(note_html, tags=TAGS, attributes=ATTRIBUTES, attribute_filter=collect_target)
+    return targets
+
+
+def _escape_unknown_tag(match: re.Match[str]) -> str:
+    return match[0] if (match[2] or "").lower() in TAGS else html.escape(match[0])
