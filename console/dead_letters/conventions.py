@@ -17,7 +17,7 @@ from registry.access import permissions
 from registry.dead_letters import sources
 from registry.dead_letters.content import contents
 from registry.models import DeadLetterSource
-from registry.support.errors import Conflict, Invalid
+from registry.support.errors import Conflict, Invalid, NotAllowed
 
 
 class ConventionsForm(forms.ModelForm):  # type: ignore[type-arg]  # generic for the checker only
@@ -44,16 +44,20 @@ def edit(request: PageRequest, source: int) -> HttpResponse:
     permissions.require_source_keeper(by, letter_source.owner)
     initial = {"removed_headers": ", ".join(letter_source.removed_headers)}
     form = ConventionsForm(request.POST or None, instance=copy(letter_source), initial=initial)
+    error_status = 422
     if form.is_valid() and "preview" not in request.POST:
         try:
             sources.change_conventions(letter_source, **form.cleaned_data, by=by)
         except (Invalid, Conflict) as error:
             add_form_errors(form, error)
+        except NotAllowed as error:
+            add_form_errors(form, error)
+            error_status = 403
         else:
             messages.success(request, "Saved. Stored messages are read again within seconds.")
             return redirect("source-conventions", source)
     may_read = permissions.may_read_messages(by, source)
     preview = contents.preview(form.instance, parse_number(request.POST.get("preview", "")) or 0) if may_read else None
     context = {"source": letter_source, "form": form, "may_read": may_read, "preview": preview}
-    status = 422 if form.errors and not request.htmx else 200
+    status = error_status if form.errors and not request.htmx else 200
     return render(request, "console/dead_letters/sources/conventions.html", context, status=status)

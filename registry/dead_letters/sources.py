@@ -22,7 +22,7 @@ from registry.services import locks
 from registry.services.audit import events
 from registry.services.validation import Validator
 from registry.support import sealing
-from registry.support.errors import Conflict
+from registry.support.errors import Conflict, NotAllowed
 
 Mode = DeadLetterSource.Mode
 Policy = DeadLetterSource.UnknownPolicy
@@ -93,6 +93,8 @@ def define(
         created_at=timezone.now(),
         **fields,
     )
+    if any(fields.get(name) for name in CONVENTIONS):
+        _require_reader(source, "set its conventions", by=by)
     record_event("source.defined", source, {"broker": broker.slug, **fields}, by=by)
     return source
 
@@ -163,6 +165,7 @@ def change(
     fields |= _validate_routing(validator, aliases, partitioner or locked_source.partitioner)
     fields |= _validate_conventions(validator, conventions, fields["masked"])
     validator.raise_if_invalid()
+    _require_reader_to_show_more(locked_source, fields, by=by)
     before = {name: getattr(locked_source, name) for name in fields}
     if before != fields:
         _write(locked_source, fields)
@@ -358,6 +361,23 @@ def _validate_conventions(validator: Validator, conventions: dict[str, Any], mas
     if "removed_headers" in conventions:
         fields["removed_headers"] = _validate_names(validator, "removed_headers", conventions["removed_headers"])
     return fields
+
+
+def _require_reader_to_show_more(source: DeadLetterSource, fields: dict[str, Any], *, by: Person) -> None:
+    """What conventions find becomes part of causes, which people see without the right to read messages."""
+    paths = {name: fields.get(name, getattr(source, name)) for name in CONVENTIONS}
+    if any(path not in ("", getattr(source, name)) for name, path in paths.items()):
+        _require_reader(source, "set its conventions", by=by)
+    if any(paths.values()) and set(source.masked) - set(fields["masked"]):
+        _require_reader(source, "remove a mask while it has conventions", by=by)
+
+
+def _require_reader(source: DeadLetterSource, action: str, *, by: Person) -> None:
+    if not permissions.may_read_messages(by, source.pk):
+        raise NotAllowed(
+            f"Only people who can read this source's messages can {action}, because causes show the values to others.",
+            "Ask a lead of one of its teams.",
+        )
 
 
 def _validate_names(validator: Validator, path: str, values: Iterable[str]) -> list[str]:
