@@ -9,6 +9,7 @@ from . import (  # each import puts its rules on the list
     definitions,
     events,
     invisible_characters,
+    keyless_writes,
     limits,
     monitoring,
     notes,

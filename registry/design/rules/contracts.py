@@ -125,7 +125,10 @@ def check_idempotency_header(place: Place[Contract]) -> MergedResults:
         if name.lower() != header.lower():
             message = f"The contract says {header}, an operation says {name}."
             yield "idempotency-header-twice", path, message, "Use one name."
+    decided_names = {policy.operation for policy in place.part.policy.operations if policy.idempotent is False}
     for operation in place.part.operations:
+        if operation.name in decided_names:
+            continue
         sent = [(sent_header.name or "").lower() for sent_header in operation.headers]
         if operation.method in UNSAFE_METHODS and sent and not any("idempotency" in name for name in sent):
             message = f"{operation.name or operation.path or 'A write'} does not send {header}."

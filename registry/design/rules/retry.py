@@ -141,7 +141,7 @@ def check_unsafe(place: Place[Retry]) -> MergedResults:
     refused before it was processed. If a field of the body identifies the request, say so when you submit.
     """
     contract = place.contract
-    if not _may_repeat_completed_call(place.part):
+    if not may_repeat_completed_call(place.part):
         return
     writes = _list_writes(contract)
     repetition = f"{join_with_and(writes or ['The call'])} is retried {_format_retry_count(place.part)}"
@@ -153,7 +153,7 @@ def check_unsafe(place: Place[Retry]) -> MergedResults:
         yield "retry-without-key", "max_retries", f"{repetition}, but no idempotency header is named.", fix
 
 
-def _may_repeat_completed_call(retry: Retry) -> bool:
+def may_repeat_completed_call(retry: Retry) -> bool:
     """Whether a call is repeated that may have been carried out: anything but a plain refusal with 429."""
     return bool(retry.max_retries) and (
         retry.retry_on_network_errors is not False or bool(set(retry.retry_on_statuses) - {429})

@@ -230,6 +230,7 @@ class Integration(models.Model):
     confirmed_by = models.ForeignKey(Person, on_delete=models.PROTECT, null=True, related_name="+", db_index=False)
     review_due_on = models.DateField(null=True)
     announced_review_due_on = models.DateField(null=True)
+    are_keyless_writes_announced = models.BooleanField(default=False, db_default=False)
 
     # Copied from the newest version at each save, for lists and filters.
     project = models.CharField(max_length=300, blank=True)

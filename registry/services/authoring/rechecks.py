@@ -7,9 +7,12 @@ from django.db import transaction
 from django.db.models import Max
 from django.utils import timezone
 
-from registry.models import Event, Integration
+from registry.design.record.findings import Finding
+from registry.design.rules import keyless_writes
+from registry.models import Event, Integration, Revision
 from registry.services import locks
 from registry.services.authoring import indexing, revisions
+from registry.services.notifications import notices
 
 MAX_UNCHECKED = timedelta(days=1)
 CATALOG_EVENTS = (
@@ -50,8 +53,24 @@ def _recheck(key: int) -> None:
     in_force = integration.in_force
     assert newest is not None
     newest.integration = integration
+    findings = {}
     if in_force is not None and in_force.pk != newest.pk:
         in_force.integration = integration
-        indexing.rewrite_rows(in_force, in_force.record, revisions.list_findings(in_force))
-    indexing.rewrite(integration, newest, newest.record, revisions.list_findings(newest), at=now)
+        findings[in_force] = revisions.list_findings(in_force)
+        indexing.rewrite_rows(in_force, in_force.record, findings[in_force])
+    findings[newest] = revisions.list_findings(newest)
+    indexing.rewrite(integration, newest, newest.record, findings[newest], at=now)
+    if integration.state != Integration.State.RETIRED:
+        _announce_keyless_writes(integration, findings)
     integration.save()
+
+
+def _announce_keyless_writes(integration: Integration, findings: dict[Revision, list[Finding]]) -> None:
+    """Tell the owners once. Nobody looks for new findings in an approved record, and this one can cost money."""
+    for revision, own_findings in findings.items():
+        if unsafe := [finding for finding in own_findings if finding.code == keyless_writes.CODE]:
+            if not integration.are_keyless_writes_announced:
+                notices.notify_keyless_writes(revision, unsafe)
+            integration.are_keyless_writes_announced = True
+            return
+    integration.are_keyless_writes_announced = False

@@ -9,6 +9,7 @@ from django.db.models import CharField, Func, Q, QuerySet, Value
 from django.utils import timezone
 
 from registry.access import scoping
+from registry.design.record.findings import Finding
 from registry.models import (
     Comment,
     Contribution,
@@ -172,6 +173,21 @@ def notify_review_due(integration: Integration) -> None:
         f"To check by {integration.review_due_on:%d %B}: {integration.name}",
         f"Is the design of {integration.name} still correct? Confirm it, or start a draft.",
         build_path("confirm", integration.slug),
+    )
+
+
+def notify_keyless_writes(revision: Revision, findings: list[Finding]) -> None:
+    """Warn the owner, or else the creator, and the leads of the consumers' teams."""
+    integration = revision.integration
+    teams = IndexedParty.objects.filter(revision=revision, role="consumer").values("team_slug")
+    leads = Person.objects.filter(memberships__team__slug__in=teams, memberships__is_lead=True)
+    lead_in = f"In {integration.name} {revision.version}, only some operations take an idempotency key."
+    _notify(
+        [integration.owner or integration.created_by, *leads],
+        "integration.keyless_writes",
+        f"Writes may be carried out twice: {integration.name}",
+        "\n\n".join([lead_in, *(finding.message for finding in findings), findings[0].fix]),
+        build_path("design", integration.slug),
     )
 
 

@@ -244,6 +244,23 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
+        {
+            "contracts.0.operations": [
+                {"name": "pay", "method": "POST", "path": "/payments", "headers": [{"name": "idempotency-key"}]},
+                {"name": "cash-out", "method": "POST", "path": "/cashouts"},
+            ]
+        },
+        [
+            (
+                "write-without-key",
+                "contracts[payments-api].operations",
+                "Retried without taking Idempotency-Key, so it may be carried out several times: POST /cashouts.",
+                "Add an operation policy with idempotent: no and 0 retries, "
+                "or add the header if the provider takes it.",
+            )
+        ],
+    ),
+    (
         {"contracts.0.idempotent": False},
         [
             (

@@ -3,7 +3,7 @@
 import pytest
 
 from registry.design.record.policy import Retry
-from registry.design.rules.retry import _may_repeat_completed_call
+from registry.design.rules.retry import may_repeat_completed_call
 
 
 @pytest.mark.parametrize(
@@ -17,4 +17,4 @@ from registry.design.rules.retry import _may_repeat_completed_call
     ],
 )
 def test_only_retries_on_429_cannot_repeat_a_call(retry: dict[str, object], doubtful: bool) -> None:
-    assert _may_repeat_completed_call(Retry.model_validate(retry)) is doubtful
+    assert may_repeat_completed_call(Retry.model_validate(retry)) is doubtful

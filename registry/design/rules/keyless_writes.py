@@ -1,0 +1,54 @@
+"""Writes that are retried because another operation has an idempotency key."""
+
+import re
+
+from ..record.contracts import Contract, Operation
+from ..record.findings import Severity
+from ..record.policy import OperationPolicy
+from .base import Place, RuleResults, rule
+from .retry import UNSAFE_METHODS, may_repeat_completed_call
+
+CODE = "write-without-key"
+KEY_HEADER = re.compile(r"(?:x-)?idempotency-?(?:key|id|token)", re.IGNORECASE)
+
+
+@rule(CODE, Severity.WARNING, "A retried write that takes no idempotency key", on=Contract)
+def check_keyless_writes(place: Place[Contract]) -> RuleResults:
+    """Clients send the contract's idempotency header with every write, and then retry it. If only some operations take
+    that header, the provider carries out the others once for each attempt.
+
+    Bad: POST /transfers has the header Idempotency-Key, POST /cashouts has not, and both are retried. Good: an
+    operation policy for POST /cashouts with idempotent: no and 0 retries.
+
+    Add such a policy. If the provider does recognize the key there, add the header to the operation.
+    """
+    contract = place.part
+    header = contract.idempotency_header
+    if not header or contract.idempotent is False:
+        return
+    declared_names = set().union(*map(_list_header_names, contract.operations))
+    if header.lower() not in declared_names and not any(map(KEY_HEADER.fullmatch, declared_names)):
+        return
+    writes = [operation for operation in contract.operations if operation.method in UNSAFE_METHODS]
+    calls = [
+        f"{write.method} {write.path or write.name or ''}".strip()
+        for write in writes
+        if header.lower() not in _list_header_names(write) and _is_retried_for_key(contract, write)
+    ]
+    if calls:
+        message = f"Retried without taking {header}, so it may be carried out several times: {', '.join(calls)}."
+        fix = "Add an operation policy with idempotent: no and 0 retries, or add the header if the provider takes it."
+        yield "operations", message, fix
+
+
+def _list_header_names(operation: Operation) -> set[str]:
+    return {header.name.lower() for header in operation.headers if header.name}
+
+
+def _is_retried_for_key(contract: Contract, write: Operation) -> bool:
+    common = contract.policy
+    overrides = next((policy for policy in common.operations if policy.operation == write.name), OperationPolicy())
+    if overrides.idempotent is not None:
+        return False
+    policies = [common, *(common.for_environment(row.environment or "") for row in common.environments)]
+    return any(may_repeat_completed_call(policy.for_operation(overrides).retry) for policy in policies)
