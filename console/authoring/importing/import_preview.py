@@ -24,6 +24,7 @@ from registry.formats import importers
 from registry.formats.importers import Description, Folder, ImportOptions, ImportResult, Note, Role, Sides, updates
 from registry.formats.importers.base_urls import place_base_urls
 from registry.formats.importers.defaults import remove_contradictions
+from registry.formats.importers.keyless_writes import protect_merged
 from registry.formats.importers.landscape.spellings import TYPE_OF_PROTOCOL
 from registry.models import Revision, System, Team, Upload
 from registry.services.authoring import starting, uploads
@@ -234,6 +235,8 @@ def build_preview(upload: Upload, answers: Answers | None, draft: Revision | Non
     if ticked and not (before and before.overview.type):
         document = _add_implied_type(document)
     merged = importers.merge(documents.dump(before) if before else {}, document, take=effective.take)
+    if before and parsed.descriptions:
+        merged = replace(merged, document=protect_merged(merged.document, document))
     slug = draft.integration.slug if draft else effective.chosen_slug or "integration"
     record = merged_record = documents.parse(merged.document)
     if effective.with_defaults:

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from .base import Description, Sides
+from .keyless_writes import get_policies, protect_contract, replace_policies
 from .system_guesses import apply_sides
 
 Values = dict[str, Any]
@@ -49,10 +50,49 @@ def rename_contract(document: Values, name: str) -> Values:
 def apply_update(record: Values, old: Values, new: Values) -> UpdateResult:
     """Apply what changed from `old` to `new`. `old` is empty the first time, and then nothing is removed."""
     update = UpdateResult(dict(record))
+    old_values, new_values = _drop_operation_policies(old), _drop_operation_policies(new)
     for section in SECTIONS:
-        versions = record.get(section), old.get(section), new.get(section)
+        versions = record.get(section), old_values.get(section), new_values.get(section)
         update.document[section] = _merge(*versions, (section,), update.conflicts)
+    if contracts := update.document["contracts"]:
+        update.document["contracts"] = [_update_policies(contract, record, old, new) for contract in contracts]
     return update
+
+
+def _drop_operation_policies(document: Values) -> Values:
+    """Policies can't be merged as values, because they refer to operations by names that people change."""
+    if not document.get("contracts"):
+        return document
+    return document | {"contracts": [replace_policies(contract, []) for contract in document["contracts"]]}
+
+
+def _update_policies(contract: Values, record: Values, old: Values, new: Values) -> Values:
+    """Replace the operation policies that the old description brought, and keep those that people wrote or edited."""
+    edited_contract, old_contract, new_contract = (_find_contract(side, contract) for side in (record, old, new))
+    if not new_contract:
+        return contract
+    imported = [_identify_by_call(policy, old_contract) for policy in get_policies(old_contract)]
+    current = get_policies(contract)
+    policies = [policy for policy in current if _identify_by_call(policy, edited_contract) not in imported]
+    own_names = {policy.get("operation") for policy in policies}
+    unlisted = [policy for policy in get_policies(new_contract) if "path" in policy]
+    policies += [policy for policy in unlisted if policy["operation"] not in own_names]
+    policies = get_policies(protect_contract(replace_policies(contract, policies)))
+    positions = {policy.get("operation"): position for position, policy in enumerate(current)}
+    ordered = sorted(policies, key=lambda policy: positions.get(policy.get("operation"), len(current)))
+    return replace_policies(contract, ordered)
+
+
+def _find_contract(document: Values, namesake: Values) -> Values:
+    contracts = document.get("contracts") or []
+    return next((contract for contract in contracts if contract.get("name") == namesake.get("name")), {})
+
+
+def _identify_by_call(policy: Values, contract: Values) -> Values:
+    for operation in contract.get("operations") or []:
+        if operation.get("name") == policy.get("operation"):
+            return policy | {"operation": get_call_key(operation)}
+    return policy
 
 
 def apply_removal(record: Values, old: Values, others: list[Values]) -> UpdateResult:

@@ -7,7 +7,9 @@ from typing import Any, get_args
 
 from registry.design.record.base import MAX_LIST_LENGTH
 from registry.design.record.contracts import ParameterLocation, ParameterType
+from registry.design.rules.keyless_writes import KEY_HEADER
 
+from .. import keyless_writes
 from ..base import Importer, ImportOptions, ImportResult, Path, Role, accept_nothing
 from ..coercion import (
     as_dict,
@@ -34,7 +36,6 @@ from .paths import Operation, build_groups, iter_callbacks, list_operations, sel
 from .schemas import Schemas, find_example_problem, mask_secrets
 from .servers import read_base_urls
 
-IDEMPOTENCY = re.compile(r"(?:x-)?idempotency-?(?:key|id|token)", re.IGNORECASE)
 TRACING = ("x-request-id", "x-correlation-id", "traceparent", "tracestate", "b3", "x-b3-traceid")
 READ_VERBS = ("get", "head", "options")
 MAX_CALLBACKS = 10_000
@@ -183,12 +184,12 @@ class _ContractReader:
         self.selected = selected
         self.root = root
         self.at = f"contracts[{name}]"
-        self.idempotency: str | None = None
+        self.key_header: tuple[str, Path] | None = None
         self.credential = self.read_authentication()
         self.failures = ErrorResponses(self.at, self.credential, self.schemas, self.report)
 
     def read_contract(self, role: Role) -> dict[str, Any]:
-        return {
+        contract = {
             "name": self.name,
             "protocol": "rest",
             role: self.system,
@@ -196,9 +197,9 @@ class _ContractReader:
             "base_urls": list(read_base_urls(self.root, self.selected, self.at, self.report)),
             "operations": list(self.iter_operations()),
             "errors": list(self.failures.iter_rows()),
-            **self.read_idempotency(),
             "policy": self.read_policy(),
         }
+        return self.add_idempotency(contract)
 
     def read_authentication(self) -> dict[str, Any]:
         components = as_dict(self.source.value.get("components"))
@@ -323,22 +324,54 @@ class _ContractReader:
 
     def _note_header(self, name: str, path: Path) -> None:
         parameters_path = (*path, "parameters")
-        if IDEMPOTENCY.fullmatch(name) and self.idempotency is None:
-            self.idempotency = name
-            self.report.note_guessed(
-                parameters_path, f"{self.at}.idempotency_header", f"{name} makes a call safe to repeat."
-            )
+        if KEY_HEADER.fullmatch(name) and self.key_header is None:
+            self.key_header = (name, parameters_path)
         if name.lower() in TRACING and name not in self.tracing:
             self.tracing.append(name)
             self.report.note_taken(parameters_path, "monitoring.tracing.headers", f"{name} is forwarded.")
 
-    def read_idempotency(self) -> dict[str, Any]:
-        if self.idempotency:
-            return {"idempotent": True, "idempotency_header": self.idempotency}
+    def add_idempotency(self, contract: dict[str, Any]) -> dict[str, Any]:
+        if self.key_header:
+            return self._add_key(contract, *self.key_header)
         if self.selected and all(operation.verb in READ_VERBS for operation in self.selected):
             self.report.note_guessed(("paths",), f"{self.at}.idempotent", "Only reads: a call may be repeated.")
-            return {"idempotent": True}
-        return {}
+            return contract | {"idempotent": True}
+        return contract
+
+    def _add_key(self, contract: dict[str, Any], header: str, path: Path) -> dict[str, Any]:
+        """State the header only if every write that doesn't take it can be kept from being retried."""
+        keyed_contract = contract | {"idempotent": True, "idempotency_header": header}
+        writes = keyless_writes.list_keyless_writes(keyed_contract)
+        unlisted_paths = self._list_unlisted_keyless_paths(header)
+        write_paths = [write["path"] for write in writes] + unlisted_paths
+        target = f"{self.at}.idempotency_header"
+        if len(write_paths) > MAX_LIST_LENGTH or not all(write_paths):
+            note = f"Only some writes take {header}, and the others can't all get a policy. None counts as idempotent."
+            self.report.note_left_out(path, note, target)
+            return contract
+        self.report.note_guessed(path, target, f"{header} makes a call safe to repeat.")
+        if write_paths:
+            note = f"Writes without {header} are never retried: {to_line(', '.join(write_paths))}."
+            self.report.note_guessed(path, f"{self.at}.policy.operations", note)
+        used_names = {operation["name"] for operation in contract["operations"]}
+        policies = []
+        for write_path in unlisted_paths:
+            name = make_unique(to_slug(f"unlisted-{write_path}") or "unlisted", used_names)
+            policies.append(keyless_writes.forbid_retries({"operation": name, "path": write_path}))
+        return keyless_writes.protect_contract(keyless_writes.replace_policies(keyed_contract, policies))
+
+    def _list_unlisted_keyless_paths(self, header: str) -> list[str]:
+        """A client also sends the key with calls of operations that were not imported."""
+        listed = {id(operation) for operation in self.selected[:MAX_LIST_LENGTH]}
+        paths = []
+        for operation in self.all:
+            if id(operation) in listed:
+                continue
+            parameters = operation.list_parameters(self.source)
+            names = [as_text(parameter.get("name")) for parameter in parameters if parameter.get("in") == "header"]
+            if keyless_writes.is_keyless_write(operation.verb, names, header):
+                paths.append(to_line(operation.template) or "")
+        return list(dict.fromkeys(paths))
 
     def read_policy(self) -> dict[str, Any]:
         """Read retries, rate limits and timeouts from extensions of the API, its servers and its operations."""

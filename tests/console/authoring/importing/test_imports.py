@@ -19,6 +19,7 @@ from tests import landscape
 from tests.api.authoring.test_imports import BODIES
 from tests.console.browsing import form, text
 from tests.registry.formats.importers.corpus import LARGE_API, if_public, read_sample, sample
+from tests.registry.formats.importers.test_keyless_writes import PAYOUTS, describe, list_repeated_calls
 
 NEW = "/integrations/new/"
 IMPORT_INTO_DRAFT = "/integrations/orders-to-payments/import/"
@@ -577,3 +578,14 @@ def test_the_preview_asks_for_the_team_of_a_new_system(browser: Client, chosen: 
     assert resubmit(browser, page, create="1").status_code == 302
     assert System.objects.values_list("team__slug", flat=True).get(slug="gift-cards") == team
     assert Revision.objects.latest("pk").record.parties[0].team == team
+
+
+@pytest.mark.parametrize("calls", [list(PAYOUTS), list(reversed(PAYOUTS))])
+def test_the_key_of_one_file_does_not_cover_a_write_of_another(
+    browser: Client, integration: Integration, calls: list[str]
+) -> None:
+    for call in calls:
+        page = upload_file(browser, describe({call: PAYOUTS[call]}), "payouts.json", IMPORT_INTO_DRAFT)
+        assert resubmit(browser, page, create="1").status_code == 302
+    contract = get_current_draft(integration.slug).document["contracts"][-1]
+    assert list_repeated_calls({"contracts": [contract]}, PAYOUTS) == ["post /transfers"]

@@ -1,0 +1,110 @@
+"""A provider receives a write twice only with a key that its description declares. The real SDK makes the calls."""
+
+import json
+from itertools import product
+
+import httpx
+import pytest
+from integration_registry import OfflineRegistry
+
+from registry.delivery.document import compile_settings
+from registry.design import rules, skeletons
+from registry.design.record import documents
+from registry.formats import importers
+from registry.formats.importers import ImportOptions, updates
+from registry.formats.importers.defaults import remove_contradictions
+
+KEY, OTHER_KEY = "Idempotency-Key", "X-Idempotency-Token"
+PAYOUTS = {"post /transfers": KEY, "post /cashouts": ""}
+RETRY = {"max_retries": 3, "strategy": "fixed", "base_delay_ms": 1, "retry_on_statuses": [500]}
+
+
+def describe(api, section="paths"):
+    """`api` has the header that each operation declares."""
+    paths: dict[str, dict[str, object]] = {}
+    for call, header in api.items():
+        method, path = call.split()
+        parameters = [{"name": name, "in": "header"} for name in header.split()]
+        paths.setdefault(path, {})[method] = {"parameters": parameters, "responses": {"200": {"description": "Paid"}}}
+    return json.dumps({"openapi": "3.1.0", "info": {"title": "Payouts", "version": "1"}, section: paths})
+
+
+def import_api(api, only=()):
+    return importers.read(describe(api), options=ImportOptions(only=only)).document
+
+
+def list_repeated_calls(document, api):
+    """Call each operation while the provider fails, and check the key of each write that arrives again."""
+    record = documents.parse(document)
+    assert [finding for finding in rules.check(record) if finding.code.startswith("operation-policy")] == []
+    name = document["contracts"][0]["name"]
+    record = documents.replace_value(record, f"contracts[{name}].policy.retry", RETRY)
+    integration = OfflineRegistry({"payouts": compile_settings(record, "production")}).integration("payouts")
+    requests, repeated = [], []
+
+    def fail(request):
+        requests.append(request)
+        return httpx.Response(500)
+
+    with integration.http(name, base_url="http://127.0.0.1", transport=httpx.MockTransport(fail)) as client:
+        for call, header in api.items():
+            method, path = call.split()
+            requests.clear()
+            client.request(method, path.replace("{id}", "7"))
+            if len(requests) > 1:
+                assert method == "get" or header in requests[1].headers, f"{call} was sent {len(requests)} times"
+                repeated.append(call)
+    return repeated
+
+
+@pytest.mark.parametrize("other_call", ["post /cashouts", "patch /transfers/{id}", "post /transfers/all", "get /fees"])
+def test_a_key_counts_only_for_the_operation_that_declares_it(other_call):
+    for first, second in product(("", KEY, KEY.lower(), OTHER_KEY, "X-Tenant"), repeat=2):
+        api = {"post /transfers/{id}": first, other_call: second, "get /cashouts": ""}
+        repeated = list_repeated_calls(import_api(api), api)
+        assert "get /cashouts" in repeated
+        assert ("post /transfers/{id}" in repeated) == ("idempotency" in first.lower())
+
+
+def test_a_write_that_was_not_selected_is_not_repeated():
+    assert list_repeated_calls(import_api(PAYOUTS, only=("/transfers",)), PAYOUTS) == ["post /transfers"]
+
+
+@pytest.mark.parametrize(("header", "expected"), [(KEY, ["post /transfers"]), ("", [])])
+def test_a_write_beyond_the_limit_of_operations_is_not_repeated(header, expected):
+    api = {"post /transfers": KEY} | {f"post /other{number}": header for number in range(210)} | PAYOUTS
+    assert list_repeated_calls(import_api(api), PAYOUTS) == expected
+
+
+def test_webhooks_have_no_path_for_a_policy_so_one_key_does_not_count():
+    document = importers.read(describe({"post paid": KEY, "post failed": ""}, "webhooks")).document
+    assert documents.parse(document).contracts[-1].idempotency_header is None
+
+
+@pytest.mark.parametrize("is_renamed", [False, True])
+def test_updates_follow_the_keys_of_the_description(is_renamed):
+    apis = [PAYOUTS, {"post /transfers": KEY}, {"post /cashouts": ""}, {"post /refunds": ""} | PAYOUTS]
+    apis += [dict.fromkeys(PAYOUTS, KEY), {"post /transfers": "", "post /cashouts": KEY}]
+    for old_api, new_api in product(apis, repeat=2):
+        record = old = import_api(old_api)
+        if is_renamed:
+            record = json.loads(json.dumps(old).replace("post-cashouts", "cash-out"))
+        update = updates.apply_update(record, old, import_api(new_api))
+        assert list_repeated_calls(update.document, new_api) == [call for call in new_api if new_api[call]]
+
+
+def test_an_update_keeps_what_people_decided():
+    record = import_api(PAYOUTS)
+    decision = {"operation": "post-cashouts", "idempotent": True}
+    record["contracts"][0]["policy"] = {"operations": [decision]}
+    update = updates.apply_update(record, import_api(PAYOUTS), import_api({"post /refunds": ""} | PAYOUTS))
+    no_retries = {"operation": "post-refunds", "idempotent": False, "retry": {"max_retries": 0}}
+    assert update.document["contracts"][0]["policy"]["operations"] == [decision, no_retries]
+
+
+def test_the_defaults_keep_their_retries_and_cause_no_warning():
+    document = import_api(PAYOUTS | {"post /refunds": "X-Tenant"})
+    record = remove_contradictions(skeletons.apply_defaults(document, "payouts"), document)
+    assert record.contracts[0].policy.retry.max_retries == 3
+    codes = [finding.code for finding in rules.check(record) if finding.severity != "hint"]
+    assert [code for code in codes if code.startswith(("retry", "idempotency", "write"))] == []
