@@ -123,10 +123,17 @@ class IntegrationDetail(Endpoint):
         corrections.rename(integration, bodies.parse_body(request, record_shapes.NewName).name, by=by)
         return self.get(request, slug)
 
-    @describe(None, "not-found", "conflict", status=204, operation_id="delete_integration")
+    @describe(None, "not-found", "conflict", "stale", status=204, operation_id="delete_integration")
     def delete(self, request: Request, slug: str) -> Response:
-        """Delete an integration that was never approved, with its reviews and comments. Its audit log stays."""
-        corrections.delete(get_integration(slug), by=get_person(request))
+        """Delete an integration that was never approved, with its reviews and comments. Its audit log stays.
+
+        With the draft's ETag in `If-Match`, only if nobody has saved since.
+        """
+        integration = get_integration(slug)
+        etag = None
+        if integration.current and request.headers.get("If-Match", "*") != "*":
+            etag = read_if_match(request, integration.current)
+        corrections.delete(integration, by=get_person(request), if_match=etag)
         return Response(status=204)
 
 

@@ -8,7 +8,7 @@ from django.http import HttpResponse
 from django.shortcuts import redirect
 from django.urls import reverse
 
-from console import form_pages, subject
+from console import deletion_page, form_pages, subject
 from console.current_user import get_user
 from console.form_pages import FormData, Link
 from console.requests import PageRequest
@@ -48,28 +48,37 @@ def discard(request: PageRequest, slug: str) -> HttpResponse:
     draft, in_force = subject.get_revision(integration, ""), integration.in_force
     if draft == in_force:
         return redirect("integration", slug)
+    if in_force is None:
+        return _delete(request, integration)
 
     def submit(cleaned: FormData) -> HttpResponse:
-        if in_force:
-            corrections.discard_draft(draft, by=by, if_match=cleaned["etag"])
-        else:
-            corrections.delete(integration, by=by)
-        messages.success(request, "The draft is discarded." if in_force else f"{integration.name} is deleted.")
-        return redirect("integration", slug) if in_force else redirect("integrations")
+        corrections.discard_draft(draft, by=by, if_match=cleaned["etag"])
+        messages.success(request, "The draft is discarded.")
+        return redirect("integration", slug)
 
     editors = ", ".join(row.person.name for row in draft.contributions.select_related("person")) or "nobody"
-    loss = (
-        f"All changes since {in_force.version} are lost"
-        if in_force
-        else f"The draft, reviews and comments of {slug} are lost"
-    )
-    systems = "" if in_force else " Its systems stay in the catalog."
     context = {
-        "title": "Discard the draft?" if in_force else f"Delete {integration.name}?",
-        "lead": f"{loss}, and that can't be undone. It was edited by {editors}.{systems}",
-        "button": "Discard draft" if in_force else "Delete",
+        "title": "Discard the draft?",
+        "lead": f"All changes since {in_force.version} are lost, and that can't be undone. It was edited by {editors}.",
+        "button": "Discard draft",
         "is_danger": True,
         "crumb": Link(integration.name, reverse("integration", args=[slug])),
     }
     form = partial(SeenForm, initial={"etag": draft.etag})
     return form_pages.handle(request, form_pages.TEMPLATE, form, submit, lambda: context, catch=Conflict)
+
+
+def _delete(request: PageRequest, integration: Integration) -> HttpResponse:
+    def submit(seen_plan: str) -> HttpResponse:
+        if not seen_plan:
+            raise Conflict("The form was incomplete, so nothing was deleted.", "Try again.")
+        corrections.delete(integration, by=get_user(request), seen_plan=seen_plan)
+        messages.success(request, f"{integration.name} is deleted.")
+        return redirect("integrations")
+
+    crumb = Link(integration.name, reverse("integration", args=[integration.slug]))
+    lead = (
+        f"The draft, reviews and comments of {integration.slug} are lost, and that can't be undone. "
+        "Its audit log stays, and its systems stay in the catalog."
+    )
+    return deletion_page.handle(request, crumb, partial(corrections.plan_deletion, integration), submit, lead)

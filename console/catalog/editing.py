@@ -10,7 +10,7 @@ from django.http import HttpResponse, QueryDict
 from django.shortcuts import get_object_or_404, redirect
 from django.urls import reverse
 
-from console import form_pages
+from console import deletion_page, form_pages
 from console.catalog.forms import EnvironmentForm, SystemForm, TeamForm
 from console.current_user import get_user
 from console.form_pages import FormData, Link
@@ -19,6 +19,7 @@ from registry.access import permissions
 from registry.design.record.findings import Problem
 from registry.models import Environment, System, Team
 from registry.services.catalog import entries, removal
+from registry.services.deletion_plans import DeletionPlan
 from registry.support.errors import Invalid, NotAllowed
 from registry.support.names import derive_slug
 
@@ -28,36 +29,36 @@ def edit_system(request: PageRequest, slug: str = "") -> HttpResponse:
 
 
 def delete_system(request: PageRequest, slug: str) -> HttpResponse:
-    return _delete(request, System, removal.delete_system, slug)
+    return _delete(request, System, removal.plan_system_deletion, removal.delete_system, slug)
 
 
 def delete_team(request: PageRequest, slug: str) -> HttpResponse:
-    return _delete(request, Team, removal.delete_team, slug)
+    return _delete(request, Team, removal.plan_team_deletion, removal.delete_team, slug)
 
 
 def delete_environment(request: PageRequest, slug: str) -> HttpResponse:
-    return _delete(request, Environment, removal.delete_environment, slug)
+    return _delete(request, Environment, removal.plan_environment_deletion, removal.delete_environment, slug)
 
 
-def _delete(request: PageRequest, model: type[Model], delete: Callable[..., None], slug: str) -> HttpResponse:
+def _delete(
+    request: PageRequest,
+    model: type[Model],
+    build_plan: Callable[[Any], DeletionPlan],
+    delete: Callable[..., None],
+    slug: str,
+) -> HttpResponse:
     by = get_user(request)
     permissions.require_catalog_editor(by)
     instance: Any = get_object_or_404(model._default_manager.all(), slug=slug)
     noun = model.__name__.lower()
 
-    def submit(_: FormData) -> HttpResponse:
-        delete(instance, by=by)
+    def submit(seen_plan: str) -> HttpResponse:
+        delete(instance, by=by, seen_plan=seen_plan)
         messages.success(request, f"{instance.name} is deleted.")
         return redirect(f"{noun}s")
 
-    context = {
-        "title": f"Delete {instance.name}?",
-        "lead": "That is only possible if nothing uses it.",
-        "button": "Delete",
-        "is_danger": True,
-        "crumb": Link(instance.name, reverse(noun, args=[slug])),
-    }
-    return form_pages.handle(request, form_pages.TEMPLATE, forms.Form, submit, lambda: context)
+    crumb = Link(instance.name, reverse(noun, args=[slug]))
+    return deletion_page.handle(request, crumb, lambda: build_plan(instance), submit)
 
 
 def edit_team(request: PageRequest, slug: str = "") -> HttpResponse:

@@ -4,11 +4,11 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry.access import permissions
-from registry.models import Description, Integration, Notice, Observation, Person, Revision, sql
+from registry.models import Comment, Description, Integration, Notice, Observation, Person, Revision, sql
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import indexing, revisions
-from registry.services.deletion import delete_row
+from registry.services.deletion_plans import Blocker, DeletionPlan
 from registry.services.validation import clean_line
 from registry.support.errors import Conflict
 from registry.support.page_paths import build_path
@@ -56,23 +56,40 @@ def discard_draft(draft: Revision, *, by: Person, if_match: str = "") -> None:
 
 
 @transaction.atomic
-def delete(integration: Integration, *, by: Person) -> None:
+def delete(integration: Integration, *, by: Person, if_match: str | None = None, seen_plan: str = "") -> None:
     """Delete an integration with its draft, reviews and comments. Its audit log stays, with who signed what."""
     permissions.require_writer(by, integration)
     integration = locks.lock_integration(integration.pk)
+    plan = plan_deletion(integration)
+    plan.require_possible(seen_plan)
     draft = integration.current
-    if integration.in_force_id or draft is None:
-        raise Conflict(f"{integration.name} was approved, so it can't be deleted.", "Retire it instead.")
-    _require_draft(draft)
-    events.record_change(
-        "integration.deleted", integration, {"name": integration.name, "content_hash": draft.content_hash}, by=by
-    )
+    assert draft is not None
+    if if_match is not None:
+        revisions.require_fresh(draft, if_match)
+    details = {"name": integration.name, "content_hash": draft.content_hash, "also_deleted": plan.losses}
+    events.record_change("integration.deleted", integration, details, by=by)
     Notice.objects.filter(url__startswith=build_path("integration", integration.slug)).delete()
     Observation.objects.filter(draft_slug=integration.slug).update(draft_slug="")
     sql.select("SELECT registry_delete_reviews_of_proposal(%(key)s)", key=integration.pk)
     Integration.objects.filter(pk=integration.pk).update(current=None)
     draft.delete()
-    delete_row(integration, integration.name, "Delete those first.")
+    integration.delete()
+
+
+def plan_deletion(integration: Integration) -> DeletionPlan:
+    draft = integration.current
+    if integration.in_force_id or draft is None:
+        blocker = Blocker(f"{integration.name} was approved, so it can't be deleted.", "Retire it instead.")
+        return DeletionPlan(integration.name, None, [blocker])
+    comment_count = Comment.objects.filter(thread__revision=draft).count()
+    plan = DeletionPlan(integration.name, (integration.name, draft.pk, draft.etag, comment_count))
+    try:
+        _require_draft(draft)
+    except Conflict as error:
+        plan.blockers.append(Blocker(error.message, error.fix))
+    plan.add_dependents(integration)
+    plan.add_loss("attachments", [attachment.name for attachment in draft.record.attachments if attachment.name])
+    return plan
 
 
 def _require_draft(revision: Revision) -> None:

@@ -1,13 +1,18 @@
 """Deletes teams, systems and environments that nothing uses."""
 
+from typing import Any
+
 from django.db import transaction
-from django.db.models import QuerySet
+from django.db.models import Q, QuerySet
+from django.forms import model_to_dict
 
 from registry.access import permissions
 from registry.models import (
+    TEAM_ROLES,
     ApprovalRule,
     Environment,
     IndexedParty,
+    Integration,
     Person,
     Review,
     SearchEntry,
@@ -18,70 +23,118 @@ from registry.models import (
 )
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.deletion import delete_row, refuse_if_used
+from registry.services.catalog import needed_signers
+from registry.services.deletion_plans import DeletionPlan, list_names
+from registry.support.errors import Conflict
+
+Entry = Team | System | Environment
+REMOVE_FROM_RECORDS = (
+    "Remove it from their newest and approved versions. Or retire them, or delete those never approved."
+)
 
 
 @transaction.atomic
-def delete_team(team: Team, *, by: Person) -> None:
+def delete_team(team: Team, *, by: Person, seen_plan: str = "") -> None:
     permissions.require_catalog_editor(by)
-    name = f"The team {team.slug}"
-    team = Team.objects.select_for_update().get(pk=team.pk)
-    refuse_if_used(name, team.systems.all(), "systems", "Give them to another team first.", label="slug")
-    refuse_if_used(
-        name, team.sources.all(), "dead-letter sources", "Delete them, or add them to a design.", label="place"
-    )
-    _refuse_if_party(name, IndexedParty.objects.filter(team_slug=team.slug))
-    reviews = Review.objects.open().filter(requirement__teams__icontains=f'"{team.slug}"')
-    refuse_if_used(name, reviews, "open reviews", "Wait until they end.", label="integration__slug")
-    _refuse_if_in_rules(name, ApprovalRule.objects.filter(teams__contains=[team.slug]))
-    webhooks = Webhook.objects.filter(team=team.slug)
-    refuse_if_used(name, webhooks, "webhooks", "Change or delete them first.", label="name")
+    # Two teams that sign for one role must not be deleted at once, each relying on the other.
+    signs = Q(*((mark, True) for mark in TEAM_ROLES.values()), _connector=Q.OR)
+    list(Team.objects.filter(signs | Q(pk=team.pk)).order_by("pk").select_for_update(no_key=True))
+    _lock(team)
+    plan = plan_team_deletion(team)
+    plan.require_possible(seen_plan)
     members = locks.lock_people(team.memberships.values_list("person", flat=True)).values()
-    _delete("team", team, {"people": sorted(member.username for member in members)}, by=by)
+    _delete("team", team, plan, {"people": sorted(member.username for member in members)}, by=by)
 
 
 @transaction.atomic
-def delete_system(system: System, *, by: Person) -> None:
+def delete_system(system: System, *, by: Person, seen_plan: str = "") -> None:
     permissions.require_catalog_editor(by)
-    name = f"The system {system.slug}"
-    system = System.objects.select_for_update().get(pk=system.pk)
-    _refuse_if_party(name, IndexedParty.objects.filter(system_slug=system.slug))
-    _refuse_if_in_rules(name, ApprovalRule.objects.filter(systems__contains=[system.slug]))
-    _delete_ended_tokens(name, Token.objects.filter(system=system))
-    _delete("system", system, {}, by=by)
+    _lock(system)
+    plan = plan_system_deletion(system)
+    plan.require_possible(seen_plan)
+    Token.objects.filter(system=system).delete()
+    _delete("system", system, plan, {}, by=by)
 
 
 @transaction.atomic
-def delete_environment(environment: Environment, *, by: Person) -> None:
+def delete_environment(environment: Environment, *, by: Person, seen_plan: str = "") -> None:
     permissions.require_catalog_editor(by)
-    environment = Environment.objects.select_for_update().get(pk=environment.pk)
-    name = f"The environment {environment.slug}"
-    fix = "Releases are never deleted. Rename it, or promote to it from another one, so that approvals leave it alone."
-    refuse_if_used(name, environment.releases.all(), "releases of", fix, label="integration__slug")
-    refuse_if_used(name, environment.promotes_to.all(), "environments", "Promote them from another.", label="slug")
-    refuse_if_used(name, environment.brokers.all(), "brokers", "Delete them first.", label="slug")
-    _delete_ended_tokens(name, Token.objects.filter(environment=environment))
-    _delete("environment", environment, {}, by=by)
+    _lock(environment)
+    plan = plan_environment_deletion(environment)
+    plan.require_possible(seen_plan)
+    Token.objects.filter(environment=environment).delete()
+    _delete("environment", environment, plan, {}, by=by)
 
 
-def _refuse_if_party(name: str, parties: QuerySet[IndexedParty]) -> None:
+def plan_team_deletion(team: Team) -> DeletionPlan:
+    plan = DeletionPlan(f"The team {team.slug}", model_to_dict(team))
+    plan.add_dependents(team)
+    _block_if_party(plan, IndexedParty.objects.filter(team_slug=team.slug))
+    reviews = Review.objects.open().filter(requirement__teams__icontains=f'"{team.slug}"')
+    plan.block_if_used("open reviews", list_names(reviews, "integration__slug"), "Wait until they end.")
+    _block_if_in_rules(plan, ApprovalRule.objects.filter(teams__contains=[team.slug]))
+    webhooks = Webhook.objects.filter(team=team.slug)
+    plan.block_if_used("webhooks", list_names(webhooks, "name"), "Change or delete them first.")
+    needed_signers.block_if_needed(plan, team)
+    plan.add_loss("the lead role of", list_names(team.memberships.filter(is_lead=True), "person__username"))
+    plan.add_loss("its right to sign for", [role.value for role in needed_signers.list_roles(team)])
+    return plan
+
+
+def plan_system_deletion(system: System) -> DeletionPlan:
+    plan = DeletionPlan(f"The system {system.slug}", model_to_dict(system))
+    _block_if_party(plan, IndexedParty.objects.filter(system_slug=system.slug))
+    _block_if_in_rules(plan, ApprovalRule.objects.filter(systems__contains=[system.slug]))
+    _block_if_valid(plan, Token.objects.filter(system=system))
+    plan.add_dependents(system)
+    return plan
+
+
+def plan_environment_deletion(environment: Environment) -> DeletionPlan:
+    plan = DeletionPlan(f"The environment {environment.slug}", model_to_dict(environment))
+    plan.add_dependents(environment)
+    _block_if_valid(plan, Token.objects.filter(environment=environment))
+    plan.block_if_used("integrations", list_names(_select_naming(environment), "slug"), REMOVE_FROM_RECORDS)
+    return plan
+
+
+def _select_naming(environment: Environment) -> QuerySet[Integration]:
+    """Select the integrations whose records would get an error without the environment."""
+    rows = [{"environment": environment.slug}]
+    fragments: list[dict[str, Any]] = [
+        {"contracts": [{"base_urls": rows}]},
+        {"contracts": [{"policy": {"environments": rows}}]},
+        {"monitoring": {"tracing": {"sampling": rows}}},
+    ]
+    is_named = Q()
+    for fragment in fragments:
+        is_named |= Q(current__document__contains=fragment) | Q(in_force__document__contains=fragment)
+    return Integration.objects.filter(is_named).exclude(state=Integration.State.RETIRED)
+
+
+def _block_if_party(plan: DeletionPlan, parties: QuerySet[IndexedParty]) -> None:
     current_parties = parties.filter(pk__in=IndexedParty.objects.not_retired().values("pk"))
-    fix = "Remove it from their newest and approved versions. Or retire them, or delete those never approved."
-    refuse_if_used(name, current_parties, "integrations", fix, label="revision__integration__slug")
+    plan.block_if_used("integrations", list_names(current_parties, "revision__integration__slug"), REMOVE_FROM_RECORDS)
 
 
-def _refuse_if_in_rules(name: str, rules: QuerySet[ApprovalRule]) -> None:
-    refuse_if_used(name, rules, "approval rules", "Remove it from them first.", label="name")
+def _block_if_in_rules(plan: DeletionPlan, rules: QuerySet[ApprovalRule]) -> None:
+    plan.block_if_used("approval rules", list_names(rules, "name"), "Remove it from them first.")
 
 
-def _delete_ended_tokens(name: str, tokens: QuerySet[Token]) -> None:
-    """Delete revoked and expired tokens, of which the audit log keeps the history. Refuse if one is still valid."""
-    refuse_if_used(name, tokens.filter(Token.is_valid_now()), "service tokens", "Revoke them first.", label="name")
-    tokens.delete()
+def _block_if_valid(plan: DeletionPlan, tokens: QuerySet[Token]) -> None:
+    plan.block_if_used("service tokens", list_names(tokens.filter(Token.is_valid_now()), "name"), "Revoke them first.")
 
 
-def _delete(noun: str, row: Team | System | Environment, details: dict[str, list[str]], *, by: Person) -> None:
-    subject = f"{noun}/{row.slug}"
-    delete_row(row, f"The {noun} {row.slug}", "Keep it for as long as these are stored.")
+def _lock(entry: Entry) -> None:
+    """Lock the entry against new references, and read it again."""
+    if not type(entry).objects.select_for_update().filter(pk=entry.pk).exists():
+        raise Conflict(f"{entry.name} is deleted already.", "There is nothing left to do.")
+    entry.refresh_from_db()
+
+
+def _delete(noun: str, entry: Entry, plan: DeletionPlan, details: dict[str, list[str]], *, by: Person) -> None:
+    subject = f"{noun}/{entry.slug}"
+    type(entry).objects.filter(pk=entry.pk).delete()
     SearchEntry.objects.filter(integration=None, pointer=subject).delete()
-    events.record(f"{noun}.deleted", by=by, subject=subject, data={"before": {"name": row.name, **details}})
+    event_data = {"before": {"name": entry.name, **details}, "also_deleted": plan.losses}
+    events.record(f"{noun}.deleted", by=by, subject=subject, data=event_data)

@@ -1,0 +1,95 @@
+"""What happens to the rows that refer to a team, a system, an environment or a proposal when it is deleted."""
+
+from dataclasses import dataclass
+
+from django.db.models import Model
+
+from registry import models
+
+KEEP = "Keep it for as long as these are stored."
+OF_INTEGRATION = "integration__slug"
+OF_ENVIRONMENT = "environment__slug"
+
+
+@dataclass(frozen=True, slots=True)
+class Dependent:
+    model: type[Model]
+    lookup: str
+    """Leads from the model to what is deleted."""
+    noun: str
+    label: str
+    """The field that names a row."""
+    fix: str = ""
+    """If there is one, the rows block the deletion. Otherwise they are deleted too."""
+
+
+_OF_TEAM = (
+    Dependent(models.System, "team", "systems", "slug", "Give them to another team first."),
+    Dependent(models.DeadLetterSource, "team", "dead-letter sources", "place", "Delete them, or add them to a design."),
+    Dependent(models.Membership, "team", "memberships of", "person__username"),
+)
+_OF_SYSTEM = (
+    Dependent(models.Instance, "system", "instances in", OF_ENVIRONMENT, KEEP),
+    Dependent(models.ScenarioResult, "system", "test results of", "revision__integration__slug", KEEP),
+    Dependent(models.Token, "system", "service tokens", "name"),
+    Dependent(models.NameRule, "system", "rules for names in telemetry", "name"),
+    Dependent(models.SharedLimit, "system", "shared limits of", OF_INTEGRATION),
+)
+_OF_ENVIRONMENT = (
+    Dependent(
+        models.Release,
+        "environment",
+        "releases of",
+        OF_INTEGRATION,
+        "Releases are never deleted. Rename it, or promote to it from another one, so that approvals leave it alone.",
+    ),
+    Dependent(models.Environment, "promoted_from", "environments", "slug", "Promote them from another."),
+    Dependent(models.Broker, "environment", "brokers", "slug", "Delete them first."),
+    Dependent(models.TelemetryServer, "environment", "a telemetry server", "url", "Disconnect it first."),
+    Dependent(models.SyntheticCheck, "environment", "synthetic checks of", OF_INTEGRATION, "Stop them first."),
+    Dependent(models.Instance, "environment", "instances of", "system__slug", KEEP),
+    Dependent(models.InstanceReport, "environment", "reports of instances on", OF_INTEGRATION, KEEP),
+    Dependent(models.Override, "environment", "overrides of", OF_INTEGRATION, KEEP),
+    Dependent(models.Rollout, "environment", "rollouts of", OF_INTEGRATION, KEEP),
+    Dependent(models.ScheduledRelease, "environment", "scheduled releases of", OF_INTEGRATION, KEEP),
+    Dependent(models.Token, "environment", "service tokens", "name"),
+    Dependent(models.SharedLimit, "environment", "shared limits of", OF_INTEGRATION),
+    Dependent(models.TrafficMinute, "environment", "recent traffic of", OF_INTEGRATION),
+    Dependent(models.TrafficTotal, "environment", "traffic totals of", OF_INTEGRATION),
+    Dependent(models.HealthPoint, "environment", "health history of", OF_INTEGRATION),
+    Dependent(models.Alert, "environment", "alerts", "name"),
+    Dependent(models.Measurement, "environment", "measured calls to", "provider"),
+    Dependent(models.Observation, "environment", "observations", "title"),
+)
+_OF_PROPOSAL = (
+    Dependent(models.DeadLetterSource, "integration", "dead-letter sources", "place", "Delete them first."),
+    Dependent(models.Release, "integration", "releases in", OF_ENVIRONMENT, KEEP),
+    Dependent(models.Override, "integration", "overrides in", OF_ENVIRONMENT, KEEP),
+    Dependent(models.Rollout, "integration", "rollouts in", OF_ENVIRONMENT, KEEP),
+    Dependent(models.ScheduledRelease, "integration", "scheduled releases in", OF_ENVIRONMENT, KEEP),
+    Dependent(models.Contribution, "revision__integration", "edits by", "person__username"),
+    Dependent(models.Review, "integration", "reviews of", "version"),
+    Dependent(models.SignOff, "review__integration", "signatures by", "username"),
+    Dependent(models.Comment, "thread__revision__integration", "comments by", "by__username"),
+    # Only its author may know who has written a comment that wasn't sent.
+    Dependent(models.PendingComment, "revision__integration", "unsent comments on", "revision__integration__slug"),
+    Dependent(models.Description, "integration", "API descriptions", "name"),
+    Dependent(models.FollowedSource, "integration", "followed sources of", "contract"),
+    Dependent(models.Tagging, "integration", "its use of the tags", "tag__slug"),
+    Dependent(models.ScenarioResult, "revision__integration", "test results", "scenario"),
+    Dependent(models.SyntheticCheck, "integration", "synthetic checks in", OF_ENVIRONMENT),
+    Dependent(models.InstanceReport, "integration", "reports of instances in", OF_ENVIRONMENT),
+    Dependent(models.SharedLimit, "integration", "shared limits in", OF_ENVIRONMENT),
+    Dependent(models.TrafficMinute, "integration", "recent traffic in", OF_ENVIRONMENT),
+    Dependent(models.TrafficTotal, "integration", "traffic totals in", OF_ENVIRONMENT),
+    Dependent(models.HealthPoint, "integration", "health history in", OF_ENVIRONMENT),
+    Dependent(models.Alert, "integration", "alerts", "name"),
+    Dependent(models.Measurement, "integration", "measured calls to", "provider"),
+    Dependent(models.Observation, "integration", "observations", "title"),
+)
+DEPENDENTS: dict[type[Model], tuple[Dependent, ...]] = {
+    models.Team: _OF_TEAM,
+    models.System: _OF_SYSTEM,
+    models.Environment: _OF_ENVIRONMENT,
+    models.Integration: _OF_PROPOSAL,
+}
