@@ -411,15 +411,16 @@ def _return_to_draft(integration: Integration, revision: Revision, review: Revie
     return event_data
 
 
+@transaction.atomic
 def note_visit(review: Review, *, by: Person) -> None:
     """Record which text the user saw last, to highlight later changes."""
     now = timezone.now()
-    visit, is_first = Visit.objects.select_related("review").get_or_create(
+    visit, is_first = Visit.objects.select_for_update().get_or_create(
         person=by, revision_id=review.revision_id, defaults={"review": review, "at": now}
     )
     if is_first:
         return
-    if visit.review.round < review.round:
+    if visit.review_id < review.pk:
         visit.earlier_round = visit.review.round
     Visit.objects.filter(pk=visit.pk).update(review=review, earlier_round=visit.earlier_round, at=now)
 
