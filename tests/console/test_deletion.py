@@ -218,3 +218,8 @@ def test_an_entry_that_changed_since_the_page_was_opened_stays(catalog, ada, nou
     page = browser.get(url)
     save_entry(slug="spare", name="Needed", by=ada)
     assert "was changed after you opened this page" in text(browser.post(url, form(page)))
+
+
+def test_an_external_architect_deletes_the_proposal_of_their_team(draft, ann, ann_in_team):
+    models.Person.objects.filter(pk=ann.pk).update(is_external=True)
+    assert "Edits by: ann" in delete_as_listed(models.Integration, PROPOSAL, ann)
