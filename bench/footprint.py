@@ -23,7 +23,7 @@ from server.launching.processes import Process, find_free_port, spawn
 from server.launching.programs import ensure_programs, ensure_prometheus
 from server.places import PROJECT, VENV
 
-RELEASED = "307f565"
+RELEASED = "ced437a"
 SETTLES_WITHIN_S = 25
 """The time after the first answer in which the worker and the demo's services start."""
 BASE = "/integrations/orders-to-payments"

@@ -15,10 +15,10 @@ from bench import machine, performance
 from bench.deployment import Deployment, deploy
 from server.places import PROJECT
 
-RELEASED = "307f565"
+RELEASED = "ced437a"
 MAX_RATIO = 1.3
 BASE = "/integrations/orders-to-payments"
-SAME_PAGES = {
+PAGES = {
     "an API read": f"/api/v1{BASE}",
     "integrations": "/integrations/",
     "overview": f"{BASE}/",
@@ -29,16 +29,12 @@ SAME_PAGES = {
     "map": "/landscape/",
     "dead letters": "/dead-letters/",
     "search": "/search/?q=payments",
+    "inbox": "/",
+    "overview with checks": f"{BASE}/?show=checks",
+    "changes": f"{BASE}/changes/",
+    "problems": "/problems/",
+    "account": "/account/",
 }
-MERGED_PAGES = {
-    "inbox": ("/", ["/", "/notices/"]),
-    "overview with checks": (f"{BASE}/?show=checks", [f"{BASE}/", f"{BASE}/monitoring/", f"{BASE}/observations/"]),
-    "changes": (f"{BASE}/changes/", [f"{BASE}/history/", f"{BASE}/live/releases/?environment=production"]),
-    "problems": ("/problems/", ["/live/", "/alerts/", "/findings/", "/observations/"]),
-    "account": ("/account/", ["/account/", "/account/security/"]),
-}
-"""The address of each, and those of the released pages that it replaces."""
-PAGES = {name: (url, [url]) for name, url in SAME_PAGES.items()} | MERGED_PAGES
 # Runs in both checkouts, so it only uses what both have.
 MEASURE = """
 import logging, sys, time
@@ -90,9 +86,9 @@ def compare(commit: str, rounds: int) -> dict[str, tuple[float, float]]:
             site.run("manage.py", "collectstatic", "--no-input", code=code)
         costs = {}
         with start_visitor(site, released) as visit_old, start_visitor(site, PROJECT) as visit_new:
-            for name, (url, released_urls) in PAGES.items():
+            for name, url in PAGES.items():
                 # The machine's speed changes within seconds, so the two take turns at each request.
-                pairs = [(sum(map(visit_old, released_urls)), visit_new(url)) for _ in range(WARM_UP_ROUNDS + rounds)]
+                pairs = [(visit_old(url), visit_new(url)) for _ in range(WARM_UP_ROUNDS + rounds)]
                 del pairs[:WARM_UP_ROUNDS]
                 costs[name] = median(new for _, new in pairs), median(new / old for old, new in pairs)
     return costs
@@ -111,7 +107,6 @@ def main() -> int:
 `python -m bench.pages.against_release`, {datetime.now(UTC):%F}, on {machine.describe()}, at a load of \
 {os.getloadavg()[1]:.1f}. Processor time of Python and PostgreSQL for the demo's pages, as a multiple of that at \
 {options.commit}; medians of {options.rounds} requests in turns.
-A merged page is compared with the sum of those it replaces.
 
 | page | ms | ratio |
 |---|---:|---:|

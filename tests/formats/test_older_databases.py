@@ -4,7 +4,9 @@
 format N. It contains an approved design record with a void, a carried-over and a delegated signature, a thread, an
 override, and a dead letter. Format 2 also has an API description, an approval rule, a report of an instance, and an
 open review with two of four signatures. Format 3 has two approved versions, a note, an attachment, a custom field, a
-rolled-back environment, an override, a dead letter, and an open review with three of five signatures.
+rolled-back environment, an override, a dead letter, and an open review with three of five signatures. Format 4 has
+no attachment and no custom field, but also a discarded draft, a renamed integration, a resolved thread, and an
+organisation with the rule for wording.
 """
 
 import lzma
@@ -26,8 +28,9 @@ from tests.support import template_database
 SIGNED_BY = "8a88e3dd7409f195fd52db2d3cba5d72ca6709bf1d94121bf3748801b40f6f5c"
 """The public key that signed these databases. It is used for nothing else."""
 SECRET_KEY = "format-2"
-"""The key that encrypted the dead letters of formats 2 and 3."""
+"""The key that encrypted the dead letters of format 2 and later."""
 FORMATS = sorted(Path(__file__).parent.glob("*.sql.xz"))
+FORMAT_NAMES = [f"format {dump.name.partition('.')[0]}" for dump in FORMATS]
 PROVE_AND_OPEN = """
 from django.core.management import call_command
 from django.test import Client
@@ -132,8 +135,9 @@ def manage(database_url, *arguments):
         (FORMATS[0], "26 events in 2 chains", "strict: False, token days: 0, 7 signatures, 4 releases"),
         (FORMATS[1], "31 events in 2 chains", "strict: True, token days: 0, 9 signatures, 4 releases"),
         (FORMATS[2], "33 events in 2 chains", "strict: True, token days: 30, 13 signatures, 8 releases"),
+        (FORMATS[3], "40 events in 2 chains", "strict: True, token days: 45, 13 signatures, 8 releases"),
     ],
-    ids=["format 1", "format 2", "format 3"],
+    ids=FORMAT_NAMES,
     indirect=["restored"],
     scope="module",
 )
@@ -147,8 +151,8 @@ def test_older_database_migrates_with_valid_signatures_and_events(restored, even
 
 @pytest.mark.parametrize(
     ("restored", "version"),
-    [(FORMATS[1], "2.0"), (FORMATS[2], "1.2")],
-    ids=["format 2", "format 3"],
+    [(FORMATS[1], "2.0"), (FORMATS[2], "1.2"), (FORMATS[3], "1.2")],
+    ids=FORMAT_NAMES[1:],
     indirect=["restored"],
     scope="module",
 )
@@ -158,10 +162,16 @@ def test_older_database_can_finish_its_review_and_read_its_letter(restored, vers
     assert '{"order": 1, "price": 19.90}' in output
 
 
-@pytest.mark.parametrize("restored", FORMATS, ids=["format 1", "format 2", "format 3"], indirect=True)
-def test_older_database_keeps_its_strict_rules(restored):
+@pytest.mark.parametrize(
+    ("restored", "has_wording_rule"),
+    [(FORMATS[0], False), (FORMATS[1], False), (FORMATS[2], False), (FORMATS[3], True)],
+    ids=FORMAT_NAMES,
+    indirect=["restored"],
+    scope="module",
+)
+def test_older_database_keeps_its_rules(restored, has_wording_rule):
     output = manage(restored, "shell", "--no-imports", "-c", JUDGE_CHANGES)
-    assert "set-up: False, wording: False, rto-missing: error" in output
+    assert f"set-up: False, wording: {has_wording_rule}, rto-missing: error" in output
 
 
 def dump_schema(database_url):
@@ -172,7 +182,7 @@ def dump_schema(database_url):
     return sorted(line.rstrip(",") for line in lines if not line.startswith(("--", "\\")))
 
 
-@pytest.mark.parametrize("restored", FORMATS, ids=["format 1", "format 2", "format 3"], indirect=True)
+@pytest.mark.parametrize("restored", FORMATS, ids=FORMAT_NAMES, indirect=True)
 def test_migrated_older_database_has_the_current_schema(restored):
     params = psycopg.conninfo.conninfo_to_dict(os.environ["DATABASE_URL"])
     new = template_database.database_url(params | {"dbname": template_database.template_name()})
@@ -180,4 +190,4 @@ def test_migrated_older_database_has_the_current_schema(restored):
 
 
 def test_every_storage_format_has_a_dump():
-    assert [path.name for path in FORMATS] == ["1.sql.xz", "2.sql.xz", "3.sql.xz"]
+    assert [path.name for path in FORMATS] == ["1.sql.xz", "2.sql.xz", "3.sql.xz", "4.sql.xz"]

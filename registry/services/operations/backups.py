@@ -19,8 +19,11 @@ from registry.support.errors import Conflict
 
 KIND = "backup"
 DUMP = "pg-database.dump"
-REMOVED_MIGRATIONS = {("registry", "0001_squashed_0044_pending_comments")}
-"""Databases of 0.2.0 and 0.3.0 still list these as applied."""
+REMOVED_MIGRATIONS = {
+    ("registry", "0001_squashed_0044_pending_comments"),
+    ("registry", "0001_squashed_0081_documents_and_custom_fields"),
+}
+"""Databases of 0.2.0 to 0.4.0 still list these as applied."""
 
 
 def write(folder: Path) -> dict[str, Any]:

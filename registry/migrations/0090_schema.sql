@@ -44,6 +44,27 @@ BEGIN
     RETURN NULL;
 END $$;
 
+CREATE FUNCTION public.registry_delete_reviews_of_proposal(proposal bigint) RETURNS void
+    LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path TO 'public', 'pg_temp'
+    AS $$
+DECLARE
+    drafts bigint[] := ARRAY(SELECT id FROM registry_revision WHERE integration_id = proposal FOR UPDATE);
+    reviews bigint[] := ARRAY(SELECT id FROM registry_review WHERE integration_id = proposal);
+BEGIN
+    IF EXISTS (SELECT FROM registry_revision WHERE integration_id = proposal AND state <> 'draft') THEN
+        RAISE EXCEPTION 'review_stays: the integration is in review or was approved'
+            USING ERRCODE = 'integrity_constraint_violation', CONSTRAINT = 'review_stays';
+    END IF;
+    PERFORM set_config('registry.deleting', 'proposal', true);
+    DELETE FROM registry_comment WHERE thread_id IN (SELECT id FROM registry_thread WHERE revision_id = ANY(drafts));
+    DELETE FROM registry_thread WHERE revision_id = ANY(drafts);
+    DELETE FROM registry_nudge WHERE review_id = ANY(reviews);
+    DELETE FROM registry_signoff WHERE review_id = ANY(reviews);
+    DELETE FROM registry_review WHERE id = ANY(reviews);
+    PERFORM set_config('registry.deleting', '', true);
+END $$;
+
 CREATE FUNCTION public.registry_description_guard() RETURNS trigger
     LANGUAGE plpgsql
     AS $$
@@ -150,6 +171,17 @@ BEGIN
     RETURN NULL;
 END $$;
 
+CREATE FUNCTION public.registry_mark_unnamed_files() RETURNS void
+    LANGUAGE sql
+    SET search_path TO 'public', 'pg_temp'
+    AS $_$
+    WITH named AS MATERIALIZED (
+        SELECT jsonb_path_query(document, '$.attachments[*].sha256') #>> '{}' AS sha256 FROM registry_revision
+        UNION SELECT jsonb_path_query(document, '$.attachments[*].sha256') #>> '{}' FROM registry_review)
+    UPDATE registry_attachedfile file SET unnamed_since = CASE WHEN unnamed_since IS NULL THEN now() END
+    WHERE (unnamed_since IS NULL) <> (file.sha256 IN (SELECT sha256 FROM named WHERE sha256 IS NOT NULL))
+$_$;
+
 CREATE FUNCTION public.registry_override_guard() RETURNS trigger
     LANGUAGE plpgsql
     AS $$
@@ -191,6 +223,23 @@ BEGIN
     RETURN NEW;
 END $$;
 
+CREATE FUNCTION public.registry_remove_unnamed_files() RETURNS void
+    LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path TO 'public', 'pg_temp'
+    AS $$
+DECLARE
+    cutoff timestamptz := now() - interval '30 days';
+BEGIN
+    IF EXISTS (SELECT FROM registry_attachedfile WHERE unnamed_since < cutoff) THEN
+        -- Waits for transactions that are attaching a file, which may be one of these.
+        LOCK TABLE registry_attachedfile IN SHARE ROW EXCLUSIVE MODE;
+    END IF;
+    IF EXISTS (SELECT FROM registry_attachedfile) THEN
+        PERFORM registry_mark_unnamed_files();
+        DELETE FROM registry_attachedfile WHERE unnamed_since < cutoff;
+    END IF;
+END $$;
+
 CREATE FUNCTION public.registry_review_guard() RETURNS trigger
     LANGUAGE plpgsql
     AS $$
@@ -220,12 +269,12 @@ BEGIN
             USING ERRCODE = 'integrity_constraint_violation', CONSTRAINT = 'revision_identity_is_fixed';
     END IF;
     IF NEW.state <> OLD.state AND (OLD.state, NEW.state) NOT IN (
-        ('draft', 'in_review'), ('in_review', 'draft'), ('in_review', 'approved'), ('approved', 'superseded')
+        ('draft', 'in_review'), ('draft', 'discarded'), ('in_review', 'draft'), ('in_review', 'approved'), ('approved', 'superseded')
     ) THEN
         RAISE EXCEPTION 'revision_state_moves_on: % cannot become %', OLD.state, NEW.state
             USING ERRCODE = 'integrity_constraint_violation', CONSTRAINT = 'revision_state_moves_on';
     END IF;
-    IF OLD.state IN ('approved', 'superseded') THEN
+    IF OLD.state IN ('approved', 'superseded', 'discarded') THEN
         kept := NEW;
         kept.state := OLD.state;
         IF kept IS DISTINCT FROM OLD THEN
@@ -333,6 +382,7 @@ CREATE TABLE public.registry_attachedfile (
     size integer NOT NULL,
     media_type character varying(40) NOT NULL,
     created_at timestamp with time zone NOT NULL,
+    unnamed_since timestamp with time zone,
     CONSTRAINT attached_file_has_its_hash CHECK (((sha256)::text = encode(sha256(content), 'hex'::text))),
     CONSTRAINT registry_attachedfile_size_check CHECK ((size >= 0))
 );
@@ -370,6 +420,7 @@ CREATE TABLE public.registry_broker (
     client_key character varying(300) DEFAULT ''::character varying NOT NULL,
     token_scope character varying(300) DEFAULT ''::character varying NOT NULL,
     token_url character varying(500) DEFAULT ''::character varying NOT NULL,
+    management_url character varying(500) DEFAULT ''::character varying NOT NULL,
     CONSTRAINT broker_credentials_are_referred_to CHECK ((((credentials)::text = ''::text) OR ((credentials)::text ~ '^(env:[A-Za-z_][A-Za-z0-9_]*|file:/.+|aws:.+)$'::text))),
     CONSTRAINT broker_has_url CHECK ((NOT ((url)::text = ''::text))),
     CONSTRAINT broker_kind_known CHECK (((kind)::text = ANY (ARRAY[('rabbitmq'::character varying)::text, ('redis-streams'::character varying)::text, ('nats'::character varying)::text, ('kafka'::character varying)::text, ('sqs'::character varying)::text]))),
@@ -482,9 +533,9 @@ CREATE TABLE public.registry_customfield (
     choices character varying(300)[] NOT NULL,
     is_required boolean NOT NULL,
     description character varying(300) NOT NULL,
-    CONSTRAINT custom_field_kind_known CHECK (((kind)::text = ANY ((ARRAY['text'::character varying, 'choice'::character varying, 'number'::character varying, 'date'::character varying, 'link'::character varying])::text[]))),
+    CONSTRAINT custom_field_kind_known CHECK (((kind)::text = ANY (ARRAY[('text'::character varying)::text, ('choice'::character varying)::text, ('number'::character varying)::text, ('date'::character varying)::text, ('link'::character varying)::text]))),
     CONSTRAINT custom_field_slug_is_plain CHECK (((slug)::text ~ '^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$'::text)),
-    CONSTRAINT custom_field_subject_known CHECK (((subject)::text = ANY ((ARRAY['integration'::character varying, 'system'::character varying])::text[])))
+    CONSTRAINT custom_field_subject_known CHECK (((subject)::text = ANY (ARRAY[('integration'::character varying)::text, ('system'::character varying)::text])))
 );
 
 ALTER TABLE public.registry_customfield ALTER COLUMN id ADD GENERATED BY DEFAULT AS IDENTITY (
@@ -552,6 +603,8 @@ CREATE TABLE public.registry_deadletter (
     has_unread_fields boolean DEFAULT true NOT NULL,
     consumer character varying(300) DEFAULT ''::character varying NOT NULL,
     destination character varying(300) DEFAULT ''::character varying NOT NULL,
+    stream_position character varying(300) DEFAULT ''::character varying NOT NULL,
+    placed_at timestamp with time zone,
     CONSTRAINT letter_has_wire_id CHECK ((NOT ((wire_id)::text = ''::text))),
     CONSTRAINT letter_identity_unless_weak CHECK (((((id_kind)::text = 'weak'::text) AND ((identity)::text = ''::text)) OR ((NOT ((id_kind)::text = 'weak'::text)) AND (NOT ((identity)::text = ''::text))))),
     CONSTRAINT letter_lineage_whole CHECK ((((parent_id IS NULL) AND (redrive_count = 0) AND (root_id IS NULL)) OR ((parent_id IS NOT NULL) AND (redrive_count >= 1) AND (root_id IS NOT NULL)))),
@@ -586,6 +639,7 @@ CREATE TABLE public.registry_deadlettergroup (
     merged_into_id bigint,
     open_letters bigint DEFAULT 0 NOT NULL,
     root_class character varying(300) DEFAULT ''::character varying NOT NULL,
+    consumer character varying(300) DEFAULT ''::character varying NOT NULL,
     CONSTRAINT registry_deadlettergroup_letters_check CHECK ((letters >= 0)),
     CONSTRAINT registry_deadlettergroup_open_letters_check CHECK ((open_letters >= 0))
 );
@@ -642,6 +696,9 @@ CREATE TABLE public.registry_deadlettersource (
     readers jsonb DEFAULT '{}'::jsonb NOT NULL,
     readers_at timestamp with time zone,
     team_id bigint,
+    id_header character varying(200) DEFAULT ''::character varying NOT NULL,
+    origin_header character varying(200) DEFAULT ''::character varying NOT NULL,
+    removed_headers character varying(200)[] DEFAULT '{}'::character varying(200)[] NOT NULL,
     CONSTRAINT registry_deadlettersource_depth_check CHECK ((depth >= 0)),
     CONSTRAINT registry_deadlettersource_fence_check CHECK ((fence >= 0)),
     CONSTRAINT registry_deadlettersource_generation_check CHECK ((generation >= 0)),
@@ -653,7 +710,7 @@ CREATE TABLE public.registry_deadlettersource (
     CONSTRAINT source_has_one_owner CHECK ((((integration_id IS NOT NULL) AND (team_id IS NULL) AND (NOT ((topic)::text = ''::text))) OR ((integration_id IS NULL) AND (team_id IS NOT NULL) AND ((topic)::text = ''::text)))),
     CONSTRAINT source_has_place CHECK ((NOT ((place)::text = ''::text))),
     CONSTRAINT source_mode_known CHECK (((mode)::text = ANY (ARRAY[('counts'::character varying)::text, ('cursor'::character varying)::text, ('consume'::character varying)::text]))),
-    CONSTRAINT source_partitioner_known CHECK (((partitioner)::text = ANY ((ARRAY['original'::character varying, 'murmur2'::character varying, 'crc32'::character varying, 'fnv1a'::character varying])::text[]))),
+    CONSTRAINT source_partitioner_known CHECK (((partitioner)::text = ANY (ARRAY[('original'::character varying)::text, ('murmur2'::character varying)::text, ('crc32'::character varying)::text, ('fnv1a'::character varying)::text]))),
     CONSTRAINT source_reads_with_consent CHECK ((((mode)::text = 'counts'::text) OR (consented_at IS NOT NULL))),
     CONSTRAINT source_unknown_policy_known CHECK (((unknown_policy)::text = ANY (ARRAY[(''::character varying)::text, ('resend'::character varying)::text, ('hold'::character varying)::text])))
 );
@@ -797,10 +854,14 @@ CREATE TABLE public.registry_environment (
     purpose character varying(300) NOT NULL,
     promoted_from_id bigint,
     release_policy character varying(10) NOT NULL,
+    second_person character varying(10) DEFAULT 'by_design'::character varying NOT NULL,
+    second_person_above integer DEFAULT 100 NOT NULL,
     CONSTRAINT environment_promotes_from_another CHECK ((NOT ((promoted_from_id = id) AND (promoted_from_id IS NOT NULL)))),
     CONSTRAINT environment_promotes_from_one CHECK (((((release_policy)::text = 'promote'::text) AND (promoted_from_id IS NOT NULL)) OR ((NOT ((release_policy)::text = 'promote'::text)) AND (promoted_from_id IS NULL)))),
+    CONSTRAINT environment_second_person_known CHECK (((second_person)::text = ANY ((ARRAY['never'::character varying, 'many'::character varying, 'always'::character varying, 'by_design'::character varying])::text[]))),
     CONSTRAINT environment_slug_is_plain CHECK (((slug)::text ~ '^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$'::text)),
-    CONSTRAINT registry_environment_position_check CHECK (("position" >= 0))
+    CONSTRAINT registry_environment_position_check CHECK (("position" >= 0)),
+    CONSTRAINT registry_environment_second_person_above_check CHECK ((second_person_above >= 0))
 );
 
 ALTER TABLE public.registry_environment ALTER COLUMN id ADD GENERATED BY DEFAULT AS IDENTITY (
@@ -853,8 +914,8 @@ CREATE TABLE public.registry_followedsource (
     followed_by_id bigint NOT NULL,
     integration_id bigint NOT NULL,
     CONSTRAINT followed_source_due CHECK ((((NOT ((schedule)::text = 'manual'::text)) AND (due_at IS NOT NULL)) OR (((schedule)::text = 'manual'::text) AND (due_at IS NULL)))),
-    CONSTRAINT followed_source_outcome CHECK (((outcome)::text = ANY ((ARRAY['unchanged'::character varying, 'changed'::character varying, 'waiting'::character varying, 'failed'::character varying])::text[]))),
-    CONSTRAINT followed_source_schedule CHECK (((schedule)::text = ANY ((ARRAY['hourly'::character varying, 'daily'::character varying, 'manual'::character varying])::text[])))
+    CONSTRAINT followed_source_outcome CHECK (((outcome)::text = ANY (ARRAY[('unchanged'::character varying)::text, ('changed'::character varying)::text, ('waiting'::character varying)::text, ('failed'::character varying)::text]))),
+    CONSTRAINT followed_source_schedule CHECK (((schedule)::text = ANY (ARRAY[('hourly'::character varying)::text, ('daily'::character varying)::text, ('manual'::character varying)::text])))
 );
 
 ALTER TABLE public.registry_followedsource ALTER COLUMN id ADD GENERATED BY DEFAULT AS IDENTITY (
@@ -1228,6 +1289,8 @@ CREATE TABLE public.registry_redrivejob (
     wait_skipped_at timestamp with time zone,
     destination character varying(300) DEFAULT ''::character varying NOT NULL,
     destination_kind character varying(20) DEFAULT ''::character varying NOT NULL,
+    further_destinations jsonb DEFAULT '{}'::jsonb NOT NULL,
+    choices jsonb DEFAULT '{}'::jsonb NOT NULL,
     CONSTRAINT redrive_approved CHECK ((((approved_at IS NULL) AND (approved_by_id IS NULL)) OR ((approved_at IS NOT NULL) AND (approved_by_id IS NOT NULL)))),
     CONSTRAINT redrive_approved_by_another CHECK (((approved_by_id IS NULL) OR (NOT ((approved_by_id = requested_by_id) AND (approved_by_id IS NOT NULL))))),
     CONSTRAINT redrive_has_rate CHECK ((rate_per_minute >= 1)),
@@ -1384,6 +1447,9 @@ CREATE TABLE public.registry_measurement (
     called_at timestamp with time zone,
     environment_id bigint NOT NULL,
     integration_id bigint,
+    counted_parts jsonb DEFAULT '{}'::jsonb NOT NULL,
+    parts jsonb DEFAULT '{}'::jsonb NOT NULL,
+    protocol character varying(20) DEFAULT ''::character varying NOT NULL,
     CONSTRAINT registry_measurement_settled_per_minute_check CHECK ((settled_per_minute >= 0))
 );
 
@@ -1439,6 +1505,7 @@ CREATE TABLE public.registry_namerule (
     name character varying(300) NOT NULL,
     callee character varying(300) NOT NULL,
     system_id bigint,
+    is_separate boolean DEFAULT false NOT NULL,
     CONSTRAINT name_rule_alias_or_ignored CHECK (((system_id IS NULL) OR ((callee)::text = ''::text)))
 );
 
@@ -1508,7 +1575,10 @@ CREATE TABLE public.registry_observation (
     ended_at timestamp with time zone,
     environment_id bigint NOT NULL,
     integration_id bigint,
-    CONSTRAINT observation_state_fits_integration CHECK ((((integration_id IS NULL) AND ((state)::text = 'undesigned'::text)) OR ((integration_id IS NOT NULL) AND ((state)::text = ANY ((ARRAY['silent'::character varying, 'different'::character varying, 'not_observed'::character varying])::text[])))))
+    accepted_because text DEFAULT ''::text NOT NULL,
+    accepted_until timestamp with time zone,
+    draft_slug character varying(100) DEFAULT ''::character varying NOT NULL,
+    CONSTRAINT observation_state_fits_integration CHECK ((((integration_id IS NULL) AND ((state)::text = 'undesigned'::text)) OR ((integration_id IS NOT NULL) AND ((state)::text = ANY (ARRAY[('silent'::character varying)::text, ('different'::character varying)::text, ('not_observed'::character varying)::text])))))
 );
 
 ALTER TABLE public.registry_observation ALTER COLUMN id ADD GENERATED BY DEFAULT AS IDENTITY (
@@ -1588,7 +1658,10 @@ CREATE TABLE public.registry_organisation (
     shows_set_up_list boolean NOT NULL,
     review_months jsonb DEFAULT '{}'::jsonb NOT NULL,
     logo_id character varying(64),
-    CONSTRAINT organisation_mode_known CHECK (((review_mode)::text = ANY ((ARRAY['alone'::character varying, 'one_approver'::character varying, 'five_roles'::character varying])::text[]))),
+    has_wording_rule boolean DEFAULT false NOT NULL,
+    requires_completeness boolean DEFAULT true NOT NULL,
+    has_open_enums boolean DEFAULT false NOT NULL,
+    CONSTRAINT organisation_mode_known CHECK (((review_mode)::text = ANY (ARRAY[('alone'::character varying)::text, ('one_approver'::character varying)::text, ('five_roles'::character varying)::text]))),
     CONSTRAINT organisation_once CHECK ((id = 1))
 );
 
@@ -1789,6 +1862,27 @@ ALTER TABLE public.registry_person_user_permissions ALTER COLUMN id ADD GENERATE
     CACHE 1
 );
 
+CREATE TABLE public.registry_processtotal (
+    id bigint NOT NULL,
+    instance_id bigint NOT NULL,
+    started_at timestamp with time zone NOT NULL,
+    reported_at timestamp with time zone NOT NULL,
+    release_number bigint,
+    counters jsonb NOT NULL,
+    shares jsonb NOT NULL,
+    integration_id bigint NOT NULL,
+    CONSTRAINT registry_processtotal_release_number_check CHECK ((release_number >= 0))
+);
+
+ALTER TABLE public.registry_processtotal ALTER COLUMN id ADD GENERATED BY DEFAULT AS IDENTITY (
+    SEQUENCE NAME public.registry_processtotal_id_seq
+    START WITH 1
+    INCREMENT BY 1
+    NO MINVALUE
+    NO MAXVALUE
+    CACHE 1
+);
+
 CREATE TABLE public.registry_provideranswer (
     id bigint NOT NULL,
     subject character varying(300) NOT NULL,
@@ -1937,6 +2031,7 @@ CREATE TABLE public.registry_review (
     is_breaking boolean,
     is_fully_compared boolean,
     dispute text DEFAULT ''::text NOT NULL,
+    has_open_enums boolean DEFAULT false NOT NULL,
     CONSTRAINT registry_review_changed_fields_check CHECK ((changed_fields >= 0)),
     CONSTRAINT registry_review_format_check CHECK ((format >= 0)),
     CONSTRAINT registry_review_round_check CHECK ((round >= 0)),
@@ -1981,7 +2076,7 @@ CREATE TABLE public.registry_revision (
     CONSTRAINT registry_revision_number_check CHECK ((number >= 0)),
     CONSTRAINT revision_approved_at_paired CHECK (((((state)::text = ANY (ARRAY[('approved'::character varying)::text, ('superseded'::character varying)::text])) AND (approved_at IS NOT NULL)) OR ((NOT ((state)::text = ANY (ARRAY[('approved'::character varying)::text, ('superseded'::character varying)::text]))) AND (approved_at IS NULL)))),
     CONSTRAINT revision_content_hash_is_sha256 CHECK (((content_hash)::text ~ '^[0-9a-f]{64}$'::text)),
-    CONSTRAINT revision_state_known CHECK (((state)::text = ANY (ARRAY[('draft'::character varying)::text, ('in_review'::character varying)::text, ('approved'::character varying)::text, ('superseded'::character varying)::text])))
+    CONSTRAINT revision_state_known CHECK (((state)::text = ANY ((ARRAY['draft'::character varying, 'in_review'::character varying, 'approved'::character varying, 'superseded'::character varying, 'discarded'::character varying])::text[])))
 );
 
 ALTER TABLE public.registry_revision ALTER COLUMN id ADD GENERATED BY DEFAULT AS IDENTITY (
@@ -2023,7 +2118,7 @@ CREATE TABLE public.registry_rollout (
     CONSTRAINT registry_rollout_total_instances_check CHECK ((total_instances >= 0)),
     CONSTRAINT rollout_due_after_start CHECK ((due_at > started_at)),
     CONSTRAINT rollout_ended_has_moment CHECK ((((NOT ((state)::text = 'running'::text)) AND (ended_at IS NOT NULL)) OR (((state)::text = 'running'::text) AND (ended_at IS NULL)))),
-    CONSTRAINT rollout_state_known CHECK (((state)::text = ANY ((ARRAY['running'::character varying, 'completed'::character varying, 'rolled_back'::character varying, 'replaced'::character varying])::text[]))),
+    CONSTRAINT rollout_state_known CHECK (((state)::text = ANY (ARRAY[('running'::character varying)::text, ('completed'::character varying)::text, ('rolled_back'::character varying)::text, ('replaced'::character varying)::text]))),
     CONSTRAINT rollout_to_some_instances CHECK (((chosen_instances > 0) AND (chosen_instances < total_instances)))
 );
 
@@ -2068,7 +2163,7 @@ CREATE TABLE public.registry_scenarioresult (
     system_id bigint,
     CONSTRAINT scenario_result_has_reporter CHECK ((((person_id IS NULL) AND (system_id IS NOT NULL)) OR ((person_id IS NOT NULL) AND (system_id IS NULL)))),
     CONSTRAINT scenario_result_hash_is_sha256 CHECK (((content_hash)::text ~ '^[0-9a-f]{64}$'::text)),
-    CONSTRAINT scenario_result_outcome_known CHECK (((outcome)::text = ANY ((ARRAY['passed'::character varying, 'failed'::character varying])::text[])))
+    CONSTRAINT scenario_result_outcome_known CHECK (((outcome)::text = ANY (ARRAY[('passed'::character varying)::text, ('failed'::character varying)::text])))
 );
 
 ALTER TABLE public.registry_scenarioresult ALTER COLUMN id ADD GENERATED BY DEFAULT AS IDENTITY (
@@ -2152,7 +2247,8 @@ CREATE TABLE public.registry_sharedlimit (
     updated_at timestamp with time zone NOT NULL,
     environment_id bigint NOT NULL,
     integration_id bigint NOT NULL,
-    system_id bigint NOT NULL
+    system_id bigint NOT NULL,
+    recent jsonb DEFAULT '{}'::jsonb NOT NULL
 );
 
 ALTER TABLE public.registry_sharedlimit ALTER COLUMN id ADD GENERATED BY DEFAULT AS IDENTITY (
@@ -2172,7 +2268,7 @@ CREATE TABLE public.registry_signin (
     user_agent character varying(300) NOT NULL,
     created_at timestamp with time zone NOT NULL,
     person_id bigint NOT NULL,
-    CONSTRAINT sign_in_method_known CHECK (((method)::text = ANY ((ARRAY['password'::character varying, 'second_factor'::character varying, 'passkey'::character varying, 'sso'::character varying])::text[])))
+    CONSTRAINT sign_in_method_known CHECK (((method)::text = ANY (ARRAY[('password'::character varying)::text, ('second_factor'::character varying)::text, ('passkey'::character varying)::text, ('sso'::character varying)::text])))
 );
 
 ALTER TABLE public.registry_signin ALTER COLUMN id ADD GENERATED BY DEFAULT AS IDENTITY (
@@ -2205,7 +2301,7 @@ CREATE TABLE public.registry_signoff (
     carried_signature character varying(88) NOT NULL,
     on_behalf_of character varying(400) NOT NULL,
     CONSTRAINT sign_off_content_hash_is_sha256 CHECK (((content_hash)::text ~ '^[0-9a-f]{64}$'::text)),
-    CONSTRAINT sign_off_role_known CHECK (((role)::text = ANY ((ARRAY['author'::character varying, 'consumer_lead'::character varying, 'provider_lead'::character varying, 'platform'::character varying, 'privacy'::character varying, 'security'::character varying, 'approver'::character varying])::text[]))),
+    CONSTRAINT sign_off_role_known CHECK (((role)::text = ANY (ARRAY[('author'::character varying)::text, ('consumer_lead'::character varying)::text, ('provider_lead'::character varying)::text, ('platform'::character varying)::text, ('privacy'::character varying)::text, ('security'::character varying)::text, ('approver'::character varying)::text]))),
     CONSTRAINT sign_off_voided_paired CHECK ((((void_reason IS NULL) AND (voided_at IS NULL)) OR ((void_reason IS NOT NULL) AND (voided_at IS NOT NULL))))
 );
 
@@ -2302,7 +2398,7 @@ CREATE TABLE public.registry_syntheticcheck (
     integration_id bigint NOT NULL,
     started_by_id bigint NOT NULL,
     CONSTRAINT registry_syntheticcheck_duration_ms_check CHECK ((duration_ms >= 0)),
-    CONSTRAINT synthetic_check_outcome CHECK (((outcome)::text = ANY ((ARRAY[''::character varying, 'passed'::character varying, 'failed'::character varying])::text[]))),
+    CONSTRAINT synthetic_check_outcome CHECK (((outcome)::text = ANY (ARRAY[(''::character varying)::text, ('passed'::character varying)::text, ('failed'::character varying)::text]))),
     CONSTRAINT synthetic_check_run CHECK ((((checked_at IS NULL) AND (duration_ms IS NULL)) OR ((checked_at IS NOT NULL) AND (duration_ms IS NOT NULL))))
 );
 
@@ -2444,6 +2540,8 @@ CREATE TABLE public.registry_telemetryserver (
     problem character varying(500) NOT NULL,
     sources jsonb NOT NULL,
     environment_id bigint NOT NULL,
+    metrics jsonb DEFAULT '[]'::jsonb NOT NULL,
+    past jsonb DEFAULT '{}'::jsonb NOT NULL,
     CONSTRAINT registry_telemetryserver_silent_after_minutes_check CHECK ((silent_after_minutes >= 0)),
     CONSTRAINT telemetry_server_has_url CHECK ((NOT ((url)::text = ''::text)))
 );
@@ -2655,7 +2753,7 @@ CREATE TABLE public.registry_webhook (
     format character varying(20) DEFAULT 'cloudevents'::character varying NOT NULL,
     sealed_url text DEFAULT ''::text NOT NULL,
     team character varying(100) DEFAULT ''::character varying NOT NULL,
-    CONSTRAINT webhook_chat_url_sealed CHECK (((((format)::text = 'cloudevents'::text) AND (sealed_url = ''::text)) OR (((format)::text = ANY ((ARRAY['slack'::character varying, 'teams'::character varying])::text[])) AND (sealed_url > ''::text))))
+    CONSTRAINT webhook_chat_url_sealed CHECK (((((format)::text = 'cloudevents'::text) AND (sealed_url = ''::text)) OR (((format)::text = ANY (ARRAY[('slack'::character varying)::text, ('teams'::character varying)::text])) AND (sealed_url > ''::text))))
 );
 
 ALTER TABLE public.registry_webhook ALTER COLUMN id ADD GENERATED BY DEFAULT AS IDENTITY (
@@ -2964,6 +3062,9 @@ ALTER TABLE ONLY public.registry_person_user_permissions
 ALTER TABLE ONLY public.registry_person
     ADD CONSTRAINT registry_person_username_key UNIQUE (username);
 
+ALTER TABLE ONLY public.registry_processtotal
+    ADD CONSTRAINT registry_processtotal_pkey PRIMARY KEY (id);
+
 ALTER TABLE ONLY public.registry_provideranswer
     ADD CONSTRAINT registry_provideranswer_pkey PRIMARY KEY (id);
 
@@ -3162,6 +3263,9 @@ ALTER TABLE ONLY public.registry_syntheticcheck
 ALTER TABLE ONLY public.registry_tagging
     ADD CONSTRAINT tag_once_per_integration UNIQUE (integration_id, tag_id);
 
+ALTER TABLE ONLY public.registry_processtotal
+    ADD CONSTRAINT total_once_per_process UNIQUE (instance_id, started_at, integration_id);
+
 ALTER TABLE ONLY public.registry_trafficminute
     ADD CONSTRAINT traffic_once_per_minute UNIQUE (integration_id, environment_id, contract, minute);
 
@@ -3221,9 +3325,9 @@ CREATE INDEX group_of_source ON public.registry_deadlettergroup USING btree (sou
 
 CREATE INDEX health_point_by_age ON public.registry_healthpoint USING btree (step_seconds, starts_at);
 
-CREATE INDEX indexed_call_by_consumer ON public.registry_indexedcontract USING btree (consumer_slug) INCLUDE (provider_slug) WHERE (is_compared AND ((protocol)::text = ANY ((ARRAY['rest'::character varying, 'grpc'::character varying, 'graphql'::character varying, 'soap'::character varying])::text[])));
+CREATE INDEX indexed_call_by_consumer ON public.registry_indexedcontract USING btree (consumer_slug) INCLUDE (provider_slug) WHERE (is_compared AND ((protocol)::text = ANY (ARRAY[('rest'::character varying)::text, ('grpc'::character varying)::text, ('graphql'::character varying)::text, ('soap'::character varying)::text])));
 
-CREATE INDEX indexed_call_by_provider ON public.registry_indexedcontract USING btree (provider_slug) INCLUDE (consumer_slug) WHERE (is_compared AND ((protocol)::text = ANY ((ARRAY['rest'::character varying, 'grpc'::character varying, 'graphql'::character varying, 'soap'::character varying])::text[])));
+CREATE INDEX indexed_call_by_provider ON public.registry_indexedcontract USING btree (provider_slug) INCLUDE (consumer_slug) WHERE (is_compared AND ((protocol)::text = ANY (ARRAY[('rest'::character varying)::text, ('grpc'::character varying)::text, ('graphql'::character varying)::text, ('soap'::character varying)::text])));
 
 CREATE INDEX indexed_contract_by_consumer ON public.registry_indexedcontract USING btree (consumer_slug);
 
@@ -3310,6 +3414,8 @@ CREATE INDEX letter_by_parent ON public.registry_deadletter USING btree (parent_
 CREATE INDEX letter_by_root ON public.registry_deadletter USING btree (root_id) WHERE (root_id IS NOT NULL);
 
 CREATE INDEX letter_by_state ON public.registry_deadletter USING btree (source_id, state, died_at DESC, id DESC);
+
+CREATE INDEX letter_by_stream_position ON public.registry_deadletter USING btree (source_id, stream_position) WHERE (NOT ((stream_position)::text = ''::text));
 
 CREATE INDEX letter_by_wire_id ON public.registry_deadletter USING btree (wire_id);
 
@@ -3534,6 +3640,8 @@ CREATE INDEX registry_person_user_permissions_permission_id_5f07be69 ON public.r
 CREATE INDEX registry_person_user_permissions_person_id_d4b5ac74 ON public.registry_person_user_permissions USING btree (person_id);
 
 CREATE INDEX registry_person_username_664a8a3a_like ON public.registry_person USING btree (username varchar_pattern_ops);
+
+CREATE INDEX registry_processtotal_integration_id_12866c98 ON public.registry_processtotal USING btree (integration_id);
 
 CREATE INDEX registry_provideranswer_subject_ef661050_like ON public.registry_provideranswer USING btree (subject varchar_pattern_ops);
 
@@ -3827,7 +3935,7 @@ CREATE TRIGGER comment_guard BEFORE UPDATE ON public.registry_comment FOR EACH R
 
 CREATE TRIGGER comment_no_truncate BEFORE TRUNCATE ON public.registry_comment FOR EACH STATEMENT EXECUTE FUNCTION public.registry_refuse('comment_never_changes');
 
-CREATE TRIGGER comment_stays BEFORE DELETE ON public.registry_comment FOR EACH ROW EXECUTE FUNCTION public.registry_refuse('comment_never_changes');
+CREATE TRIGGER comment_stays BEFORE DELETE ON public.registry_comment FOR EACH ROW WHEN ((COALESCE(current_setting('registry.deleting'::text, true), ''::text) <> 'proposal'::text)) EXECUTE FUNCTION public.registry_refuse('comment_never_changes');
 
 CREATE TRIGGER description_guard AFTER INSERT OR DELETE OR UPDATE ON public.registry_description FOR EACH ROW EXECUTE FUNCTION public.registry_description_guard();
 
@@ -3871,7 +3979,7 @@ CREATE TRIGGER review_guard BEFORE UPDATE ON public.registry_review FOR EACH ROW
 
 CREATE TRIGGER review_no_truncate BEFORE TRUNCATE ON public.registry_review FOR EACH STATEMENT EXECUTE FUNCTION public.registry_refuse('review_stays');
 
-CREATE TRIGGER review_stays BEFORE DELETE ON public.registry_review FOR EACH ROW EXECUTE FUNCTION public.registry_refuse('review_stays');
+CREATE TRIGGER review_stays BEFORE DELETE ON public.registry_review FOR EACH ROW WHEN ((COALESCE(current_setting('registry.deleting'::text, true), ''::text) <> 'proposal'::text)) EXECUTE FUNCTION public.registry_refuse('review_stays');
 
 CREATE TRIGGER revision_approved_stays BEFORE DELETE ON public.registry_revision FOR EACH ROW WHEN (((old.state)::text <> 'draft'::text)) EXECUTE FUNCTION public.registry_refuse('revision_approved_stays');
 
@@ -3889,11 +3997,11 @@ CREATE TRIGGER sign_off_guard BEFORE UPDATE ON public.registry_signoff FOR EACH 
 
 CREATE TRIGGER sign_off_no_truncate BEFORE TRUNCATE ON public.registry_signoff FOR EACH STATEMENT EXECUTE FUNCTION public.registry_refuse('sign_off_stays');
 
-CREATE TRIGGER sign_off_stays BEFORE DELETE ON public.registry_signoff FOR EACH ROW EXECUTE FUNCTION public.registry_refuse('sign_off_stays');
+CREATE TRIGGER sign_off_stays BEFORE DELETE ON public.registry_signoff FOR EACH ROW WHEN ((COALESCE(current_setting('registry.deleting'::text, true), ''::text) <> 'proposal'::text)) EXECUTE FUNCTION public.registry_refuse('sign_off_stays');
 
 CREATE TRIGGER thread_no_truncate BEFORE TRUNCATE ON public.registry_thread FOR EACH STATEMENT EXECUTE FUNCTION public.registry_refuse('thread_stays');
 
-CREATE TRIGGER thread_stays BEFORE DELETE ON public.registry_thread FOR EACH ROW EXECUTE FUNCTION public.registry_refuse('thread_stays');
+CREATE TRIGGER thread_stays BEFORE DELETE ON public.registry_thread FOR EACH ROW WHEN ((COALESCE(current_setting('registry.deleting'::text, true), ''::text) <> 'proposal'::text)) EXECUTE FUNCTION public.registry_refuse('thread_stays');
 
 CREATE TRIGGER token_change_is_counted AFTER INSERT OR DELETE OR UPDATE OF digest, kind, system_id, environment_id, expires_at, revoked_at OR TRUNCATE ON public.registry_token FOR EACH STATEMENT EXECUTE FUNCTION public.registry_count_token_change();
 
@@ -4193,6 +4301,9 @@ ALTER TABLE ONLY public.registry_person_user_permissions
 
 ALTER TABLE ONLY public.registry_person_user_permissions
     ADD CONSTRAINT registry_person_user_person_id_d4b5ac74_fk_registry_ FOREIGN KEY (person_id) REFERENCES public.registry_person(id) DEFERRABLE INITIALLY DEFERRED;
+
+ALTER TABLE ONLY public.registry_processtotal
+    ADD CONSTRAINT registry_processtota_integration_id_12866c98_fk_registry_ FOREIGN KEY (integration_id) REFERENCES public.registry_integration(id) DEFERRABLE INITIALLY DEFERRED;
 
 ALTER TABLE ONLY public.registry_recoverycode
     ADD CONSTRAINT registry_recoverycode_person_id_74270185_fk_registry_person_id FOREIGN KEY (person_id) REFERENCES public.registry_person(id) DEFERRABLE INITIALLY DEFERRED;
