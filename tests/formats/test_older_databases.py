@@ -14,6 +14,8 @@ import os
 import re
 import subprocess
 import sys
+from contextlib import ExitStack, contextmanager
+from functools import cache
 from pathlib import Path
 
 import psycopg
@@ -85,28 +87,40 @@ for finding in revisions.check_record(base, incomplete):
 """
 
 
-@pytest.fixture(scope="module")
-def restored(request):
-    """The URL of a database, restored from the dump and migrated to the current version."""
+@contextmanager
+def create_database(name, template="template1"):
+    """Yield the URL of a new database, and drop it at the end."""
     params = psycopg.conninfo.conninfo_to_dict(os.environ["DATABASE_URL"])
-    name = f"format_{os.getpid()}"
     with psycopg.connect(os.environ["DATABASE_URL"], autocommit=True) as server:
-        server.execute(sql.SQL("CREATE DATABASE {}").format(sql.Identifier(name)))
+        server.execute(sql.SQL("CREATE DATABASE {} TEMPLATE {}").format(sql.Identifier(name), sql.Identifier(template)))
         try:
-            command = [
-                str(find_postgres_bin() / "psql"),
-                "-q",
-                "-v",
-                "ON_ERROR_STOP=1",
-                template_database.database_url(params | {"dbname": name}),
-            ]
-            subprocess.run(
-                command, input=lzma.decompress(request.param.read_bytes()), stdout=subprocess.DEVNULL, check=True
-            )
-            template_database.migrate(params, name)
             yield template_database.database_url(params | {"dbname": name})
         finally:
             server.execute(sql.SQL("DROP DATABASE {} WITH (FORCE)").format(sql.Identifier(name)))
+
+
+@pytest.fixture(scope="module")
+def migrate_dump():
+    """`migrate_dump(path)` restores and migrates a dump once, and returns the name of its database."""
+    with ExitStack() as databases:
+
+        @cache
+        def migrate(dump):
+            name = f"format_{dump.name.partition('.')[0]}_{os.getpid()}"
+            url = databases.enter_context(create_database(name))
+            command = [str(find_postgres_bin() / "psql"), "-q", "-v", "ON_ERROR_STOP=1", url]
+            subprocess.run(command, input=lzma.decompress(dump.read_bytes()), stdout=subprocess.DEVNULL, check=True)
+            template_database.migrate(psycopg.conninfo.conninfo_to_dict(url), name)
+            return name
+
+        yield migrate
+
+
+@pytest.fixture
+def restored(request, migrate_dump):
+    """The URL of this test's own copy of a dump that was migrated to the current version."""
+    with create_database(f"restored_{os.getpid()}", template=migrate_dump(request.param)) as url:
+        yield url
 
 
 def manage(database_url, *arguments):
@@ -139,7 +153,6 @@ def manage(database_url, *arguments):
     ],
     ids=FORMAT_NAMES,
     indirect=["restored"],
-    scope="module",
 )
 def test_older_database_migrates_with_valid_signatures_and_events(restored, events, contents):
     output = manage(restored, "shell", "--no-imports", "-c", PROVE_AND_OPEN)
@@ -154,7 +167,6 @@ def test_older_database_migrates_with_valid_signatures_and_events(restored, even
     [(FORMATS[1], "2.0"), (FORMATS[2], "1.2"), (FORMATS[3], "1.2")],
     ids=FORMAT_NAMES[1:],
     indirect=["restored"],
-    scope="module",
 )
 def test_older_database_can_finish_its_review_and_read_its_letter(restored, version):
     output = manage(restored, "shell", "--no-imports", "-c", FINISH_REVIEW)
@@ -167,7 +179,6 @@ def test_older_database_can_finish_its_review_and_read_its_letter(restored, vers
     [(FORMATS[0], False), (FORMATS[1], False), (FORMATS[2], False), (FORMATS[3], True)],
     ids=FORMAT_NAMES,
     indirect=["restored"],
-    scope="module",
 )
 def test_older_database_keeps_its_rules(restored, has_wording_rule):
     output = manage(restored, "shell", "--no-imports", "-c", JUDGE_CHANGES)
