@@ -27,9 +27,11 @@ def rewrite(integration: Integration, record: DesignRecord) -> None:
 
 @transaction.atomic
 def renew(key: int) -> None:
-    """Update the search entries of the integration with this key. Not logged, because the record doesn't change."""
+    """Write all search entries and words of the integration with this key. Not logged: the record doesn't change."""
     integration = locks.lock_integration(key)
     assert integration.current is not None
+    # Forget the digests, which are also right for a damaged entry and for one whose words are missing.
+    SearchEntry.objects.filter(integration=integration).update(digest="")
     rewrite(integration, integration.current.record)
 
 

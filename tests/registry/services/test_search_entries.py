@@ -75,26 +75,42 @@ def test_catalog_changes_update_the_index(catalog: landscape.Catalog, ada: Perso
     )
 
 
-def test_reindexing_brings_everything_back(approved: Integration, catalog: landscape.Catalog) -> None:
-    def read_index() -> set[tuple[Any, ...]]:
-        return {
-            (entry.integration_id, entry.pointer, entry.digest, str(entry.vector))
-            for entry in SearchEntry.objects.all()
-        }
+def read_index() -> dict[tuple[int | None, str], Any]:
+    """Return every column of every entry, except its key."""
+    columns = [field.attname for field in SearchEntry._meta.concrete_fields if not field.primary_key]
+    return {(entry["integration_id"], entry["pointer"]): entry for entry in SearchEntry.objects.values(*columns)}
 
-    before, known_words = read_index(), get_words()
-    SearchEntry.objects.filter(kind="error").delete()
-    SearchEntry.objects.filter(kind="contract").update(digest="", title="Wrong")
-    SearchEntry.objects.create(kind="system", pointer="system/gone", title="Gone", lines=[], vector="", digest="")
-    SearchWord.objects.all().delete()
+
+DAMAGES = {
+    "no words": lambda: SearchWord.objects.all().delete(),
+    "missing entries": lambda: SearchEntry.objects.filter(kind__in=["error", "team"]).delete(),
+    "entry of nothing": lambda: SearchEntry.objects.create(kind="system", pointer="system/gone", lines=[], vector=""),
+    "kind": lambda: SearchEntry.objects.filter(kind="contract").update(kind="error"),
+    "title": lambda: SearchEntry.objects.update(title="Wrong"),
+    "anchor": lambda: SearchEntry.objects.update(anchor="wrong"),
+    "lines": lambda: SearchEntry.objects.update(lines=[]),
+    "vector": lambda: SearchEntry.objects.update(vector=""),
+    "digest": lambda: SearchEntry.objects.update(digest=""),
+}
+
+
+@pytest.mark.parametrize("damage", DAMAGES.values(), ids=DAMAGES)
+def test_reindexing_brings_everything_back(approved: Integration, damage: Any) -> None:
+    entries, words = read_index(), get_words()
+    damage()
+    assert (read_index(), get_words()) != (entries, words)
     output = io.StringIO()
     call_command("reindex", stdout=output)
-    assert read_index() == before
-    assert output.getvalue().startswith(f"1 integration: {len(before)} entries, ")
+    assert read_index() == entries
+    assert get_words() == words
+    assert output.getvalue().startswith(f"1 integration: {len(entries)} entries, {len(words)} words")
+
+
+def test_reindexing_one_integration_leaves_out_the_catalog(approved: Integration) -> None:
+    own_entries = {key: entry for key, entry in read_index().items() if entry["integration_id"]}
     SearchEntry.objects.all().delete()
-    call_command("reindex", "orders-to-payments", stdout=output)
-    assert read_index() == {row for row in before if row[0] is not None}
-    assert known_words
+    call_command("reindex", "orders-to-payments", stdout=io.StringIO())
+    assert read_index() == own_entries
 
 
 def test_migration_fills_the_search_index(approved: Integration, catalog: landscape.Catalog) -> None:
