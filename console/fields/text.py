@@ -62,7 +62,7 @@ def read_posted_text(section: str, post: Mapping[str, str]) -> Text:
     tree: dict[str, Any] = {}
     for name in post:
         steps = name.split(".", MAX_DEPTH)
-        if steps[0] == section and len(steps) <= MAX_DEPTH:
+        if steps[0] == section and all(steps) and len(steps) <= MAX_DEPTH:
             node = tree
             for step in steps:
                 node = node.setdefault(step, {})

@@ -1,5 +1,6 @@
 """Notices, delegations, the requirements of reviews, and webhooks in the console."""
 
+import socket
 from datetime import timedelta
 from typing import Any
 
@@ -9,7 +10,7 @@ from django.utils import timezone
 from model_bakery import baker
 
 from registry.models import ApprovalRule, Delegation, Delivery, Notice, Person, Review, Webhook
-from registry.services.notifications import webhooks
+from registry.services.notifications import deliveries, webhooks
 from tests.console.browsing import markup
 
 WEBHOOK = {"name": "Chat", "url": "https://hooks.example.com/registry", "kinds": ["review.signed"], "is_active": "on"}
@@ -176,10 +177,25 @@ def test_a_webhooks_secret_is_shown_once(by_ada: Client) -> None:
     assert webhook.name == "Pipeline"
 
 
-def test_internal_webhook_address_is_refused(by_ada: Client) -> None:
-    response = by_ada.post("/webhooks/new/", WEBHOOK | {"url": "http://169.254.169.254/latest"})
+def test_webhook_without_https_is_refused(by_ada: Client) -> None:
+    response = by_ada.post("/webhooks/new/", WEBHOOK | {"url": "http://hooks.example.com/registry"})
     assert response.status_code == 422
     assert "Is not https" in get_html(response)
+
+
+def test_internal_webhook_address_is_refused_at_delivery(
+    review: Review, by_ada: Client, sign: Any, settings: Any
+) -> None:
+    settings.WEBHOOK_NETWORKS = []
+    with socket.create_server(("127.0.0.1", 0)) as receiver:
+        by_ada.post("/webhooks/new/", WEBHOOK | {"url": f"https://127.0.0.1:{receiver.getsockname()[1]}/"})
+        sign(review, "author")
+        deliveries.deliver()
+        receiver.setblocking(False)
+        with pytest.raises(BlockingIOError):
+            receiver.accept()
+    page = by_ada.get(f"/webhooks/deliveries/{Delivery.objects.get().pk}/")
+    assert "127.0.0.1, which is not a public address" in get_html(page)
 
 
 def test_delivery_is_viewed_and_resent(by_ada: Client, ada: Person) -> None:

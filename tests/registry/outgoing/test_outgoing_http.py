@@ -97,10 +97,11 @@ def test_dns_rebinding_to_an_internal_address_is_refused(receiver: str, monkeypa
     assert lookups == ["rebind.example"]
 
 
-def test_host_with_any_internal_address_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(outgoing_http, "resolve_host", lambda host, port: ["93.184.216.34", "10.0.0.1"])
-    with pytest.raises(outgoing_http.BlockedAddressError):
-        post("https://mixed.example/", allowed=())
+def test_host_with_any_internal_address_is_refused(receiver: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    port = receiver.rpartition(":")[2]
+    monkeypatch.setattr(outgoing_http, "resolve_host", lambda host, port: ["127.0.0.1", "127.0.0.2"])
+    with pytest.raises(outgoing_http.BlockedAddressError, match=r"127\.0\.0\.2"):
+        post(f"http://mixed.example:{port}/200", allowed=[ipaddress.ip_network("127.0.0.1/32")])
 
 
 @pytest.mark.parametrize(
