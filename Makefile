@@ -10,8 +10,8 @@ help: ## Say what there is
 	@echo "make start   an empty registry of your own, in var/own; prints the link to its first account"
 	@echo "make demo-clients   more consumers beside it, also in Java and Node.js, and Prometheus"
 	@echo "make test    the quick tests, which need only PostgreSQL and Valkey    (ARGS=--all for every test)"
-	@echo "make check   lint, types, layers, templates, migrations, API description"
-	@echo "make format  write Python and templates the way the checks want them"
+	@echo "make check   lint, types, layers, templates, JavaScript, CSS, migrations, API description, test lanes"
+	@echo "make format  write Python, templates, JavaScript and CSS the way the checks want them"
 	@echo "make lock    requirements/*.in to hash-locked requirements/*.txt (needs uv)"
 	@echo "make assets  copy the console's third-party files anew from static/vendor/packages.json (needs npm)"
 	@echo "make pictures  take the pictures of the README and the guides anew, from a fresh demo"
@@ -35,7 +35,8 @@ format:
 	@$(PY) manage.py install
 	@.venv/bin/ruff format -q .
 	@.venv/bin/ruff check -q --fix .
-	@.venv/bin/djangofmt -q templates
+	@.venv/bin/djangofmt -q --extend-exclude=templates/console/document templates
+	@.venv/bin/python -m server.biome check --write
 
 pictures:
 	@$(PY) manage.py install

@@ -8,6 +8,8 @@ import time
 from server.places import PROJECT, VENV
 
 TYPED_PATHS = ("registry", "console", "api", "server", "bench", "tests", "sdk", "deploy/package", "manage.py")
+PROSE_TEMPLATES = "templates/console/document"
+"""Neither formatted here nor by `make format`, because djangofmt splits the tags inside a long sentence."""
 
 
 def list_commands() -> dict[str, list[str]]:
@@ -17,7 +19,9 @@ def list_commands() -> dict[str, list[str]]:
         "format": [get_tool_path("ruff"), "format", "--quiet", "--check", "."],
         "types": [get_tool_path("mypy"), *[path for path in TYPED_PATHS if (PROJECT / path).exists()]],
         "layers": [get_tool_path("lint-imports")],
-        "templates": [get_tool_path("djangofmt"), "--check", "templates"],
+        "template lint": [get_tool_path("djangofmt"), "check", "--ignore=endblock-label", "templates"],
+        "template format": [get_tool_path("djangofmt"), "--check", f"--extend-exclude={PROSE_TEMPLATES}", "templates"],
+        "JavaScript and CSS": [sys.executable, "-m", "server.biome", "check", "--error-on-warnings"],
         "settings": [*django, "check", "--fail-level", "WARNING"],
         "migrations": [*django, "makemigrations", "--check", "--dry-run"],
         "API description": [*django, "spectacular", "--fail-on-warn", "--validate", "--file", os.devnull],

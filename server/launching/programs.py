@@ -62,10 +62,14 @@ def install(folder: Path) -> None:
 
 
 def ensure_prometheus(folder: Path) -> None:
+    ensure_packages(folder, PROMETHEUS)
+
+
+def ensure_packages(folder: Path, packages: tuple[str, ...]) -> None:
     with lock_folder(folder):
         try:
-            if not is_installed(folder, PROMETHEUS):
-                _replace_programs(folder, PROMETHEUS)
+            if not is_installed(folder, packages):
+                _replace_programs(folder, packages)
         except Exception as error:
             sys.exit(f"It could not be installed from {CHANNEL}: {' '.join(str(error).split())}")
 
