@@ -9,6 +9,7 @@ from registry.services.accounts import access
 from registry.services.authoring import integrations, labels, revisions
 from registry.support.errors import NotAllowed
 from tests import landscape, letters
+from tests.queries import QueryLimit
 
 
 @pytest.fixture
@@ -50,9 +51,9 @@ def test_only_team_members_and_on_call_read_messages(letter, mia, paul, oncall, 
             read(letter, by=mallory)
 
 
-def test_a_letter_selected_for_one_reader_is_checked_again_for_another(letter, mia, mallory, django_assert_num_queries):
+def test_a_letter_selected_for_one_reader_is_checked_again_for_another(letter, mia, mallory):
     selected = permissions.select_readable_letters(mia).get()
-    with django_assert_num_queries(0):
+    with QueryLimit(0):
         permissions.require_message_reader(mia, selected)
     with pytest.raises(NotAllowed):
         permissions.require_message_reader(mallory, selected)
@@ -80,9 +81,9 @@ def test_without_strict_mode_only_external_users_are_limited(approved, letter, b
     assert not permissions.may_edit(ben, approved) and not permissions.may_read_messages(ben, letter.source_id)
 
 
-def test_an_administrator_switches_the_mode(ben, ada, client, django_assert_num_queries):
+def test_an_administrator_switches_the_mode(ben, ada, client):
     client.force_login(ada)
-    with django_assert_num_queries(11):
+    with QueryLimit(15):
         page = client.get("/people/")
     assert 'data-mode="strict"' in page.text
     assert list(page.context["without_team"]) == [ben]

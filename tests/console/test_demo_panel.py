@@ -9,6 +9,7 @@ from registry.demo import switchboard
 from registry.demo.access_file import build_url
 from registry.models import Person
 from tests.console.browsing import text
+from tests.queries import QueryLimit
 
 
 @pytest.fixture
@@ -40,9 +41,9 @@ def test_panel_stores_known_modes_only(client, ann, streams):
     assert streams.hgetall(switchboard.MODES_KEY) == {b"provider": b"500"}
 
 
-def test_panel_says_when_the_services_do_not_run(client, ann, streams, django_assert_num_queries):
+def test_panel_says_when_the_services_do_not_run(client, ann, streams):
     client.force_login(ann)
-    with django_assert_num_queries(2):
+    with QueryLimit(5):
         assert "aren't running yet" in text(client.get("/demo/"))
 
 

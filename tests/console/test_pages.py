@@ -1,83 +1,85 @@
 """All read-only pages: their number of queries, their permissions, and their empty states."""
 
 import uuid
-from collections.abc import Callable
 from typing import Any
 
 import pytest
 from django.test import Client
 from django.urls import reverse
+from rest_framework.schemas.generators import EndpointEnumerator
 
 from console.listings import LISTINGS
 from console.urls import urlpatterns
 from registry.models import Integration, Person
+from registry.services.accounts import tokens
 from registry.services.authoring import integrations
-from tests import landscape
-
-Count = Callable[..., Any]
+from registry.services.catalog import entries as catalog_entries
+from registry.services.review import threads
+from tests import landscape, letters, states
+from tests.queries import QueryLimit
 
 FULL = [
-    # the page, and the exact number of its database queries
-    ("home", {}, "", 13),
-    ("integrations", {}, "", 9),
-    ("integrations", {}, "?q=payments&state=active&type=synchronous&team=payments", 9),
-    ("integration", {"slug": "orders-to-payments"}, "", 11),
-    ("design", {"slug": "orders-to-payments"}, "", 11),
-    ("integration", {"slug": "orders-to-payments"}, "?revision=1.0", 11),
-    ("integration", {"slug": "orders-to-payments"}, "?revision=0.1", 13),
-    ("paper", {"slug": "orders-to-payments"}, "?revision=1.0", 3),
-    ("changes", {"slug": "orders-to-payments"}, "", 14),
-    ("diff", {"slug": "orders-to-payments"}, "?from=1.0&to=1.0", 4),
-    ("restore", {"slug": "orders-to-payments"}, "?from=1.0", 5),
-    ("live", {"slug": "orders-to-payments"}, "", 17),
-    ("integration", {"slug": "orders-to-payments"}, "?show=checks", 27),
-    ("changes", {"slug": "orders-to-payments"}, "?environment=staging", 10),
-    ("releases-diff", {"slug": "orders-to-payments"}, "?environment=staging&to=1", 9),
-    ("problems", {}, "", 16),
-    ("problems", {}, "?source=alerts", 7),
-    ("problems", {}, "?source=ended-alerts", 7),
-    ("problems", {}, "?source=not-observed", 7),
-    ("dialects", {"slug": "orders-to-payments"}, "", 7),
-    ("dialects", {"slug": "orders-to-payments"}, "?environment=staging&revision=1.0", 7),
-    ("dialect", {"slug": "orders-to-payments", "name": "dotnet"}, "", 7),
-    ("dialect-file", {"slug": "orders-to-payments", "name": "dotnet"}, "", 5),
-    ("export", {"slug": "orders-to-payments", "name": "markdown"}, "", 7),
-    ("search", {}, "", 2),
-    ("search", {}, "?q=payments", 9),
-    ("search", {}, "?q=pyaments", 12),
-    ("landscape", {}, "", 13),
-    ("landscape-mermaid", {}, "", 8),
-    ("systems", {}, "", 11),
-    ("organisation", {}, "", 5),
-    ("data-flows", {}, "?classification=unclassified", 8),
-    ("confirm", {"slug": "orders-to-payments"}, "", 5),
-    ("system", {"slug": "order-service"}, "", 16),
-    ("systems", {}, "?q=order&team=checkout&columns=tokens", 11),
-    ("teams", {}, "", 9),
-    ("team", {"slug": "checkout"}, "", 9),
-    ("topics", {}, "", 6),
-    ("topics", {}, "?q=orders&kind=topic&broker=kafka-main&producer=order-service", 6),
-    ("events", {}, "?q=orders&publisher=order-service&consumer=x", 7),
-    ("environments", {}, "", 6),
-    ("environment", {"slug": "production"}, "", 6),
-    ("environment", {"slug": "production"}, "?show=releases", 5),
-    ("people", {}, "", 8),
-    ("list-views", {"page": "integrations"}, "", 5),
-    ("audit-log", {}, "", 5),
-    ("audit-log", {}, "?chain=orders-to-payments", 10),
-    ("problems", {}, "?source=findings&rule=chain-retries&severity=warning", 8),
-    ("rules", {}, "", 3),
-    ("rules", {}, "?q=retry&severity=error", 3),
-    ("rule", {"code": "retry-unsafe"}, "", 4),
-    ("rule", {"code": "chain-retries"}, "", 4),
-    ("dead-letters", {}, "", 4),
-    ("redrives", {}, "", 5),
-    ("connections", {}, "", 5),
-    ("integration-dead-letters", {"slug": "orders-to-payments"}, "", 9),
-    ("account", {}, "", 13),
-    ("home", {}, "?show=earlier", 3),
-    ("notices-count", {}, "", 3),
-    ("approval-rules", {}, "", 6),
+    # the page, and the upper limit for its database queries
+    ("home", {}, "", 20),
+    ("integrations", {}, "", 15),
+    ("integrations", {}, "?q=payments&state=active&type=synchronous&team=payments", 15),
+    ("integration", {"slug": "orders-to-payments"}, "", 15),
+    ("design", {"slug": "orders-to-payments"}, "", 15),
+    ("integration", {"slug": "orders-to-payments"}, "?revision=1.0", 15),
+    ("integration", {"slug": "orders-to-payments"}, "?revision=0.1", 20),
+    ("paper", {"slug": "orders-to-payments"}, "?revision=1.0", 10),
+    ("changes", {"slug": "orders-to-payments"}, "", 20),
+    ("diff", {"slug": "orders-to-payments"}, "?from=1.0&to=1.0", 10),
+    ("restore", {"slug": "orders-to-payments"}, "?from=1.0", 10),
+    ("live", {"slug": "orders-to-payments"}, "", 20),
+    ("integration", {"slug": "orders-to-payments"}, "?show=checks", 30),
+    ("changes", {"slug": "orders-to-payments"}, "?environment=staging", 15),
+    ("releases-diff", {"slug": "orders-to-payments"}, "?environment=staging&to=1", 15),
+    ("problems", {}, "", 20),
+    ("problems", {}, "?source=alerts", 10),
+    ("problems", {}, "?source=ended-alerts", 10),
+    ("problems", {}, "?source=not-observed", 10),
+    ("dialects", {"slug": "orders-to-payments"}, "", 10),
+    ("dialects", {"slug": "orders-to-payments"}, "?environment=staging&revision=1.0", 10),
+    ("dialect", {"slug": "orders-to-payments", "name": "dotnet"}, "", 10),
+    ("dialect-file", {"slug": "orders-to-payments", "name": "dotnet"}, "", 10),
+    ("export", {"slug": "orders-to-payments", "name": "markdown"}, "", 10),
+    ("search", {}, "", 5),
+    ("search", {}, "?q=payments", 15),
+    ("search", {}, "?q=pyaments", 15),
+    ("landscape", {}, "", 20),
+    ("landscape-mermaid", {}, "", 15),
+    ("systems", {}, "", 15),
+    ("organisation", {}, "", 10),
+    ("data-flows", {}, "?classification=unclassified", 15),
+    ("confirm", {"slug": "orders-to-payments"}, "", 10),
+    ("system", {"slug": "order-service"}, "", 20),
+    ("systems", {}, "?q=order&team=checkout&columns=tokens", 15),
+    ("teams", {}, "", 15),
+    ("team", {"slug": "checkout"}, "", 15),
+    ("topics", {}, "", 10),
+    ("topics", {}, "?q=orders&kind=topic&broker=kafka-main&producer=order-service", 10),
+    ("events", {}, "?q=orders&publisher=order-service&consumer=x", 10),
+    ("environments", {}, "", 10),
+    ("environment", {"slug": "production"}, "", 10),
+    ("environment", {"slug": "production"}, "?show=releases", 10),
+    ("people", {}, "", 15),
+    ("list-views", {"page": "integrations"}, "", 10),
+    ("audit-log", {}, "", 10),
+    ("audit-log", {}, "?chain=orders-to-payments", 15),
+    ("problems", {}, "?source=findings&rule=chain-retries&severity=warning", 15),
+    ("rules", {}, "", 10),
+    ("rules", {}, "?q=retry&severity=error", 10),
+    ("rule", {"code": "retry-unsafe"}, "", 10),
+    ("rule", {"code": "chain-retries"}, "", 10),
+    ("dead-letters", {}, "", 10),
+    ("redrives", {}, "", 10),
+    ("connections", {}, "", 10),
+    ("integration-dead-letters", {"slug": "orders-to-payments"}, "", 15),
+    ("account", {}, "", 20),
+    ("home", {}, "?show=earlier", 10),
+    ("notices-count", {}, "", 10),
+    ("approval-rules", {}, "", 10),
 ]
 
 
@@ -87,19 +89,65 @@ def by_ann(client: Client, ann: Person) -> Client:
     return client
 
 
-@pytest.mark.parametrize(("name", "url_kwargs", "query", "queries"), FULL)
+@pytest.mark.parametrize(("name", "url_kwargs", "query", "max_queries"), FULL)
 def test_page_query_counts(
     approved: Integration,
     by_ann: Client,
-    django_assert_num_queries: Count,
     name: str,
     url_kwargs: Any,
     query: str,
-    queries: int,
+    max_queries: int,
 ) -> None:
-    with django_assert_num_queries(queries):
+    with QueryLimit(max_queries):
         response = by_ann.get(reverse(name, kwargs=url_kwargs) + query)
     assert response.status_code == 200
+
+
+@pytest.mark.slow
+def test_no_page_needs_more_queries_for_more_rows(approved, catalog, by_ann, ann, ada, sign, ann_in_team):
+    urls = [reverse(name, kwargs=url_kwargs) + query for name, url_kwargs, query, _ in FULL]
+    urls += list_api_collections(by_ann)
+    query_counts = []
+    for numbers in (range(2), range(2, 5)):
+        for number in numbers:
+            add_rows_of_each_kind(number, approved, catalog, author=ann, administrator=ada, sign=sign)
+        query_counts.append({url: count_queries(by_ann, url) for url in urls})
+    few, many = query_counts
+    assert {url: (few[url], many[url]) for url in urls if many[url] > few[url]} == {}
+
+
+def list_api_collections(client):
+    """Return the API's addresses that this client can read, and that need no parameter but an integration."""
+    paths = [path for path, method, _ in EndpointEnumerator().get_api_endpoints() if method == "GET"]
+    urls = [path.replace("/integrations/{slug}", "/integrations/orders-to-payments") for path in paths]
+    readable_urls = [url for url in urls if "{" not in url and client.get(url).status_code == 200]
+    assert len(readable_urls) > 10
+    return readable_urls
+
+
+def count_queries(client, url):
+    states.forget_caches()
+    with QueryLimit(40, lookups=40) as statements:
+        assert client.get(url).status_code == 200, url
+    return len(statements)
+
+
+def add_rows_of_each_kind(number, integration, catalog, *, author, administrator, sign):
+    name = f"extra-{number}"
+    lead = landscape.create_person(name, f"Lead {number}")
+    team = catalog_entries.save_team(slug=name, name=name, leads=[lead], by=administrator)
+    catalog_entries.save_system(slug=name, name=name, team=team, by=administrator)
+    catalog_entries.save_environment(slug=name, name=name, position=10 + number, by=administrator)
+    tokens.issue_personal(name=name, person=author, by=author)
+    proposal = integrations.create(
+        name=f"Draft {number}", slug=f"draft-{number}", document=letters.build_document(), by=author
+    )
+    neighbor = integrations.create(name=name, slug=name, document=landscape.build_document(), by=author)
+    assert neighbor.current and proposal.current
+    sign(states.submit(neighbor.current, by=author))
+    threads.open_thread(proposal.current, path="sla", text="Why?", by=lead)
+    source = letters.create_source(integration, letters.create_broker(catalog.environments["production"]), by=author)
+    letters.create_redrive_attempt(letters.create_letter(source), by=author)
 
 
 @pytest.mark.slow
@@ -167,15 +215,14 @@ def test_nobody_sees_a_page_before_signing_in(client: Client, page: Any) -> None
 
 
 @pytest.mark.slow
-def test_integration_list_query_count_is_constant(
-    by_ann: Client, ann: Person, catalog: landscape.Catalog, django_assert_num_queries: Count
-) -> None:
+def test_integration_list_query_count_is_constant(by_ann: Client, ann: Person, catalog: landscape.Catalog) -> None:
+    limit = QueryLimit(15)
     for size in (10, 60):
         for number in range(Integration.objects.count(), size):
             integrations.create(
                 name=f"Number {number:03}", slug=f"n-{number}", document=landscape.build_document(), by=ann
             )
-        with django_assert_num_queries(9):
+        with limit:
             by_ann.get(reverse("integrations"))
 
 

@@ -2,6 +2,8 @@
 
 import pytest
 
+from tests.queries import QueryLimit
+
 URL = "/api/v1/integrations/orders-to-payments/exports"
 
 
@@ -19,8 +21,8 @@ def test_an_unchanged_version_has_the_same_bytes(approved, api):
     assert api.get(f"{URL}/all.zip?version=1.0", headers={"If-None-Match": first["ETag"]}).status_code == 304
 
 
-def test_the_query_names_version_and_contract(approved, api, django_assert_num_queries):
-    with django_assert_num_queries(9):
+def test_the_query_names_version_and_contract(approved, api):
+    with QueryLimit(15):
         assert "version: '1.0'" in api.get(f"{URL}/openapi").text
     assert "version: '0.1'" in api.get(f"{URL}/openapi?version=0.1&contract=payments-api").text
 

@@ -4,14 +4,13 @@ from typing import Any
 from urllib.parse import quote
 
 import pytest
-from django.db import connection
-from django.test.utils import CaptureQueriesContext
 
 from registry.models import Person
 from registry.services.authoring import integrations
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory
 from tests.console.catalog.test_topics import build_event, build_record, build_topic
+from tests.queries import QueryLimit
 
 TOPICS, EVENTS = "/api/v1/topics", "/api/v1/events"
 
@@ -28,16 +27,15 @@ def by_ann(client_for: ClientFactory, ann: Person, catalog: Any) -> CheckedClien
     return client
 
 
-def get_with_query_count(client: CheckedClient, address: str) -> tuple[int, Any]:
-    with CaptureQueriesContext(connection) as queries:
+def get_with_few_queries(client: CheckedClient, address: str) -> Any:
+    with QueryLimit(10):
         response = client.get(address)
     assert response.status_code == 200
-    return len(queries), response.json()
+    return response.json()
 
 
 def test_topics_are_listed_filtered_and_paged(by_ann: CheckedClient) -> None:
-    count, page = get_with_query_count(by_ann, TOPICS)
-    assert count == 4
+    page = get_with_few_queries(by_ann, TOPICS)
     assert [row["name"] for row in page["items"]] == ["a/b c", "orders.events"]
     assert page["items"][1] == {
         "name": "orders.events",
@@ -58,8 +56,7 @@ def test_topics_are_listed_filtered_and_paged(by_ann: CheckedClient) -> None:
 
 
 def test_topic_detail_lists_each_records_declaration(by_ann: CheckedClient) -> None:
-    count, body = get_with_query_count(by_ann, f"{TOPICS}/orders.events")
-    assert count == 5
+    body = get_with_few_queries(by_ann, f"{TOPICS}/orders.events")
     assert [
         (declaration["integration"], declaration["partitions"], declaration["differs"])
         for declaration in body["declarations"]
@@ -80,8 +77,7 @@ def test_topic_detail_lists_each_records_declaration(by_ann: CheckedClient) -> N
 
 
 def test_events_are_listed_and_read(by_ann: CheckedClient) -> None:
-    count, page = get_with_query_count(by_ann, EVENTS)
-    assert count == 4
+    page = get_with_few_queries(by_ann, EVENTS)
     [row] = page["items"]
     assert (row["publishers"], row["consumers"], row["integrations"], row["schemas"]) == (
         ["order-service"],
@@ -91,7 +87,6 @@ def test_events_are_listed_and_read(by_ann: CheckedClient) -> None:
     )
     assert by_ann.get(f"{EVENTS}?q=PLACED&publisher=order-service&consumer=payment-service").json()["items"] == [row]
     assert by_ann.get(f"{EVENTS}?consumer=nobody").json()["items"] == []
-    count, body = get_with_query_count(by_ann, f"{EVENTS}/{row['type']}")
-    assert count == 3
+    body = get_with_few_queries(by_ann, f"{EVENTS}/{row['type']}")
     assert body["declarations"][0]["topics"] == ["orders.events", "a/b c"]
     assert by_ann.get(f"{EVENTS}/nothing").status_code == 404

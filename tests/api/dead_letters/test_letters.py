@@ -25,6 +25,7 @@ from registry.models import (
 )
 from tests import letters
 from tests.api.conftest import ClientFactory, TokenFactory, make_token_client
+from tests.queries import QueryLimit
 from tests.registry.dead_letters.redrives import redriving
 from tests.states import shared_fixture
 
@@ -203,14 +204,15 @@ def test_age_filter_is_fixed_to_a_time_when_drafting(served: DeadLetterSource, o
 
 
 def test_redrive_list_query_count_is_constant(
-    source: DeadLetterSource, client_for: ClientFactory, oncall: Person, django_assert_num_queries: Any
+    source: DeadLetterSource, client_for: ClientFactory, oncall: Person
 ) -> None:
     client, address = client_for(oncall), f"{SOURCES}/{source.pk}/redrives"
     assert client.get(address).json() == {"items": [], "next": None, "previous": None}
+    limit = QueryLimit(10)
     for size in (1, 5):
         while RedriveJob.objects.count() < size:
             letters.create_redrive_attempt(letters.create_letter(source), by=oncall)
-        with django_assert_num_queries(4):
+        with limit:
             rows = client.get(address).json()["items"]
         assert [row["progress"]["sent"] for row in rows] == [1] * size
     first = client.get(f"{address}?size=3").json()

@@ -7,9 +7,11 @@ import pytest
 from django.db import connection
 from django.test import Client
 
+from tests.queries import QueryLimit
 
-def test_liveness_makes_no_queries(db: None, client: Client, django_assert_num_queries: Any) -> None:
-    with django_assert_num_queries(0):
+
+def test_liveness_makes_no_queries(db: None, client: Client) -> None:
+    with QueryLimit(0):
         assert client.get("/healthz/live").json() == {"status": "live"}
 
 

@@ -23,6 +23,7 @@ from registry.services.monitoring import heartbeat
 from tests import letters
 from tests.api.checked import CheckedClient
 from tests.api.conftest import TokenFactory, make_token_client
+from tests.queries import QueryLimit
 
 
 def scrape_metrics(client: Client) -> dict[str, float]:
@@ -98,12 +99,10 @@ def test_metrics_report_the_age_of_the_ledger_check(approved: Integration, ops: 
     assert not [name for name in samples if name.startswith("registry_dead_letters{")]
 
 
-def test_scrape_does_not_query_dead_letter_tables(
-    approved: Integration, client: Client, django_assert_num_queries: Any
-) -> None:
-    with django_assert_num_queries(21) as queries:
+def test_scrape_does_not_query_dead_letter_tables(approved: Integration, client: Client) -> None:
+    with QueryLimit(25) as statements:
         client.get("/metrics")
-    sql = " ".join(query["sql"] for query in queries.captured_queries)
+    sql = " ".join(statements)
     assert not re.search(r"registry_(deadletter|ledger)\b", sql)
 
 

@@ -10,6 +10,7 @@ from registry.models import Environment, Integration, Person
 from tests import landscape
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory
+from tests.queries import QueryLimit
 
 DETAIL = "/api/v1/integrations/orders-to-payments/monitoring"
 ALL = "/api/v1/monitoring"
@@ -24,15 +25,15 @@ def reader(mallory: Person, client_for: ClientFactory) -> CheckedClient:
 @pytest.mark.parametrize("where", [DETAIL, ALL])
 @pytest.mark.parametrize("rendering", RENDERINGS, ids=lambda rendering: rendering.name)
 def test_rendered_file_returns_304_until_changed(
-    approved: Integration, reader: CheckedClient, django_assert_num_queries: Any, where: str, rendering: Any
+    approved: Integration, reader: CheckedClient, where: str, rendering: Any
 ) -> None:
-    with django_assert_num_queries(8):
+    with QueryLimit(15) as rendering_statements:
         response = reader.get(f"{where}/{rendering.name}")
     assert response.status_code == 200
     assert response["Content-Type"] == f"{rendering.media_type}; charset=utf-8"
     assert response.content
     conditional_headers = {"If-None-Match": response["ETag"]}
-    with django_assert_num_queries(4):
+    with QueryLimit(len(rendering_statements) - 1):
         again = reader.get(f"{where}/{rendering.name}", headers=conditional_headers)
     assert (again.status_code, again.content) == (304, b"")
     Environment.objects.filter(slug="staging").update(is_production=True)

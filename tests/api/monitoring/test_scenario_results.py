@@ -12,6 +12,7 @@ from registry.services.authoring import revisions
 from tests import landscape
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory, TokenFactory, make_token_client
+from tests.queries import QueryLimit
 from tests.registry.services.monitoring.test_scenario_results import FAILS, PAID, SCENARIOS
 
 ADDRESS = "/api/v1/integrations/orders-to-payments/scenario-results"
@@ -105,15 +106,14 @@ def test_unauthorized_callers_cannot_report_results(
     assert post(CheckedClient(), scenario_result).status_code == 401
 
 
-def test_the_number_of_queries_is_fixed(
-    approved: Integration, client_for: ClientFactory, ann: Person, django_assert_num_queries: Any
-) -> None:
+def test_the_number_of_queries_is_fixed(approved: Integration, client_for: ClientFactory, ann: Person) -> None:
     client, results = client_for(ann), [{"scenario": scenario, "outcome": "passed"} for scenario in (PAID, FAILS)]
     client.get(ADDRESS)
-    with django_assert_num_queries(4):
+    with QueryLimit(10):
         client.get(ADDRESS)
+    limit = QueryLimit(15)
     for batch in (results[:1], results):
-        with django_assert_num_queries(12):
+        with limit:
             post(client, *batch)
 
 

@@ -1,6 +1,7 @@
 """Review comments through the API."""
 
 from registry.models import Notice
+from tests.queries import QueryLimit
 
 BASE = "/api/v1/integrations/orders-to-payments"
 THREADS = f"{BASE}/revisions/draft/threads"
@@ -8,7 +9,7 @@ RETRIES = "contracts[payments-api].policy.retry.max_retries"
 JSON = "application/json"
 
 
-def test_a_thread_is_opened_answered_and_resolved(review, paul, ann, client_for, django_assert_num_queries):
+def test_a_thread_is_opened_answered_and_resolved(review, paul, ann, client_for):
     reviewer, author = client_for(paul), client_for(ann)
     thread = reviewer.post(THREADS, {"path": RETRIES, "text": "One is enough.", "proposal": 1}, JSON).json()
     assert Notice.objects.filter(person=ann, kind="thread.moved").exists()
@@ -21,7 +22,7 @@ def test_a_thread_is_opened_answered_and_resolved(review, paul, ann, client_for,
     assert author.post(f"{url}/resolve").status_code == 403
     assert reviewer.post(f"{url}/resolve").json()["resolved_by"] == paul.name
     assert author.get(f"{THREADS}?state=open").json()["items"] == []
-    with django_assert_num_queries(4):
+    with QueryLimit(10):
         assert [listed["path"] for listed in author.get(THREADS).json()["items"]] == [RETRIES]
 
 

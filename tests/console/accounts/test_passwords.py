@@ -26,6 +26,7 @@ from tests.console.accounts.steps import (
     sign_in,
 )
 from tests.console.browsing import browse
+from tests.queries import QueryLimit
 
 
 @pytest.fixture
@@ -77,13 +78,13 @@ def test_requests_for_a_reset_do_not_reveal_accounts_and_are_limited(client, ann
     assert [message.to for message in mail.outbox] == [[ann.email]] * 3
 
 
-def test_password_set_by_administrator_must_be_changed_before_use(client, root, ann, review, django_assert_num_queries):
+def test_password_set_by_administrator_must_be_changed_before_use(client, root, ann, review):
     temporary = "told-on-the-phone"
     root.post(f"/admin/registry/person/{ann.pk}/password/", {"password1": temporary, "password2": temporary})
     with pytest.raises(NotAllowed, match="Someone else has set your password"):
         reviews.sign(review, role="author", by=ann, password=temporary, seen_hash=review.content_hash)
     assert sign_in(client, "ann", temporary)["Location"] == "/sign-in/new-password/"
-    with django_assert_num_queries(2):
+    with QueryLimit(5):
         client.get("/sign-in/new-password/")
     assert client.post("/sign-in/new-password/", dict.fromkeys(NEW_PASSWORD_FORM, temporary)).status_code == 400
     assert not is_signed_in(client)

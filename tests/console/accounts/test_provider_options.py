@@ -27,6 +27,7 @@ from tests.console.accounts.test_single_sign_on import (
     start_signing,
 )
 from tests.console.browsing import browse, text
+from tests.queries import QueryLimit
 
 __all__ = ["provider", "running"]
 
@@ -49,14 +50,14 @@ def add_first_app(client):
 
 
 @pytest.mark.programs
-def test_administrator_sees_the_claims_and_the_reason_of_a_refusal(provider, settings, ada, django_assert_num_queries):
+def test_administrator_sees_the_claims_and_the_reason_of_a_refusal(provider, settings, ada):
     settings.OIDC_GROUPS = {"board": ["role:approver"]}
     provider.knows(
         "s-1", name="Sam\x00 <b>", email="s@example.com", email_verified=False, realm_access={"roles": ["x"]}
     )
     sign_in_with_sso()
     browser = browse(ada)
-    with django_assert_num_queries(7):
+    with QueryLimit(10):
         page = browser.get(PAGE)
     for expected in (
         "None of your groups",

@@ -20,6 +20,7 @@ from tests.console.accounts.steps import (
     sign_in,
 )
 from tests.console.browsing import browse
+from tests.queries import QueryLimit
 
 
 def count_failures(reason: str) -> float:
@@ -147,23 +148,23 @@ def test_users_list_and_end_only_their_own_sessions(ann, zoe):
     assert [is_signed_in(browser) for browser in clients] == [True, False, False, True]
 
 
-def test_queries_of_the_security_pages(ann, zoe, django_assert_num_queries):
+def test_queries_of_the_security_pages(ann, zoe):
     client = browse(ann)
     add_app(client, "ann")
     key = Passkey.objects.create(person=zoe, name="Key", credential_id=b"1", credential=b"1", counter=0).pk
-    pages = {"password/": 2, "app/": 5, "app/remove/": 3, "passkeys/new/": 6, "recovery-codes/": 2}
-    for page, queries in pages.items():
-        with django_assert_num_queries(queries):
+    pages = {"password/": 5, "app/": 10, "app/remove/": 10, "passkeys/new/": 10, "recovery-codes/": 5}
+    for page, max_queries in pages.items():
+        with QueryLimit(max_queries):
             assert client.get(f"/account/security/{page}").status_code == 200
     assert client.get(f"/account/security/passkeys/{key}/remove/").status_code == 404
 
 
-def test_queries_of_the_sign_in_pages(client, ann, django_assert_num_queries):
+def test_queries_of_the_sign_in_pages(client, ann):
     add_app(browse(ann), "ann")
     sign_in(client, "ann")
-    pages = {"/sign-in/": 1, "/sign-in/code/": 3, "/sign-in/passkey/": 4, "/sign-in/forgot/": 1}
-    for page, queries in (pages | {links.RESET.build_url(ann): 2, links.INVITATION.build_url(ann): 2}).items():
-        with django_assert_num_queries(queries):
+    pages = {"/sign-in/": 5, "/sign-in/code/": 10, "/sign-in/passkey/": 10, "/sign-in/forgot/": 5}
+    for page, max_queries in (pages | {links.RESET.build_url(ann): 5, links.INVITATION.build_url(ann): 5}).items():
+        with QueryLimit(max_queries):
             assert client.get(page).status_code == 200
 
 

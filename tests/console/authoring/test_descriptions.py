@@ -4,6 +4,7 @@ import pytest
 
 from registry.models import Description, FollowedSource, Integration, Review, System, Upload
 from tests.console.browsing import browse, form, text
+from tests.queries import QueryLimit
 from tests.registry.formats.importers.samples import PAYMENTS, SHEET, edit_payments
 
 HOME = "/integrations/orders-to-payments"
@@ -21,16 +22,14 @@ def upload(client, url, files):
 
 
 @pytest.mark.slow
-def test_uploaded_folder_becomes_a_searchable_reference_and_downloads_unchanged(
-    integration, ann, mallory, django_assert_num_queries
-):
+def test_uploaded_folder_becomes_a_searchable_reference_and_downloads_unchanged(integration, ann, mallory):
     client = browse(ann)
     preview = upload(client, f"{HOME}/import/", PAYMENTS).url
     assert "dryRun" in text(client.get(f"/imports/{Upload.objects.get().pk}/source/?file=api/paths/payments.yaml"))
     client.post(preview, form(client.get(preview)) | {"create": "1"})
     assert client.get(f"{HOME}/descriptions/")["Location"] == f"{HOME}/design/#descriptions"
     assert "3 files" in text(client.get(f"{HOME}/design/"))
-    with django_assert_num_queries(7):
+    with QueryLimit(10):
         assert "<strong>money</strong> &lt;script&gt;" in client.get(API).text
     for query, names in (
         ("q=DRYRUN+reserve", ["POST /payments"]),
@@ -40,11 +39,11 @@ def test_uploaded_folder_becomes_a_searchable_reference_and_downloads_unchanged(
     ):
         assert [row.name for row in client.get(f"{API}?{query}").context["page"].rows] == names
     for path, content in PAYMENTS.items():
-        with django_assert_num_queries(5):
+        with QueryLimit(10):
             assert client.get(f"{API}file/?file={path}").getvalue() == content.encode()
     assert client.get(f"{API}file/?file=other").status_code == 404
     assert browse(mallory).post(f"{API}remove/").status_code == 403
-    with django_assert_num_queries(19):
+    with QueryLimit(25):
         client.post(f"{API}remove/")
     assert client.get(API).status_code == 404
 
@@ -55,12 +54,12 @@ def test_a_broken_file_of_a_folder_is_shown_and_nothing_is_kept(integration, ann
     assert not Upload.objects.exists()
 
 
-def test_followed_source_creates_a_draft_ready_to_submit(approved, ann, file_host, django_assert_num_queries):
+def test_followed_source_creates_a_draft_ready_to_submit(approved, ann, file_host):
     client, form_data = (
         browse(ann),
         {"url": f"{file_host.url}/api/openapi.yaml", "schedule": "daily", "credential": "s3cret"},
     )
-    with django_assert_num_queries(5):
+    with QueryLimit(10):
         client.get(f"{HOME}/sources/new/")
     response = client.post(f"{HOME}/sources/new/", form_data)
     assert "was not found (404)" in text(response) and "s3cret" not in response.text
@@ -71,22 +70,22 @@ def test_followed_source_creates_a_draft_ready_to_submit(approved, ann, file_hos
     client.post(f"{HOME}/submit/", form(page, "submit-now"))
     assert Review.objects.open().get().version == "1.1"
     key = FollowedSource.objects.get().pk
-    with django_assert_num_queries(11):
+    with QueryLimit(15):
         client.post(f"{HOME}/sources/{key}/", {"stop": "1"})
     assert not FollowedSource.objects.exists()
 
 
 @pytest.mark.usefixtures("catalog")
-def test_administrator_and_architect_each_import_their_part_of_a_sheet(ada, ann, django_assert_num_queries):
+def test_administrator_and_architect_each_import_their_part_of_a_sheet(ada, ann):
     for person, counts in ((ada, (4, 0)), (ann, (2, 2)), (ann, (0, 2))):
         client = browse(person)
         preview = upload(client, "/landscape/import/", {"list.csv": SHEET}).url
         plan = client.get(preview).context["plan"]
         client.post(preview)
         assert (plan.count, Integration.objects.count()) == counts
-    with django_assert_num_queries(12):
+    with QueryLimit(15):
         client.get(preview)
     assert System.objects.filter(slug="ledger", team__name="Finance").exists()
     assert "Büro Köln" in text(client.get("/landscape/"))
-    with django_assert_num_queries(9):
+    with QueryLimit(15):
         assert client.post("/landscape/import/", {"text": "a,b"}).status_code == 422

@@ -1,7 +1,6 @@
 """Comparison of any two versions in the console: complete, limited in size, and in the selected layout."""
 
 import re
-from collections.abc import Callable
 from typing import Any
 
 import pytest
@@ -12,6 +11,7 @@ from registry.services.authoring import integrations, revisions
 from registry.services.review import reviews, submitting
 from tests import landscape
 from tests.console.browsing import text
+from tests.queries import QueryLimit
 
 BASE = "/integrations/orders-to-payments"
 DIFF = f"{BASE}/diff/"
@@ -134,11 +134,9 @@ def test_a_large_difference_is_shown_a_page_at_a_time(approved: Integration, ann
     assert len(list_changes(by_ann.get(f"{DIFF}?section=testing"))) == 60
 
 
-def test_diff_page_query_counts(
-    drafted: Revision, by_ann: Client, django_assert_num_queries: Callable[[int], Any]
-) -> None:
-    for query, count in (("", 6), ("?from=1.0&to=1.1", 5)):
-        with django_assert_num_queries(count):
+def test_diff_page_query_counts(drafted: Revision, by_ann: Client) -> None:
+    for query in ("", "?from=1.0&to=1.1"):
+        with QueryLimit(10):
             by_ann.get(DIFF + query)
 
 

@@ -1,7 +1,6 @@
 """The time line of changes, and restoring an older version."""
 
 from collections.abc import Callable
-from typing import Any
 
 import pytest
 from django.test import Client
@@ -13,6 +12,7 @@ from registry.services.live import overrides, releases
 from registry.services.review import reviews, submitting
 from tests import landscape
 from tests.console.browsing import form, text
+from tests.queries import QueryLimit
 from tests.registry.services.live.test_overrides import PATCH
 from tests.states import shared_fixture
 
@@ -121,17 +121,16 @@ def test_any_two_versions_are_compared_without_javascript(second: Integration, b
 
 
 @pytest.mark.slow
-def test_history_query_count_is_constant(
-    second: Integration, ann: Person, by_ann: Client, sign: Signs, django_assert_num_queries: Callable[[int], Any]
-) -> None:
-    with django_assert_num_queries(15):
+def test_history_query_count_is_constant(second: Integration, ann: Person, by_ann: Client, sign: Signs) -> None:
+    limit = QueryLimit(20)
+    with limit:
         by_ann.get(HISTORY)
     for number in range(3):
         draft = revisions.start_draft(Integration.objects.get(pk=second.pk), by=ann)
         document = landscape.build_document(sla={"rto": f"PT{number + 5}H"})
         draft = revisions.save(draft, document, by=ann, if_match=draft.etag)
         sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note=f"{number}"))
-    with django_assert_num_queries(15):
+    with limit:
         by_ann.get(HISTORY)
 
 

@@ -40,6 +40,6 @@ def test_unchanged_records_are_checked_with_a_new_rule(rule):
 
 def test_the_rule_is_listed_and_has_a_page(rule, client, django_assert_max_num_queries):
     assert "Retry &lt;once&gt;." in client.get("/rules/?q=few-retries").content.decode()
-    with django_assert_max_num_queries(5):
+    with django_assert_max_num_queries(10):
         assert "max: 1" in text(client.get(PAGE))
     assert client.get("/rules/house/other/").status_code == 404

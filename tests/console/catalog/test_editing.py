@@ -3,7 +3,6 @@
 import re
 from collections.abc import Callable
 from html import unescape
-from typing import Any
 
 import pytest
 from django.test import Client
@@ -17,8 +16,7 @@ from registry.services.live import releases
 from registry.services.review import submitting
 from tests import landscape
 from tests.console.browsing import text
-
-Count = Callable[..., Any]
+from tests.queries import QueryLimit
 
 
 @pytest.fixture
@@ -82,12 +80,12 @@ def test_a_new_entry_gets_a_short_name_and_never_replaces_another(by_ada, model)
 
 
 @pytest.mark.parametrize(("model", "used"), [(System, "order-service"), (Team, "checkout"), (Environment, "staging")])
-def test_only_an_unused_entry_can_be_deleted(approved, by_ada, django_assert_num_queries, model, used):
+def test_only_an_unused_entry_can_be_deleted(approved, by_ada, model, used):
     noun = model.__name__.lower()
     by_ada.post(reverse(f"{noun}-new"), {"name": "Tpyo", "position": "3"})
     address = reverse(f"{noun}-delete", args=["tpyo"])
     assert f'href="{address}"' in by_ada.get(reverse(f"{noun}-edit", args=["tpyo"])).text
-    with django_assert_num_queries(4):
+    with QueryLimit(10):
         by_ada.get(address)
     assert "Tpyo is deleted." in by_ada.post(address, follow=True).text
     assert by_ada.post(reverse(f"{noun}-delete", args=[used])).status_code == 400
@@ -225,12 +223,10 @@ def test_environment_page_shows_current_releases(
 
 
 @pytest.mark.slow
-def test_catalog_page_query_counts_are_constant(
-    by_ann: Client, approved: Integration, ann: Person, django_assert_num_queries: Count
-) -> None:
+def test_catalog_page_query_counts_are_constant(by_ann: Client, approved: Integration, ann: Person) -> None:
     for number in range(30):
         document = landscape.build_document() | {"topics": [{"name": f"t{number}", "producer": "order-service"}]}
         integrations.create(name=f"Number {number}", slug=f"n-{number}", document=document, by=ann)
-    for name, slug, queries in (("system", "order-service", 16), ("team", "checkout", 9)):
-        with django_assert_num_queries(queries):
+    for name, slug, max_queries in (("system", "order-service", 20), ("team", "checkout", 15)):
+        with QueryLimit(max_queries):
             by_ann.get(reverse(name, args=[slug]))

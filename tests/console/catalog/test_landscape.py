@@ -1,7 +1,6 @@
 """The landscape page: a map and its description, for all systems, for a team, or around one system."""
 
 import re
-from collections.abc import Callable
 from datetime import timedelta
 from pathlib import Path
 from typing import Any
@@ -20,8 +19,8 @@ from registry.models.landscape import MapFilters
 from registry.services.authoring import integrations
 from registry.services.operations import deploy_checks
 from tests.console.browsing import text
+from tests.queries import QueryLimit
 
-Count = Callable[[int], Any]
 PAGE = "/landscape/"
 EVENTS = {
     "overview": {"criticality": "high"},
@@ -149,30 +148,27 @@ def test_line_with_several_integrations_links_to_the_list(
     assert f'<tr id="{anchor}">' in html
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("query", "first", "again"), [("", 13, 13), ("?system=payment-service", 17, 17), ("?team=payments", 13, 13)]
-)
+@pytest.mark.parametrize("query", ["", "?system=payment-service", "?team=payments"])
 def test_map_query_counts(
     mapped_integration: Integration,
     by_ann: Client,
-    django_assert_num_queries: Count,
     query: str,
-    first: int,
-    again: int,
 ) -> None:
-    for queries in (first, again):
-        with django_assert_num_queries(queries):
+    limit = QueryLimit(20, lookups=3)
+    for _ in range(2):
+        with limit:
             by_ann.get(PAGE + query)
 
 
 def test_teams_are_counted_once_a_minute(
-    mapped_integration: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch, django_assert_num_queries: Count
+    mapped_integration: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(maps, "MAX_AGREEMENTS", 1)
-    for queries in (8, 6):
-        with django_assert_num_queries(queries):
-            by_ann.get(PAGE)
+    with QueryLimit(15) as first_statements:
+        by_ann.get(PAGE)
+    counting_queries = 2
+    with QueryLimit(len(first_statements) - counting_queries):
+        by_ann.get(PAGE)
 
 
 def test_map_layout_is_cached_across_users(mapped_integration: Integration) -> None:

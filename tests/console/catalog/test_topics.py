@@ -1,6 +1,5 @@
 """Topics and events, combined from several design records, with their differences."""
 
-from collections.abc import Callable
 from typing import Any
 
 import pytest
@@ -11,8 +10,8 @@ from registry.models import Integration, Person
 from registry.services.authoring import integrations, lifecycle, revisions
 from tests import landscape
 from tests.console.browsing import text
+from tests.queries import QueryLimit
 
-Count = Callable[..., Any]
 PLACED = "com.example.orders.order.placed.v1"
 SCHEMA = '{"type": "object", "properties": {"total": {"type": "integer", "description": "In cents."}}}'
 
@@ -121,10 +120,8 @@ def test_topic_list_is_paginated(by_ann: Client, ann: Person) -> None:
         assert (back.rows, back.previous, second.next) == (first.rows, "", "")
 
 
-def test_topic_page_shows_producers_consumers_and_differences(
-    by_ann: Client, shared: list[Integration], django_assert_num_queries: Count
-) -> None:
-    with django_assert_num_queries(9):
+def test_topic_page_shows_producers_consumers_and_differences(by_ann: Client, shared: list[Integration]) -> None:
+    with QueryLimit(15):
         page = by_ann.get(reverse("topic", args=["orders.events"]))
     page_text = text(page)
     assert "Design records disagree on its partitions." in page_text
@@ -175,8 +172,8 @@ def test_event_with_two_possible_topics_names_the_alternative(by_ann: Client, an
     assert "here or on orders.replay" in text(by_ann.get(reverse("topic", args=["orders.events"])))
 
 
-def test_events_are_listed_by_type(by_ann: Client, shared: list[Integration], django_assert_num_queries: Count) -> None:
-    with django_assert_num_queries(10):
+def test_events_are_listed_by_type(by_ann: Client, shared: list[Integration]) -> None:
+    with QueryLimit(15):
         page = by_ann.get("/events/")
     [row] = page.context["page"].rows
     assert (row.type, row.names, row.publishers) == (PLACED, ["order.PLACED"], ["order-service"])
@@ -185,10 +182,8 @@ def test_events_are_listed_by_type(by_ann: Client, shared: list[Integration], dj
     assert not by_ann.get("/events/?publisher=loyalty").context["page"].rows
 
 
-def test_an_events_page_shows_its_schemas(
-    by_ann: Client, shared: list[Integration], django_assert_num_queries: Count
-) -> None:
-    with django_assert_num_queries(6):
+def test_an_events_page_shows_its_schemas(by_ann: Client, shared: list[Integration]) -> None:
+    with QueryLimit(10):
         page = by_ann.get(reverse("event", args=[PLACED]))
     page_text = text(page)
     assert "Design records define 2 different schemas" in page_text

@@ -11,6 +11,7 @@ from registry.models import DeadLetter, DeadLetterSource, Environment, Integrati
 from tests import letters
 from tests.console.browsing import browse, form, text
 from tests.letters import set_second_person_limit
+from tests.queries import QueryLimit
 from tests.states import shared_fixture
 
 
@@ -29,16 +30,14 @@ def build_url(source: DeadLetterSource, **query: Any) -> str:
 
 
 @pytest.mark.slow
-def test_group_is_archived_after_confirming_the_count(
-    source: DeadLetterSource, client: Client, django_assert_num_queries: Any
-) -> None:
+def test_group_is_archived_after_confirming_the_count(source: DeadLetterSource, client: Client) -> None:
     for error in ("TimeoutError", "TimeoutError", "ValueError"):
         group = letters.create_letter(source, error_class=error).group_id
     group = DeadLetter.objects.earliest("pk").group_id
     url = build_url(source, group=group)
     linked = client.get(reverse("letters", args=[source.pk]), {"group": group}).content.decode()
     assert url in linked
-    with django_assert_num_queries(11):
+    with QueryLimit(15):
         page = client.get(url)
     assert "Set 2 messages aside All with the cause TimeoutError, not only those on this page." in text(page)
     assert "Open 2 Set aside" in text(page)

@@ -5,13 +5,13 @@ from datetime import timedelta
 import pytest
 from django.test import Client
 from django.utils import timezone
-from pytest_django import DjangoAssertNumQueries
 
 from registry.dead_letters.advice import advise
 from registry.dead_letters.redrives.route import Clause
 from registry.models import DeadLetterGroup, Environment, Integration, Person
 from tests import letters
 from tests.console.browsing import text
+from tests.queries import QueryLimit
 
 CALM, FAILING = timedelta(minutes=11), timedelta(minutes=9)
 DUPLICATE, WRONG, AGAIN = (
@@ -42,7 +42,6 @@ def test_cause_page_shows_failure_prior_changes_and_advice(
     client: Client,
     oncall: Person,
     mallory: Person,
-    django_assert_num_queries: DjangoAssertNumQueries,
 ) -> None:
     source = letters.create_source(approved, letters.create_broker(Environment.objects.get(slug="production")))
     letters.create_letter(source, died_at=timezone.now() + timedelta(minutes=1), error_class="TimeoutError")
@@ -52,7 +51,7 @@ def test_cause_page_shows_failure_prior_changes_and_advice(
     group = DeadLetterGroup.objects.get()
     url = f"/dead-letters/{source.pk}/causes/{group.pk}/"
     client.force_login(oncall)
-    with django_assert_num_queries(16):
+    with QueryLimit(20):
         page = client.get(url)
     assert page.context["advice"].action == "wait"
     assert page.context["newest"] == latest

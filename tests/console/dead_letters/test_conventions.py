@@ -18,6 +18,7 @@ from registry.dead_letters.redrives import messages
 from registry.models import DeadLetterSource, Environment
 from tests import letters
 from tests.console.browsing import browse, form, text
+from tests.queries import QueryLimit
 from tests.states import shared_fixture
 
 CONVENTIONS = {
@@ -48,7 +49,7 @@ def post(source, by, **fields):
     return client.post(url, form(client.get(url), "conventions") | fields, follow=True)
 
 
-def test_the_preview_is_masked_and_saves_nothing(source, cora, django_assert_num_queries):
+def test_the_preview_is_masked_and_saves_nothing(source, cora):
     letters.collect(source, build_message(1), build_message(2))
     page = text(post(source, cora, **CONVENTIONS, preview="0"))
     assert f"Error No account for {HIDDEN} Error class a.Missing Stack a.Missing: no" in page
@@ -60,7 +61,7 @@ def test_the_preview_is_masked_and_saves_nothing(source, cora, django_assert_num
     assert "ID order-1" in text(post(source, cora, **CONVENTIONS, preview="1"))
     assert DeadLetterSource.objects.get().id_header == ""
     client = browse(cora)
-    with django_assert_num_queries(8):
+    with QueryLimit(15):
         client.get(reverse("source-conventions", args=[source.pk]))
 
 

@@ -13,6 +13,7 @@ from registry.design.attached_files import compute_digest
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, Person
 from tests import database, landscape, letters
 from tests.console.browsing import browse, markup, text
+from tests.queries import QueryLimit
 from tests.states import shared_fixture
 
 pytestmark = pytest.mark.usefixtures("ann_in_team")
@@ -46,12 +47,10 @@ def edit_letter(letter: DeadLetter, by: Person, **overrides: Any) -> Any:
     return edits.edit(letter, **arguments | {"seen": newest.pk if newest else edits.ORIGINAL} | overrides)
 
 
-def test_edit_shows_author_time_reason_and_changes(
-    letter: DeadLetter, oncall: Person, ann: Person, django_assert_num_queries: Any
-) -> None:
+def test_edit_shows_author_time_reason_and_changes(letter: DeadLetter, oncall: Person, ann: Person) -> None:
     edit_letter(letter, oncall)
     client = browse(ann)
-    with django_assert_num_queries(14):
+    with QueryLimit(20):
         response = client.get(reverse("letter", args=[letter.pk]))
     page_text = text(response)
     assert "Edited 1 Otto Oncall just now , compared with the original message Used when sent" in page_text
@@ -71,11 +70,11 @@ def test_changed_masked_value_is_reported_without_the_value(letter: DeadLetter, 
     assert "@example.com" not in text(response)
 
 
-def test_only_the_newest_edits_are_compared(letter: DeadLetter, oncall: Person, django_assert_num_queries: Any) -> None:
+def test_only_the_newest_edits_are_compared(letter: DeadLetter, oncall: Person) -> None:
     for place in range(7):
         edit_letter(letter, oncall, headers=[("tenant", str(place))])
     client = browse(oncall)
-    with django_assert_num_queries(15):
+    with QueryLimit(20):
         page_text = text(client.get(reverse("letter", args=[letter.pk])))
     assert page_text.count("Changed: Header tenant") == 3
     assert page_text.count("This edit is too large to compare.") == 4

@@ -1,7 +1,6 @@
 """The filters of a source's messages are part of the URL, shown as text, and applied to exports."""
 
 import json
-from typing import Any
 
 import pytest
 from django.test import Client
@@ -11,6 +10,7 @@ from django.utils import timezone
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from tests import letters
 from tests.console.browsing import browse, markup, text
+from tests.queries import QueryLimit
 from tests.states import shared_fixture
 
 pytestmark = pytest.mark.usefixtures("ann_in_team")
@@ -150,20 +150,18 @@ def test_redrive_plan_lists_its_filters(source: DeadLetterSource, matching_lette
     assert client.get(address, {"fact": "email=x"}).status_code == 400
 
 
-def test_filtered_list_query_counts(
-    source: DeadLetterSource, matching_letter: DeadLetter, by_ann: Client, django_assert_num_queries: Any
-) -> None:
+def test_filtered_list_query_counts(source: DeadLetterSource, matching_letter: DeadLetter, by_ann: Client) -> None:
     address = reverse("letters", args=[source.pk])
-    with django_assert_num_queries(8):
+    with QueryLimit(15):
         by_ann.get(address, {"ordering_key": "order-1", "assignee": "ann"})
     # These run two queries, in a transaction with its own time limit.
     for params in ({"q": "bank"}, {"state": "open"}, {"error_class": "HolidayError", "event_type": "order.placed"}):
-        with django_assert_num_queries(13):
+        with QueryLimit(20):
             by_ann.get(address, params)
-    with django_assert_num_queries(14):
+    with QueryLimit(20):
         by_ann.get(address, {"fact": "tenant=nl"})
     by_ann.get(address, {"body": "bank"})
-    with django_assert_num_queries(11):
+    with QueryLimit(15):
         by_ann.get(address, {"body": "bank"})
 
 

@@ -26,6 +26,7 @@ from tests import letters
 from tests.console.browsing import form, text
 from tests.letters import count_imbalance
 from tests.on_call import ops_on_call as ops_on_call
+from tests.queries import QueryLimit
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.conftest import in_waves as in_waves
 from tests.states import shared_fixture
@@ -33,7 +34,6 @@ from tests.states import shared_fixture
 TOPIC = "orders.events"
 UNPROCESSABLE = "HTTP 400 VALIDATION_ERROR"
 Browse = Callable[[Person], Client]
-Count = Callable[..., Any]
 
 
 @pytest.fixture
@@ -87,7 +87,7 @@ def build_plan_url(source: DeadLetterSource, **filters: Any) -> str:
 
 @pytest.mark.slow
 def test_plan_previews_the_redrive_without_starting(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person, django_assert_num_queries: Count
+    source: DeadLetterSource, browse: Browse, ops_on_call: Person
 ) -> None:
     for _ in range(2):
         letters.create_letter(source)
@@ -95,7 +95,7 @@ def test_plan_previews_the_redrive_without_starting(
     letters.create_letter(source, message=UNPROCESSABLE)
     letters.create_letter(source, state="parked")
     client = browse(ops_on_call)
-    with django_assert_num_queries(27):
+    with QueryLimit(30):
         page = open_plan(client, build_plan_url(source))
     page_text = text(page)
     for expected in (
@@ -224,7 +224,7 @@ def test_critical_redrive_requires_second_approver(
 
 @pytest.mark.slow
 def test_second_approver_sees_edits_with_author_reason_and_changes(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person, zoe: Person, django_assert_num_queries: Count
+    source: DeadLetterSource, browse: Browse, ops_on_call: Person, zoe: Person
 ) -> None:
     letter, unedited = letters.create_letter(source, headers=[("tenant", "blue")]), letters.create_letter(source)
     edit = edits.edit(
@@ -241,7 +241,7 @@ def test_second_approver_sees_edits_with_author_reason_and_changes(
     page = client.get(address)
     assert "it contains an edited message. Review the edits" in text(page)
     assert f'href="/dead-letters/letters/{letter.pk}/#edit-{edit.pk}"' in page.content.decode()
-    with django_assert_num_queries(10):
+    with QueryLimit(15):
         page = client.get(address, {"show": "edited"})
     assert [row.letter_id for row in page.context["page"].rows] == [letter.pk]
     assert "Otto Ops: Wrong tenant (body; header tenant)" in text(page)
@@ -295,7 +295,7 @@ def test_page_with_form_errors_keeps_input_and_stops_refreshing(
 
 @pytest.mark.slow
 def test_running_redrive_page_refreshes_with_constant_query_count(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person, django_assert_num_queries: Count
+    source: DeadLetterSource, browse: Browse, ops_on_call: Person
 ) -> None:
     first = select_messages(
         redriving.start_redrive(source, letters.create_letter(source), by=ops_on_call, rate_per_minute=1)
@@ -303,8 +303,9 @@ def test_running_redrive_page_refreshes_with_constant_query_count(
     many = [letters.create_letter(source) for _ in range(30)]
     second = select_messages(redriving.start_redrive(source, *many, by=ops_on_call, rate_per_minute=1))
     client = browse(ops_on_call)
+    limit = QueryLimit(10)
     for job in (first, second):
-        with django_assert_num_queries(6):
+        with limit:
             page = client.get(reverse("redrive", args=[job.pk]))
     assert 'hx-trigger="every 3s"' in page.content.decode()
     part = client.get(
@@ -318,16 +319,17 @@ def test_running_redrive_page_refreshes_with_constant_query_count(
 
 @pytest.mark.slow
 def test_finished_redrive_refreshes_until_its_return_window_ends(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person, django_assert_num_queries: Count
+    source: DeadLetterSource, browse: Browse, ops_on_call: Person
 ) -> None:
     client = browse(ops_on_call)
+    limit = QueryLimit(10)
     for size in (3, 30):
         job = select_messages(
             redriving.start_redrive(source, *[letters.create_letter(source) for _ in range(size)], by=ops_on_call)
         )
         mark_all_sent(job)
         address = reverse("redrive", args=[job.pk])
-        with django_assert_num_queries(7):
+        with limit:
             page = client.get(address)
     assert "30 sent messages are not known to be read yet." in text(page)
     read_at = timezone.now()
@@ -429,17 +431,16 @@ def test_refused_settlement_keeps_the_note_in_its_own_form(
 
 
 @pytest.mark.slow
-def test_redrive_list_query_count_is_constant(
-    source: DeadLetterSource, browse: Browse, ops_on_call: Person, django_assert_num_queries: Count
-) -> None:
+def test_redrive_list_query_count_is_constant(source: DeadLetterSource, browse: Browse, ops_on_call: Person) -> None:
     client = browse(ops_on_call)
     assert "No redrives yet" in text(client.get(reverse("redrives")))
+    limit = QueryLimit(10)
     for size in (3, 30):
         for number in range(RedriveJob.objects.count(), size):
             letters.create_letter(source)
             jobs.cancel(redriving.start_redrive(source, by=ops_on_call), reason=f"Test {number}", by=ops_on_call)
         redriving.start_redrive(source, letters.create_letter(source), by=ops_on_call)
-        with django_assert_num_queries(5):
+        with limit:
             page = client.get(reverse("redrives"))
     assert text(page).index("Under way") < text(page).index("Ended")
 

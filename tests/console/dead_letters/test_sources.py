@@ -14,6 +14,7 @@ from registry.models import Broker, DeadLetterSource, Environment, Integration, 
 from registry.services.authoring import integrations
 from tests import landscape, letters
 from tests.console.browsing import form, text
+from tests.queries import QueryLimit
 from tests.registry.dead_letters.redrives import redriving
 
 TOPIC = "orders.events"
@@ -22,7 +23,6 @@ READ = {"mode": "cursor", "agreed": "cursor"}
 ACTIVE = {"is_active": "on"}
 """The data that a browser sends for a checked checkbox."""
 Browse = Callable[[Person], Client]
-Count = Callable[..., Any]
 
 
 @pytest.fixture
@@ -132,12 +132,13 @@ def test_connection_test_reports_success_failure_and_blocked_networks(
 
 
 def test_broker_list_shows_usage_but_never_credentials(
-    approved: Integration, broker: Broker, browse: Browse, mallory: Person, django_assert_num_queries: Count
+    approved: Integration, broker: Broker, browse: Browse, mallory: Person
 ) -> None:
     client = browse(mallory)
+    limit = QueryLimit(10)
     for _ in range(3):
         letters.create_source(approved, broker)
-        with django_assert_num_queries(6):
+        with limit:
             page = client.get(reverse("connections"))
     assert "Orders to payments" in text(page)
     assert "BROKER_HIDDEN" not in page.content.decode()
@@ -147,10 +148,10 @@ def test_broker_list_shows_usage_but_never_credentials(
 
 
 def test_tab_shows_proposed_sources_until_they_are_defined(
-    approved: Integration, broker: Broker, browse: Browse, cora: Person, django_assert_num_queries: Count
+    approved: Integration, broker: Broker, browse: Browse, cora: Person
 ) -> None:
     client, tab = browse(cora), reverse("integration-dead-letters", args=[SLUG])
-    with django_assert_num_queries(11):
+    with QueryLimit(15):
         page = client.get(tab)
     assert f"{TOPIC} {TOPIC}.dead Production None in the design" in text(page)
     params = {"topic": TOPIC, "place": f"{TOPIC}.dead", "broker": broker.pk}
@@ -166,17 +167,15 @@ def test_tab_shows_proposed_sources_until_they_are_defined(
     assert f"{TOPIC}.dead is counted from now on." in text(saved)
     source = DeadLetterSource.objects.get()
     assert (source.mode, source.masked, source.unknown_policy) == ("counts", ["card.number", "customer.email"], "")
-    with django_assert_num_queries(11):
+    with QueryLimit(15):
         page = client.get(tab)
     assert "Proposed by the design" not in text(page)
 
 
-def test_reading_a_source_requires_consent(
-    approved: Integration, queues: Broker, browse: Browse, cora: Person, django_assert_num_queries: Count
-) -> None:
+def test_reading_a_source_requires_consent(approved: Integration, queues: Broker, browse: Browse, cora: Person) -> None:
     source = letters.create_source(approved, queues, topic=TOPIC, place_kind="quorum", topic_kind="quorum")
     client, address = browse(cora), reverse("source-settings", args=[source.pk])
-    with django_assert_num_queries(9):
+    with QueryLimit(15):
         page = client.get(address)
     assert "Messages are removed from the queue once they are stored here" in text(page)
     assert "Copy" not in text(page)

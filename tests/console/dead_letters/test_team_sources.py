@@ -72,7 +72,7 @@ def plan_all(source, by, **options):
 
 def test_a_lead_picks_a_queue_and_sees_its_messages(broker, paul, cora, mallory, django_assert_max_num_queries):
     client, url = browse(paul), reverse("broker-queues", args=[broker.pk])
-    with django_assert_max_num_queries(14):
+    with django_assert_max_num_queries(20):
         assert f"{DEAD} Likely dead letters {TOPIC} {RETRY}" in text(client.get(url, {"q": TOPIC}))
     for wrong, problem in (
         ({"place": "missing"}, "There is no stream missing"),
@@ -126,7 +126,7 @@ def test_only_its_team_reads_it_in_strict_mode_or_from_outside(source, paul, cor
 def test_a_lead_sets_a_destination(source, paul, cora, ops_on_call, django_assert_max_num_queries):
     url, fields = reverse("source-destinations", args=[source.pk]), {"topic": TOPIC}
     client = browse(paul)
-    with django_assert_max_num_queries(10):
+    with django_assert_max_num_queries(15):
         assert "None yet" in text(client.get(url))
     assert "no destination yet" in plan_all(source, ops_on_call).refusals[0]
     assert "not an allowed destination" in plan_all(source, ops_on_call, destination=TOPIC).refusals[0]

@@ -19,6 +19,7 @@ from registry.services.live import instances, overrides, releases
 from registry.services.live.instances import Breaker, Counters, IntegrationReport, Refusal
 from tests import landscape
 from tests.console.browsing import form, text
+from tests.queries import QueryLimit
 from tests.registry.services.live.test_overrides import PATCH, approve_next
 from tests.states import shared_fixture
 
@@ -113,17 +114,15 @@ def test_htmx_request_returns_only_the_board(approved: Integration, browse: Any,
 
 
 @pytest.mark.slow
-def test_board_query_count_is_constant(
-    send_report: Any, browse: Any, ann: Person, django_assert_num_queries: Any
-) -> None:
+def test_board_query_count_is_constant(send_report: Any, browse: Any, ann: Person) -> None:
     client = browse(ann)
     send_report("first", release=1)
-    # One more than without instances, for the changes since the oldest release in use.
-    with django_assert_num_queries(18):
+    limit = QueryLimit(25)
+    with limit:
         client.get(LIVE)
     for number in range(60):
         send_report(f"n{number}", release=1)
-    with django_assert_num_queries(18):
+    with limit:
         page = client.get(LIVE)
     assert "50 of 61, most urgent first." in text(page)
 

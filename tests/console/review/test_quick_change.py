@@ -13,6 +13,7 @@ from registry.services.live import overrides, releases
 from registry.services.set_up import organisation
 from tests import landscape
 from tests.console.browsing import form, text
+from tests.queries import QueryLimit
 from tests.registry.services.live.test_overrides import approve_next
 
 LIVE = "/integrations/orders-to-payments/live/"
@@ -189,11 +190,9 @@ def test_during_a_review_the_typed_value_goes_to_an_override(approved: Integrati
 
 
 @pytest.mark.slow
-def test_query_count_and_access(
-    approved: Integration, ann: Person, oncall: Person, django_assert_num_queries: Any
-) -> None:
+def test_query_count_and_access(approved: Integration, ann: Person, oncall: Person) -> None:
     client = browse(ann)
-    with django_assert_num_queries(23):
+    with QueryLimit(30):
         client.get(CHANGE)
     assert browse(oncall).get(CHANGE).status_code == 403
     assert client.post(f"{LIVE}stop-retries/", {"reason": "Down"}).status_code == 403

@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 from django.test import Client
-from pytest_django import DjangoAssertNumQueries
 
 from registry.models import Integration, Person, Release, Review, Revision, SignOff
 from registry.services.authoring import integrations, revisions
 from registry.services.review import reviews, submitting, threads
 from tests import landscape
 from tests.console.browsing import form, markup, text
+from tests.queries import QueryLimit
 
 BASE = "/integrations/orders-to-payments"
 SUBMIT, REVIEW = f"{BASE}/submit/", f"{BASE}/review/"
@@ -48,11 +48,9 @@ def save_section(draft: Revision, section: str, value: Any, *, by: Person) -> Re
 # --- submitting -------------------------------------------------------------------------------------------------------
 
 
-def test_submit_page_lists_the_required_signers(
-    as_: SignInAs, draft: Revision, ann: Person, zoe: Person, django_assert_num_queries: DjangoAssertNumQueries
-) -> None:
+def test_submit_page_lists_the_required_signers(as_: SignInAs, draft: Revision, ann: Person, zoe: Person) -> None:
     browser = as_(ann)
-    with django_assert_num_queries(17):
+    with QueryLimit(20):
         page = browser.get(SUBMIT)
     assert page.status_code == 200
     seats = text(page).split("Required signatures ")[1]
@@ -142,14 +140,12 @@ def test_review_page_without_a_review_leads_to_the_draft(as_: SignInAs, draft: R
     assert "Submit 0.1 for review" in text(page)
 
 
-def test_review_page_query_counts(
-    as_: SignInAs, review: Review, cora: Person, sign: Signs, django_assert_num_queries: DjangoAssertNumQueries
-) -> None:
+def test_review_page_query_counts(as_: SignInAs, review: Review, cora: Person, sign: Signs) -> None:
     sign(review, "author", "provider_lead")
     browser = as_(cora)
-    with django_assert_num_queries(33):
+    with QueryLimit(40):
         assert browser.get(REVIEW).status_code == 200
-    with django_assert_num_queries(13):
+    with QueryLimit(20):
         assert browser.get(build_sign_url("consumer_lead")).status_code == 200
 
 

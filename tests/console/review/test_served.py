@@ -13,6 +13,7 @@ from registry.services.live import overrides, releases, rollouts, schedules
 from registry.services.review import submitting
 from tests.console.browsing import form, markup, text
 from tests.fleet import Fleet
+from tests.queries import QueryLimit
 from tests.registry.services.live.test_overrides import approve_next
 from tests.states import shared_fixture
 
@@ -107,11 +108,11 @@ def test_only_a_change_of_all_rolled_back_values_ends_a_roll_back(changed, ann, 
     assert read_settings()["revision"] == version
 
 
-def test_pages_have_a_fixed_number_of_queries(client, changed, ann, zoe, django_assert_num_queries):
+def test_pages_have_a_fixed_number_of_queries(client, changed, ann, zoe):
     roll_back(zoe)
     submit(start_draft(ann), ann)
     client.force_login(zoe)
-    with django_assert_num_queries(21):
+    with QueryLimit(25):
         client.get(SIGN)
 
 

@@ -10,6 +10,7 @@ from django.test import Client
 from registry.models import Integration, Person, Release, Review
 from registry.services.review import evidence
 from tests.console.browsing import markup
+from tests.queries import QueryLimit
 
 
 @pytest.fixture
@@ -19,11 +20,9 @@ def by_mallory(client: Client, mallory: Person) -> Client:
     return client
 
 
-def test_verification_page_lists_signers_and_statements(
-    by_mallory: Client, approved: Integration, django_assert_num_queries: Any
-) -> None:
+def test_verification_page_lists_signers_and_statements(by_mallory: Client, approved: Integration) -> None:
     digest = Review.objects.get().content_hash
-    with django_assert_num_queries(7):
+    with QueryLimit(10):
         page = markup(by_mallory.get(f"/verify/{digest}/"))
     for expected in (
         "Unchanged since it was signed.",

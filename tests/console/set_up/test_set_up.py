@@ -12,6 +12,7 @@ from registry.services.set_up import organisation
 from server import prepare
 from tests import database, landscape, letters, telemetry
 from tests.console.browsing import browse, text
+from tests.queries import QueryLimit
 
 SET_UP = {"name": "Acme", "own_name": "Ada Adams", "environments": "Dev, QA, Prod", "review_mode": "alone"}
 NEW = "/integrations/new/"
@@ -53,9 +54,9 @@ def test_a_registry_that_was_started_empty_never_gets_the_demo(db, settings, tmp
     assert not prepare.wants_demo()
 
 
-def test_the_set_up_page_prepares_the_registry_and_its_first_author(founder, django_assert_num_queries):
+def test_the_set_up_page_prepares_the_registry_and_its_first_author(founder):
     assert founder.get("/").url == "/set-up/"
-    with django_assert_num_queries(6):
+    with QueryLimit(10):
         assert "Alone, for trying it out" in text(founder.get("/set-up/"))
     founder.post("/set-up/", SET_UP)
     environments = Environment.objects.values_list("slug", "is_production")
@@ -114,8 +115,8 @@ def test_an_invitation_without_a_mail_server_says_where_it_is(set_up, settings, 
     assert f"No mail server is set up (EMAIL_URL), so the invitation is written to a file in {tmp_path}." in text(page)
 
 
-def test_the_organisation_page_changes_the_mode(set_up, django_assert_num_queries):
-    with django_assert_num_queries(7):
+def test_the_organisation_page_changes_the_mode(set_up):
+    with QueryLimit(10):
         set_up.get("/organisation/")
     page = set_up.post("/organisation/", {"name": "Acme", "review_mode": "one_approver"}, follow=True)
     assert "Review mode: author and one approver" in text(page)
@@ -242,9 +243,9 @@ def test_an_external_user_cannot_take_over_a_system_that_they_cannot_see(catalog
 # --- connecting a service ---------------------------------------------------------------------------------------------
 
 
-def test_the_connect_page_issues_a_token_that_reads_the_settings(approved, ada, client, django_assert_num_queries):
+def test_the_connect_page_issues_a_token_that_reads_the_settings(approved, ada, client):
     browser = browse(ada)
-    with django_assert_num_queries(10):
+    with QueryLimit(15):
         browser.get(CONNECT)
     page = browser.post(CONNECT, {"system": "order-service", "environment": "production", "days": "90"})
     secret = text(page).split("REGISTRY_TOKEN=")[1].split()[0]

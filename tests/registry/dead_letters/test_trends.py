@@ -1,7 +1,6 @@
 """The number of messages per hour."""
 
 from datetime import timedelta
-from typing import Any
 
 from django.utils import timezone
 
@@ -16,6 +15,7 @@ from registry.models import (
     Integration,
 )
 from tests import letters
+from tests.queries import QueryLimit
 from tests.states import shared_fixture
 
 
@@ -69,7 +69,7 @@ def test_depth_and_age_are_reported_by_hour(source: DeadLetterSource) -> None:
     }
 
 
-def test_trends_of_a_page_need_one_query(source: DeadLetterSource, django_assert_num_queries: Any) -> None:
+def test_trends_of_a_page_need_one_query(source: DeadLetterSource) -> None:
     keys = [create_group(source, f"g{number}", h1=1).pk for number in range(25)]
-    with django_assert_num_queries(1):
+    with QueryLimit(1):
         assert len(trends.load_group_trends(keys)) == 25

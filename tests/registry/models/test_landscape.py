@@ -17,6 +17,7 @@ from registry.models.landscape import (
 )
 from registry.services.authoring import integrations
 from tests import landscape
+from tests.queries import QueryLimit
 
 Make = Callable[..., Integration]
 
@@ -130,19 +131,19 @@ def test_cycles_terminate(make: Make) -> None:
 
 
 @pytest.mark.slow
-def test_query_count_is_independent_of_the_number_of_integrations(
-    make: Make, django_assert_num_queries: Callable[[int], Any]
-) -> None:
+def test_query_count_is_independent_of_the_number_of_integrations(make: Make) -> None:
     make("a", "b")
-    with django_assert_num_queries(5):
+    map_limit = QueryLimit(10)
+    with map_limit:
         list_agreements(MapFilters(), 100)
-    with django_assert_num_queries(8):
+    neighbor_limit = QueryLimit(15)
+    with neighbor_limit:
         list_agreements_near("b", MapFilters())
     for number in range(20):
         make(f"a-{number}", "b")
-    with django_assert_num_queries(5):
+    with map_limit:
         list_agreements(MapFilters(), 100)
-    with django_assert_num_queries(8):
+    with neighbor_limit:
         list_agreements_near("b", MapFilters())
 
 

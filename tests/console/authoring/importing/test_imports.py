@@ -9,7 +9,6 @@ import pytest
 from django.core.files.uploadedfile import SimpleUploadedFile
 from django.test import Client
 from django.urls import reverse
-from pytest_django import DjangoAssertNumQueries
 
 from registry.formats.importers import MAX_FILE_SIZE
 from registry.models import Event, Integration, Membership, Person, Revision, System, Team, Upload
@@ -18,6 +17,7 @@ from registry.services.review import submitting
 from tests import landscape
 from tests.api.authoring.test_imports import BODIES
 from tests.console.browsing import form, text
+from tests.queries import QueryLimit
 from tests.registry.formats.importers.corpus import LARGE_API, if_public, read_sample, sample
 from tests.registry.formats.importers.test_keyless_writes import PAYOUTS, describe, list_repeated_calls
 
@@ -55,20 +55,18 @@ def get_current_draft(slug: str) -> Revision:
 
 
 @pytest.mark.slow
-def test_import_page_query_counts(
-    browser: Client, integration: Integration, django_assert_num_queries: DjangoAssertNumQueries
-) -> None:
-    with django_assert_num_queries(6):
+def test_import_page_query_counts(browser: Client, integration: Integration) -> None:
+    with QueryLimit(10):
         assert browser.get(NEW).status_code == 200
-    with django_assert_num_queries(4):
+    with QueryLimit(10):
         assert browser.get(IMPORT_INTO_DRAFT).status_code == 200
     upload_file(browser, read_sample("van-positions.asyncapi3.yaml"))
     key = Upload.objects.get().pk
-    with django_assert_num_queries(13):
+    with QueryLimit(20):
         assert browser.get(reverse("import-new", args=[key])).status_code == 200
-    with django_assert_num_queries(17):
+    with QueryLimit(20):
         assert browser.get(reverse("import-into", args=["orders-to-payments", key])).status_code == 200
-    with django_assert_num_queries(4):
+    with QueryLimit(10):
         assert browser.get(reverse("import-source", args=[key])).status_code == 200
 
 

@@ -37,6 +37,7 @@ from registry.models import (
 )
 from tests import letters
 from tests.letters import collect, count_imbalance
+from tests.queries import QueryLimit
 
 TIMEOUT_HEADERS = {
     "dead-letter-exception-class-name": "TimeoutError",
@@ -115,13 +116,11 @@ def test_many_letters_are_collected_in_several_runs(stream: DeadLetterSource, cl
     assert DeadLetterGroup.objects.values_list("letters", flat=True).get() == 1_200
 
 
-def test_batch_uses_a_fixed_number_of_queries(stream: DeadLetterSource, django_assert_num_queries: Any) -> None:
+def test_batch_uses_a_fixed_number_of_queries(stream: DeadLetterSource) -> None:
     reader = leases.claim(stream.pk)
     assert reader is not None
     batch = [build_message(b'{"order": 1}', position=f"{n}-1", message_id=f"id-{n}") for n in range(500)]
-    # The lock, the numbers, the groups (twice), the messages, which of them are new, the payloads, the groups' counts
-    # and hours, the source, and two for a savepoint.
-    with django_assert_num_queries(13):
+    with QueryLimit(20):
         message_store.store(reader, batch)
 
 

@@ -16,6 +16,7 @@ from registry.support.errors import Invalid
 from tests import letters
 from tests.api.conftest import make_token_client
 from tests.console.browsing import browse, text
+from tests.queries import QueryLimit
 from tests.states import shared_fixture
 
 pytestmark = pytest.mark.usefixtures("ann_in_team")
@@ -100,10 +101,10 @@ def test_the_api_reports_and_stops_a_search(source, ann, slow_search):
     assert answer.json()["state"] == "stopped"
 
 
-def test_a_repeated_search_only_reads_new_messages(source, django_assert_num_queries):
+def test_a_repeated_search_only_reads_new_messages(source):
     create_orders(source, 2)
     content_search.find_or_start(source, "A-1")
-    with django_assert_num_queries(2):
+    with QueryLimit(2):
         content_search.find_or_start(source, "A-1")
     create_orders(source, 1)
     search = content_search.find_or_start(source, "A-1")

@@ -26,6 +26,7 @@ from registry.models import (
 from registry.support.errors import Conflict, Invalid, NotAllowed
 from tests import landscape
 from tests import letters as factories
+from tests.queries import QueryLimit
 from tests.registry.dead_letters.redrives.redriving import (
     StartRedrive,
     Stream,
@@ -279,11 +280,11 @@ def test_refused_letter_is_not_overtaken_by_the_same_key(
 
 @pytest.mark.slow
 def test_redrive_waits_for_an_older_letter_in_another_redrive(
-    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, django_assert_num_queries: Any
+    source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
     old, young = (factories.create_letter(source, key=b"order-1") for _ in range(2))
     first, second = select_messages(start_redrive(young)), select_messages(start_redrive(old))
-    with django_assert_num_queries(1):
+    with QueryLimit(1):
         # Between two queries, the older message could change its state and be missed by both.
         others = claiming._load_blockers(first, {"order-1"})
     assert list(others.waiting.values()) == [(old.died_at, old.pk)]

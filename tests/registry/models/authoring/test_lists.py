@@ -14,6 +14,7 @@ from registry.services.authoring import integrations, revisions
 from registry.services.review import submitting
 from registry.support.errors import Invalid
 from tests import landscape
+from tests.queries import QueryLimit
 
 
 @pytest.fixture
@@ -127,19 +128,17 @@ def test_a_search_reads_the_index_of_words(many: list[Integration]) -> None:
     assert "integration_by_words" in plan
 
 
-def test_a_list_takes_one_query_and_brings_both_revisions(
-    approved: Integration, django_assert_num_queries: Any
-) -> None:
-    with django_assert_num_queries(1):
+def test_a_list_takes_one_query_and_brings_both_revisions(approved: Integration) -> None:
+    with QueryLimit(1):
         [(current, in_force)] = [(row.current, row.in_force) for row in Integration.objects.listing(search="orders")]
     assert current == in_force == approved.in_force
 
 
 def test_inbox_lists_drafts_that_a_person_started_or_edited(
-    draft: Any, ann: Person, ada: Person, mallory: Person, django_assert_num_queries: Any
+    draft: Any, ann: Person, ada: Person, mallory: Person
 ) -> None:
     ada.groups.add(landscape.get_group("lead-architects"))
-    with django_assert_num_queries(1):
+    with QueryLimit(1):
         assert [row.version for row in inbox.list_drafts(ann, limit=9)] == ["0.1"]
     assert inbox.list_drafts(ada, limit=9) == []
     draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ada, if_match=draft.etag)

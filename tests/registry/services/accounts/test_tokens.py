@@ -10,6 +10,7 @@ from registry.models import Event, Person, Token
 from registry.services.accounts import tokens
 from registry.support.errors import Invalid, NotAllowed
 from tests import landscape
+from tests.queries import QueryLimit
 
 
 @pytest.fixture
@@ -73,15 +74,19 @@ def test_revoking_again_changes_nothing(ann: Person, mallory: Person) -> None:
     assert Event.objects.filter(kind="token.revoked").count() == 1
 
 
-def test_last_use_is_recorded_once_a_minute(ann: Person, django_assert_num_queries: Any) -> None:
+def test_last_use_is_recorded_once_a_minute(ann: Person) -> None:
     _, secret = tokens.issue_personal(name="a", person=ann, by=ann)
-    with django_assert_num_queries(2):
+    with QueryLimit(2):
         tokens.find(secret)
-    with django_assert_num_queries(1):
+    first_used_at = Token.objects.get().last_used_at
+    assert first_used_at
+    with QueryLimit(1):
         tokens.find(secret)
+    assert Token.objects.get().last_used_at == first_used_at
     Token.objects.update(last_used_at=timezone.now() - timedelta(minutes=2))
-    with django_assert_num_queries(2):
+    with QueryLimit(2):
         tokens.find(secret)
+    assert Token.objects.filter(last_used_at__gt=first_used_at).exists()
 
 
 def test_token_needs_a_name_and_a_future_expiry(ann: Person) -> None:

@@ -8,7 +8,6 @@ from typing import Any
 import pytest
 from django.apps import apps
 from hypothesis import given
-from pytest_django import DjangoAssertNumQueries
 
 from registry.design.record import DesignRecord, documents
 from registry.design.record.findings import Finding
@@ -18,6 +17,7 @@ from registry.services.authoring import across, integrations, lifecycle, revisio
 from registry.services.authoring import across as landscapes
 from registry.services.review import submitting
 from tests import landscape as sample
+from tests.queries import QueryLimit
 from tests.strategies import records
 
 pytestmark = pytest.mark.slow
@@ -155,8 +155,8 @@ def test_topics_and_events_are_compared_by_name_and_type(integration: Integratio
     }
 
 
-def test_neighborhood_is_loaded_in_three_queries(
-    above: Integration, integration: Integration, ann: Person, django_assert_num_queries: DjangoAssertNumQueries
+def test_neighborhood_needs_no_more_queries_as_it_grows(
+    above: Integration, integration: Integration, ann: Person
 ) -> None:
     record = documents.parse(
         sample.build_document(
@@ -164,13 +164,14 @@ def test_neighborhood_is_loaded_in_three_queries(
         )
     )
     record_facts = collect_facts(record, Owner("orders-to-payments", "0.1", "draft"))
+    limit = QueryLimit(5)
     for size in (1, 30):
         for number in range(size):
             content = build_document("stock-api", "order-service", f"stock-{size}-{number}")
             integrations.create(name=f"Stock {size} {number}", slug=f"stock-{size}-{number}", document=content, by=ann)
-        with django_assert_num_queries(3):
+        with limit:
             across.load_landscape(record_facts)
-    with django_assert_num_queries(0):
+    with QueryLimit(0):
         across.load_landscape(collect_facts(DesignRecord(), Owner("empty")))
 
 

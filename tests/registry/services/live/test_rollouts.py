@@ -16,6 +16,7 @@ from registry.support.errors import Conflict
 from tests.api.conftest import make_token_client
 from tests.console.browsing import browse, text
 from tests.fleet import SLUG, Fleet
+from tests.queries import QueryLimit
 from tests.registry.services.live import test_safeguard
 from tests.registry.services.live.test_overrides import PATCH, approve_next
 from tests.states import shared_fixture
@@ -137,9 +138,7 @@ def test_clients_of_other_protocols_only_see_the_previous_version(fleet: Fleet, 
 
 
 @pytest.mark.slow
-def test_rollouts_are_managed_through_the_api(
-    fleet: Fleet, oncall: Person, ann: Person, django_assert_num_queries: Any
-) -> None:
+def test_rollouts_are_managed_through_the_api(fleet: Fleet, oncall: Person, ann: Person) -> None:
     approver, on_call, architect = (
         make_token_client(
             tokens.issue_personal(name="ci", person=person, by=person, expires_at=fleet.started_at + timedelta(days=1))[
@@ -158,31 +157,31 @@ def test_rollouts_are_managed_through_the_api(
         assert post(approver, "", body | {name: value}).json()["errors"][0]["pointer"] == name
     assert post(approver, "", body | {"revision": "1.0"}).status_code == 409
     key = post(approver, "", body).json()["id"]
-    with django_assert_num_queries(3):
+    with QueryLimit(10):
         [entry] = approver.get(url).json()["items"]
-    with django_assert_num_queries(2):
+    with QueryLimit(5):
         assert approver.get(f"{url}/{key}").json() == entry
     assert entry["previous"] == {"revision": "1.0", "instances": 3, "calls": 0, "errors": 0}
     assert post(on_call, f"/{key}/complete", {}).status_code == 403
     assert post(architect, f"/{key}/roll-back", {}).status_code == 403
-    with django_assert_num_queries(22):
+    with QueryLimit(25):
         assert post(on_call, f"/{key}/roll-back", {}).json()["state"] == "rolled_back"
     assert post(approver, f"/{key}/complete", {}).status_code == 409
     fleet.call()
     key = fleet.start().pk
-    with django_assert_num_queries(19):
+    with QueryLimit(25):
         assert post(approver, f"/{key}/complete", {}).json()["state"] == "completed"
 
 
 @pytest.mark.slow
-def test_rollouts_are_managed_in_the_console(fleet: Fleet, mallory: Person, django_assert_num_queries: Any) -> None:
+def test_rollouts_are_managed_in_the_console(fleet: Fleet, mallory: Person) -> None:
     approver, release = browse(fleet.by), f"{reverse('release', args=[SLUG])}?environment=production"
     form = {"when": "gradually", "percent": "10", "minutes": "5", "tolerance_percent": "0"}
     assert 'id="minutes-error"' in approver.post(release, form | {"minutes": "soon"}).content.decode()
     page = approver.post(release, form)["Location"]
     fleet.call()
     fleet.call(failures=3)
-    with django_assert_num_queries(9):
+    with QueryLimit(15):
         assert "1.1 new 1 100 3 3.0%" in text(approver.get(page))
     assert approver.get(f"{reverse('releases-diff', args=[SLUG])}?environment=production&to=4")["Location"] == page
     assert page in approver.get(reverse("live", args=[SLUG])).content.decode()

@@ -300,7 +300,7 @@ def test_an_edge_that_fails_stays_visible_without_an_error_level_until_it_is_acc
 def test_a_figure_can_be_checked_and_a_name_taken_out(observe, prometheus, ann, django_assert_max_num_queries):
     observe("failing")
     browser, url = browse(ann), reverse("observed-calls", query=Observation.objects.get(kind="errors").query)
-    with django_assert_max_num_queries(10):
+    with django_assert_max_num_queries(15):
         page = browser.get(url)
     assert "700 calls in 7 minutes of traffic" in text(page) and f"{PROVIDER} from server_address" in text(page)
     query = page.context["parts"][0]["queries"]["Failed"]

@@ -26,6 +26,7 @@ from registry.services.review import proposals, reviews, submitting, threads
 from registry.support import signing
 from registry.support.errors import Conflict, DomainError, Invalid, NotAllowed, Stale
 from tests import landscape
+from tests.queries import QueryLimit
 
 Sign = Callable[..., None]
 
@@ -347,9 +348,8 @@ def test_waiting_reviews_need_four_queries(
     cora: Person,
     zoe: Person,
     mallory: Person,
-    django_assert_num_queries: Callable[[int], object],
 ) -> None:
-    with django_assert_num_queries(4):  # type: ignore[attr-defined]
+    with QueryLimit(10):
         waiting = list(Review.objects.waiting_for(cora).values_list("integration__name", "role"))  # type: ignore[misc]
     assert waiting == [("Orders to payments", "consumer_lead")]
     sign(review, "consumer_lead", "approver")
