@@ -26,14 +26,14 @@ def run(arguments: list[str]) -> int:
     # Keep compiled modules, because every worker imports them.
     environment = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
     command = [sys.executable, "-m", "pytest", "-q", *choose_worker_options(arguments), *arguments]
-    with compiling(environment):
+    with compiling(environment, arguments):
         return subprocess.run(command, cwd=PROJECT, env=environment, check=False).returncode
 
 
 @contextmanager
-def compiling(environment: dict[str, str]) -> Iterator[None]:
+def compiling(environment: dict[str, str], arguments: list[str]) -> Iterator[None]:
     """In a new checkout, compile the quick test modules while the servers start. Otherwise each worker would do it."""
-    if (PROJECT / "tests" / "__pycache__").exists():
+    if arguments or (PROJECT / "tests" / "__pycache__").exists():
         yield
         return
     collect = [sys.executable, "-m", "pytest", "--collect-only", "-qq", "-n0", "-p", "no:cacheprovider"]
