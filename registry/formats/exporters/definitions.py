@@ -1,5 +1,6 @@
-"""Exports the definitions of gRPC and GraphQL contracts as they were written."""
+"""Exports the definitions of gRPC and GraphQL contracts as they were written, with the preamble that protoc needs."""
 
+from registry.design.definitions.proto import add_preamble
 from registry.design.record import DesignRecord
 
 from .base import CannotExport
@@ -7,9 +8,8 @@ from .markdown import Cover
 
 
 def write_proto(record: DesignRecord, cover: Cover) -> str:
-    return _get_single_source(
-        {contract.definition.proto: contract.name for contract in record.contracts if contract.protocol == "grpc"}
-    )
+    contracts = [contract for contract in record.contracts if contract.protocol == "grpc"]
+    return _get_single_source({add_preamble(contract.definition.proto or ""): contract.name for contract in contracts})
 
 
 def write_graphql(record: DesignRecord, cover: Cover) -> str:

@@ -6,6 +6,7 @@ from functools import lru_cache
 from ..syntax_problems import MAX_PROBLEMS, ParseError, SyntaxProblem
 from .check import check
 from .parse import parse
+from .preamble import add_preamble, parse_excerpt
 from .tree import Enum, Field, Import, Message, Method, ProtoFile, Service, Value
 from .wellknown import FILES
 
@@ -20,9 +21,9 @@ class ParseResult:
 
 @lru_cache(maxsize=16)
 def read(text: str) -> ParseResult:
-    """Parse a source and find its first problems."""
+    """Parse a source, which may lack its preamble, and find its first problems."""
     try:
-        file = parse(text)
+        file = parse_excerpt(text)
     except ParseError as error:
         return ParseResult(None, (error.problem,))
     return ParseResult(file, tuple(check(file)[:MAX_PROBLEMS]))

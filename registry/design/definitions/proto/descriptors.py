@@ -13,7 +13,7 @@ from google.protobuf.descriptor_pb2 import (
 )
 from google.protobuf.descriptor_pool import DescriptorPool
 
-from .parse import parse
+from .preamble import parse_excerpt
 from .tree import SCALARS, Enum, Field, Message, ProtoFile
 
 MAIN_FILE = "(main)"
@@ -40,7 +40,7 @@ class _PoolBuilder:
         self.is_available: dict[str, bool] = {}
 
     def add_source(self, name: str, source: str) -> None:
-        file = parse(source)
+        file = parse_excerpt(source)
         imports = [imported.name for imported in file.imports if self._add_import(imported.name)]
         self.pool.Add(_describe_file(name, file, imports))
 

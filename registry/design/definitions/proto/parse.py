@@ -15,12 +15,12 @@ MAX_INTEGER = 2**31 - 1
 EDITIONS = ("2023", "2024")
 
 
-def parse(text: str) -> ProtoFile:
+def parse(text: str, default_syntax: str = "proto2") -> ProtoFile:
     """Raises ParseError with the position of the first syntax error."""
     if len(text) > MAX_LENGTH:
         message = f"is {len(text):,} characters long; the limit is {MAX_LENGTH:,}"
         refuse(START, message, "Keep the service and its messages only.")
-    return _Parser(scan(text.removeprefix("\ufeff"))).parse_file()
+    return _Parser(scan(text.removeprefix("\ufeff")), default_syntax).parse_file()
 
 
 class _TokenCursor:
@@ -96,9 +96,9 @@ class _TokenCursor:
 
 
 class _Parser(_TokenCursor):
-    def __init__(self, tokens: list[Token]) -> None:
+    def __init__(self, tokens: list[Token], default_syntax: str) -> None:
         super().__init__(tokens)
-        self.file = ProtoFile()
+        self.file = ProtoFile(syntax=default_syntax)
 
     # The file
 

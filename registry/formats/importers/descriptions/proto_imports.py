@@ -36,7 +36,7 @@ def read_with_imports(text: str, main: MainFile | None) -> list[ProtoSource]:
 
 def _parse(path: str, text: str) -> ProtoSource:
     try:
-        return ProtoSource(path, text, replace(proto.parse(text), path=path))
+        return ProtoSource(path, text, replace(proto.parse_excerpt(text), path=path))
     except ParseError as error:
         refuse(str(error), error.problem.fix, path)
 

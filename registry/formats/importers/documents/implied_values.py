@@ -42,12 +42,6 @@ def _complete_topics(document: Values, report: ImportReport) -> None:
 
 
 def _complete_contract(contract: Values, report: ImportReport) -> None:
-    proto = contract.get("definition", {}).get("proto")
-    if proto and not re.search(r"\b(?:syntax|edition)\s*=|\brequired\s", proto):
-        # The template shows its messages without the first lines of a file.
-        needs_import = "protobuf.Timestamp" in proto and "timestamp.proto" not in proto
-        imports = 'import "google/protobuf/timestamp.proto";\n' if needs_import else ""
-        contract["definition"]["proto"] = f'syntax = "proto3";\n{imports}\n{proto}'
     base_urls = contract.setdefault("base_urls", [])
     names = {operation.get("name") for operation in contract.get("operations", [])}
     for operation in contract.get("operations", []):

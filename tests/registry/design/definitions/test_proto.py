@@ -18,13 +18,12 @@ def list_problems(text: str) -> list[str]:
     """Return the errors that the registry's parser finds, including missing imports, which protoc doesn't
     have either.
     """
-    parsed = proto.read(text)
-    absent = (
-        [f"imports {missing_import.name}" for missing_import in proto.list_missing_imports(parsed.file)]
-        if parsed.file
-        else []
-    )
-    return [*map(str, parsed.problems), *absent]
+    try:
+        file = proto.parse(text)
+    except ParseError as error:
+        return [str(error.problem)]
+    absent = [f"imports {missing_import.name}" for missing_import in proto.list_missing_imports(file)]
+    return [*map(str, proto.check(file)), *absent]
 
 
 @pytest.mark.slow
@@ -213,8 +212,8 @@ def test_syntax_errors_have_line_and_column(text: str, problem: str) -> None:
         ("message A {\n  reserved 1;\n  string a = 1;\n}", "line 4, column 14: the number 1 is reserved"),
         ('message A {\n  reserved "a";\n  string a = 1;\n}', "line 4, column 10: the name “a” is reserved"),
         ("message A {}\nmessage A {}", "line 3, column 1: “A” is declared already, as a message"),
-        ("message A {\n  google.protobuf.Timestamp at = 1;\n}",
-         "line 3, column 3: “google.protobuf.Timestamp” is not declared"),
+        ("message A {\n  google.protobuf.Timestmap at = 1;\n}",
+         "line 3, column 3: “google.protobuf.Timestmap” is not declared"),
         ("service S {\n  rpc M (E) returns (A);\n}\nenum E { Z = 0; }\nmessage A {}",
          "line 3, column 10: “E” is an enum, not a message"),
         ("enum E {\n  A = 1;\n}", "line 3, column 3: the first value of “E” is not 0"),
@@ -230,7 +229,9 @@ def test_fix_names_a_free_number_or_the_missing_import() -> None:
         "Give it a number of its own; 6 is free."
     ]
     absent = 'syntax = "proto3"; message A { google.protobuf.Duration d = 1; }'
-    assert [problem.fix for problem in proto.read(absent).problems] == ['Add import "google/protobuf/duration.proto";.']
+    assert [problem.fix for problem in proto.check(proto.parse(absent))] == [
+        'Add import "google/protobuf/duration.proto";.'
+    ]
 
 
 HEAD = 'syntax = "proto3";'
