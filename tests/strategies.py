@@ -20,6 +20,7 @@ from registry.design.record.base import (
     Status,
     TimeZone,
     Url,
+    UrlOrHost,
     YesNo,
 )
 from registry.design.record.contracts import StatusRange
@@ -95,6 +96,7 @@ _TEXTS: list[tuple[Any, st.SearchStrategy[str]]] = [
     ),
     (Digest, st.sampled_from(("0" * 64, "ab" * 32))),
     (Url, st.sampled_from(("https://a.example/v1", "http://b.example", "http://localhost:1"))),
+    (UrlOrHost, st.sampled_from(("https://a.example/v1", "http://b.example", "http://localhost:1", "a.example:443"))),
     (Duration, st.sampled_from(("PT0S", "PT15M", "P7D", "P99999D", "P2W"))),
     (Decimal, st.sampled_from(("0", "1", "2", "1.5", "999999999999"))),
     (Percent, st.sampled_from(("0", "99.95", "100"))),

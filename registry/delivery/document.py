@@ -5,6 +5,7 @@ from typing import Any
 
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract, Operation
+from registry.design.record.derived_values import list_effective_topics, list_named_operations
 from registry.design.record.documents import dump
 from registry.design.record.monitoring import Monitoring
 from registry.design.record.operation_policies import normalize_path
@@ -31,7 +32,7 @@ def compile_settings(
     }
     for name, state in forced.items():
         contracts[name]["circuit_breaker"] = {**contracts[name].get("circuit_breaker", {}), "forced": state}
-    topics = {topic.name: _compile_topic(topic, record) for topic in record.topics if topic.name}
+    topics = {topic.name: _compile_topic(topic, record) for topic in list_effective_topics(record) if topic.name}
     return {"contracts": contracts, "topics": topics, "tracing": _compile_tracing(record, environment)}
 
 
@@ -64,14 +65,14 @@ def _extract_served_operations(contract: Contract, environment: str) -> tuple[Op
     names = {operation.name for operation, _ in list_routes(contract, environment)}
     return tuple(
         Operation(name=operation.name, method=operation.method, path=operation.path)
-        for operation in contract.operations
+        for operation in list_named_operations(contract)
         if operation.name in names
     )
 
 
 def _compile_contract(contract: Contract, environment: str) -> dict[str, Any]:
     policy = contract.policy.for_environment(environment)
-    endpoint = next((base_url.url for base_url in contract.base_urls if base_url.environment == environment), None)
+    endpoint = contract.find_endpoint(environment)
     fields = {
         "protocol": contract.protocol,
         "consumer": contract.consumer,

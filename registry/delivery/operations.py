@@ -45,7 +45,7 @@ def list_routes(contract: Contract, environment: str) -> list[Route]:
 
 def _list_without_base_path(contract: Contract, environment: str, routes: list[Route]) -> Iterator[Route]:
     """`/v1/reports` below an endpoint that ends in `/v1` probably means `/reports`, unless that is listed too."""
-    endpoint = next((base_url.url for base_url in contract.base_urls if base_url.environment == environment), None)
+    endpoint = contract.find_endpoint(environment)
     patterns = {(operation.method, format_pattern(operation)) for operation, _ in routes}
     for operation, overrides in routes:
         if base_path := find_repeated_base_path(operation, endpoint or ""):

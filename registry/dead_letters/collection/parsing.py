@@ -24,6 +24,7 @@ from registry.dead_letters.failure_headers.base import HeaderFields
 from registry.dead_letters.redrives import differences, messages
 from registry.design.definitions import schema_traversal, schemas
 from registry.design.record import DesignRecord
+from registry.design.record.derived_values import list_effective_topics
 from registry.design.record.findings import InvalidRecord
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, RedriveAttempt
 from registry.services.validation import truncate
@@ -72,7 +73,7 @@ class TopicDesign:
         mask = Mask(masked)
         if record is None:
             return cls(mask=mask)
-        key = next((record_topic.key for record_topic in record.topics if record_topic.name == topic), None)
+        key = next((row.key for row in list_effective_topics(record) if row.name == topic), None)
         guarantee = next((ordering.guarantee for ordering in record.ordering if ordering.topic == topic), None)
         all_schemas = {event.type: event.data_schema for event in record.events if event.type and event.data_schema}
         valid_schemas = {name: text for name, text in all_schemas.items() if _is_valid_schema(text)}

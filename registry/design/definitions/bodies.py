@@ -7,6 +7,7 @@ from ..record.base import Part
 from ..record.contracts import Frame, Operation, Response
 from ..record.events import Event
 from . import schema_traversal, schemas
+from .envelopes import has_whole_envelope
 
 WITH_JSON = (Event, Operation, Response, Frame)
 
@@ -25,7 +26,8 @@ def get_body(part: Part) -> Body:
     """Return the schema and example of any part that has them."""
     match part:
         case Event():
-            return Body("data_schema", part.data_schema, "example", part.example, "data")
+            member = "data" if has_whole_envelope(part) else ""
+            return Body("data_schema", part.data_schema, "example", part.example, member)
         case Operation():
             return Body("request_schema", part.request_schema, "request_example", part.request_example)
         case Response():

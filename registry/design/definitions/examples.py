@@ -6,6 +6,7 @@ from typing import Any
 from ..record.base import Part
 from ..record.events import Event
 from .bodies import get_body
+from .envelopes import build_envelope
 from .schema_traversal import Definitions
 from .schemas import find_problem, is_too_large, read
 
@@ -40,20 +41,9 @@ def generate(part: Part) -> str | None:
         return None
     schema = read(body.schema).value
     value = _ExampleBuilder(schema).build_value(schema, 0)
-    return json.dumps(_build_envelope(part, value) if isinstance(part, Event) else value, indent=2, ensure_ascii=False)
-
-
-def _build_envelope(event: Event, data: Any) -> dict[str, Any]:
-    """Return a complete CloudEvents envelope around the data."""
-    return {
-        "specversion": "1.0",
-        "id": _FORMAT_EXAMPLES["uuid"],
-        "source": event.source or "https://example.com/",
-        "type": event.type or "com.example.something.happened",
-        "time": _FORMAT_EXAMPLES["date-time"],
-        "datacontenttype": "application/json",
-        "data": data,
-    }
+    if isinstance(part, Event) and part.envelope != "none":
+        value = build_envelope(part, value)
+    return json.dumps(value, indent=2, ensure_ascii=False)
 
 
 class _ExampleBuilder:

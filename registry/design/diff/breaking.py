@@ -48,6 +48,7 @@ _REASONS = {
 _RULES = {reason: re.compile("|".join(patterns)) for reason, patterns in _REASONS.items()}
 _UNREAD = "The registry can't tell whether the other side depends on this"
 _DEFAULTS = {"media_type": "application/json", "request_media_type": "application/json", "envelope": "cloudevents"}
+_TOPIC_KIND = re.compile(rf"topics{_ITEM}\.kind")
 _SCOPES = re.compile(rf"contracts{_ITEM}\.authentication\.scopes")
 _SOURCE = re.compile(rf"contracts{_ITEM}\.definition\.(proto|graphql)")
 
@@ -93,6 +94,8 @@ class _Judge:
             return
         if _SCOPES.fullmatch(change.path) and set(change.after or ()) - set(change.before or ()):
             yield _build_effect(change, "Callers whose tokens lack a new scope are refused")
+        if _TOPIC_KIND.fullmatch(change.path) and "queue" in (change.before, change.after):
+            change = replace(change, kind="changed", before=change.before or "topic", after=change.after or "topic")
         if self._is_beyond_comparison(change):
             yield Effect("not_compared", _get_subject(change), f"{change.label.split(' › ')[-1]} changed", _UNREAD)
         if change.path.endswith(".path") and change.kind == "changed" and to_key(change.before) == to_key(change.after):

@@ -122,9 +122,10 @@ def _describe_threshold_shift(old: Metric, new: Metric) -> str:
 
 
 def _describe_delay_shift(old: Metric, new: Metric) -> str:
-    if old.lasting is None or new.lasting is None:
+    old_seconds, new_seconds = (base.to_seconds(metric.lasting or "PT0S") for metric in (old, new))
+    if old_seconds == new_seconds:
         return ""
-    return "fires earlier" if base.to_seconds(new.lasting) < base.to_seconds(old.lasting) else "fires later"
+    return "fires earlier" if new_seconds < old_seconds else "fires later"
 
 
 def _format_condition(metric: Metric) -> str:

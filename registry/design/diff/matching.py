@@ -7,6 +7,7 @@ from typing import Any, Generic, NamedTuple, TypeVar
 
 from ..record import pointers
 from ..record.base import Part
+from ..record.contracts import Operation
 
 MIN_SIMILARITY = 0.7
 """The minimum share of equal values for items with different names to be matched."""
@@ -64,8 +65,8 @@ def _match_the_rest(
     new_steps: dict[str, int],
     pairs: dict[int, int],
 ) -> None:
-    """Match equal items first, then similar ones, then items without a name at the same position."""
-    for pairing in (_match_equal, _match_similar, _match_by_position):
+    """Match equal items first, then by route, then similar ones, then items without a name by position."""
+    for pairing in (_match_equal, _match_routes, _match_similar, _match_by_position):
         step_pairs = list(pairing(old, new, old_steps, new_steps))
         for old_step, new_step in step_pairs:
             pairs[new_steps.pop(new_step)] = old_steps.pop(old_step)
@@ -84,6 +85,24 @@ def _match_equal(old: Sequence[Part], new: Sequence[Part], old_steps: Steps, new
     for step, index in new_steps.items():
         if step.startswith("[#") and (steps := unmatched_steps.get(new[index])):
             yield steps.pop(), step
+
+
+def _match_routes(old: Sequence[Part], new: Sequence[Part], old_steps: Steps, new_steps: Steps) -> Pairs:
+    """Match operations by method and path, if one of the two has no name."""
+    old_routes = _index_routes(old, old_steps)
+    for route, step in _index_routes(new, new_steps).items():
+        old_step = old_routes.get(route)
+        if old_step and (old_step.startswith("[#") or step.startswith("[#")):
+            yield old_step, step
+
+
+def _index_routes(parts: Sequence[Part], steps: Steps) -> dict[tuple[str | None, str], str]:
+    routes: dict[tuple[str | None, str], str] = {}
+    for step, index in steps.items():
+        part = parts[index]
+        if isinstance(part, Operation) and part.path:
+            routes[part.method, part.path] = step
+    return routes
 
 
 def _match_similar(old: Sequence[Part], new: Sequence[Part], old_steps: Steps, new_steps: Steps) -> Pairs:

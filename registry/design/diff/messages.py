@@ -6,6 +6,7 @@ from dataclasses import replace
 from ..record import DesignRecord, base
 from ..record.consistency import Consistency
 from ..record.deduplication import Deduplication
+from ..record.derived_values import list_effective_topics
 from ..record.topics import Topic
 from .consequence import (
     Consequence,
@@ -67,7 +68,7 @@ def _assess_events(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence
 
 
 def _assess_topics(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence]:
-    matched, added, removed = partition(old.topics, new.topics)
+    matched, added, removed = partition(list_effective_topics(old), list_effective_topics(new))
     if added:
         yield Consequence("Topics", f"now used: {format_names(topic.name or '?' for topic in added)}", path="topics")
     if removed:

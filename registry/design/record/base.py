@@ -193,15 +193,14 @@ Slug = Annotated[
         "Use lower-case letters, digits, dots and hyphens, such as payments-api.",
     ),
 ]
-Url = Annotated[
+_URL_PATTERN = r"https?://[A-Za-z0-9._~\-\[\]:@]+(?:[/?#][^\s<>\"`\\^{}|]*)?"
+_URL_FIX = "Start with https:// or http://, such as https://payments.example.com/v1."
+_HOST_AND_PORT_PATTERN = r"(?:[A-Za-z0-9._\-]+|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}"
+Url = Annotated[str, Field(max_length=2_000), build_pattern_validator("url", _URL_PATTERN, "is not a URL", _URL_FIX)]
+UrlOrHost = Annotated[
     str,
     Field(max_length=2_000),
-    build_pattern_validator(
-        "url",
-        r"https?://[A-Za-z0-9._~\-\[\]:@]+(?:[/?#][^\s<>\"`\\^{}|]*)?",
-        "is not a URL",
-        "Start with https:// or http://, such as https://payments.example.com/v1.",
-    ),
+    build_pattern_validator("url", f"{_URL_PATTERN}|{_HOST_AND_PORT_PATTERN}", "is not a URL", _URL_FIX),
 ]
 Duration = Annotated[
     str,
@@ -255,6 +254,13 @@ def format_duration(duration: str) -> str:
         if count:
             parts.append(f"{count} {unit}" if count == 1 else f"{count} {unit}s")
     return " ".join(parts) or "0 seconds"
+
+
+def add_scheme(address: str) -> str:
+    """Return a URL for an address that may be only host:port. That means TLS, as it does for gRPC's own tools."""
+    if not address or "://" in address:
+        return address
+    return f"https://{address}"
 
 
 def holds_parts(value: Any) -> bool:

@@ -14,7 +14,9 @@ from .base import (
     Slug,
     Status,
     Url,
+    UrlOrHost,
     YesNo,
+    add_scheme,
     build_pattern_validator,
     list_field,
     optional_field,
@@ -108,8 +110,8 @@ class BaseUrl(Part):
 
     environment: Slug | None = optional_field("production")
     """The environment."""
-    url: Url | None = optional_field("https://payments.example.com/v1")
-    """The address that paths are appended to."""
+    url: UrlOrHost | None = optional_field("https://payments.example.com/v1")
+    """The address that paths are appended to. For gRPC over TLS, host:port is enough."""
 
 
 class Header(Part):
@@ -173,7 +175,7 @@ class Operation(Part):
     KEY: ClassVar[str | None] = "name"
 
     name: Slug | None = optional_field("create-payment")
-    """A short name for the operation."""
+    """The name that services use. Without one, it follows from the method and the path."""
     method: Method | None = optional_field("POST")
     """The HTTP method."""
     path: Line | None = optional_field("/payments/{paymentId}")
@@ -341,6 +343,13 @@ class Contract(Part):
     """What the consumer does after each kind of error."""
     policy: Policy = Policy()
     """Retries, circuit breaker, rate limits and timeouts."""
+
+    def find_endpoint(self, environment: str) -> str | None:
+        """Return the provider's URL in an environment."""
+        for base_url in self.base_urls:
+            if base_url.environment == environment and base_url.url:
+                return add_scheme(base_url.url)
+        return None
 
     def find_error_row(self, status: int) -> ErrorRow | None:
         """Return the row of the error table that applies to `status`. Exact rows take precedence over ranges."""

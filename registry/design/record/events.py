@@ -50,6 +50,6 @@ class Event(Part):
     proto_message: Line | None = optional_field("OrderPlaced", title="Protobuf message")
     """The event's message in the .proto file, unless it is the first."""
     example: Code | None = optional_field(
-        '{"specversion": "1.0"}', widget="code", language="json", example_of="data_schema"
+        '{"orderId": "ord_1"}', widget="code", language="json", example_of="data_schema"
     )
-    """A complete, valid CloudEvents envelope."""
+    """The event's data, or a whole CloudEvent."""

@@ -57,6 +57,8 @@ class Finding:
     is_checklist: bool = False
     """Whether it is a hint about something that is not stated yet, because completeness is not required."""
     repair: Repair | None = field(default=None, compare=False)
+    further_paths: tuple[str, ...] = ()
+    """If it stands for many equal findings: the places of the others."""
 
     @property
     def section(self) -> str:

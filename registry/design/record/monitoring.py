@@ -27,7 +27,7 @@ class Metric(Part):
     unit: Line | None = optional_field("%")
     """The threshold's unit."""
     lasting: Duration | None = optional_field("PT5M")
-    """How long the condition must last before the alert is raised."""
+    """How long the condition must last before the alert fires. Without a time, it fires at once."""
     severity: Severity | None = optional_field("high")
     """The severity of the alert."""
 

@@ -4,6 +4,7 @@ import re
 from urllib.parse import quote, urlsplit
 
 from .contracts import Contract, Operation
+from .derived_values import list_named_operations
 from .policy import OperationPolicy
 
 _PARAMETER = re.compile(r"(?:\{[^{}/]*\})+")
@@ -11,7 +12,7 @@ _PARAMETER = re.compile(r"(?:\{[^{}/]*\})+")
 
 def find_operation(contract: Contract, overrides: OperationPolicy) -> Operation | None:
     """Return the operation that a policy applies to, or None if it has no path by which calls can be matched."""
-    for operation in contract.operations:
+    for operation in list_named_operations(contract):
         if operation.name == overrides.operation and operation.path:
             return operation
     return Operation(name=overrides.operation, path=overrides.path) if overrides.path else None
@@ -34,7 +35,7 @@ def narrow_to_operation(contract: Contract, overrides: OperationPolicy) -> Contr
 def list_ordinary_operations(contract: Contract) -> list[Operation]:
     """Return the operations without a policy of their own."""
     names = {overrides.operation for overrides in contract.policy.operations if overrides.operation}
-    return [operation for operation in contract.operations if operation.name not in names]
+    return [operation for operation in list_named_operations(contract) if operation.name not in names]
 
 
 def list_own_policies(contract: Contract) -> list[tuple[Operation, OperationPolicy]]:

@@ -31,7 +31,7 @@ class Retry(Part):
     max_delay_ms: Integer | None = optional_field(5_000, ge=1, le=DAY_MS)
     """The maximum delay."""
     delays_ms: tuple[Integer, ...] = list_field([200, 400, 800])
-    """One delay per retry (explicit only). Fewer retries use the first ones."""
+    """One delay per retry, instead of a base delay. Fewer retries use the first ones."""
     jitter: Jitter | None = optional_field("full")
     """How much of each delay is random, so that consumers don't retry at the same moment."""
     attempt_timeout_ms: Integer | None = optional_field(2_000, ge=1, le=DAY_MS)
@@ -42,15 +42,29 @@ class Retry(Part):
         """The maximum number of calls, including the first."""
         return None if self.max_retries is None else self.max_retries + 1
 
+    @property
+    def uses_listed_delays(self) -> bool:
+        return self.strategy == "explicit" or (self.base_delay_ms is None and bool(self.delays_ms))
+
     def fit_delays_ms(self) -> tuple[int, ...]:
-        """One listed delay per retry: the list is shortened, or its last delay repeated."""
-        return (self.delays_ms + self.delays_ms[-1:] * (self.max_retries or 0))[: self.max_retries]
+        """One listed delay per retry: the list is shortened, or continued as the strategy says."""
+        delays = list(self.delays_ms)
+        while delays and len(delays) < (self.max_retries or 0):
+            delays.append(int(min(delays[-1] * self._compute_listed_growth(), Number(DAY_MS))))
+        return tuple(delays[: self.max_retries])
+
+    def _compute_listed_growth(self) -> Number:
+        if self.strategy != "exponential":
+            return Number(1)
+        if self.multiplier is None and len(self.delays_ms) > 1 and self.delays_ms[-2] > 0:
+            return Number(self.delays_ms[-1]) / self.delays_ms[-2]
+        return Number(self.multiplier or "2")
 
     def waits_ms(self) -> tuple[int, ...] | None:
         """The maximum length of each delay in ms, in order, or None if too little is stated."""
         if self.max_retries is None:
             return None
-        if self.strategy == "explicit":
+        if self.uses_listed_delays:
             waits = self.fit_delays_ms()
         elif self.base_delay_ms is None:
             return () if self.max_retries == 0 else None

@@ -15,9 +15,9 @@ class Pact(Part):
     broker_url: Url | None = optional_field("https://pact.example.com")
     """The URL of the Pact broker."""
     consumer: Line | None = optional_field("order-service")
-    """The consumer's name in the broker."""
+    """The consumer's name in the broker, if it differs from that of the system."""
     provider: Line | None = optional_field("payment-service")
-    """The provider's name in the broker."""
+    """The provider's name in the broker, if it differs from that of the system."""
 
 
 class TestEnvironment(Part):

@@ -16,7 +16,7 @@ class Topic(Part):
     name: Line | None = optional_field("orders.events")
     """The topic's or queue's name on the broker."""
     kind: TopicKind | None = optional_field("topic")
-    """A topic keeps messages for many consumers. A queue delivers each message to one."""
+    """A topic, the default, keeps messages for many consumers. A queue delivers each message to one."""
     broker: Line | None = optional_field("kafka-main")
     """The broker that hosts it."""
     partitions: Integer | None = optional_field(12, ge=1, le=10_000)
@@ -26,7 +26,7 @@ class Topic(Part):
     retention: Duration | None = optional_field("P7D")
     """How long messages are kept."""
     key: Line | None = optional_field("tenantId")
-    """The message key. Messages with the same key are processed in order."""
+    """The message key. Messages with the same key stay in order. Without one, the scope of strict order."""
     producer: Line | None = optional_field("order-service")
     """The system that publishes."""
     consumer_groups: tuple[Line, ...] = list_field(["payment-workers"])

@@ -17,9 +17,9 @@ class Topology(Part):
     gateway: Line | None = optional_field("Edge gateway")
     """The API gateway or load balancer that calls pass through."""
     queue: Line | None = optional_field("orders.events")
-    """The queue or topic between the two sides."""
+    """The queue between the two sides, if the record lists no topics."""
     dead_letter_queue: Line | None = optional_field("orders.events.dlq")
-    """The queue for messages that could not be processed."""
+    """The queue for messages that could not be processed, if no topic names one."""
     alert_system: Line | None = optional_field("PagerDuty")
     """The system that notifies people on call."""
     provider_store: Line | None = optional_field("payments-db")

@@ -16,6 +16,11 @@ Settings = Mapping[str, Any]
 
 WAIT_SETTINGS = ("strategy", "base_delay_ms", "multiplier", "max_delay_ms")
 """The values from which the waits are calculated. A dialect that uses `delays_ms` has covered them."""
+_LIMITS_BY_ACTION = {
+    "rate_limit.requests_per_minute_action": "rate_limit.requests_per_minute",
+    "rate_limit.burst_action": "rate_limit.burst_per_second",
+    "rate_limit.daily_action": "rate_limit.daily_quota",
+}
 NOT_FOR_LIBRARIES = {
     "circuit_breaker.alert_after_seconds",
     "rate_limit.provider_requests_per_minute",
@@ -292,6 +297,8 @@ class Contract:
         """Return why a value has no effect without another one, or an empty string."""
         if path.startswith("retry.") and self.peek("retry.max_retries") is None:
             return "Omitted: the number of retries is not stated."
+        if path in _LIMITS_BY_ACTION and self.peek(_LIMITS_BY_ACTION[path]) is None:
+            return "Omitted: the limit is not stated."
         if path == "rate_limit.shared_by_instances":
             return "Each process may use the limits in full."
         if path.removeprefix("circuit_breaker.") in TRIGGERS:

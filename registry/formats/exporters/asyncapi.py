@@ -3,10 +3,13 @@
 from typing import Any
 from urllib.parse import urlsplit
 
+from registry.design.definitions.envelopes import build_message
 from registry.design.definitions.paths import PARAMETER
+from registry.design.definitions.proto import add_preamble
 from registry.design.record import DesignRecord
 from registry.design.record.base import format_duration
 from registry.design.record.contracts import Contract
+from registry.design.record.derived_values import list_effective_topics
 from registry.design.record.events import Event
 from registry.design.record.topics import Topic
 
@@ -25,7 +28,7 @@ def write_asyncapi(record: DesignRecord, cover: Cover) -> str:
     dead_letters = {topic.dead_letter for topic in record.topics}
     channels = [
         (topic, builder.add_channel(topic.name, topic.name, description=_describe_topic(topic)))
-        for topic in record.topics
+        for topic in list_effective_topics(record)
     ]
     produced = [(topic.producer, key) for topic, key in channels if topic.producer and topic.name not in dead_letters]
     for event in record.events:
@@ -87,12 +90,13 @@ class _AsyncApiBuilder:
         message = drop_empty(
             name=event.name, summary=" ".join(f"{side} {systems}." for side, systems in sides.items() if systems)
         )
-        example = event.example and parse_json(event.example, name)
+        example = event.example and build_message(event, parse_json(event.example, name))
         if event.envelope == "none":
             is_json = not (event.avro_schema or event.proto_schema)
             media_type = event.media_type or ("application/json" if is_json else None)
             message |= drop_empty(contentType=media_type, payload=self._build_plain_payload(event, name))
-            example = example.get("data") if isinstance(example, dict) and is_json else None
+            if not is_json:
+                example = None
         else:
             data = self.schemas.build_reference(event.data_schema, name) if event.data_schema else None
             message |= {"contentType": "application/cloudevents+json", "payload": build_envelope_schema(event, data)}
@@ -102,8 +106,9 @@ class _AsyncApiBuilder:
         if event.avro_schema:
             return {"schemaFormat": AVRO_FORMAT, "schema": parse_json(event.avro_schema, name)}
         if event.proto_schema:
-            version = 3 if "proto3" in event.proto_schema else 2
-            return {"schemaFormat": f"application/vnd.google.protobuf;version={version}", "schema": event.proto_schema}
+            source = add_preamble(event.proto_schema)
+            version = 3 if "proto3" in source else 2
+            return {"schemaFormat": f"application/vnd.google.protobuf;version={version}", "schema": source}
         return self.schemas.build_reference(event.data_schema, name) if event.data_schema else None
 
     def add_contract(self, contract: Contract) -> None:

@@ -73,7 +73,7 @@ class _EntityBuilder:
     def build_resources(self) -> Iterator[Entity]:
         for topic in self._record.topics:
             entity = self._build_entity(
-                "Resource", topic.name, topic.producer, type=topic.kind or UNKNOWN, system=self._system
+                "Resource", topic.name, topic.producer, type=topic.kind or "topic", system=self._system
             )
             entity["metadata"] |= drop_empty(title=topic.name)
             if topic.producer in self._relations:

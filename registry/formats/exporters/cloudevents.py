@@ -2,6 +2,7 @@
 
 from typing import Any
 
+from registry.design.definitions.envelopes import build_message
 from registry.design.record import DesignRecord
 from registry.design.record.events import Event
 
@@ -13,7 +14,7 @@ from .yaml_json import as_json, drop_empty
 def write_batch(record: DesignRecord, cover: Cover) -> str:
     """Return the examples of all CloudEvents in the JSON batch format."""
     examples = [
-        parse_json(event.example, event.name or "an event")
+        build_message(event, parse_json(event.example, event.name or "an event"))
         for event in record.events
         if event.example and event.envelope != "none"
     ]

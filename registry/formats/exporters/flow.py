@@ -200,7 +200,7 @@ class _FlowBuilder:
     def build_channels(self, topics: list[Topic], amqp_topics: dict[str | None, Topic | None]) -> list[Channel]:
         topology = self.record.topology
         if not topics and topology.queue:
-            queue = Topic(name=topology.queue, dead_letter=topology.dead_letter_queue)
+            queue = Topic(name=topology.queue, kind="queue", dead_letter=topology.dead_letter_queue)
             return [self.build_channel(queue, topics, amqp_topics)]
         return [self.build_channel(topic, topics, amqp_topics) for topic in topics]
 
@@ -214,7 +214,7 @@ class _FlowBuilder:
         retention = f"kept {format_duration(topic.retention)}" if topic.retention else ""
         dead_letter = topic.dead_letter or (None if self.record.topics[1:] else self.record.topology.dead_letter_queue)
         details = tuple(detail for detail in (parts, retention) if detail)
-        return Channel(topic.name or "queue", topic.kind or "queue", details, tuple(links), dead_letter)
+        return Channel(topic.name or "queue", topic.kind or "topic", details, tuple(links), dead_letter)
 
     def build_reader_links(self, topic: Topic, events: list[Event], contract: Contract | None) -> list[Link]:
         systems = list(dict.fromkeys(system for event in events for system in event.consumed_by))

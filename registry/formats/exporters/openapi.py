@@ -8,6 +8,7 @@ from typing import Any
 from registry.design.definitions.paths import PARAMETER
 from registry.design.record import DesignRecord, labels
 from registry.design.record.contracts import Authentication, Contract, Operation
+from registry.design.record.derived_values import list_named_operations
 
 from .base import CannotExport, to_identifier
 from .markdown import Cover
@@ -93,7 +94,7 @@ class _Paths:
 
     def add(self, contract: Contract, shared: dict[str, Any]) -> None:
         errors = _build_error_responses(contract)
-        for operation in contract.operations:
+        for operation in list_named_operations(contract):
             if not (operation.method and (operation.path or operation.webhook)):
                 continue
             path = operation.webhook or "/" + (operation.path or "").partition("?")[0].removeprefix("/")
@@ -106,7 +107,7 @@ class _Paths:
     def _build_operation(self, contract: Contract, operation: Operation, errors: dict[str, Any]) -> dict[str, Any]:
         own_name = operation.operation_id or operation.name
         is_free = own_name not in self._names
-        name = (is_free and own_name) or to_identifier(own_name or operation.path, self._names)
+        name = (is_free and own_name) or to_identifier(own_name, self._names)
         self._names.add(name)
         responses = {
             str(response.status): {

@@ -7,8 +7,10 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from registry.design.definitions import paths
+from registry.design.definitions.envelopes import build_message
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Operation
+from registry.design.record.derived_values import list_named_operations
 from registry.design.record.events import Event
 from registry.design.record.testing import Pact
 
@@ -68,7 +70,7 @@ def _get_broker_names(record: DesignRecord) -> dict[str, str]:
 def _iter_interactions(record: DesignRecord) -> Iterator[tuple[str, str, dict[str, Any]]]:
     for contract in record.contracts:
         if contract.protocol == "rest" and contract.consumer and contract.provider:
-            for operation in contract.operations:
+            for operation in list_named_operations(contract):
                 if interaction := _build_http_interaction(operation):
                     yield contract.consumer, contract.provider, interaction
     for event in record.events:
@@ -94,7 +96,7 @@ def _build_http_interaction(operation: Operation) -> dict[str, Any] | None:
     response_body = {} if example is None else _build_body(example) | {"matchingRules": {"body": BY_TYPE}}
     return {
         "type": "Synchronous/HTTP",
-        "description": f"{operation.name or operation.path}: {operation.summary or response.status}",
+        "description": f"{operation.name}: {operation.summary or response.status}",
         "request": request,
         "response": {"status": response.status, **response_body},
     }
@@ -104,11 +106,12 @@ def _build_message_interaction(event: Event) -> dict[str, Any] | None:
     example = _load_json(event.example)
     if example is None:
         return None
+    content_type = JSON if event.envelope == "none" else CLOUD_EVENT
     return {
         "type": "Asynchronous/Messages",
         "description": event.name or event.type or "event",
-        "contents": {"content": example, "contentType": CLOUD_EVENT, "encoded": False},
-        "metadata": {"contentType": CLOUD_EVENT},
+        "contents": {"content": build_message(event, example), "contentType": content_type, "encoded": False},
+        "metadata": {"contentType": content_type},
         "matchingRules": {"body": BY_TYPE},
     }
 

@@ -5,6 +5,7 @@ from typing import Any
 
 from registry.design.definitions import schemas
 from registry.design.record import DesignRecord
+from registry.design.record.derived_values import list_named_operations
 
 from .base import CannotExport, to_identifier
 from .markdown import Cover
@@ -84,7 +85,7 @@ def write_json_schema(record: DesignRecord, cover: Cover) -> str:
 
 def _iter_bodies(record: DesignRecord) -> Iterator[tuple[str, str | None]]:
     for contract in record.contracts:
-        for operation in contract.operations:
+        for operation in list_named_operations(contract):
             name = f"{to_identifier(contract.name)}.{to_identifier(operation.name)}"
             yield f"{name}.request", operation.request_schema
             for response in (*operation.responses, *operation.error_responses):

@@ -85,9 +85,7 @@ def build_synthetic_request(
     contract = next((candidate for candidate in record.contracts if candidate.name == name), None)
     if contract is None:
         raise CannotCheck(f"The approved version has no contract {name}.")
-    base = next(
-        (base_url.url for base_url in contract.base_urls if base_url.environment == environment and base_url.url), ""
-    )
+    base = contract.find_endpoint(environment) or ""
     limit_ms = min(contract.policy.for_environment(environment).timeouts.read_ms or DEFAULT_LIMIT_MS, MAX_LIMIT_MS)
     request = SyntheticRequest("GET", base, *_get_credential_header(contract), limit_ms)
     match contract.protocol:

@@ -11,6 +11,7 @@ from django.db.models import ExpressionWrapper, Q
 
 from registry.design.definitions.schemas import hash_schema
 from registry.design.record import DesignRecord
+from registry.design.record.derived_values import list_effective_topics
 from registry.design.record.findings import Finding, Severity
 from registry.design.record.ordering import Ordering
 from registry.design.rules.facts import compute_numbers, compute_overrides
@@ -162,7 +163,7 @@ def _build_topic_rows(revision: Revision, record: DesignRecord) -> list[IndexedT
             deduplication=record.deduplication.strategy or "",
             deduplication_window=record.deduplication.window or "",
         )
-        for topic in record.topics
+        for topic in list_effective_topics(record)
     ]
 
 

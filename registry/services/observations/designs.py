@@ -9,6 +9,7 @@ from urllib.parse import urlsplit
 from django.db import connection
 
 from registry.design.record import DesignRecord
+from registry.design.record.base import add_scheme
 from registry.design.record.upgrades import upgrade
 from registry.telemetry.names import Address, parse_address
 
@@ -50,7 +51,9 @@ class Design:
 
     def list_urls(self, environment: str) -> list[str]:
         base_urls = json.loads(self.contract_json).get("base_urls", ())
-        return [base_url.get("url", "") for base_url in base_urls if base_url.get("environment") == environment]
+        return [
+            add_scheme(base_url.get("url", "")) for base_url in base_urls if base_url.get("environment") == environment
+        ]
 
     def parse(self) -> DesignRecord:
         """Return a record with the service levels and this contract."""
@@ -87,7 +90,7 @@ class Designs:
 
 def parse_url(url: str) -> Address:
     try:
-        parts = urlsplit(url)
+        parts = urlsplit(add_scheme(url))
         address = parse_address(parts.hostname or "")
         return address._replace(port=str(parts.port or ""))
     except ValueError:

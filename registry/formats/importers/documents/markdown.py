@@ -504,7 +504,8 @@ def _resolve_delays(retry: Values) -> None:
     explicit_delays = retry.pop("listed", None)
     if explicit_delays:
         retry["delays_ms"] = explicit_delays
-    if not delays or ("base_delay_ms" in retry and retry.get("strategy") != "explicit"):
+    is_calculated = "base_delay_ms" in retry or bool(explicit_delays)
+    if not delays or (is_calculated and retry.get("strategy") != "explicit"):
         return
     growth = {round(after / before, 3) for before, after in itertools.pairwise(delays) if before}
     if retry.get("strategy") == "exponential" and len(growth) <= 1:
