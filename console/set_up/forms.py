@@ -37,8 +37,13 @@ class RulesForm(forms.Form):
     requires_completeness = forms.BooleanField(
         required=False,
         label="Require completeness by criticality",
-        help_text="What isn't stated is then an error or a warning instead of a checklist, and warnings need a "
+        help_text="An open blank of the template is then an error or a warning, and warnings need a "
         "justification also when working alone.",
+    )
+    requires_details = forms.BooleanField(
+        required=False,
+        label="Completeness includes details beyond the template",
+        help_text="Such as availability, latency, support hours, the expected load and the schemas of events.",
     )
     has_open_enums = forms.BooleanField(
         required=False,

@@ -23,6 +23,8 @@ class Organisation(models.Model):
     """Whether what isn't stated is an error or a warning by criticality, and also someone who works alone justifies
     warnings.
     """
+    requires_details = models.BooleanField(default=True, db_default=True)
+    """Whether required completeness goes beyond the template's blanks, such as to availability and event schemas."""
     has_open_enums = models.BooleanField(default=False, db_default=False)
     """Whether consumers have to accept values of an enum that they don't know."""
     shows_set_up_list = models.BooleanField(default=False)

@@ -30,7 +30,7 @@ from registry.design import diff
 from registry.design.quantities.plurals import format_count
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.record.pointers import format_key_step
-from registry.design.rules import check
+from registry.design.rules import check, merge_equal_findings
 from registry.formats import importers
 from registry.models import Integration, Person, Revision, System, Team, Upload
 from registry.services.authoring import attachments, descriptions, integrations, revisions, uploads, verdicts
@@ -266,14 +266,17 @@ def _render_page(
 def _render_preview(request: PageRequest, preview: Preview, draft: Revision | None, **outcome: Any) -> HttpResponse:
     reasons = import_preview.group_by_reason(preview.parsed.left_out, FileLines(bytes(preview.upload.content)))
     record = preview.record
-    findings = revisions.check_record(draft, record) if draft else check(record, entries.load_catalog(record))
+    if draft:
+        findings = revisions.check_record(draft, record)
+    else:
+        findings = merge_equal_findings(check(record, entries.load_catalog(record)))
     # The files and new systems are only stored when the import is confirmed.
     files = preview.parsed.attachments
     names = (attachment.name or "" for attachment in preview.record.attachments if attachment.sha256 in files)
     new_systems = {system.slug: system for system in preview.build_new_systems()}
     pending = {f"attachments{format_key_step(name)}.sha256" for name in names}
     pending |= {f"parties{format_key_step(slug)}.system" for slug in new_systems}
-    findings = [finding for finding in findings if finding.path not in pending]
+    findings = [finding for finding in findings if not {finding.path, *finding.further_paths} <= pending]
     verdict = verdicts.judge_import(draft, preview.record, preview.descriptions) if draft else None
     context: dict[str, Any] = {
         "preview": preview,

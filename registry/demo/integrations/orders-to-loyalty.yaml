@@ -12,9 +12,6 @@ revisions:
       deduplication-window-short deduplication.window: >-
         Points are booked under the order's number, which is unique in loyalty-db. A dead letter redriven after five days
         is refused there, so keeping event ids longer would only cost space.
-      dead-letter-page monitoring.metrics[integration_orders_loyalty_dlq_depth].threshold: >-
-        High means “today” for this team: nobody is woken, support hours are 09:00–18:00. There were two dead letters in
-        all of 2025.
 
 document:
   overview:

@@ -26,3 +26,4 @@ from .base import RULES, Catalog, Place, Rule, check, sort_findings
 from .facts import Call, Event, Facts, Numbers, Owner, Topic, collect_facts
 from .impact import Impact, assess_impact
 from .landscape import CROSS_RULES, Landscape
+from .merging import merge_equal_findings

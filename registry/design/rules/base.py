@@ -10,17 +10,20 @@ from ..definitions.schemas import limit_validation
 from ..record import DesignRecord, pointers
 from ..record.base import Part
 from ..record.contracts import Contract
-from ..record.findings import Finding, Severity
+from ..record.findings import Finding, Repair, Severity
 from ..record.operation_policies import narrow_to_operation
 from ..record.policy import OPERATION_PARTS, EnvironmentPolicy, OperationPolicy, Policy
 from . import house
+from .repairs import locate_repair
 
 P = TypeVar("P", bound=Part)
-RuleResults = Iterator[tuple[str, str, str] | tuple[str, str, str, Severity]]
-"""What a rule yields: the path below the part, what is wrong, the fix; and a severity where it weighs less."""
+RuleResults = Iterator[tuple[str, str, str, *tuple[Severity | Repair | None, ...]]]
+"""What a rule yields: the path below the part, what is wrong, and the fix. A severity follows where it weighs less, and
+a repair where the fix is clear.
+"""
 
-MergedResults = Iterator[tuple[str, str, str, str]]
-"""What a rule with several codes yields: the code, the path below the part, what is wrong, and the fix."""
+MergedResults = Iterator[tuple[str, str, str, str, *tuple[Repair | None, ...]]]
+"""What a rule with several codes yields: the same, after the code."""
 
 NO_CONTRACT = Contract()
 
@@ -45,6 +48,8 @@ class Catalog:
     measured_loads: Mapping[tuple[str, str, str], int] = field(default_factory=dict, hash=False)
     """The usual calls per minute in production, by contract, consumer and provider."""
     requires_completeness: bool = True
+    requires_details: bool = True
+    """Whether a complete record also states what the template has no blank for."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,6 +64,10 @@ class Place(Generic[P]):
     """The contract the part belongs to; an empty one elsewhere."""
     common: str | None = None
     """In the policy of an environment or operation: the pointer of the same part in the policy for everywhere."""
+
+    @property
+    def requires_details(self) -> bool:
+        return self.catalog is None or (self.catalog.requires_completeness and self.catalog.requires_details)
 
     @property
     def measured_load(self) -> int | None:
@@ -147,7 +156,10 @@ def check(record: DesignRecord, catalog: Catalog | None = None) -> list[Finding]
             for part_rule in _BY_PART.get(type(place.part), ()):
                 for outcome in part_rule.check(place):
                     twin = None if place.common is None else _build_finding(part_rule, place.common, outcome)
-                    twins[_build_finding(part_rule, place.pointer, outcome)] = twin
+                    finding = _build_finding(part_rule, place.pointer, outcome)
+                    if isinstance(outcome[-1], Repair):
+                        finding = replace(finding, repair=locate_repair(outcome[-1], record, place.pointer))
+                    twins[finding] = twin
     # A finding that applies everywhere is not repeated for each environment.
     findings = [finding for finding, twin in twins.items() if twin not in twins]
     if catalog and not catalog.requires_completeness:
@@ -171,7 +183,7 @@ def sort_findings(record: DesignRecord, findings: Iterable[Finding]) -> list[Fin
 def _build_finding(rule: Rule, pointer: str, outcome: tuple[Any, ...]) -> Finding:
     if rule.codes:
         rule, outcome = RULES[outcome[0]], outcome[1:]
-    severity = outcome[3] if len(outcome) == 4 else rule.severity
+    severity = next((extra for extra in outcome[3:] if isinstance(extra, Severity)), rule.severity)
     return Finding(
         rule.code, severity, pointers.join(pointer, outcome[0]) if outcome[0] else pointer, outcome[1], outcome[2]
     )

@@ -6,7 +6,9 @@ from ..quantities.plurals import format_count
 from ..record.findings import Severity
 from ..record.policy import CircuitBreaker, Policy
 from .base import Place, RuleResults, rule
+from .repairs import set_value
 
+USUAL_MINIMUM_CALLS = 10
 DEFAULT_MINIMUM_CALLS = 100
 """What resilience4j and .NET take where the design says nothing."""
 
@@ -57,11 +59,16 @@ def check_minimum_missing(place: Place[CircuitBreaker]) -> RuleResults:
         return
     message = f"No minimum is stated; common libraries then wait for {DEFAULT_MINIMUM_CALLS} calls."
     fix = "State it: about half the calls expected in one window."
+    minimum = USUAL_MINIMUM_CALLS
     if expected is not None and breaker.window_seconds is not None:
         calls = expected * breaker.window_seconds // 60
+        minimum = max(calls // 2, 2)
         message += f" About {calls:,} are expected in the window."
-        fix = f"State it, such as {max(calls // 2, 2):,}."
-    yield "minimum_calls", message, fix
+        fix = f"State it, such as {minimum:,}."
+    elif not place.requires_details:
+        # The template has no blank for the minimum, and nothing says that there is little traffic.
+        return
+    yield "minimum_calls", message, fix, set_value(f"Decide after {minimum:,} calls", "minimum_calls", minimum)
 
 
 @rule("breaker-hair-trigger", Severity.ERROR, "One failure opens the breaker", on=CircuitBreaker)
@@ -104,8 +111,14 @@ def check_alert_never(place: Place[CircuitBreaker]) -> RuleResults:
     """
     open_seconds, alert_seconds = place.part.open_seconds, place.part.alert_after_seconds
     if open_seconds is not None and alert_seconds is not None and alert_seconds > open_seconds:
-        message = f"The alert waits for {alert_seconds:,} s, but the breaker is open for {open_seconds:,} s at a time."
-        yield "alert_after_seconds", message, f"For alerts of your own, use {open_seconds:,} s or less."
+        yield "alert_after_seconds", *describe_late_alert(open_seconds, alert_seconds)
+
+
+def describe_late_alert(open_seconds: int, alert_seconds: int) -> tuple[str, str]:
+    """Return the message and the fix for an alert that waits longer than the breaker is open."""
+    cause = f"The breaker tries again every {open_seconds:,} s"
+    message = f"{cause}, so an alert of your own that waits {alert_seconds:,} s may never fire."
+    return message, f"Use the generated alert, which allows for this, or wait {open_seconds:,} s at most."
 
 
 @rule("breaker-window-short", Severity.ERROR, "The window is shorter than two attempts", on=Policy)
@@ -121,7 +134,8 @@ def check_window_short(place: Place[Policy]) -> RuleResults:
     window, attempt = place.part.circuit_breaker.window_seconds, place.part.retry.attempt_timeout_ms
     if window is not None and attempt is not None and window * 1_000 < 2 * attempt:
         message = f"The window is {window:,} s; two attempts may take {2 * attempt:,} ms."
-        yield "circuit_breaker.window_seconds", message, f"Use {-(-2 * attempt // 1_000):,} s or more."
+        path, seconds = "circuit_breaker.window_seconds", -(-2 * attempt // 1_000)
+        yield path, message, f"Use {seconds:,} s or more.", set_value(f"Set the window to {seconds:,} s", path, seconds)
 
 
 @rule("breaker-one-call", Severity.HINT, "A single call can open the breaker", on=Policy)

@@ -1,17 +1,19 @@
 """What must be stated, by the integration's type and its criticality. The table below is the whole of it."""
 
+import re
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
+from typing import Literal, get_args, get_origin
 
 from ..record import DesignRecord, labels
-from ..record.base import Part, to_seconds
+from ..record.base import Part, format_duration, to_seconds
 from ..record.consistency import Consistency
 from ..record.contracts import CALL_PROTOCOLS, HTTP, Authentication, Contract, Definition, ErrorRow, Operation
 from ..record.deduplication import Deduplication
 from ..record.events import Event
 from ..record.findings import Severity
-from ..record.monitoring import AlertRoute, Metric, Monitoring, Tracing
+from ..record.monitoring import AlertRoute, Metric, Monitoring, Sampling, Tracing
 from ..record.notes import Note
 from ..record.ordering import Ordering
 from ..record.overview import Overview
@@ -22,6 +24,7 @@ from ..record.sla import ServiceLevels
 from ..record.testing import Pact, Scenario, Testing
 from ..record.topics import Topic
 from .base import NO_CONTRACT, Place, Rule, RuleResults, add, rule
+from .testing import FAILURES
 
 CRITICALITIES = ("critical", "high", "medium", "low")
 TYPES = {"synchronous": "S", "asynchronous": "A", "bidirectional": "B", "file_based": "F"}
@@ -128,10 +131,17 @@ def _has_exchange(place: Place[Part]) -> bool:
 def _takes_no_dead_letters(place: Place[Part]) -> bool:
     """topics that don't receive dead letters"""
     targets = {topic.dead_letter for topic in place.record.topics} | {place.record.topology.dead_letter_queue}
-    return isinstance(place.part, Topic) and place.part.name not in targets
+    return isinstance(place.part, Topic) and place.part.name not in targets - {None}
 
 
-_is_partitioned = _build_field_filter("topics, not queues", "kind", among=("topic",))
+def _is_partitioned(place: Place[Part]) -> bool:
+    """topics, not queues"""
+    return isinstance(place.part, Topic) and place.part.kind != "queue"
+
+
+def _has_later_step(place: Place[Part]) -> bool:
+    """steps before the last one"""
+    return place.part is not place.record.saga.steps[-1]
 
 
 def _deduplicates(place: Place[Part]) -> bool:
@@ -144,10 +154,14 @@ def _needs_tracing(place: Place[Part]) -> bool:
     return place.record.overview.criticality in CRITICALITIES[:2] or bool(place.record.monitoring.tracing.headers)
 
 
-def _uses_more_than_websocket(place: Place[Part]) -> bool:
-    """integrations that use more than a WebSocket"""
-    protocols = {contract.protocol for contract in place.record.contracts}
-    return protocols != {"websocket"} or bool(place.record.topics or place.record.events)
+def _uses_broker(place: Place[Part]) -> bool:
+    """integrations that use more than a WebSocket or webhooks"""
+    record = place.record
+    if record.topics or record.events:
+        return True
+    protocols = {contract.protocol for contract in record.contracts}
+    has_webhooks = any(operation.webhook for contract in record.contracts for operation in contract.operations)
+    return "amqp" in protocols or (protocols != {"websocket"} and not has_webhooks)
 
 
 # One line of the table stays one line.
@@ -184,11 +198,11 @@ REQUIREMENTS = (
     Requirement("contract-missing",   DesignRecord,   ("contracts",),                                 "SBF",  "EEEE",
            "Calls and files need a contract with the operations and settings. Without one, services get no live settings."),
     Requirement("events-missing",     DesignRecord,   ("events",),                                    "AB",   "EEWW",
-           "An asynchronous integration consists of its events. Consumers can't be written for events that are not described.", _uses_more_than_websocket),
+           "An asynchronous integration consists of its events. Consumers can't be written for events that are not described.", _uses_broker),
     Requirement("topics-missing",     DesignRecord,   ("topics",),                                    "AB",   "EEEE",
-           "Events travel on a topic or queue. Its name, readers, retention and dead-letter destination are part of the agreement.", _uses_more_than_websocket),
+           "Events travel on a topic or queue. Its name, readers, retention and dead-letter destination are part of the agreement.", _uses_broker),
     Requirement("ordering-missing",   DesignRecord,   ("ordering",),                                  "AB",   "EEWW",
-           "Consumers often assume an order. State strict, best effort or none for each topic.", _uses_more_than_websocket),
+           "Consumers often assume an order. State strict, best effort or none for each topic.", _uses_broker),
     Requirement("deduplication-missing", Deduplication, ("strategy",),                                "AB",   "EEEW",
            "Brokers deliver at least once, so a message may arrive twice. State how duplicates are recognized."),
     Requirement("deduplication-incomplete", Deduplication, ("store", "window"),                       "SABF", "EEWH",
@@ -213,8 +227,8 @@ REQUIREMENTS = (
            "Circuit breakers and rate limits are checked against the expected traffic: a breaker that needs 100 calls in 10 seconds never opens at 60 calls a minute.", _is_call),
     Requirement("operations-missing", Contract,       ("operations",),                                "SABF", "EEWW",
            "A REST contract needs operations that describe what can be called.", _build_protocol_filter("rest")),
-    Requirement("operation-incomplete", Operation,    ("name", "method", "path"),                     "SABF", "EEEE",
-           "An operation is called by its method and path; a webhook needs no path. Its name is used in tests and diagrams.", _build_protocol_filter("rest")),
+    Requirement("operation-incomplete", Operation,    ("method", "path"),                             "SABF", "EEEE",
+           "An operation is called by its method and path; a webhook needs no path.", _build_protocol_filter("rest")),
     Requirement("proto-missing",      Definition,     ("proto",),                                     "SABF", "EEWW",
            "gRPC clients are generated from the .proto source.", _build_protocol_filter("grpc")),
     Requirement("graphql-missing",    Definition,     ("graphql",),                                   "SABF", "EEWW",
@@ -248,9 +262,11 @@ REQUIREMENTS = (
     Requirement("event-schema-missing", Event,        ("data_schema",),                               "SABF", "EEWH",
            "Without a schema, consumers only notice changed fields in production."),
     Requirement("event-example-missing", Event,       ("example",),                                   "SABF", "EEWH",
-           "A complete example is easier to understand than a schema. The registry checks it against the schema."),
-    Requirement("topic-incomplete",   Topic,          ("name", "kind", "producer"),                   "SABF", "EEEE",
-           "A topic needs a name, a kind (which decides whether one or all consumers get a message) and a producer."),
+           "An example is easier to understand than a schema. The registry checks it against the schema."),
+    Requirement("topic-incomplete",   Topic,          ("name",),                                      "SABF", "EEEE",
+           "Services and brokers know a topic by its name."),
+    Requirement("producer-missing",   Topic,          ("producer",),                                  "SABF", "EEEE",
+           "The producer is responsible for what a topic carries."),
     Requirement("retention-missing",  Topic,          ("retention",),                                 "SABF", "EEWW",
            "Messages kept for one day can't be replayed after a long weekend. Deduplication and recovery depend on it."),
     Requirement("readers-missing",    Topic,          ("consumer_groups",),                           "SABF", "EEWH",
@@ -264,10 +280,10 @@ REQUIREMENTS = (
     Requirement("ordering-incomplete", Ordering,      ("topic", "guarantee"),                         "SABF", "EEEE",
            "Each row states the ordering of one topic: strict, best effort or none."),
     Requirement("compensation-missing", SagaStep,     ("compensation",),                              "SABF", "EEWW",
-           "When a later step fails, this one has to be undone. If nothing has to be undone, write “none needed”."),
-    Requirement("step-incomplete",    SagaStep,       ("name", "service", "action"),                  "SABF", "EEEE",
-           "Each step needs a name, a service and an action. The diagram shows them."),
-    Requirement("pact-missing",       Pact,           ("broker_url", "consumer", "provider"),         "SB",   "WWHH",
+           "When a later step fails, this one has to be undone. If nothing has to be undone, write “none needed”.", _has_later_step),
+    Requirement("step-incomplete",    SagaStep,       ("name", "service"),                            "SABF", "EEEE",
+           "Each step needs a name and a service. The diagram shows them."),
+    Requirement("pact-missing",       Pact,           ("broker_url",),                                "SB",   "WWHH",
            "With contract tests, a provider notices before a deployment that a change would break a consumer."),
     Requirement("test-environments-missing", Testing, ("environments",),                              "SABF", "EWHH",
            "State where the design is tested and what starts the tests."),
@@ -281,26 +297,30 @@ REQUIREMENTS = (
            "Without metrics, customers notice problems first."),
     Requirement("metric-incomplete",  Metric,         ("name", "type"),                               "SABF", "EEEE",
            "The name identifies the metric, and its type determines how it is read."),
-    Requirement("alert-incomplete",   Metric,         ("threshold", "lasting", "severity"),           "SABF", "EEWW",
-           "An alert needs a threshold, how long it must be exceeded, and a severity, which determines who is notified.", _build_field_filter("metrics with an alert", "condition")),
+    Requirement("alert-incomplete",   Metric,         ("threshold", "severity"),                      "SABF", "EEWW",
+           "An alert needs a threshold, or the generated rules leave it out. Its severity determines who is notified.", _build_field_filter("metrics with an alert", "condition")),
     Requirement("tracing-missing",    Tracing,        ("headers",),                                   "SABF", "EWHH",
            "To trace a request across both systems, both must forward the same header."),
     Requirement("sampling-missing",   Tracing,        ("sampling",),                                  "SABF", "WWHH",
            "The sampling rate determines how likely it is that a failed call was traced.", _needs_tracing),
+    Requirement("sampling-percent-missing", Sampling, ("percent",),                                   "SABF", "WWHH",
+           "Without a percentage, services are served no sampling rate for this environment."),
     Requirement("dashboard-missing",  Tracing,        ("tool", "dashboard_url"),                      "SABF", "WHHH",
            "People on call need a dashboard to open first.", _needs_tracing),
     Requirement("alert-routes-missing", Monitoring,   ("alert_routes",),                              "SABF", "EEWH",
            "An alert needs a recipient."),
-    Requirement("alert-route-incomplete", AlertRoute, ("condition", "channel", "target"),             "SABF", "EEEE",
-           "An alert route needs a condition, a channel and a recipient."),
+    Requirement("alert-route-incomplete", AlertRoute, ("condition", "channel"),                       "SABF", "EEEE",
+           "An alert route needs a condition and a channel."),
+    Requirement("alert-target-missing", AlertRoute,   ("target",),                                    "SABF", "EEEE",
+           "A route without a recipient notifies no one, and the generated files leave it out."),
     Requirement("escalation-missing", AlertRoute,     ("escalation",),                                "SABF", "EWHH",
            "The first person may not respond. State who is next and after what time."),
     Requirement("authentication-unexplained", Authentication, ("details",),                           "SABF", "WWWW",
            "“Other” tells neither reviewers nor consumers how to authenticate.", _build_field_filter("the method “other”", "type", "second_type", among=("other",))),
     Requirement("scopes-missing",     Authentication, ("scopes",),                                    "SABF", "HHHH",
            "A token should only allow what this integration needs. Without scopes, a leaked token gives access to everything.", _has_token_endpoint),
-    Requirement("body-missing",       Operation,      ("request_schema",),                            "SABF", "HHHH",
-           "Without the schema of the body, developers of the consumer have to guess.", _build_field_filter("POST, PUT and PATCH", "method", among=("POST", "PUT", "PATCH"))),
+    Requirement("body-missing",       Operation,      ("request_example",),                           "SABF", "HHHH",
+           "Without an example or a schema of the body, developers of the consumer have to guess.", _build_field_filter("POST, PUT and PATCH", "method", among=("POST", "PUT", "PATCH"))),
     Requirement("answer-missing",     Operation,      ("responses",),                                 "SABF", "WWWW",
            "Developers of the consumer need to know the successful response, even if it is 204 without a body.", _build_protocol_filter("rest")),
     Requirement("error-row-incomplete", ErrorRow,     ("status", "action"),                           "SABF", "EEEE",
@@ -329,11 +349,17 @@ REQUIREMENTS = (
 ESSENTIAL = frozenset(
     {"type-missing", "criticality-missing", "party-incomplete"}
     | {"contract-missing", "contract-incomplete", "operation-incomplete", "retry-incomplete", "retry-statuses-missing"}
-    | {"topics-missing", "topic-incomplete", "event-incomplete", "ordering-incomplete", "step-incomplete"}
-    | {"metric-incomplete", "alert-incomplete", "alert-route-incomplete", "note-untitled"}
+    | {"topics-missing", "topic-incomplete", "event-incomplete", "ordering-incomplete"}
+    | {"metric-incomplete", "alert-route-incomplete", "note-untitled"}
     | {"error-row-incomplete", "retry-base-delay", "retry-budget-incomplete", "breaker-slow-incomplete"}
 )
 """Without these, the wrong people sign, or something that the record describes can't work. The rest is the checklist."""
+DETAILS = frozenset(
+    {"availability-missing", "latency-target-missing", "error-target-missing", "support-hours-missing"}
+    | {"load-unstated", "scopes-missing", "exchange-type-missing", "event-schema-missing", "broker-unstated"}
+    | {"replication-unstated", "orchestrator-missing", "scenario-unverified"}
+)
+"""The template has no blank for these. They are only asked for where the organisation requires details."""
 
 
 def get_severity(requirement: Requirement, record: DesignRecord, contract: Contract = NO_CONTRACT) -> Severity | None:
@@ -350,15 +376,39 @@ def _check_requirement(requirement: Requirement, place: Place[Part]) -> RuleResu
     if severity is None or not requirement.only(place):
         return
     for name in requirement.fields:
-        if _is_absent(getattr(place.part, name)) and not _is_exempt(place, name):
+        if not _is_absent(getattr(place.part, name)) or _is_exempt(place, name):
+            continue
+        if place.requires_details or not _is_detail(requirement, place, name):
             yield name, _describe_absence(requirement.part, name), _suggest_fix(requirement.part, name), severity
+
+
+def _is_detail(requirement: Requirement, place: Place[Part], name: str) -> bool:
+    """Whether the template has no blank for this field in this place."""
+    if requirement.code in ESSENTIAL:
+        return False
+    if requirement.code in DETAILS:
+        return True
+    if place.contract.protocol == "grpc" and place.contract.name != place.record.contracts[0].name:
+        # Of a further contract over gRPC, the template shows only the service definition.
+        return name != "proto"
+    if isinstance(place.part, Topic):
+        is_in_topology = name == "dead_letter" and place.record.topology.dead_letter_queue is not None
+        return is_in_topology or not _takes_no_dead_letters(place)
+    return isinstance(place.part, Deduplication) and name == "store"
 
 
 def _is_exempt(place: Place[Part], name: str) -> bool:
     """Whether another field makes this one unnecessary."""
     part = place.part
     if isinstance(part, Operation):
-        return name == "path" and part.webhook is not None
+        return bool({"path": part.webhook, "request_example": part.request_schema}.get(name))
+    if isinstance(part, Retry):
+        return name == "base_delay_ms" and bool(part.delays_ms)
+    if isinstance(part, Scenario):
+        return name == "how_verified" and part.title in {failure.title for failure in FAILURES}
+    if isinstance(part, AlertRoute) and name == "escalation":
+        routes = place.record.monitoring.alert_routes
+        return any(route.escalation for route in routes if route.condition == part.condition)
     if isinstance(part, Event) and name == "data_schema":
         return bool(part.avro_schema or part.proto_schema)
     if isinstance(part, Event):
@@ -396,6 +446,8 @@ def _suggest_fix(part: type[Part], name: str) -> str:
     info = part.model_fields[name]
     help_text = (info.description or "").strip()
     example = (info.examples or [None])[0]
+    if any(get_origin(option) is Literal for option in get_args(info.annotation)):
+        example = labels.format_choice(str(example))
     return help_text if example is None else f"{help_text} For example: {_format_example(example)}."
 
 
@@ -405,6 +457,8 @@ def _format_example(example: object) -> str:
             return "yes" if example else "no"
         case list():
             return ", ".join(map(str, example))
+        case str() if re.fullmatch(r"PT?\d+[DHMS]", example):
+            return format_duration(example)
         case _:
             return str(example).rstrip(".")
 
@@ -419,6 +473,8 @@ def _build_help(requirement: Requirement) -> str:
         "every type of integration" if requirement.types == "SABF" else f"integrations that are {' or '.join(types)}"
     )
     condition = f", only for {requirement.only.__doc__}" if requirement.only.__doc__ else ""
+    if requirement.code in DETAILS:
+        condition += ", if your organisation requires details beyond the template"
     fields = " ".join(
         f"{_get_title(requirement.part, name)}: {_suggest_fix(requirement.part, name)}" for name in requirement.fields
     )

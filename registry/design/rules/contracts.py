@@ -1,17 +1,21 @@
 """Contracts: authentication, idempotency, operations, the error table, and what each protocol needs."""
 
 import re
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator
 
 from ..record import DesignRecord, labels, pointers
 from ..record.base import Part, format_duration, to_seconds
-from ..record.contracts import ASK_FOR_RETRY, HTTP, Authentication, Contract, ErrorRow, Operation
-from ..record.findings import Severity
+from ..record.contracts import ASK_FOR_RETRY, HTTP, Authentication, BaseUrl, Contract, ErrorRow, Operation
+from ..record.derived_values import list_named_operations
+from ..record.documents import dump
+from ..record.findings import Repair, Severity
 from ..record.testing import Pact
 from .base import MergedResults, Place, RuleResults, merged_rule, rule
 from .completeness import CRITICALITIES
+from .repairs import set_value
 from .retry import UNSAFE_METHODS, join_with_and
+from .standard_rows import is_standard_refresh
 
 DAY = 86_400
 YEAR = 366 * DAY
@@ -34,7 +38,12 @@ def check_protocol_mismatch(place: Place[Contract]) -> RuleResults:
     protocol = place.part.protocol
     mismatches = {"synchronous": ("amqp", "file"), "asynchronous": ("file",), "file_based": ("amqp",)}
     if kind is not None and protocol in mismatches.get(kind, ()):
-        yield "protocol", f"The integration is {kind}, but the protocol is {protocol}.", "Correct one of the two."
+        kind_name, protocol_name = labels.format_choice(kind).lower(), labels.format_choice(protocol)
+        yield (
+            "protocol",
+            f"The integration is {kind_name}, but the protocol is {protocol_name}.",
+            "Correct one of the two.",
+        )
 
 
 @rule("file-contract-missing", Severity.WARNING, "File-based without a file contract", on=DesignRecord)
@@ -82,7 +91,8 @@ def check_contract_more_critical(place: Place[Contract]) -> RuleResults:
     contract_level, integration_level = place.part.criticality, place.record.overview.criticality
     if integration_level and contract_level in CRITICALITIES[: CRITICALITIES.index(integration_level)]:
         message = f"The contract is {contract_level}, but the integration is {integration_level}."
-        yield "criticality", message, f"Make the integration {contract_level}."
+        repair = set_value(f"Make the integration {contract_level}", "/overview.criticality", contract_level)
+        yield "criticality", message, f"Make the integration {contract_level}.", repair
 
 
 @merged_rule("The same system on both sides", on=(Contract, Pact), errors="same-system-twice pact-one-side")
@@ -119,23 +129,40 @@ def check_idempotency_header(place: Place[Contract]) -> MergedResults:
     if header is None:
         if names:
             message = f"An operation sends {join_with_and(names)}, but the contract names no idempotency header."
-            yield "idempotency-header-unstated", path, message, f"State {names[0]}."
+            repair = set_value(f"Use {names[0]}", path, names[0])
+            yield "idempotency-header-unstated", path, message, f"State {names[0]}.", repair
         return
     for name in names:
         if name.lower() != header.lower():
             message = f"The contract says {header}, an operation says {name}."
-            yield "idempotency-header-twice", path, message, "Use one name."
+            yield "idempotency-header-twice", path, message, "Use one name.", _rename_headers(place.part, name)
     decided_names = {policy.operation for policy in place.part.policy.operations if policy.idempotent is False}
-    for operation in place.part.operations:
+    steps = pointers.list_item_steps(place.part.operations)
+    for step, operation in zip(steps, list_named_operations(place.part), strict=True):
         if operation.name in decided_names:
             continue
         sent = [(sent_header.name or "").lower() for sent_header in operation.headers]
         if operation.method in UNSAFE_METHODS and sent and not any("idempotency" in name for name in sent):
-            message = f"{operation.name or operation.path or 'A write'} does not send {header}."
-            yield "idempotency-header-unsent", path, message, f"Add {header} to its headers."
+            message = f"{operation.name} does not send {header}."
+            headers = [*dump(operation.headers), {"name": header}]
+            repair = set_value(f"Send {header}", f"operations{step}.headers", headers)
+            yield "idempotency-header-unsent", path, message, f"Add {header} to its headers.", repair
     if place.part.idempotent is False:
         message = f"Marked as not idempotent, but {header} is the idempotency header."
         yield "idempotency-denied", "idempotent", message, "Correct one of the two."
+
+
+def _rename_headers(contract: Contract, old_name: str) -> Repair:
+    """Let the operations send the contract's idempotency header instead of this one."""
+    values = []
+    for pointer, part in pointers.walk(contract):
+        if isinstance(part, Operation) and any(header.name == old_name for header in part.headers):
+            headers = {}
+            for header in part.headers:
+                name = contract.idempotency_header if header.name == old_name else header.name
+                headers[name] = dump(header) | {"name": name}
+            values.append((f"{pointer}.headers", list(headers.values())))
+    return Repair(f"Use {contract.idempotency_header} everywhere", tuple(values))
 
 
 def _iter_idempotency_headers(contract: Contract) -> Iterator[str]:
@@ -190,14 +217,14 @@ def check_lifetimes(place: Place[Authentication]) -> MergedResults:
     period, lifetime = place.part.rotation_period, place.part.token_lifetime
     if period is not None and to_seconds(period) > YEAR:
         message = f"Credentials change every {format_duration(period)}."
-        yield "rotation-slow", "rotation_period", message, "Change them every 90 days, such as P90D."
+        yield "rotation-slow", "rotation_period", message, "Change them every 90 days."
     if period is not None and lifetime is not None and to_seconds(lifetime) >= to_seconds(period):
         message = f"A token lives for {format_duration(lifetime)}, but keys change every {format_duration(period)}."
-        fix = f"Use much less than {format_duration(period)}, such as PT1H."
+        fix = f"Use much less than {format_duration(period)}, such as an hour."
         yield "token-outlives-key", "token_lifetime", message, fix
     if lifetime is not None and to_seconds(lifetime) > DAY:
         message = f"A leaked token works for up to {format_duration(lifetime)}."
-        yield "token-long-lived", "token_lifetime", message, "Use a day at most, such as PT1H."
+        yield "token-long-lived", "token_lifetime", message, "Use a day at most, such as an hour."
 
 
 @rule("plain-http", Severity.WARNING, "Credentials over plain HTTP", on=Contract)
@@ -216,6 +243,20 @@ def check_plain_http(place: Place[Contract]) -> RuleResults:
     for field, url in (*addresses, ("authentication.token_endpoint", contract.authentication.token_endpoint)):
         if url and url.startswith("http://") and not re.match(r"http://(localhost|127\.|\[::1\])", url):
             yield field, f"{url[:200]} is not encrypted.", "Use https://."
+
+
+@rule("base-url-form", Severity.ERROR, "A base URL without a scheme", on=BaseUrl)
+def check_base_url_form(place: Place[BaseUrl]) -> RuleResults:
+    """Only gRPC names a server by host and port alone. Other clients need to know whether to use TLS.
+
+    Bad: REST at payments.example.com:8443. Good: https://payments.example.com:8443.
+
+    Start the address with https:// or http://.
+    """
+    url = place.part.url
+    if url and "://" not in url and place.contract.protocol not in ("grpc", None):
+        repair = set_value("Add https://", "url", f"https://{url}")
+        yield "url", f"{url[:200]} is not a URL.", "Start with https:// or http://.", repair
 
 
 @rule("base-url-shared", Severity.WARNING, "Two environments share one address", on=Contract)
@@ -244,7 +285,7 @@ def check_settings_undistinguished(place: Place[Contract]) -> RuleResults:
     """
     environments = [base_url.environment for base_url in place.part.base_urls if base_url.environment]
     is_important = (place.contract.criticality or place.record.overview.criticality) in ("critical", "high")
-    if is_important and len(environments) > 1 and not place.part.policy.environments:
+    if place.requires_details and is_important and len(environments) > 1 and not place.part.policy.environments:
         message = f"{join_with_and(environments)} have the same limits and timeouts."
         yield "policy.environments", message, "State the differences, or ignore this if there are none."
 
@@ -300,7 +341,7 @@ def check_error_action_ineffective(place: Place[ErrorRow]) -> RuleResults:
 @rule("refresh-impossible", Severity.WARNING, "Credentials that cannot be refreshed", on=Contract)
 def check_refresh_impossible(place: Place[Contract]) -> RuleResults:
     """A new token can be requested, but an API key, a password or a certificate can't. The retry sends the same
-    credential and fails again.
+    credential and fails again. The template's own row, 401 UNAUTHORIZED, is always accepted.
 
     Bad: API key, and 401 refresh credentials. Good: API key, and 401 alert and stop.
 
@@ -310,7 +351,7 @@ def check_refresh_impossible(place: Place[Contract]) -> RuleResults:
     if not {kind, place.part.authentication.second_type or kind} <= set(FIXED_CREDENTIALS):
         return
     for row in place.part.errors:
-        if row.action == "refresh_credentials_and_retry_once":
+        if row.action == "refresh_credentials_and_retry_once" and not is_standard_refresh(row):
             yield (
                 "errors",
                 f"{row.status} refreshes credentials; {labels.format_choice(kind or 'none')} has no credentials that "
@@ -366,9 +407,12 @@ def check_path_form(place: Place[Operation]) -> RuleResults:
         return
     if not path.startswith("/"):
         fix = "Write it like /payments/{paymentId}."
+        repair = None
+        if re.fullmatch(r"[\w-]+(?:/\S*)?", path):
+            repair = set_value("Add the slash", "path", f"/{path}")
         if origin := re.match(r"https?://[^/\s]+", path):
             fix = f"Add {origin[0]} under Base URLs, and write {path[origin.end() :][:100] or '/'} here."
-        yield "path", f"{path[:100]} does not begin with a slash.", fix
+        yield "path", f"{path[:100]} does not begin with a slash.", fix, repair
     elif re.search(r"[{}]", re.sub(r"\{[^{}/]+\}", "", path)):
         yield "path", f"{path[:100]} has an unbalanced brace.", "Write parameters as {paymentId}."
 
@@ -376,20 +420,22 @@ def check_path_form(place: Place[Operation]) -> RuleResults:
 @rule("operation-twice", Severity.ERROR, "One call described twice", on=Contract)
 def check_operation_twice(place: Place[Contract]) -> RuleResults:
     """An operation is identified by its method and path. If it is described twice, the descriptions may differ, and
-    tools may use either of them.
+    tools may use either of them. Paths that differ in the name of a parameter only get a suggestion.
 
     Bad: create and create-v2 are both POST /payments. Good: POST /payments and POST /refunds.
 
     Merge the two, or correct a path.
     """
-    counts = Counter(
-        f"{operation.method} {re.sub(r'{[^{}]*}', '{}', operation.path)}"
-        for operation in place.part.operations
-        if operation.method and operation.path
-    )
-    for call, count in counts.items():
-        if count > 1:
-            yield "operations", f"{call[:120]} is described {count} times.", "Merge them, or correct a path."
+    paths_by_call = defaultdict(list)
+    for operation in place.part.operations:
+        if operation.method and operation.path:
+            paths_by_call[f"{operation.method} {re.sub(r'{[^{}]*}', '{}', operation.path)}"].append(operation.path)
+    for call, paths in paths_by_call.items():
+        if len(paths) > len(set(paths)):
+            yield "operations", f"{call[:120]} is described {len(paths)} times.", "Merge them, or correct a path."
+        elif len(paths) > 1:
+            message = f"{paths[-1][:120]} differs from another path only in the name of a parameter."
+            yield "operations", message, "Clients can't tell them apart, so give them the same policy.", Severity.HINT
 
 
 @merged_rule("A body that never arrives", on=Operation, errors="answer-body-unexpected", warnings="body-unexpected")

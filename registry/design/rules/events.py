@@ -7,6 +7,7 @@ from typing import Any
 
 from ..definitions import schema_traversal, schemas
 from ..definitions.bodies import WITH_JSON, get_body, validate_example
+from ..definitions.envelopes import has_whole_envelope
 from ..record.base import Part
 from ..record.events import Event
 from ..record.findings import Severity
@@ -101,23 +102,19 @@ def check_example_unchecked(place: Place[Part]) -> RuleResults:
         )
 
 
-@rule("event-envelope", Severity.ERROR, "The example is not a CloudEvents envelope", on=Event)
+@rule("event-envelope", Severity.ERROR, "A faulty CloudEvents envelope", on=Event)
 def check_event_envelope(place: Place[Event]) -> RuleResults:
     """Events are sent in a CloudEvents 1.0 envelope. Libraries refuse an envelope without specversion, id, source or
     type.
 
-    Bad: {"orderId": "1"}. Good: {"specversion": "1.0", "id": "e-1", "source": "https://orders.example.com/orders",
-    "type": "com.example.order.placed", "data": {"orderId": "1"}}.
+    Bad: {"specversion": "1.0", "orderId": "1"}. Good: {"orderId": "1"}, or {"specversion": "1.0", "id": "e-1",
+    "source": "https://orders.example.com/orders", "type": "com.example.order.placed", "data": {"orderId": "1"}}.
 
-    Write the complete envelope. The data that your schema describes belongs under “data”.
+    Write only the data, and the envelope follows from the event. Or write the complete envelope.
     """
-    example = _read_json(place.part.example)
-    if place.part.example is None or schemas.read(place.part.example).problem:
+    if not has_whole_envelope(place.part):
         return
-    if not isinstance(example, dict):
-        yield "example", "Is not an object.", "Write a whole CloudEvents envelope."
-        return
-    for message, fix in _find_envelope_problems(example):
+    for message, fix in _find_envelope_problems(_read_json(place.part.example)):
         yield "example", message, fix
 
 
@@ -163,9 +160,9 @@ def check_event_example(place: Place[Event]) -> MergedResults:
 
     Correct the example or the event. If the event has a schema, add data to the example.
     """
-    example = _read_json(place.part.example)
-    if not isinstance(example, dict):
+    if not has_whole_envelope(place.part):
         return
+    example = _read_json(place.part.example)
     for name, declared in (("type", place.part.type), ("source", place.part.source)):
         example_text = example.get(name)
         if declared is not None and isinstance(example_text, str) and example_text and example_text != declared:

@@ -8,6 +8,7 @@ from ..definitions.schemas import hash_schema
 from ..record import DesignRecord, pointers
 from ..record.base import to_seconds
 from ..record.contracts import CALL_PROTOCOLS
+from ..record.derived_values import list_effective_topics
 from ..record.findings import RelatedPlace
 from ..record.policy import Policy
 
@@ -180,7 +181,7 @@ def _iter_calls(record: DesignRecord, owner: Owner) -> Iterator[Call]:
 
 
 def _iter_topics(record: DesignRecord, owner: Owner) -> Iterator[Topic]:
-    for step, topic in zip(pointers.list_item_steps(record.topics), record.topics, strict=True):
+    for step, topic in zip(pointers.list_item_steps(record.topics), list_effective_topics(record), strict=True):
         retention_seconds = None if topic.retention is None else to_seconds(topic.retention)
         yield Topic(
             owner,

@@ -3,6 +3,7 @@
 import re
 
 from ..record.contracts import Contract, Operation
+from ..record.derived_values import list_named_operations
 from ..record.findings import Severity
 from ..record.policy import OperationPolicy
 from .base import Place, RuleResults, rule
@@ -29,7 +30,7 @@ def check_keyless_writes(place: Place[Contract]) -> RuleResults:
     declared_names = set().union(*map(_list_header_names, contract.operations))
     if header.lower() not in declared_names and not any(map(KEY_HEADER.fullmatch, declared_names)):
         return
-    writes = [operation for operation in contract.operations if operation.method in UNSAFE_METHODS]
+    writes = [operation for operation in list_named_operations(contract) if operation.method in UNSAFE_METHODS]
     calls = [
         f"{write.method} {write.path or write.name or ''}".strip()
         for write in writes

@@ -5,6 +5,7 @@ from ..record.contracts import HTTP
 from ..record.findings import Severity
 from ..record.policy import Policy, RateLimit
 from .base import MergedResults, Place, RuleResults, merged_rule, rule
+from .repairs import set_value
 
 REJECTIONS = ("reject_with_retry_after", "reject_immediately", "reject_and_contact_support")
 
@@ -36,7 +37,9 @@ def check_limits_fit(place: Place[RateLimit]) -> MergedResults:
         yield "shares-small", "shared_by_instances", message, "Make these calls from few instances, or let them wait."
     if burst is not None and burst * 60 < rate:
         message = f"{burst:,} a second are {burst * 60:,} a minute, below {rate:,}."
-        yield "burst-below-rate", "burst_per_second", message, f"Use {-(-rate // 60):,} or more."
+        needed = -(-rate // 60)
+        repair = set_value(f"Allow {needed:,} a second", "burst_per_second", needed)
+        yield "burst-below-rate", "burst_per_second", message, f"Use {needed:,} or more.", repair
     if burst is not None and burst > rate:
         message = f"{burst:,} a second are more than {rate:,} in a minute."
         yield "burst-above-rate", "burst_per_second", message, f"Use less than {rate:,}."
@@ -119,7 +122,8 @@ def check_above_provider(place: Place[Policy]) -> MergedResults:
         return
     if allowed > accepted:
         message = f"{allowed:,} a minute are allowed, but the provider accepts {accepted:,}."
-        yield "limit-above-provider", path, message, f"Use {accepted:,} or less."
+        repair = set_value(f"Allow {accepted:,} a minute", path, accepted)
+        yield "limit-above-provider", path, message, f"Use {accepted:,} or less.", repair
     elif attempts is not None and allowed * attempts > accepted:
         retries = format_count(attempts - 1, "retry", "retries")
         message = f"With {retries} {allowed:,} a minute become {allowed * attempts:,}; {accepted:,} are accepted."

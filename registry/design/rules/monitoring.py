@@ -9,6 +9,9 @@ from ..record.base import format_duration, to_seconds
 from ..record.findings import Severity
 from ..record.monitoring import AlertRoute, Metric, Monitoring, Tracing
 from .base import MergedResults, Place, RuleResults, merged_rule, rule
+from .breaker import describe_late_alert
+from .repairs import set_value
+from .standard_rows import is_standard_metric
 
 KEY_METRICS = {
     "requests": ("SABF", r"request|message|file"),
@@ -64,13 +67,15 @@ def check_dead_letter_page(place: Place[Metric]) -> RuleResults:
     """A single dead letter can wait until the next day, but a hundred may be an outage. If every dead letter raises an
     urgent alert, people start to ignore it.
 
-    Bad: dlq_depth above 0, high. Good: above 0 for a day: low; above 50, or growing for 15 minutes: high.
+    Bad: dlq_depth above 0, critical. Good: above 0 for a day: low; above 50, or growing for 15 minutes: high.
 
     Raise the threshold or the duration, or lower the severity.
     """
     metric = place.part
     counts_dead_letters = re.search(r"dlq|dead.?letter", metric.name or "", re.IGNORECASE) is not None
     if not counts_dead_letters or metric.condition != "above" or metric.severity not in ("critical", "high"):
+        return
+    if is_standard_metric(metric) and metric.severity == "high":
         return
     if metric.threshold is not None and Decimal(metric.threshold) == 0:
         message = f"A single dead letter raises an alert of severity {metric.severity}."
@@ -114,7 +119,7 @@ def check_alert_after_rto(place: Place[Metric]) -> RuleResults:
             "lasting",
             f"The alert waits for {format_duration(metric.lasting)}, but the integration may be down for "
             f"at most {format_duration(rto)}.",
-            "Alert after a small part of the RTO, such as PT2M.",
+            "Alert after a small part of the RTO, such as 2 minutes.",
         )
 
 
@@ -133,12 +138,7 @@ def check_circuit_alert_never(place: Place[Metric]) -> RuleResults:
     if metric.lasting is None or longest is None or metric.condition != "equals":
         return
     if re.search(r"circuit|breaker", metric.name or "", re.IGNORECASE) and to_seconds(metric.lasting) > longest:
-        yield (
-            "lasting",
-            f"The alert waits for {format_duration(metric.lasting)}, but a breaker is open for {longest:,} s "
-            "at a time.",
-            f"For alerts of your own, use {longest:,} s or less.",
-        )
+        yield "lasting", *describe_late_alert(longest, to_seconds(metric.lasting))
 
 
 @rule("counter-alert", Severity.WARNING, "Alert on a counter", on=Metric)
@@ -168,15 +168,19 @@ def check_metric_name(place: Place[Metric]) -> MergedResults:
 
     Bad: error rate (%). Good: integration_error_rate. Bad: histogram latency_p99_ms. Good: latency_seconds.
 
-    Rename the metric. If a unit or percentile in the name is agreed, the generated recording rule publishes it.
+    Rename the metric. The template's own six names are always accepted.
     """
     name = place.part.name or ""
     if name and not re.fullmatch(r"[a-zA-Z_:][a-zA-Z0-9_:]*", name):
         message = f"{name[:100]} has characters other than letters, digits and underscores."
-        yield "metric-name-form", "name", message, "Rename it."
+        valid_name = re.sub(r"[^a-zA-Z0-9]+", "_", name).lstrip("_0123456789").rstrip("_")
+        repair = set_value(f"Rename it to {valid_name}", "name", valid_name) if valid_name else None
+        yield "metric-name-form", "name", message, "Rename it.", repair
+    if is_standard_metric(place.part):
+        return
     if place.part.type == "histogram" and re.search(r"p\d{2,3}(_|$)", name):
-        fix = "No change is needed: a recording rule publishes this name."
-        yield "metric-histogram-p99", "name", f"{name} is a histogram named after one percentile.", fix
+        fix = "Leave the percentile out of its name."
+        yield "metric-histogram-p99", "name", f"The histogram {name} has all percentiles.", fix
     if match := re.search(r"_(ms|millis(?:econds)?|us|kb|mb|kib|mib|mins?|minutes)(?:_|$)", name, re.IGNORECASE):
         base = "bytes" if match[1].lower().endswith("b") else "seconds"
         fix = f"Use {base}, if the name can still be changed."
@@ -188,20 +192,19 @@ def check_metric_of_one_integration(place: Place[Monitoring]) -> RuleResults:
     """If the metric's name contains the integration, every integration needs its own rules and dashboards. With a
     label, they can share them.
 
-    Example: integration_orders_payments_error_rate. Better: integration_error_rate{integration="orders-to-payments"}.
+    Example: orders_payments_declined_total. Better: declined_total{integration="orders-to-payments"}.
 
-    If these names are agreed, no change is needed: the generated recording rules publish them.
+    Use a label, if the name can still be changed. The template's own six names are always accepted.
     """
     party_words = {word for party in place.record.parties for word in _list_distinctive_words(party.system or "")}
     metric_names = [
         metric.name
         for metric in place.part.metrics
-        if metric.name and party_words & set(_list_distinctive_words(metric.name))
+        if metric.name and not is_standard_metric(metric) and party_words & set(_list_distinctive_words(metric.name))
     ]
     if metric_names:
-        count = f"{len(metric_names)} metrics carry" if len(metric_names) > 1 else "A metric carries"
-        message = f"{count} a party's name, such as {metric_names[0][:100]}."
-        yield "metrics", message, "Use one name for all integrations, and a label for each."
+        message = "With the same metric names everywhere, one dashboard fits all integrations."
+        yield "metrics", message, f"Move the system's name from {metric_names[0][:100]} to a label."
 
 
 def _list_distinctive_words(name: str) -> list[str]:
@@ -287,4 +290,5 @@ def check_traceparent_missing(place: Place[Tracing]) -> RuleResults:
     """
     headers = [header.lower() for header in place.part.headers]
     if headers and "traceparent" not in headers and "b3" not in headers:
-        yield "headers", "traceparent is not forwarded.", "Add traceparent."
+        repair = set_value("Forward traceparent", "headers", [*place.part.headers, "traceparent"])
+        yield "headers", "traceparent is not forwarded.", "Add traceparent.", repair

@@ -16,6 +16,8 @@ from ..record.policy import EnvironmentPolicy
 from ..record.testing import TestEnvironment
 from ..record.topics import Topic
 from .base import MergedResults, Place, RuleResults, merged_rule, rule
+from .repairs import set_value
+from .standard_rows import ENVIRONMENTS
 
 
 def get_systems(record: DesignRecord) -> set[str]:
@@ -180,13 +182,30 @@ def check_name_unknown(place: Place[Part]) -> MergedResults:
     Correct the name, or have it added to the catalog.
     """
     catalog = place.catalog
-    if catalog is None:
+    if catalog is None or (isinstance(place.part, Sampling) and place.part.environment in ENVIRONMENTS):
         return
     for field, names in (("system", catalog.systems), ("team", catalog.teams), ("environment", catalog.environments)):
         name = getattr(place.part, field, None)
         if name is not None and name not in names:
             fix = f"Correct the name. An administrator can add the {field} under {CATALOG_PAGES[field]}."
             yield f"{field}-unknown", field, f"{name} is not in the catalog.", fix
+
+
+@rule("event-consumer-unknown", Severity.WARNING, "Unknown consumer of an event", on=Event)
+def check_event_consumer_unknown(place: Place[Event]) -> RuleResults:
+    """A system that isn't in the catalog has no team, so no one can be asked before the event changes.
+
+    Bad: consumed by notifcation-service. Good: notification-service, as in the catalog.
+
+    Correct the name, or have the system added to the catalog.
+    """
+    if place.catalog is None:
+        return
+    # An unknown party has a finding of its own.
+    known_systems = place.catalog.systems | get_systems(place.record)
+    for system in place.part.consumed_by:
+        if system not in known_systems:
+            yield "consumed_by", f"{system} is not in the catalog.", "Correct the name, or add the system."
 
 
 @rule("team-not-owner", Severity.WARNING, "Another team owns the system", on=Party)
@@ -205,7 +224,8 @@ def check_team_not_owner(place: Place[Party]) -> RuleResults:
     owner = place.catalog.owners.get(system, team)
     if owner != team:
         fix = f"Write {owner}, or ask an administrator to correct the catalog."
-        yield "team", f"{system} belongs to {owner}, not {team}. A lead of {owner} signs for it.", fix
+        repair = set_value(f"Name {owner}", "team", owner)
+        yield "team", f"{system} belongs to {owner}, not {team}. A lead of {owner} signs for it.", fix, repair
 
 
 @rule(

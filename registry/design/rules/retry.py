@@ -7,10 +7,12 @@ from registry.design.quantities.plurals import format_count
 
 from ..record import labels
 from ..record.contracts import ASK_FOR_RETRY, FORBID_RETRY, HTTP, Contract
-from ..record.findings import Severity
+from ..record.findings import Repair, Severity
 from ..record.operation_policies import list_ordinary_operations
 from ..record.policy import DAY_MS, Retry
 from .base import MergedResults, Place, RuleResults, merged_rule, rule
+from .repairs import set_time, set_value
+from .standard_rows import UNAVAILABLE_STATUSES
 
 UNSAFE_METHODS = ("POST", "PATCH")
 MANY_RETRIES = 5
@@ -41,22 +43,29 @@ def check_delays_count(place: Place[Retry]) -> RuleResults:
         delays = format_count(len(retry.delays_ms), "delay")
         retries = format_count(retry.max_retries, "retry", "retries")
         fix = f"List {retry.max_retries}, or set max retries to {len(retry.delays_ms)}."
-        yield "delays_ms", f"{delays} for {retries}.", fix
+        repair = set_value("Repeat the last delay", "delays_ms", list(retry.fit_delays_ms()))
+        yield "delays_ms", f"{delays} for {retries}.", fix, repair if retry.delays_ms else None
 
 
 @rule("retry-delays-unused", Severity.WARNING, "Delays that no strategy uses", on=Retry)
 def check_delays_unused(place: Place[Retry]) -> RuleResults:
-    """The listed delays only apply to the explicit strategy. With any other strategy they are ignored and mislead
-    readers.
+    """With a base delay, the exponential and the fixed strategy calculate the waits. A list of other delays is then
+    ignored, and misleads readers.
 
-    Bad: strategy exponential from 200 ms and delays 1000, 1000, 1000. Good: strategy explicit with those delays.
+    Bad: exponential from 200 ms, and delays 1000, 1000, 1000. Good: delays 200, 400, 800, or no base delay.
 
-    Remove the delays or choose the explicit strategy.
+    Remove the base delay or the list, or choose the explicit strategy.
     """
     retry = place.part
-    if retry.delays_ms and retry.strategy in ("exponential", "fixed"):
-        message = f"The strategy is {retry.strategy} and does not use the delays {join_with_and(retry.delays_ms)} ms."
-        yield "delays_ms", message, "Remove the delays, or choose the explicit strategy."
+    waits = retry.waits_ms() or ()
+    if retry.uses_listed_delays or all(listed == wait for listed, wait in zip(retry.delays_ms, waits, strict=False)):
+        return
+    message = f"The base delay gives waits of {join_with_and(waits)} ms, not {join_with_and(retry.delays_ms)} ms."
+    repair = set_value("Use the listed delays", "base_delay_ms", None)
+    if place.common is not None:
+        # An environment or operation can't remove the contract's base delay.
+        repair = set_value("Use the listed delays", "strategy", "explicit")
+    yield "delays_ms", message, "Remove the base delay or the listed delays.", repair
 
 
 @rule("retry-delay-range", Severity.ERROR, "Invalid delay", on=Retry)
@@ -86,12 +95,19 @@ def check_waits_grow(place: Place[Retry]) -> MergedResults:
     for before, after in itertools.pairwise(retry.delays_ms):
         if after < before:
             message = f"The wait of {after:,} ms follows one of {before:,} ms."
-            yield "retry-delays-shrink", "delays_ms", message, "Put the delays in ascending order."
+            repair = set_value("Sort the delays", "delays_ms", sorted(retry.delays_ms))
+            yield "retry-delays-shrink", "delays_ms", message, "Put the delays in ascending order.", repair
             break
     if retry.strategy == "exponential" and retry.multiplier is not None and Decimal(retry.multiplier) <= 1:
         message = f"Waits are multiplied by {retry.multiplier}, so they do not grow."
         fix = "Choose a multiplier above 1, such as 2, or the fixed strategy."
-        yield "retry-multiplier", "multiplier", message, fix
+        repair = set_value("Double each wait", "multiplier", "2")
+        yield "retry-multiplier", "multiplier", message, fix, repair
+    longest_listed = max(retry.delays_ms[: retry.max_retries], default=0)
+    if retry.base_delay_ms is None and retry.max_delay_ms is not None and retry.max_delay_ms < longest_listed:
+        message = f"The maximum delay of {retry.max_delay_ms:,} ms shortens the wait of {longest_listed:,} ms."
+        repair = set_time("the maximum delay", "max_delay_ms", longest_listed)
+        yield "retry-cap-below-base", "max_delay_ms", message, "Raise the maximum delay.", repair
     if retry.max_delay_ms is not None and retry.base_delay_ms is not None and retry.max_delay_ms < retry.base_delay_ms:
         message = f"The maximum delay is {retry.max_delay_ms:,} ms, but the first wait is {retry.base_delay_ms:,} ms."
         yield "retry-cap-below-base", "max_delay_ms", message, "Raise the maximum delay or lower the base delay."
@@ -107,7 +123,8 @@ def check_no_jitter(place: Place[Retry]) -> RuleResults:
     Choose full jitter, or equal jitter if you need a minimum delay.
     """
     if place.part.jitter == "none" and place.part.max_retries:
-        yield "jitter", "All callers wait equally long, so they retry at the same time.", "Choose full or equal jitter."
+        message = "All callers wait equally long, so they retry at the same time."
+        yield "jitter", message, "Choose full or equal jitter.", set_value("Use full jitter", "jitter", "full")
 
 
 @merged_rule("Too many retries", on=Retry, warnings="retry-many retry-grpc-attempts")
@@ -126,7 +143,8 @@ def check_many_retries(place: Place[Retry]) -> MergedResults:
         yield "retry-many", "max_retries", message, fix
     if place.contract.protocol == "grpc" and retries > 4:
         message = f"{retries} retries are {retries + 1} attempts; gRPC makes at most 5."
-        yield "retry-grpc-attempts", "max_retries", message, "Use 4 retries or fewer."
+        repair = set_value("Retry 4 times", "max_retries", 4)
+        yield "retry-grpc-attempts", "max_retries", message, "Use 4 retries or fewer.", repair
 
 
 @merged_rule("Retry of a write that is not idempotent", on=Retry, errors="retry-unsafe", warnings="retry-without-key")
@@ -147,7 +165,8 @@ def check_unsafe(place: Place[Retry]) -> MergedResults:
     repetition = f"{join_with_and(writes or ['The call'])} is retried {_format_retry_count(place.part)}"
     if contract.idempotent is False and (writes or contract.protocol in ("grpc", "graphql")):
         fix = "Make the provider support an idempotency key, or set max retries to 0."
-        yield "retry-unsafe", "max_retries", f"{repetition}, but is not idempotent.", fix
+        repair = set_value("Turn retries off", "max_retries", 0)
+        yield "retry-unsafe", "max_retries", f"{repetition}, but is not idempotent.", fix, repair
     if contract.idempotent and not contract.idempotency_header and writes:
         fix = "Name the header, such as Idempotency-Key."
         yield "retry-without-key", "max_retries", f"{repetition}, but no idempotency header is named.", fix
@@ -182,16 +201,24 @@ def check_retried_statuses(place: Place[Retry]) -> MergedResults:
     path = "retry_on_statuses"
     for status in dict.fromkeys(place.part.retry_on_statuses):
         row = place.contract.find_error_row(status)
+        repair = _stop_retrying(place.part, status)
         if row is not None and row.action in FORBID_RETRY:
             action = labels.format_choice(row.action)
             fix = f"Remove {status} from the list, or change its action in the error table."
             message = f"{status} is retried, but for {row.status} the error table says “{action}”."
-            yield "retry-forbidden", path, message, fix
+            yield "retry-forbidden", path, message, fix, repair
         if row is None and 400 <= status < 500 and status not in RETRYABLE_CLIENT_ERRORS:
             message = f"{status} is a client error. Repeating the request doesn't help."
-            yield "retry-client-error", path, message, f"Remove {status}, or explain it in the error table."
+            yield "retry-client-error", path, message, f"Remove {status}, or explain it in the error table.", repair
         if status < 400:
-            yield "retry-success", path, f"{status} is not an error status.", f"Remove {status} from the list."
+            yield "retry-success", path, f"{status} is not an error status.", f"Remove {status} from the list.", repair
+
+
+def _stop_retrying(retry: Retry, status: int) -> Repair | None:
+    remaining = [other for other in retry.retry_on_statuses if other != status]
+    if not remaining:
+        return None
+    return set_value(f"Don't retry {status}", "retry_on_statuses", remaining)
 
 
 @rule("retry-credentials", Severity.ERROR, "401 retried more than once", on=Retry)
@@ -211,15 +238,15 @@ def check_credentials(place: Place[Retry]) -> RuleResults:
         once_more = " and once more with new credentials" if refreshes else "; new credentials are tried once"
         message = f"401 is retried {_format_retry_count(retry)}{once_more}."
         fix = "Remove 401 and give it the action “refresh credentials, retry once” in the error table."
-        yield "retry_on_statuses", message, fix
+        yield "retry_on_statuses", message, fix, _stop_retrying(retry, 401)
 
 
 @rule("retry-fail-fast", Severity.HINT, "Both retried and failing fast", on=Retry)
 def check_fail_fast(place: Place[Retry]) -> RuleResults:
     """A status can be retried while the breaker is closed and fail immediately while it is open. If both are stated,
-    readers may wonder which one applies.
+    readers may wonder which one applies. For 502 and 503, this is the usual design.
 
-    Example: 503 is in the retry list, and “fail fast” in the error table. Services retry while the breaker is closed
+    Example: 500 is in the retry list, and “fail fast” in the error table. Services retry while the breaker is closed
     and fail immediately while it is open.
 
     If this is intended, no change is needed. Otherwise, remove the status from the retry list.
@@ -227,10 +254,12 @@ def check_fail_fast(place: Place[Retry]) -> RuleResults:
     statuses = [
         status
         for status in dict.fromkeys(place.part.retry_on_statuses)
-        if (row := place.contract.find_error_row(status)) and row.action == "fail_fast"
+        if status not in UNAVAILABLE_STATUSES
+        and (row := place.contract.find_error_row(status))
+        and row.action == "fail_fast"
     ]
     if statuses:
-        message = f"Retried while the breaker is closed, failing at once while it is open: {join_with_and(statuses)}."
+        message = f"Calls that get {join_with_and(statuses)} are retried until the breaker opens."
         yield "retry_on_statuses", message, "Ignore this if it is intended, or remove them from the list."
 
 

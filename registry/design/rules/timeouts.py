@@ -1,8 +1,9 @@
 """Timeouts: each must be able to fire, and the whole call must fit its budget."""
 
-from ..record.findings import Severity
+from ..record.findings import Repair, Severity
 from ..record.policy import Policy
 from .base import MergedResults, Place, RuleResults, merged_rule, rule
+from .repairs import set_time
 
 MIN_MS = 10
 """What Polly takes at least."""
@@ -29,10 +30,18 @@ def check_budget_exceeded(place: Place[Policy]) -> MergedResults:
         attempts = f"{retry.attempts} attempts of {retry.attempt_timeout_ms:,} ms"
         message = f"{attempts} and waits of {waiting:,} ms come to {longest:,} ms, {excess}"
         fix = f"Raise the total to {longest:,} ms, shorten the attempts, or make fewer retries."
-        yield "budget-exceeded", "timeouts.total_ms", message, fix
+        yield "budget-exceeded", "timeouts.total_ms", message, fix, _raise_total(place.part)
     if retry.attempt_timeout_ms is None and waiting > total:
         fix = f"Raise the total well above {waiting:,} ms, or wait less."
         yield "waits-above-total", "timeouts.total_ms", f"The waits come to {waiting:,} ms, {excess}", fix
+
+
+def _raise_total(policy: Policy) -> Repair:
+    """Make room for all attempts and all other timeouts, in whole seconds."""
+    retry, timeouts = policy.retry, policy.timeouts
+    durations_ms = (retry.compute_longest_ms(), retry.attempt_timeout_ms, timeouts.read_ms, timeouts.connect_ms)
+    seconds = -(-max(duration or 0 for duration in durations_ms) // 1_000)
+    return set_time("the total", "timeouts.total_ms", seconds * 1_000)
 
 
 @rule("timeout-tiny", Severity.ERROR, "Timeout too short", on=Policy)
@@ -74,7 +83,8 @@ def check_above_total(place: Place[Policy]) -> MergedResults:
     ):
         if limit is not None and total is not None and limit > total:
             message = f"The {name} timeout of {limit:,} ms is longer than the total of {total:,} ms."
-            yield f"{name}-above-total", path, message, f"Lower it to {total:,} ms or less, or raise the total."
+            fix = f"Lower it to {total:,} ms or less, or raise the total."
+            yield f"{name}-above-total", path, message, fix, _raise_total(place.part)
 
 
 @rule("connect-above-read", Severity.WARNING, "Connect timeout exceeds read timeout", on=Policy)
@@ -104,7 +114,9 @@ def check_attempt_below_read(place: Place[Policy]) -> RuleResults:
     for name, value in (("read", timeouts.read_ms), ("connect", timeouts.connect_ms)):
         if attempt is not None and value is not None and attempt < value:
             message = f"An attempt ends after {attempt:,} ms, before the {name} timeout of {value:,} ms."
-            yield "retry.attempt_timeout_ms", message, f"Raise it to {value:,} ms or more, or lower the {name} timeout."
+            fix = f"Raise it to {value:,} ms or more, or lower the {name} timeout."
+            repair = set_time("the timeout per attempt", "retry.attempt_timeout_ms", value)
+            yield "retry.attempt_timeout_ms", message, fix, repair
 
 
 @merged_rule("Timeout below the agreed latency", on=Policy, warnings="total-below-latency attempt-below-latency")

@@ -1,24 +1,27 @@
 """Topics and queues, their dead letters, their order, and how often a message takes effect."""
 
+import difflib
 import re
 
-from ..record import DesignRecord
+from ..record import DesignRecord, pointers
 from ..record.base import Part, format_duration, to_seconds
 from ..record.consistency import Consistency
 from ..record.deduplication import Deduplication
+from ..record.derived_values import derive_key, is_global
 from ..record.events import Event
-from ..record.findings import Severity
+from ..record.findings import Repair, Severity
 from ..record.ordering import Ordering
 from ..record.renames import iter_dead_letter_queues
 from ..record.saga import Saga
 from ..record.topics import Topic
 from ..record.topology import Topology
 from .base import MergedResults, Place, RuleResults, merged_rule, rule
+from .repairs import set_value
+from .standard_rows import is_standard_procedure
 
 _TOPIC_REFERENCES: dict[type[Part], tuple[str, ...]] = {
     Event: ("event-topic-unknown", "topic"),
     Ordering: ("ordering-topic-unknown", "topic"),
-    Topic: ("dead-letter-unknown", "dead_letter"),
     Topology: ("topology-name-unknown", "queue", "dead_letter_queue"),
 }
 """The code, and the fields that name a topic."""
@@ -30,12 +33,12 @@ def find_topic(record: DesignRecord, name: str | None) -> Topic | None:
 
 @merged_rule(
     "A topic that is not described",
-    on=(Event, Ordering, Topic, Topology),
+    on=(Event, Ordering, Topology),
     errors="event-topic-unknown ordering-topic-unknown",
-    warnings="dead-letter-unknown topology-name-unknown",
+    warnings="topology-name-unknown",
 )
 def check_topic_unknown(place: Place[Part]) -> MergedResults:
-    """Events, ordering, dead-letter destinations and the diagram refer to topics by name. A topic that isn't described
+    """Events, ordering and the diagram refer to topics by name. A topic that isn't described
     has no retention and no readers. If it doesn't exist, the broker creates it with defaults or drops the message.
 
     Bad: the topic order.events, while the record lists orders.events. Good: orders.events in both places.
@@ -43,15 +46,41 @@ def check_topic_unknown(place: Place[Part]) -> MergedResults:
     Correct the name, or describe the topic.
     """
     topics = place.record.topics
-    names = {None, *(topic.name for topic in topics)}
-    if isinstance(place.part, Topology):
-        if not topics:
-            return
-        names |= {topic.dead_letter for topic in topics}
+    dead_letter_names = {topic.dead_letter for topic in topics if topic.dead_letter}
+    names = {topic.name for topic in topics if topic.name} | dead_letter_names
+    if isinstance(place.part, Topology) and not topics:
+        return
     code, *fields = _TOPIC_REFERENCES[type(place.part)]
     for field in fields:
-        if (name := getattr(place.part, field)) not in names:
-            yield code, field, f"{name} is not among the topics.", "Correct the name, or describe the topic."
+        name = getattr(place.part, field)
+        if name is None or name in names or (field == "dead_letter_queue" and not dead_letter_names):
+            continue
+        fix = "Correct the name, or describe the topic."
+        yield code, field, f"{name} is not among the topics.", fix, _correct_name(field, name, names)
+
+
+def _correct_name(field: str, name: str, names: set[str]) -> Repair | None:
+    similar_names = difflib.get_close_matches(name, names, n=2, cutoff=0.9)
+    if len(similar_names) != 1:
+        return None
+    return set_value(f"Use {similar_names[0]}", field, similar_names[0])
+
+
+@rule("dead-letter-unknown", Severity.WARNING, "A misspelled dead-letter queue", on=Topic)
+def check_dead_letter_unknown(place: Place[Topic]) -> RuleResults:
+    """A dead-letter queue needs no row of its own. But if an unused row has almost its name, one of the two is probably
+    misspelled, and the broker would create another queue or drop the message.
+
+    Bad: dead letters go to order.dlq, and the record lists orders.dlq. Good: orders.dlq in both places.
+
+    Correct one of the names.
+    """
+    record, name = place.record, place.part.dead_letter
+    if name is None or find_topic(record, name):
+        return
+    rows = {topic.name for topic in record.topics if topic.name and not (topic.dead_letter or topic.consumer_groups)}
+    if repair := _correct_name("dead_letter", name, rows - {topic.dead_letter for topic in record.topics}):
+        yield "dead_letter", f"{name} is not among the topics, but a similar name is.", "Correct one of them.", repair
 
 
 @rule("dead-letter-itself", Severity.ERROR, "Circular dead-letter destinations", on=Topic)
@@ -91,7 +120,10 @@ def check_dead_letter_retention(place: Place[Topic]) -> RuleResults:
     if to_seconds(target.retention) <= to_seconds(place.part.retention):
         retention, own_retention = format_duration(target.retention), format_duration(place.part.retention)
         message = f"{target.name} keeps {retention}, this topic {own_retention}."
-        yield "dead_letter", message, "Keep dead letters longer than messages."
+        days = to_seconds(place.part.retention) // 86_400 + 7
+        pointer = f"/topics{pointers.format_key_step(target.name or '')}.retention"
+        repair = set_value(f"Keep dead letters for {days:,} days", pointer, f"P{days}D")
+        yield "dead_letter", message, "Keep dead letters longer than messages.", repair
 
 
 @rule("queue-partitions", Severity.WARNING, "A queue with partitions", on=Topic)
@@ -104,7 +136,13 @@ def check_queue_partitions(place: Place[Topic]) -> RuleResults:
     Correct the kind, or the number of partitions.
     """
     if place.part.kind == "queue" and (place.part.partitions or 1) > 1:
-        yield "partitions", f"A queue has no {place.part.partitions:,} partitions.", "Make it a topic, or use 1."
+        repair = set_value("Make it a topic", "kind", "topic")
+        yield (
+            "partitions",
+            f"A queue has no {place.part.partitions:,} partitions.",
+            "Make it a topic, or use 1.",
+            repair,
+        )
 
 
 @rule("replication-below-rpo", Severity.WARNING, "Data loss if one broker fails", on=Topic)
@@ -119,7 +157,8 @@ def check_replication_below_rpo(place: Place[Topic]) -> RuleResults:
     rpo, factor = place.record.sla.rpo, place.part.replication_factor
     if rpo is not None and factor == 1:
         message = f"There is only one replica, but the RPO is {format_duration(rpo)}."
-        yield "replication_factor", message, "Use 3 replicas, or a longer RPO."
+        repair = set_value("Use 3 replicas", "replication_factor", 3)
+        yield "replication_factor", message, "Use 3 replicas, or a longer RPO.", repair
 
 
 @rule("retention-below-rto", Severity.ERROR, "Retention shorter than the recovery time", on=Topic)
@@ -163,21 +202,21 @@ def check_strict_order(place: Place[Ordering]) -> MergedResults:
     """A broker keeps the order within one partition, and the key determines the partition. Without a key, or with
     another one than the order is promised for, two messages of one customer can be processed in the wrong sequence.
 
-    Bad: strict per customerId, 12 partitions, key orderId or none. Good: strict per tenantId, key tenantId.
+    Bad: strict per customerId, 12 partitions, key orderId. Good: strict per tenantId, which is then the key.
 
     Use the same field for the scope and the key, or choose a weaker guarantee. Global order needs one partition.
     """
     scope, topic = place.part.scope, find_topic(place.record, place.part.topic)
     if place.part.guarantee != "strict" or topic is None or (topic.partitions or 1) == 1:
         return
-    if topic.key is None:
-        fix = "State the topic's key, use 1 partition, or choose a weaker guarantee."
+    if topic.key is None and scope is None:
+        fix = "State the scope or the topic's key, use 1 partition, or choose a weaker guarantee."
         yield "strict-without-key", "guarantee", f"{topic.name} has {topic.partitions:,} partitions and no key.", fix
-    if scope and scope.lower() == "global":
+    if is_global(place.part):
         message = f"Global order cannot be kept over {topic.partitions:,} partitions."
         yield "strict-scope-differs", "scope", message, "Use 1 partition, or a key."
     elif scope and topic.key is not None and topic.key.lower() not in scope.lower():
-        message = f"The order is promised per {scope}, but the key is {topic.key}."
+        message = f"The order is promised per {derive_key(place.part) or scope}, but the key is {topic.key}."
         yield "strict-scope-differs", "scope", message, "Make them the same."
 
 
@@ -214,16 +253,15 @@ def check_strict_on_queue(place: Place[Ordering]) -> RuleResults:
 
 @rule("fifo-without-order", Severity.HINT, "A FIFO queue without strict order", on=Ordering)
 def check_fifo_without_order(place: Place[Ordering]) -> RuleResults:
-    """“FIFO” and “no strict ordering” contradict each other. A FIFO queue delivers messages in order, but with several
+    """Readers take “FIFO” for a promise of strict order. A FIFO queue delivers messages in order, but with several
     consumers or redelivery they may not be finished in order.
 
-    Example: best effort, notes “FIFO queue”. Better: strict with one consumer, or best effort without “FIFO”.
+    Example: best effort, notes “FIFO queue”. Better: strict with one consumer, or “FIFO, no strict order”.
 
     State which of the two applies.
     """
-    if place.part.guarantee in ("best_effort", "none") and re.search(
-        r"\bfifo\b", place.part.notes or "", re.IGNORECASE
-    ):
+    notes = (place.part.notes or "").lower()
+    if place.part.guarantee in ("best_effort", "none") and re.search(r"\bfifo\b", notes) and "no strict" not in notes:
         yield "notes", "The notes say FIFO, but the order is not strict.", "Correct one of the two."
 
 
@@ -257,8 +295,9 @@ def check_deduplication_window_short(place: Place[Deduplication]) -> RuleResults
     longest, topic = max(retentions, key=lambda entry: entry[0])
     if to_seconds(window) < longest:
         retention_text = format_duration(topic.retention or "PT0S")
-        message = f"Ids are kept for {format_duration(window)}, but {topic.name or 'a topic'} for {retention_text}."
-        yield "window", message, f"Use {topic.retention} or more."
+        message = f"A message retried after {format_duration(window)} could be processed twice."
+        fix = f"Remember IDs for {retention_text}, as long as {topic.name or 'a topic'} keeps messages."
+        yield "window", message, fix, set_value(f"Remember IDs for {retention_text}", "window", topic.retention)
 
 
 @rule("deduplication-below-retries", Severity.WARNING, "Deduplication window shorter than retries", on=Deduplication)
@@ -281,7 +320,7 @@ def check_deduplication_below_retries(place: Place[Deduplication]) -> RuleResult
         if limits_ms and policy.retry.max_retries and to_seconds(window) * 1_000 < min(limits_ms):
             yield (
                 "window",
-                f"Ids are kept for {format_duration(window)}, but {contract.name or 'a call'} is retried for up to "
+                f"IDs are kept for {format_duration(window)}, but {contract.name or 'a call'} is retried for up to "
                 f"{min(limits_ms):,} ms.",
                 f"Use {-(-min(limits_ms) // 1_000):,} s or more.",
             )
@@ -296,16 +335,16 @@ def check_insert_order(place: Place[Deduplication]) -> RuleResults:
     Bad: select, process, then insert into processed_events. Good: insert first; on a unique violation skip; commit both
     together.
 
-    State in the notes that the ID is inserted first, under a unique key.
+    State in the notes that the ID is inserted first, under a unique key. The template's own procedure is accepted.
     """
     notes = place.part.notes
-    if place.part.strategy != "processed_events":
+    if place.part.strategy != "processed_events" or is_standard_procedure(notes or ""):
         return
     if notes is None:
         yield (
             "notes",
-            "It is not stated whether the ID is inserted before processing.",
-            "State that it is inserted first.",
+            "Two workers could handle one event. Do you save its ID first?",
+            "Describe the procedure in the notes.",
             Severity.HINT,
         )
     elif re.search(r"\b(check|select|look)", notes, re.IGNORECASE) and not _is_atomic(notes):
@@ -351,9 +390,11 @@ def check_strong_with_lag(place: Place[Consistency]) -> RuleResults:
         return
     if place.part.max_lag_seconds:
         message = f"Strong, but a lag of {place.part.max_lag_seconds:,} s is accepted."
-        yield "model", message, "Choose eventual, or remove the lag."
+        repair = set_value("Choose eventual", "model", "eventual")
+        yield "model", message, "Choose eventual, or remove the lag.", repair
     if place.record.overview.type == "asynchronous":
-        yield "model", "Strong cannot hold over asynchronous messages.", "Choose eventual or causal."
+        repair = set_value("Choose eventual", "model", "eventual")
+        yield "model", "Strong cannot hold over asynchronous messages.", "Choose eventual or causal.", repair
 
 
 @rule("lag-below-retries", Severity.WARNING, "The lag is shorter than a retry may take", on=Consistency)
@@ -369,7 +410,9 @@ def check_lag_below_retries(place: Place[Consistency]) -> RuleResults:
     totals = [total for contract in place.record.contracts if (total := contract.policy.timeouts.total_ms) is not None]
     if place.part.model in ("eventual", "causal") and lag is not None and totals and lag * 1_000 < max(totals):
         message = f"A lag of at most {lag:,} s is accepted, but a call may take {max(totals):,} ms."
-        yield "max_lag_seconds", message, "Accept a longer lag, or shorten the timeouts."
+        seconds = -(-max(totals) // 1_000)
+        repair = set_value(f"Accept a lag of {seconds:,} s", "max_lag_seconds", seconds)
+        yield "max_lag_seconds", message, "Accept a longer lag, or shorten the timeouts.", repair
 
 
 @rule("saga-single-step", Severity.HINT, "A saga of one step", on=Saga)

@@ -35,11 +35,7 @@ def _find_contradictions(record: DesignRecord, original: DesignRecord) -> Iterat
 def _list_findings(record: DesignRecord) -> set[tuple[str, str]]:
     """Return the code and path of each error and warning, except those about something that is not stated."""
     findings = (finding for finding in rules.check(record) if finding.severity != Severity.HINT)
-    return {
-        (finding.code, finding.path)
-        for finding in findings
-        if not rules.RULES[finding.code].is_checklist and finding.code != "topic-incomplete"
-    }
+    return {(finding.code, finding.path) for finding in findings if not rules.RULES[finding.code].is_checklist}
 
 
 def _parse_without_schemas(document: dict[str, Any]) -> DesignRecord:

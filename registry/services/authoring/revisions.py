@@ -12,7 +12,7 @@ from registry.design.diff import compare
 from registry.design.record import SECTIONS, DesignRecord, documents
 from registry.design.record.findings import Finding, InvalidRecord, Problem
 from registry.design.record.upgrades import FORMAT
-from registry.design.rules import check, privacy, sort_findings
+from registry.design.rules import check, merge_equal_findings, privacy, sort_findings
 from registry.models import Contribution, Event, Integration, Person, Review, Revision, Version
 from registry.models.audit import IMPORTED, SAVED
 from registry.services import locks
@@ -178,7 +178,7 @@ def check_record_unredacted(revision: Revision, record: DesignRecord) -> list[Fi
         findings = check(record, entries.load_catalog(record, revision.integration_id))
         if any(finding.code == privacy.SECRET_RULE for finding in findings):
             findings = privacy.mark_leaked_secrets(findings, record, _iter_kept_records(revision))
-        return sort_findings(record, [*findings, *across.list_findings(revision, record)])
+        return sort_findings(record, [*merge_equal_findings(findings), *across.list_findings(revision, record)])
 
 
 def _iter_kept_records(revision: Revision) -> Iterator[tuple[str, DesignRecord]]:

@@ -25,7 +25,7 @@ FIRST_ROLES = frozenset({"lead-architects", "approvers", "on-call"})
 MAX_REVIEW_MONTHS = 120
 MAX_ENVIRONMENTS = 10
 PRODUCTION_SLUGS = ("production", "prod", "prd", "live")
-FIRST_RULES = {"has_wording_rule": True, "requires_completeness": False}
+FIRST_RULES = {"has_wording_rule": True, "requires_completeness": False, "requires_details": False}
 """What a new installation starts with. The columns' defaults are the stricter rules of upgraded ones."""
 
 
@@ -98,13 +98,21 @@ def change(*, name: str | None = None, review_mode: str | None = None, by: Perso
 
 
 @transaction.atomic
-def set_rules(*, has_wording_rule: bool, requires_completeness: bool, has_open_enums: bool = False, by: Person) -> None:
+def set_rules(
+    *,
+    has_wording_rule: bool,
+    requires_completeness: bool,
+    requires_details: bool = False,
+    has_open_enums: bool = False,
+    by: Person,
+) -> None:
     """Turn the rules for wording, completeness and enums on or off. Open reviews keep signers, findings and verdict."""
     permissions.require_organisation_editor(by)
     organisation, _ = Organisation.objects.select_for_update().get_or_create(pk=1)
     after = {
         "has_wording_rule": has_wording_rule,
         "requires_completeness": requires_completeness,
+        "requires_details": requires_details,
         "has_open_enums": has_open_enums,
     }
     before = {name: getattr(organisation, name) for name in after}

@@ -54,7 +54,7 @@ def test_templates_leave_the_expected_fields_open(name: str) -> None:
     routes = document.get("monitoring", {}).get("alert_routes", [])
     rows = {f"monitoring.alert_routes[{route['condition']} by {route['channel']}].target" for route in routes}
     if name == "complete":
-        rows |= {f"contracts[orders-to-stock-api].operations[#1].{field}" for field in ("name", "path")}
+        rows.add("contracts[orders-to-stock-api].operations[#1].path")
     assert errors == COMMON | contracts | topics | rows
 
 
@@ -162,7 +162,7 @@ def test_defaults_do_not_contradict_stated_values(document: dict[str, Any]) -> N
     stated, filled = documents.parse(document), remove_contradictions(apply_defaults(document, "a"), document)
     assert {change.kind for change in compare(stated, filled)} == {"added"}
     caused = {finding.code for finding in check(filled) if finding.severity != "hint"}
-    caused -= {finding.code for finding in check(stated)} | {"topic-incomplete"}
+    caused -= {finding.code for finding in check(stated)}
     assert not [code for code in caused if not RULES[code].is_checklist]
 
 

@@ -145,14 +145,20 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
-        {"contracts.0.policy.retry.delays_ms": [200, 400]},
+        {"contracts.0.policy.retry.delays_ms": [1000, 1000]},
         [
             (
                 "retry-delays-unused",
                 "contracts[payments-api].policy.retry.delays_ms",
-                "The strategy is exponential and does not use the delays 200 and 400 ms.",
-                "Remove the delays, or choose the explicit strategy.",
-            )
+                "The base delay gives waits of 200 and 400 ms, not 1000 and 1000 ms.",
+                "Remove the base delay or the listed delays.",
+            ),
+            (
+                "retry-delays-unused",
+                "contracts[payments-api].policy.environments[staging].retry.delays_ms",
+                "The base delay gives waits of 200 ms, not 1000 and 1000 ms.",
+                "Remove the base delay or the listed delays.",
+            ),
         ],
     ),
     (
@@ -349,7 +355,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-fail-fast",
                 "contracts[payments-api].policy.retry.retry_on_statuses",
-                "Retried while the breaker is closed, failing at once while it is open: 500, 502 and 503.",
+                "Calls that get 500 are retried until the breaker opens.",
                 "Ignore this if it is intended, or remove them from the list.",
             )
         ],
@@ -638,8 +644,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "breaker-alert-never",
                 "contracts[payments-api].policy.circuit_breaker.alert_after_seconds",
-                "The alert waits for 60 s, but the breaker is open for 30 s at a time.",
-                "For alerts of your own, use 30 s or less.",
+                "The breaker tries again every 30 s, so an alert of your own that waits 60 s may never fire.",
+                "Use the generated alert, which allows for this, or wait 30 s at most.",
             )
         ],
     ),
@@ -812,7 +818,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "protocol-unfit",
                 "contracts[payments-api].protocol",
-                "The integration is synchronous, but the protocol is file.",
+                "The integration is synchronous, but the protocol is Files.",
                 "Correct one of the two.",
             )
         ],
@@ -934,7 +940,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "rotation-slow",
                 "contracts[payments-api].authentication.rotation_period",
                 "Credentials change every 730 days.",
-                "Change them every 90 days, such as P90D.",
+                "Change them every 90 days.",
             )
         ],
     ),
@@ -967,7 +973,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "error-row-incomplete",
                 "contracts[payments-api].errors[400].action",
                 "Error action is not stated.",
-                "What the consumer does. Its client library follows this. For example: back_off_retry_after.",
+                "What the consumer does. Its client library follows this. For example: Back off as Retry-After says.",
             )
         ],
     ),
@@ -1123,13 +1129,13 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
-        {"contracts.0.operations.0.request_schema": None},
+        {"contracts.0.operations.0.request_schema": None, "contracts.0.operations.0.request_example": None},
         [
             (
                 "body-missing",
-                "contracts[payments-api].operations[create-payment].request_schema",
-                "Request schema is not stated.",
-                'The request body\'s JSON Schema (2020-12). For example: {"type": "object"}.',
+                "contracts[payments-api].operations[create-payment].request_example",
+                "Request example is not stated.",
+                'An example of the request body. For example: {"orderId": "ord_1"}.',
             )
         ],
     ),
@@ -1316,13 +1322,13 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
-        {"topics.0.dead_letter": "nowhere"},
+        {"topics.0.dead_letter": "payment.events.dlq"},
         [
             (
                 "dead-letter-unknown",
                 "topics[payments.events].dead_letter",
-                "nowhere is not among the topics.",
-                "Correct the name, or describe the topic.",
+                "payment.events.dlq is not among the topics, but a similar name is.",
+                "Correct one of them.",
             )
         ],
     ),
@@ -1421,13 +1427,13 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
-        {"topics.0.key": None},
+        {"topics.0.key": None, "ordering.0.scope": None},
         [
             (
                 "strict-without-key",
                 "ordering[payments.events].guarantee",
                 "payments.events has 12 partitions and no key.",
-                "State the topic's key, use 1 partition, or choose a weaker guarantee.",
+                "State the scope or the topic's key, use 1 partition, or choose a weaker guarantee.",
             )
         ],
     ),
@@ -1503,8 +1509,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "deduplication-window-short",
                 "deduplication.window",
-                "Ids are kept for 1 day, but payments.events.dlq for 14 days.",
-                "Use P14D or more.",
+                "A message retried after 1 day could be processed twice.",
+                "Remember IDs for 14 days, as long as payments.events.dlq keeps messages.",
             )
         ],
     ),
@@ -1752,13 +1758,13 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
-        {"monitoring.metrics.2.name": "integration_orders_latency_p99_ms"},
+        {"monitoring.metrics.0": {"name": "capture_p99_seconds", "type": "histogram"}},
         [
             (
                 "metric-histogram-p99",
-                "monitoring.metrics[integration_orders_latency_p99_ms].name",
-                "integration_orders_latency_p99_ms is a histogram named after one percentile.",
-                "No change is needed: a recording rule publishes this name.",
+                "monitoring.metrics[capture_p99_seconds].name",
+                "The histogram capture_p99_seconds has all percentiles.",
+                "Leave the percentile out of its name.",
             )
         ],
     ),
@@ -1907,7 +1913,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "token-outlives-key",
                 "contracts[payments-api].authentication.token_lifetime",
                 "A token lives for 90 days, but keys change every 90 days.",
-                "Use much less than 90 days, such as PT1H.",
+                "Use much less than 90 days, such as an hour.",
             )
         ],
     ),
@@ -1918,7 +1924,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "token-long-lived",
                 "contracts[payments-api].authentication.token_lifetime",
                 "A leaked token works for up to 2 days.",
-                "Use a day at most, such as PT1H.",
+                "Use a day at most, such as an hour.",
             )
         ],
     ),
@@ -1962,7 +1968,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "alert-after-rto",
                 "monitoring.metrics[integration_circuit_open].lasting",
                 "The alert waits for 20 seconds, but the integration may be down for at most 20 seconds.",
-                "Alert after a small part of the RTO, such as PT2M.",
+                "Alert after a small part of the RTO, such as 2 minutes.",
             )
         ],
     ),
@@ -1972,8 +1978,8 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "circuit-alert-never",
                 "monitoring.metrics[integration_circuit_open].lasting",
-                "The alert waits for 1 minute, but a breaker is open for 30 s at a time.",
-                "For alerts of your own, use 30 s or less.",
+                "The breaker tries again every 30 s, so an alert of your own that waits 60 s may never fire.",
+                "Use the generated alert, which allows for this, or wait 30 s at most.",
             )
         ],
     ),
@@ -1989,13 +1995,13 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
-        {"monitoring.metrics.0.name": "integration_orders_requests_total"},
+        {"monitoring.metrics.0.name": "payments_declined_total"},
         [
             (
                 "metric-of-one-integration",
                 "monitoring.metrics",
-                "A metric carries a party's name, such as integration_orders_requests_total.",
-                "Use one name for all integrations, and a label for each.",
+                "With the same metric names everywhere, one dashboard fits all integrations.",
+                "Move the system's name from payments_declined_total to a label.",
             )
         ],
     ),
@@ -2027,7 +2033,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "deduplication-below-retries",
                 "deduplication.window",
-                "Ids are kept for 6 seconds, but payments-api is retried for up to 6,600 ms.",
+                "IDs are kept for 6 seconds, but payments-api is retried for up to 6,600 ms.",
                 "Use 7 s or more.",
             )
         ],
@@ -2130,7 +2136,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "exchange-type-missing",
                 "contracts[payments-api].definition.exchange_type",
                 "Exchange type is not stated.",
-                "AMQP: how the exchange routes messages. For example: topic.",
+                "AMQP: how the exchange routes messages. For example: Topic.",
             )
         ],
     ),
@@ -2247,6 +2253,28 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "contracts[payments-api].policy.retry.attempt_timeout_ms",
                 "9 ms is below the minimum of common libraries.",
                 "Use 10 ms or more, such as 500.",
+            )
+        ],
+    ),
+    (
+        {"contracts.0.base_urls": [{"environment": "production", "url": "pay.example:443"}]},
+        [
+            (
+                "base-url-form",
+                "contracts[payments-api].base_urls[production].url",
+                "pay.example:443 is not a URL.",
+                "Start with https:// or http://.",
+            )
+        ],
+    ),
+    (
+        {"events.0.consumed_by": ["mailer"]},
+        [
+            (
+                "event-consumer-unknown",
+                "events[payment.CAPTURED].consumed_by",
+                "mailer is not in the catalog.",
+                "Correct the name, or add the system.",
             )
         ],
     ),

@@ -52,6 +52,7 @@ WHERE = {
     "Monitoring": "monitoring",
     "Metric": "monitoring.metrics.1",
     "Tracing": "monitoring.tracing",
+    "Sampling": "monitoring.tracing.sampling.0",
     "AlertRoute": "monitoring.alert_routes.0",
 }
 LETTERS = {Severity.ERROR: "E", Severity.WARNING: "W", Severity.HINT: "H"}
@@ -88,7 +89,7 @@ def test_the_finding_names_the_field_and_shows_an_example() -> None:
             Severity.ERROR,
             "sla.rto",
             "RTO (acceptable downtime) is not stated.",
-            "Recovery time objective: the maximum time until service is restored. For example: PT15M.",
+            "Recovery time objective: the maximum time until service is restored. For example: 15 minutes.",
         )
     ]
     assert list_findings("topics-missing", {"topics": []}) == [

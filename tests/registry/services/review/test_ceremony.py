@@ -163,8 +163,18 @@ def test_changing_the_rules_is_an_event_and_needs_an_administrator(ann, ada):
     for _ in range(2):
         organisation.set_rules(**organisation.FIRST_RULES, by=ada)
     event_data = json.loads(Event.objects.get(kind="organisation.rules_changed").data)
-    assert event_data["before"] == {"has_wording_rule": False, "requires_completeness": True, "has_open_enums": False}
-    assert event_data["after"] == {"has_wording_rule": True, "requires_completeness": False, "has_open_enums": False}
+    assert event_data["before"] == {
+        "has_wording_rule": False,
+        "requires_completeness": True,
+        "requires_details": True,
+        "has_open_enums": False,
+    }
+    assert event_data["after"] == {
+        "has_wording_rule": True,
+        "requires_completeness": False,
+        "requires_details": False,
+        "has_open_enums": False,
+    }
 
 
 @pytest.mark.parametrize("way", ["page", "configuration"])

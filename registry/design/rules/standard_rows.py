@@ -1,0 +1,26 @@
+"""Recognizes what the Integration Design Document and the default settings prescribe. No rule objects to that."""
+
+import re
+
+from ..record.contracts import ErrorRow
+from ..record.monitoring import Metric
+
+ENVIRONMENTS = ("local", "staging", "production")
+UNAVAILABLE_STATUSES = (502, 503)
+"""The template retries these, and also lets them fail fast."""
+_METRIC = re.compile(
+    r"integration_.+_(?:requests_total|files_total|error_rate|latency_p99_ms|circuit_open|dlq_depth|consumer_lag)"
+)
+
+
+def is_standard_metric(metric: Metric) -> bool:
+    return _METRIC.fullmatch(metric.name or "") is not None
+
+
+def is_standard_refresh(row: ErrorRow) -> bool:
+    return (row.status, row.code) == ("401", "UNAUTHORIZED")
+
+
+def is_standard_procedure(notes: str) -> bool:
+    """Whether this is the template's procedure against duplicates, in any layout and with any name for its table."""
+    return "duplicate event skipped" in notes.lower()
