@@ -110,7 +110,7 @@ def match(old: Sequence[Part], new: Sequence[Part]) -> dict[int, int]:
     Items are matched by name. Renamed items and those without a name are matched by their content or position.
     """
     matches = _match_by_name(dict(enumerate(old)), dict(enumerate(new)))
-    free = [place for place in range(len(new)) if place not in set(matches.values())]
+    free = sorted(set(range(len(new))) - set(matches.values()))
     for is_same in (operator.eq, _is_alike):
         for old_place, before in enumerate(old):
             if (
@@ -158,3 +158,9 @@ def merge(
     if not isinstance(record, DesignRecord):
         raise TypeError("a merge of records is a record")
     return MergeResult(record, tuple(merger.conflicts))
+
+
+def merge_values(base: Any, mine: Any, theirs: Any, *, take: Mapping[str, Side]) -> tuple[Any, tuple[Conflict, ...]]:
+    """Merge one part or list of a record like `merge`. The paths of conflicts begin inside it."""
+    merger = _Merger(take)
+    return merger.merge_value(base, mine, theirs, "", ""), tuple(merger.conflicts)
