@@ -1,0 +1,16 @@
+"""Reads what authors paste into the document: curl commands, JSON bodies, CloudEvents and spreadsheet cells."""
+
+from dataclasses import dataclass, field
+from typing import Any
+
+
+class UnreadableText(ValueError):
+    """The text isn't what it seemed to be. The message names the cause."""
+
+
+@dataclass(slots=True)
+class PastedItem:
+    """The fields that a text states, as plain data, and a sentence for everything that was left out."""
+
+    fields: dict[str, Any] = field(default_factory=dict)
+    remarks: list[str] = field(default_factory=list)
