@@ -11,11 +11,14 @@ from typing import Any
 
 import yaml
 
-from ..record import DesignRecord, documents, pointers
+from ..record import DesignRecord, addresses, documents, pointers
 from ..record.base import MAX_LIST_LENGTH, to_seconds
-from ..record.contracts import ASK_FOR_RETRY, FORBID_RETRY, Contract
+from ..record.contracts import ASK_FOR_RETRY, CALL_PROTOCOLS, FORBID_RETRY, Contract
 
 HERE = Path(__file__).parent
+_CHOSEN = re.compile(
+    r"overview|parties|contracts\.\d+\.(name|protocol|consumer|provider|base_urls|definition)|topics\.\d+\.producer"
+)
 Environments = Mapping[str, bool]
 """The slugs of environments, each with whether it is production."""
 
@@ -34,23 +37,55 @@ class Template:
     ) -> dict[str, Any]:
         """Return the record for an integration with this slug, and the provider's address in one environment.
 
-        It has only the defaults that its notes name. Tests, alerts and the like are promises that people have to make.
+        It has our usual policies, and those of the document's standard rows that apply to its kind.
         """
         document: dict[str, Any] = _insert_slug(self.record, slug)
-        defaults = _insert_slug(_load_defaults(), slug)
         if parties:
             _insert_parties(document, parties)
         for contract in document.get("contracts", []):
-            template = defaults["contracts"][contract["protocol"]]
-            contract |= _fill_contract(
-                contract, {name: template[name] for name in ("errors", "policy") if name in template}
-            )
+            contract |= add_usual_policy(contract)
         if address:
             _insert_address(document["contracts"][0], environment, address)
-        if "topics" in document:
-            document |= _fill_topics(document, defaults["topics"])
-        document["notes"] = [note for section, note in defaults["notes"].items() if section in document]
-        return document
+        features = set(document)
+        if any(contract["protocol"] in CALL_PROTOCOLS for contract in document.get("contracts", [])):
+            features.add("calls")
+        rows: dict[str, Any] = _insert_slug(_select_rows(_load_standard_rows(), features), slug)
+        return document | rows
+
+
+def add_usual_policy(contract: dict[str, Any]) -> dict[str, Any]:
+    """Return a contract with the usual errors and policy of its protocol."""
+    usual = _load_defaults()["contracts"].get(contract["protocol"], {})
+    return _fill_contract(contract, {name: usual[name] for name in ("errors", "policy") if name in usual})
+
+
+def list_default_addresses(record: DesignRecord) -> list[str]:
+    """Return where a record that was just built from a template has values that its author didn't choose."""
+    return [address for address in addresses.iter_stated(record) if not _CHOSEN.match(address)]
+
+
+def list_standard_tests(name: str) -> list[dict[str, str]]:
+    """Return the template's test environments or scenarios."""
+    rows: list[dict[str, str]] = _select_rows(_load_standard_rows()["testing"][name], {"calls", "topics"})
+    return rows
+
+
+def _select_rows(rows: Any, features: set[str]) -> Any:
+    """Leave out what needs a feature that the record lacks."""
+
+    def applies(row: Any) -> bool:
+        return not isinstance(row, dict) or "needs" not in row or row["needs"] in features
+
+    if isinstance(rows, list):
+        return [_select_rows(row, features) for row in rows if applies(row)]
+    if isinstance(rows, dict):
+        return {name: _select_rows(row, features) for name, row in rows.items() if name != "needs" and applies(row)}
+    return rows
+
+
+@functools.cache
+def _load_standard_rows() -> dict[str, Any]:
+    return read_yaml(HERE / "standard_rows.yaml")
 
 
 def _insert_address(contract: dict[str, Any], environment: str, address: str) -> None:

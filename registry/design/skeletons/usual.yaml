@@ -2,16 +2,6 @@
 # A template gets only the errors and policies of contracts, and the topics. An import lists what it adds, and can add all.
 # {name} stands for the integration's name in metrics.
 
-notes:  # by section: how a template marks its defaults
-  contracts:
-    title: Defaults of the contract
-    section: contracts
-    text: Idempotency, error handling and the policy began as the template's defaults. Delete this note when you have checked them.
-  topics:
-    title: Defaults of the topics
-    section: events
-    text: Names, retention, dead letters and ordering began as the template's defaults. Delete this note when you have checked them.
-
 contracts:  # by protocol
   rest: &http
     authentication: &rotation

@@ -33,6 +33,8 @@ class Revision(models.Model):
     format = models.PositiveSmallIntegerField(default=FORMAT)
     content_hash = models.CharField(max_length=64)
     section_hashes = models.JSONField(default=dict)
+    defaults = models.JSONField(default=list, db_default=[])
+    """The addresses of the draft's values that are unconfirmed defaults. They are not part of what is signed."""
     lock_version = models.PositiveIntegerField(default=1)
     based_on = models.ForeignKey("self", on_delete=models.PROTECT, null=True, related_name="+")
     change_note = models.TextField(blank=True)

@@ -15,6 +15,7 @@ LABELS: dict[str, str] = {
     "revision.started": "Draft created",
     "revision.discarded": "Draft discarded",
     "revision.saved": "Draft saved",
+    "revision.defaults_kept": "Defaults confirmed in draft",
     "revision.imported": "File imported into draft",
     "revision.confirmed": "Version in force confirmed",
     "revision.restored": "Older version restored into draft",

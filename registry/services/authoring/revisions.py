@@ -13,6 +13,7 @@ from registry.design.record import SECTIONS, DesignRecord, documents
 from registry.design.record.findings import Finding, InvalidRecord, Problem
 from registry.design.record.upgrades import FORMAT
 from registry.design.rules import check, merge_equal_findings, privacy, sort_findings
+from registry.design.writing.defaults import MarkedRecord
 from registry.models import Contribution, Event, Integration, Person, Review, Revision, Version
 from registry.models.audit import IMPORTED, SAVED
 from registry.services import locks
@@ -263,8 +264,12 @@ def replace(
     by: Person,
     kind: str = SAVED,
     event_data: Mapping[str, Any] | None = None,
+    defaults: Collection[str] | None = None,
 ) -> Revision:
-    """Replace the record of a draft whose rows the caller has locked. Nothing happens if it is unchanged."""
+    """Replace the record of a draft whose rows the caller has locked. Nothing happens if it is unchanged.
+
+    Without `defaults`, the values that are unchanged keep their marks.
+    """
     before = draft.record
     old_hash = draft.content_hash
     old_etag = draft.etag
@@ -272,6 +277,9 @@ def replace(
         return draft
     now = timezone.now()
     draft.lock_version += 1
+    if defaults is None:
+        defaults = MarkedRecord(before, frozenset(draft.defaults)).change_to(record).defaults
+    draft.defaults = sorted(defaults)
     write(integration, draft, record, at=now)
     integration.save()
     note_contribution(draft, by=by, at=now)

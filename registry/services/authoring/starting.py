@@ -10,7 +10,7 @@ from registry.access import permissions
 from registry.design import skeletons
 from registry.design.record.findings import Problem
 from registry.models import Environment, Integration, Organisation, Person, ReviewMode, System, Team
-from registry.services.authoring import integrations
+from registry.services.authoring import integrations, revisions
 from registry.services.catalog import entries
 from registry.services.validation import MAX_LINE_LENGTH, Validator, is_storable
 from registry.support.errors import Invalid, NotAllowed
@@ -72,7 +72,8 @@ def start(
         environment = _choose_production() if address else ""
         document = template.build_document(slug or "new", parties=parties, environment=environment, address=address)
     document["overview"] = document.get("overview", {}) | overview
-    return integrations.create(name=name, slug=slug, document=document, by=by), resolver.additions
+    defaults = skeletons.list_default_addresses(revisions.parse(document))
+    return integrations.create(name=name, slug=slug, document=document, defaults=defaults, by=by), resolver.additions
 
 
 def _find_only_team(systems: dict[Side, System | None]) -> str:

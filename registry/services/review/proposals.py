@@ -6,8 +6,10 @@ from django.utils import timezone
 from registry.access import permissions
 from registry.design.record import documents
 from registry.design.record.findings import InvalidRecord
+from registry.design.writing import deriving
+from registry.design.writing.defaults import MarkedRecord
 from registry.models import Comment, Integration, Person, Review, Revision, Thread
-from registry.services.authoring.revisions import replace
+from registry.services.authoring.revisions import parse, replace
 from registry.services.review import pending, reviews, threads
 from registry.support.errors import Conflict, Invalid
 
@@ -36,6 +38,8 @@ def accept(comment: Comment, *, by: Person) -> Review | None:
         raise Conflict("The record no longer has this field.", "Decline the proposal, or edit the draft.") from None
     except InvalidRecord as error:
         raise Invalid(error.problems) from None
+    before = MarkedRecord(revision.record, frozenset(revision.defaults))
+    record = parse(documents.dump(deriving.derive(before, before.change_to(record)).record))
     open_round = Review.objects.open().filter(revision=revision).first()
     if open_round is not None:
         # Before the thread is resolved, because a reply would reopen it.

@@ -4,11 +4,12 @@ summary: One system calls another and hears later, by events, what came of it.
 record:
   overview: {type: bidirectional}
   parties: [{role: consumer}, {role: provider}]
-  topology: {queue: '{slug}.events', dead_letter_queue: '{slug}.events.dlq'}
   contracts:
     - name: '{slug}-api'
       protocol: rest
       idempotent: true
       idempotency_header: Idempotency-Key
   topics:
-    - {name: '{slug}.events', kind: topic}
+    - {name: '{slug}.events', kind: topic, retention: P7D, dead_letter: '{slug}.events.dlq'}
+  ordering:
+    - {topic: '{slug}.events', guarantee: best_effort}
