@@ -1,0 +1,122 @@
+"""Shows and reads systems, teams, environments and topics by their names. The record stores their slugs."""
+
+from collections.abc import Iterable
+from functools import cached_property
+from itertools import chain
+from typing import Any
+
+from django.db.models import Q, Value
+
+from console.document.nodes import Node
+from console.fields import lists
+from console.fields.specs import format_for_control
+from registry.design.custom_values import Definition
+from registry.design.record import DesignRecord
+from registry.models import Broker, CustomField, Environment, System, Team
+from registry.services.validation import is_storable
+from registry.support.names import derive_slug
+
+MAX_OPTIONS = 500
+"""The most names that are suggested. The others are found when they are typed in full."""
+MODELS: dict[str, Any] = {"systems": System, "teams": Team, "environments": Environment}
+
+
+class Names:
+    """The names that one record refers to. Each kind is read when it is first needed."""
+
+    def __init__(self, record: DesignRecord, before: DesignRecord | None = None) -> None:
+        self.record = record
+        self.before = before
+
+    @cached_property
+    def _systems_and_teams(self) -> tuple[dict[str, str], ...]:
+        return load_names(*filter(None, (self.record, self.before)))
+
+    @cached_property
+    def _environments(self) -> dict[str, str]:
+        return dict(Environment.objects.values_list("slug", "name"))
+
+    @cached_property
+    def custom_fields(self) -> dict[str, Definition]:
+        return {definition.slug: definition for definition in CustomField.load(CustomField.Subject.INTEGRATION)}
+
+    def get_by_slug(self, kind: str) -> dict[str, str]:
+        if kind == "environments":
+            return self._environments
+        systems, teams, _ = self._systems_and_teams
+        return systems if kind == "systems" else teams
+
+    def list_names(self, node: Node) -> list[str]:
+        slugs = list_slugs(node)
+        names = self.get_by_slug(node.spec.suggestions) if slugs else {}
+        return [names.get(slug, slug) for slug in slugs]
+
+    def write(self, node: Node) -> str:
+        """Return a stored value as the text of its control."""
+        if node.spec.suggestions in MODELS and node.spec.is_list:
+            return ", ".join(map(lists.escape_value, self.list_names(node)))
+        if node.spec.suggestions in MODELS:
+            return "".join(self.list_names(node))
+        return format_for_control(node.spec, node.stored)
+
+    def list_options(self, kind: str, node: Node) -> Iterable[str]:
+        if kind == "topics":
+            names = [topic.name for topic in self.record.topics] + [topic.dead_letter for topic in self.record.topics]
+            return dict.fromkeys(filter(None, names))
+        if kind == "operations":
+            assert node.contract is not None
+            return [operation.name for operation in node.contract.stored.operations if operation.name]
+        if kind == "brokers":
+            return Broker.objects.order_by("slug").values_list("slug", flat=True).distinct()[:MAX_OPTIONS]
+        if kind == "environments":
+            return self._environments.values()
+        return list(MODELS[kind].objects.order_by("name").values_list("name", flat=True)[:MAX_OPTIONS])
+
+    def find_custom_field(self, node: Node) -> Definition | None:
+        """Return the definition, if the node is the value of a custom field."""
+        if node.parent is None or node.pattern != "overview.custom_fields.*.value":
+            return None
+        slug = node.parent["name"].stored or ""
+        return self.custom_fields.get(slug) or Definition(slug, slug or "Unnamed", "text")
+
+
+def list_slugs(node: Node) -> list[str]:
+    if node.spec.is_list:
+        return list(node.stored)
+    return [node.stored] if node.stored else []
+
+
+def find_slugs(kind: str, name: str) -> list[str]:
+    """Return the entries of the catalog that a typed name may mean."""
+    if not is_storable(name):
+        return []
+    entries = MODELS[kind].objects.filter(Q(name__iexact=name) | Q(slug=derive_slug(name)))
+    names = dict(entries.values_list("slug", "name"))
+    if name in names:
+        return [name]
+    return [slug for slug in names if names[slug].casefold() == name.casefold()] or list(names)
+
+
+def load_names(*records: DesignRecord) -> tuple[dict[str, str], dict[str, str], dict[str, str]]:
+    """Return by slug the names of the records' systems, of their teams, and of the systems' owners. One query."""
+    slugs = set().union(*map(_list_systems, records))
+    team_slugs = [party.team for party in chain.from_iterable(record.parties for record in records)]
+    systems = System.objects.filter(slug__in=slugs).order_by()
+    teams = Team.objects.filter(slug__in=team_slugs).order_by()
+    team_rows = teams.values_list("slug", "name", Value(False), Value(""))
+    rows = sorted(systems.values_list("slug", "name", Value(True), "team__name").union(team_rows))
+    system_names = {slug: name for slug, name, is_system, _ in rows if is_system}
+    team_names = {slug: name for slug, name, is_system, _ in rows if not is_system}
+    return system_names, team_names, {slug: owner for slug, _, _, owner in rows if owner}
+
+
+def _list_systems(record: DesignRecord) -> set[str | None]:
+    slugs = {record.saga.orchestrator, record.testing.pact.consumer, record.testing.pact.provider}
+    slugs.update(party.system for party in record.parties)
+    slugs.update(topic.producer for topic in record.topics)
+    slugs.update(step.service for step in record.saga.steps)
+    for contract in record.contracts:
+        slugs.update((contract.consumer, contract.provider))
+    for event in record.events:
+        slugs.update((event.published_by, *event.consumed_by))
+    return slugs
