@@ -1,0 +1,67 @@
+"""Splits text that was copied from a spreadsheet or a Markdown table into a header row and rows of cells."""
+
+import csv
+import re
+from dataclasses import dataclass, field
+
+from console.document.columns import Header, parse_header
+from console.fields.specs import Spec
+
+MAX_ROWS_READ = 20_000
+MAX_ROWS_BEFORE_HEADER = 5
+"""The number of rows searched for a header row, since titles and dates may be above it."""
+
+
+@dataclass(frozen=True, slots=True)
+class PastedTable:
+    rows: list[list[str]]
+    header: Header | None = None
+    lines_above_header: list[str] = field(default_factory=list)
+
+
+def parse_table(spec: Spec, pasted: str) -> PastedTable:
+    """Separators other than tabs only count if they reveal a header row."""
+    separators = "\t" if "\t" in pasted else "\t|;,"
+    for separator in separators:
+        if table := _find_table_with_header(spec, split_cells(pasted, separator)):
+            return table
+    rows = split_cells(pasted)
+    is_single_column = all(len(cells) <= 1 for cells in rows)
+    return PastedTable(rows if is_single_column else _drop_empty_rows(rows))
+
+
+def _find_table_with_header(spec: Spec, rows: list[list[str]]) -> PastedTable | None:
+    for index, header_cells in enumerate(rows[:MAX_ROWS_BEFORE_HEADER]):
+        header = parse_header(spec, header_cells)
+        if header is None:
+            continue
+        rows_below: list[list[str]] = []
+        for cells in _drop_empty_rows(rows[index + 1 :]):
+            rows_below.extend(map(list, header.split_row(cells)))
+        lines_above = [" ".join(filter(None, cells)) for cells in _drop_empty_rows(rows[:index])]
+        return PastedTable(rows_below, header, lines_above)
+    return None
+
+
+def _drop_empty_rows(rows: list[list[str]]) -> list[list[str]]:
+    return [cells for cells in rows if any(cells)]
+
+
+def split_cells(pasted: str, separator: str = "\t") -> list[list[str]]:
+    """Split copied spreadsheet text into cells, at tabs or another separator. Empty rows at the end are dropped."""
+    lines = pasted.replace("\r\n", "\n").replace("\r", "\n").rstrip("\n").split("\n")
+    if len(lines) > MAX_ROWS_READ:
+        return [[""]] * len(lines)
+    try:
+        # Cells that contain line breaks or tabs are quoted.
+        rows = list(csv.reader((f"{line}\n" for line in lines), delimiter=separator, strict=True))
+    except csv.Error:
+        rows = [line.split(separator) for line in lines]
+    rows = [[cell.strip() for cell in row] for row in rows]
+    if separator == "|":
+        # In a Markdown table, rows start and end with the separator, and a line of dashes follows the header.
+        rows = [row[1:-1] if len(row) > 2 and not row[0] and not row[-1] else row for row in rows]
+        rows = [row for row in rows if not all(re.fullmatch(":?-+:?", cell) for cell in row)]
+    while rows and not any(rows[-1]):
+        rows.pop()
+    return rows

@@ -1,0 +1,86 @@
+"""Recognizes the columns of a pasted table by the labels of the list or of the design document's template."""
+
+import re
+import unicodedata
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from console.fields.specs import Spec, format_for_control, get_specs
+from registry.design.quantities import UnclearQuantity
+from registry.formats.importers.documents.parsed_values import FieldParser
+from registry.formats.importers.documents.synonyms import to_template_columns
+from registry.formats.importers.documents.template import TABLES, find_table_for_list, split_row
+
+CellParser = Callable[[str], dict[str, Any] | None]
+
+
+@dataclass(frozen=True, slots=True)
+class Column:
+    """A column: the field or fields that it fills, and the parser for cells in the template's format."""
+
+    label: str
+    spec: Spec | None = None
+    parser: CellParser | None = None
+
+    @property
+    def is_known(self) -> bool:
+        """Whether the column belongs to a field of the list."""
+        return self.spec is not None or self.parser is not None
+
+
+@dataclass(frozen=True, slots=True)
+class Header:
+    """The header row of a pasted table."""
+
+    place: str
+    words: tuple[str, ...]
+    columns: tuple[Column, ...]
+
+    @property
+    def unknown(self) -> tuple[str, ...]:
+        """The columns that the list does not have."""
+        return tuple(column.label for column in self.columns if column.label and not column.is_known)
+
+    def split_row(self, cells: Sequence[str]) -> list[tuple[str, ...]]:
+        """Split a row into several if one of its cells contains several items."""
+        return split_row(self.place, self.words, cells) if self.place else [tuple(cells)]
+
+
+def parse_header(spec: Spec, cells: Sequence[str]) -> Header | None:
+    """Return the columns named in a first row, or None if it is not a header row."""
+    place = find_table_for_list(spec.name) or ""
+    words = tuple(to_template_columns(place, cells))
+    specs_by_name = {field.name: field for field in get_specs(spec.inner)}
+    specs_by_label = {
+        normalize_label(word): field for field in reversed(specs_by_name.values()) for word in (field.name, field.label)
+    }
+    readers = TABLES[place][1] if place else {}
+    by_field = {reader.field: reader for reader in readers.values() if isinstance(reader, FieldParser)}
+    columns = []
+    for cell, word in zip(cells, words, strict=True):
+        column_spec = specs_by_label.get(normalize_label(cell))
+        parser = readers.get(word)
+        if column_spec is None and isinstance(parser, FieldParser):
+            column_spec = specs_by_name[parser.field]
+        columns.append(Column(cell, column_spec, parser or by_field.get(column_spec.name if column_spec else "")))
+    hits = sum(column.is_known for column in columns)
+    return Header(place, words, tuple(columns)) if hits >= 2 and hits * 2 >= sum(bool(cell) for cell in cells) else None
+
+
+def parse_cell(column: Column, cell: str, field_specs: Sequence[Spec]) -> dict[str, str]:
+    """Parse a cell in the template's format into text for the list's controls. Other formats return nothing."""
+    try:
+        values = column.parser(cell) if column.parser else None
+    except UnclearQuantity:
+        return {}
+    return {
+        spec.name: format_for_control(spec, values[spec.name])
+        for spec in field_specs
+        if values and values.get(spec.name) is not None
+    }
+
+
+def normalize_label(label: str) -> str:
+    """Normalize a label: ignore case, spaces, dashes, slashes and text in parentheses."""
+    return re.sub(r"[\s_/-]+|\([^)]*\)", "", unicodedata.normalize("NFKC", label)).casefold()

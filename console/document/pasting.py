@@ -1,0 +1,173 @@
+"""Pastes cells from a spreadsheet into the rows of a table, and reports what could not be placed."""
+
+import itertools
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from console.document import table_layouts, typed_values
+from console.document.clipboard import PastedTable, parse_table
+from console.document.columns import Column, normalize_label, parse_cell, parse_header
+from console.document.nodes import Node
+from console.document.pickers import MODELS, Names
+from console.fields.specs import Spec, get_specs
+from console.numbers import parse_number
+from registry.design.quantities.plurals import format_count
+from registry.design.record.base import MAX_LIST_LENGTH
+from registry.formats.importers.documents.phrases import find_choice
+
+MAX_REPORTED = 10
+_FLAGS = dict.fromkeys(("yes", "y", "true", "1", "x", "✓"), "yes") | dict.fromkeys(("no", "n", "false", "0"), "no")
+_SHORT_CHOICES = {
+    "retry": "retry_with_backoff",
+    "donotretry": "escalate",
+    "dontretry": "escalate",
+    "noretry": "escalate",
+    "alertdonotretry": "alert_and_stop",
+    "happypath": "happy",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Start:
+    """The table that is pasted into, and the cell where pasting starts."""
+
+    items: Node
+    row: int
+    column: int
+
+
+def find_start(items: Node, address: str) -> Start | None:
+    """`address` is that of a cell, or that of the table to paste below its last row."""
+    if not table_layouts.is_table(items):
+        return None
+    if address == items.address:
+        return Start(items, len(items.children), 0)
+    row_number, _, name = address.removeprefix(f"{items.address}.").partition(".")
+    row = parse_number(row_number)
+    names = [column.name for column in table_layouts.list_columns(items)]
+    if row is None or row > len(items.children) or name not in names:
+        return None
+    return Start(items, row, names.index(name))
+
+
+def paste(start: Start, text: str, names: Names) -> tuple[Node | None, list[str]]:
+    """Change the table completely or not at all. Return the first pasted row, and what there is to say."""
+    items = start.items
+    table = parse_table(items.spec, text)
+    if not table.rows:
+        return None, ["The clipboard is empty."]
+    row_indexes = _choose_rows(start, table)
+    if max(row_indexes) >= MAX_LIST_LENGTH:
+        return None, [f"Nothing was pasted: {len(table.rows):,} rows exceed the limit of {MAX_LIST_LENGTH} per list."]
+    columns = table.header.columns if table.header else _list_columns(start)
+    has_whole_rows = bool(table.header) or (start.column == 0 and max(map(len, table.rows)) > 1)
+    replaced_count = sum(index < len(items.children) for index in row_indexes)
+    remarks: list[str] = []
+    for index, cells in zip(row_indexes, table.rows, strict=True):
+        if index == len(items.children) or has_whole_rows:
+            items.children[index : index + 1] = [items.build_row(index=index)]
+        if any(cells):
+            remarks += _write_row(items.children[index], columns, cells, names)
+    summary = f"Pasted {format_count(len(table.rows), 'row')}"
+    summary += f", {replaced_count:,} over existing ones." if replaced_count else "."
+    return items.children[row_indexes[0]], [summary, *remarks[:MAX_REPORTED], *_describe_omissions(table, columns)]
+
+
+def _list_columns(start: Start) -> list[Column]:
+    """Return the columns from the starting cell on: first those that the table shows, then the others."""
+    specs = table_layouts.list_columns(start.items)
+    header = parse_header(start.items.spec, [spec.name for spec in specs])
+    assert header is not None
+    columns = {spec.name: column for spec, column in zip(specs, header.columns, strict=True)}
+    first, *others = specs[start.column :]
+    others.sort(key=lambda spec: not table_layouts.is_in_use(start.items, spec))
+    return [columns[spec.name] for spec in (first, *others)]
+
+
+def _choose_rows(start: Start, table: PastedTable) -> list[int]:
+    """Return the index in the list for each pasted row.
+
+    Without a header row, these are consecutive. With one, each pasted row replaces the row with the same name. Rows
+    with a new name or without a name are added, so that they never overwrite others.
+    """
+    items, key = start.items, start.items.spec.inner.KEY
+    if table.header is None or key is None:
+        return list(range(start.row, start.row + len(table.rows)))
+    columns = table.header.columns
+    key_index = next((index for index, column in enumerate(columns) if column.spec and column.spec.name == key), None)
+    unnamed = [index for index, row in enumerate(items) if index >= start.row and not row[key].is_stated]
+    if key_index is None:
+        unnamed = [index for index in unnamed if not items.children[index].is_stated]
+    free_indexes = itertools.chain(unnamed, itertools.count(len(items.children)))
+    indexes_by_name = {row[key].stored: index for index, row in enumerate(items)}
+    row_indexes = []
+    for cells in table.rows:
+        name = ""
+        if key_index is not None and key_index < len(cells) and cells[key_index]:
+            texts = parse_cell(columns[key_index], cells[key_index], get_specs(items.spec.inner))
+            name = texts.get(key, cells[key_index])
+        row_indexes.append(indexes_by_name.pop(name) if name in indexes_by_name else next(free_indexes))
+    return row_indexes
+
+
+def _write_row(row: Node, columns: Sequence[Column], cells: Sequence[str], names: Names) -> Iterator[str]:
+    """Words that fit no choice go to the row's notes. Without those, they stay in their cell as a problem."""
+    has_notes = "notes" in row.spec.inner.model_fields
+    unread_cells = []
+    for column, cell in zip(columns, cells, strict=False):
+        texts = _convert_cell(row, column, cell)
+        if cell and column.is_known and not texts:
+            texts = {column.spec.name: "" if has_notes else cell} if column.spec else {}
+            unread_cells.append(cell)
+            outcome = " It is kept under Notes." if has_notes else ""
+            yield f"“{cell[:300]}” in row {row.numbers[-1]} was not understood.{outcome}"
+        for name, text in texts.items():
+            typed_values.fill(row[name], None)
+            typed_values.read_text(row[name], text, names)
+    if unread_cells and has_notes:
+        notes = "; ".join(filter(None, [*unread_cells, row["notes"].stored]))
+        typed_values.read_text(row["notes"], " ".join(notes.split()), names)
+
+
+def _convert_cell(row: Node, column: Column, cell: str) -> dict[str, str]:
+    """Return the text for each control that a cell fills. An exact choice wins over the template's phrases."""
+    parsed_texts = parse_cell(column, cell, get_specs(row.spec.inner)) if cell else {}
+    if column.spec is None:
+        return parsed_texts
+    control_text = to_control_text(column.spec, cell)
+    if control_text is None:
+        return parsed_texts
+    if parsed_texts and column.spec.kind not in ("choice", "yesno") and column.spec.suggestions not in MODELS:
+        return parsed_texts
+    return {column.spec.name: control_text}
+
+
+def _describe_omissions(table: PastedTable, columns: Sequence[Column]) -> Iterator[str]:
+    if table.lines_above_header:
+        yield f"Not pasted, because they are above the header row: {_list_some(table.lines_above_header)}."
+    if table.header and table.header.unknown:
+        yield f"Not pasted, because the table has no such column: {_list_some(table.header.unknown)}."
+    surplus_cells = list(filter(None, itertools.chain.from_iterable(cells[len(columns) :] for cells in table.rows)))
+    if surplus_cells:
+        yield f"Not pasted, because the table has no column left: {_list_some(surplus_cells)}."
+
+
+def _list_some(texts: Sequence[str]) -> str:
+    listing = "; ".join(text[:80] for text in texts[:MAX_REPORTED])
+    return listing if len(texts) <= MAX_REPORTED else f"{listing} and {len(texts) - MAX_REPORTED:,} more"
+
+
+def to_control_text(spec: Spec, cell: str) -> str | None:
+    """Return a cell as text for its control, or None if it is not one of the control's choices."""
+    if not cell:
+        return ""
+    if spec.kind == "choice":
+        choices = dict(spec.choices)
+        choice = find_choice(choices, cell) or _SHORT_CHOICES.get(re.sub("[,.'’]", "", normalize_label(cell)))
+        return choice if choice in choices else None
+    if spec.kind == "yesno":
+        return _FLAGS.get(cell.casefold())
+    if spec.is_list:
+        return re.sub(r"\s*\n\s*", ", ", cell)
+    return cell if spec.kind == "prose" else " ".join(cell.split("\n"))

@@ -1,0 +1,69 @@
+"""Completes a form in which one value says more than its field: a curl command, a CloudEvent, a known system."""
+
+from typing import Any
+
+from console.document import adding, typed_values
+from console.document.block_form import BlockForm
+from console.document.nodes import Node
+from registry.design.record import DesignRecord, addresses
+from registry.design.record.findings import InvalidRecord, Problem
+from registry.design.writing.deriving import strip_base_url
+from registry.formats.pasted import UnreadableText, curl, json_bodies
+from registry.models import System
+
+
+def complete(form: BlockForm, record: DesignRecord) -> None:
+    node = form.node
+    if node.pattern == "contracts.*.operations.*":
+        _read_request_line(form)
+    elif node.pattern == "events.*" and node["example"].stored not in (None, form.base.example):
+        _read_envelope(node)
+    elif node.pattern == "parties":
+        for row in node:
+            _follow_system(row, record)
+
+
+def _read_request_line(form: BlockForm) -> None:
+    operation, path = form.node, form.node["path"]
+    text = (path.typed or "").strip()
+    if not text or text == form.base.path or operation.contract is None:
+        return
+    contract = operation.contract.stored
+    if not curl.is_curl(text) and not adding.REQUEST_LINE.match(text):
+        path.stored = path.stored and strip_base_url(contract, path.stored)
+        return
+    try:
+        pasted = adding.read_operation(contract, text)
+        addresses.parse_at(operation.address, pasted.fields)
+    except (UnreadableText, InvalidRecord) as error:
+        path.stored, path.problem = form.base.path, Problem("", "can't be read", adding.describe_error(error))
+        return
+    replaced: dict[str, Any] = {}
+    if curl.is_curl(text):
+        replaced = dict.fromkeys(("request_example", "request_media_type"))
+    for name, plain in (replaced | pasted.fields).items():
+        typed_values.fill(operation[name], plain)
+    form.remarks += pasted.remarks
+
+
+def _read_envelope(event: Node) -> None:
+    try:
+        for name, plain in json_bodies.read_event(event["example"].stored).fields.items():
+            if not event[name].is_stated:
+                typed_values.fill(event[name], plain)
+    except (UnreadableText, InvalidRecord):
+        # The rules say what is wrong with an example.
+        return
+
+
+def _follow_system(party: Node, record: DesignRecord) -> None:
+    """A party with another system gets that system's team and contact, unless they were typed with it."""
+    slug = party["system"].stored
+    if slug in (None, party.stored.system, *(other.system for other in record.parties)):
+        return
+    system = System.objects.select_related("team").filter(slug=slug).first()
+    if system is None or system.team is None or system.team.slug == party.stored.team:
+        return
+    for name, plain in (("team", system.team.slug), ("contact", system.contact or system.team.contact)):
+        if party[name].stored == getattr(party.stored, name) and not party[name].problem:
+            typed_values.fill(party[name], plain)
