@@ -1,0 +1,94 @@
+"""The changes of a compared document in a few words each, the riskiest first."""
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from django.utils.html import escape
+from django.utils.safestring import SafeString
+from django.utils.text import Truncator
+
+from console.document import marking
+from console.document.compared_nodes import iter_changes
+from console.document.nodes import Node
+from console.document.sheet import Sheet
+from console.document.wording import format_value
+from registry.design.diff.wording import WORDING
+
+MAX_TEXT_LENGTH = 120
+_RISKS = (
+    ("Where calls go", re.compile(r".*\.(base_urls|token_endpoint|definition\.location)")),
+    ("Safety and access", re.compile(r".*\.(authentication|idempoten|classification)|parties\.\*(?!\.contact)")),
+    ("Live settings", re.compile(r"contracts\.\*(\.(policy|errors|name|protocol|consumer|provider)|$)")),
+    ("Live settings", re.compile(r"topics|ordering|deduplication")),
+    ("Operations and events", re.compile(r"contracts|events")),
+)
+_OTHER, _WORDING = "Other values", "Wording"
+_ORDER = [*(title for title, _ in _RISKS), _OTHER, _WORDING]
+
+
+@dataclass(frozen=True, slots=True)
+class ListedChange:
+    group: str
+    place: str
+    anchor: str
+    difference: SafeString
+
+
+def list_changes(sheet: Sheet) -> list[ListedChange]:
+    changes = [
+        ListedChange(_classify(node), name_place(node, sheet), _find_anchor(node), _describe(node, sheet))
+        for node in _iter_listed(sheet.root)
+    ]
+    return sorted(changes, key=lambda change: (_ORDER.index(change.group), "prod" not in change.place.lower()))
+
+
+def list_address_changes(sheet: Sheet) -> list[ListedChange]:
+    return [change for change in list_changes(sheet) if change.group == _ORDER[0]]
+
+
+def _iter_listed(root: Node) -> Iterator[Node]:
+    for node in iter_changes(root):
+        yield node
+        if node.pattern == "contracts.*" and node.change == "added":
+            yield from node["base_urls"]
+
+
+def name_place(node: Node, sheet: Sheet) -> str:
+    if node.parent is None:
+        return "The whole record"
+    if node.is_block or node.find_block() not in node.walk_up():
+        return node.block_path
+    row = next((outer for outer in node.walk_up() if outer.pattern == "contracts.*.base_urls.*"), None)
+    if row and node.contract and node.spec.name != "environment":
+        return f"{format_value(row['environment'], sheet.names)} URL of {node.contract.short_title}".strip()
+    custom_field = sheet.names.find_custom_field(node)
+    return f"{node.block_path}, {custom_field.name if custom_field else node.label_in_block}"
+
+
+def _classify(node: Node) -> str:
+    if node.is_value and node.parent and node.spec.name in WORDING.get(node.parent.spec.inner, ()):
+        return _WORDING
+    return next((title for title, pattern in _RISKS if pattern.match(node.pattern)), _OTHER)
+
+
+def _find_anchor(node: Node) -> str:
+    return node.fragment if node.is_value else f"block-{node.find_block().address}"
+
+
+def _describe(node: Node, sheet: Sheet) -> SafeString:
+    if node.moved_from:
+        return escape(f"moved from place {node.moved_from} to {node.numbers[-1]}")
+    if node.pattern == "contracts.*.base_urls.*" and node["url"].is_stated:
+        return marking.mark_change(node["url"], sheet)
+    if not node.is_value:
+        return escape(node.change)
+    if node.spec.name == "sha256":
+        return escape("another file")
+    old, new = marking.format_sides(node, sheet)
+    is_url = node.spec.name in ("url", "token_endpoint", "location")
+    if node.spec.kind != "code" and (is_url or max(len(old), len(new)) <= MAX_TEXT_LENGTH):
+        return marking.mark_change(node, sheet)
+    if old and new:
+        return escape("changed")
+    return marking.mark_texts(Truncator(old).chars(60), Truncator(new).chars(60))

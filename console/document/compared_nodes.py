@@ -1,0 +1,93 @@
+"""The record as a tree in which each value also knows what it was in an earlier version."""
+
+from collections.abc import Iterator
+from functools import cached_property
+from typing import Any
+
+from console.document.nodes import RECORD_SPEC, Node, get_item_spec
+from console.fields.specs import Spec, get_specs
+from registry.design.diff.matching import find_moved, match
+from registry.design.record import DesignRecord, pointers
+
+
+class ComparedNode(Node):
+    """A removed item stays in its list, with its earlier content."""
+
+    earlier: Any = None
+
+    @classmethod
+    def from_records(cls, before: DesignRecord, after: DesignRecord) -> "ComparedNode":
+        root = cls(RECORD_SPEC, after)
+        root.earlier, root.change = before, "" if before == after else "changed"
+        return root
+
+    @cached_property
+    def children(self) -> list[Node]:
+        if self.spec.kind == "group":
+            return [
+                self._build_child(spec, getattr(self.earlier, spec.name), getattr(self.stored, spec.name))
+                for spec in get_specs(self.spec.inner)
+            ]
+        return self._build_rows() if self.spec.kind == "items" else []
+
+    def _build_child(self, spec: Spec, earlier: Any, stored: Any, index: int | None = None) -> "ComparedNode":
+        child = ComparedNode(spec, stored, self, index)
+        child.earlier = earlier
+        if self.change in ("added", "removed") and stored not in (None, ()):
+            child.change = self.change
+        elif earlier != stored:
+            child.change = "changed"
+        return child
+
+    def _build_rows(self) -> list[Node]:
+        spec = get_item_spec(self.spec)
+        is_same = self.earlier == self.stored
+        origins = {index: index for index in range(len(self.stored))} if is_same else match(self.earlier, self.stored)
+        moved_indexes = set() if is_same else find_moved(origins)
+        rows: list[Node] = []
+        for index, step in enumerate(pointers.list_item_steps(self.stored)):
+            earlier = self.earlier[origins[index]] if index in origins else spec.inner()
+            row = self._build_child(spec, earlier, self.stored[index], index)
+            row.item_step = step
+            if index not in origins:
+                row.change = "added"
+            elif index in moved_indexes:
+                row.moved_from = origins[index] + 1
+            rows.append(row)
+        for index, step in enumerate(pointers.list_item_steps(self.earlier)):
+            if index not in origins.values():
+                row = self._build_child(spec, self.earlier[index], self.earlier[index], len(rows))
+                row.item_step = pointers.format_index_step(len(rows)) if step.startswith("[#") else step
+                row.change = "removed"
+                rows.insert(index, row)
+        return rows
+
+    @property
+    def is_stated(self) -> bool:
+        return super().is_stated or (self.is_value and bool(self.change))
+
+    @property
+    def earlier_self(self) -> Node:
+        return Node(self.spec, self.earlier, self.parent, self.index)
+
+
+def iter_changes(node: Node) -> Iterator[Node]:
+    """Yield each changed value, and each item that was added, removed or moved."""
+    is_whole_item = node.change in ("added", "removed")
+    if node.moved_from or is_whole_item or (node.is_value and node.change):
+        yield node
+    if node.change == "changed":
+        for child in node:
+            yield from iter_changes(child)
+
+
+def has_changes(block: Node) -> bool:
+    if block.moved_from:
+        return True
+    if not block.change:
+        return False
+    for node in block.walk_block():
+        is_whole_item = node.index is not None and node.change in ("added", "removed")
+        if is_whole_item or node.moved_from or (node.is_value and node.change):
+            return True
+    return False

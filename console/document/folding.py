@@ -1,0 +1,77 @@
+"""Folds what a reviewer needn't read: unchanged blocks, and in a first version the template's standard rows."""
+
+import re
+
+from django.utils.html import format_html
+from django.utils.safestring import SafeString
+
+from console.document.chapters import CHAPTER_OF_SECTION, Chapter
+from console.document.compared_nodes import has_changes
+from console.document.nodes import Node
+from console.document.sheet import Sheet
+from registry.design import skeletons
+from registry.design.record import documents
+
+MAX_NAMED = 5
+_FOLDED = re.compile(r"<folded>([^<]*)</folded>\s*")
+_RUN_OF_FOLDED = re.compile(rf"(?:{_FOLDED.pattern})+")
+
+
+def is_folded(sheet: Sheet, block: Node) -> bool:
+    if sheet.before is None or has_changes(block) or block.address in sheet.addresses_with_remarks:
+        return False
+    return not _is_unfolded(sheet, find_chapter(block))
+
+
+def is_chapter_folded(sheet: Sheet, chapter: Chapter, notes: list[Node]) -> bool:
+    if sheet.before is None or _is_unfolded(sheet, chapter):
+        return False
+    nodes = [sheet.root[section] for section in chapter.sections if section != "notes"] + notes
+    if any(node.change or node.moved_from for node in nodes):
+        return False
+    return all(find_chapter(sheet.root.descend(address)) != chapter for address in sheet.addresses_with_remarks)
+
+
+def find_chapter(block: Node) -> Chapter:
+    section = block.stored.section if block.pattern == "notes.*" else None
+    return CHAPTER_OF_SECTION[section or block.pattern.partition(".")[0]]
+
+
+def _is_unfolded(sheet: Sheet, chapter: Chapter) -> bool:
+    return "all" in sheet.unfolded or chapter.name in sheet.unfolded
+
+
+def draw_placeholder(block: Node) -> SafeString:
+    """`join_placeholders` turns each run of these into one line. A contract keeps its heading."""
+    if block.pattern == "contracts.*":
+        heading = '<h3 class="contract-title" id="contract-{0}"><span class="section-number">3.{0}</span>{1}</h3>'
+        return format_html(heading, block.numbers[0], block.short_title)
+    if block.block.prompt or not block.is_stated:
+        return SafeString()
+    return format_html("<folded>{}</folded>", block.block_title)
+
+
+def join_placeholders(html: str, sheet: Sheet, chapter: Chapter) -> SafeString:
+    def join_run(run: re.Match[str]) -> str:
+        titles = _FOLDED.findall(run[0])
+        rest = f" and {len(titles) - MAX_NAMED} more" if len(titles) > MAX_NAMED else ""
+        return draw_line(sheet, chapter, SafeString(", ".join(titles[:MAX_NAMED]) + rest))
+
+    return SafeString(_RUN_OF_FOLDED.sub(join_run, html))
+
+
+def draw_line(sheet: Sheet, chapter: Chapter, titles: str) -> SafeString:
+    if not sheet.own_url:
+        return format_html('<p class="unchanged-line">{}: unchanged</p>', titles)
+    line = '<p class="unchanged-line"><a href="{0}&amp;show={1}#{1}" data-shows="{1}">{2}: unchanged</a></p>'
+    return format_html(line, sheet.own_url, chapter.name, titles)
+
+
+def has_only_standard_rows(block: Node) -> bool:
+    if block.pattern == "contracts.*.errors" and block.contract:
+        standard_rows = skeletons.add_usual_policy({"protocol": block.contract.stored.protocol}).get("errors")
+        return bool(documents.dump(block.stored) == standard_rows)
+    if block.pattern in ("testing.environments", "testing.scenarios"):
+        standard_rows = skeletons.list_standard_tests(block.spec.name)
+        return bool(block.stored) and all(row in standard_rows for row in documents.dump(block.stored))
+    return False

@@ -1,0 +1,57 @@
+"""Marks the change of one value: the old beside the new, words in prose, and lines in source text."""
+
+import sys
+
+from django.utils.html import format_html
+from django.utils.safestring import SafeString
+
+from console import highlight
+from console.changes import lines, words
+from console.changes.html import LineBudget
+from console.document.nodes import Node
+from console.document.sheet import Sheet
+from console.document.wording import format_value
+
+MIN_WORDS = 4
+"""Shorter texts are shown in full, which is easier to read than marked words."""
+
+
+def format_sides(node: Node, sheet: Sheet) -> tuple[str, str]:
+    """Return the old and the new value in words. Where those are equal, the stored values tell them apart."""
+    new = format_value(node, sheet.names)
+    if node.change == "removed":
+        return new, ""
+    earlier = node.earlier_self
+    old = format_value(earlier, sheet.names)
+    if old == new:
+        return f"{old} ({earlier.stored})", f"{new} ({node.stored})"
+    return old, new
+
+
+def mark_change(node: Node, sheet: Sheet) -> SafeString:
+    old, new = format_sides(node, sheet)
+    if node.spec.kind == "code":
+        return _mark_code(old, new, node.spec.language, sheet)
+    is_prose = node.spec.kind in ("prose", "line") and min(len(old.split()), len(new.split())) >= MIN_WORDS
+    if is_prose and not node.spec.is_duration and (runs := words.compare(old, new, sheet.comparing_budget)):
+        return words.render(runs, "del", "ins")
+    return mark_texts(old, new)
+
+
+def mark_texts(old: str, new: str) -> SafeString:
+    if old and new:
+        return format_html("<del>{}</del> <ins>{}</ins>", old, new)
+    return format_html("<del>{}</del>", old) if old else format_html("<ins>{}</ins>", new)
+
+
+def _mark_code(old: str, new: str, language: str, sheet: Sheet) -> SafeString:
+    if not old or not new:
+        code = highlight.highlight_code(old or new, language)
+        return format_html(
+            '<{0}><pre class="code" tabindex="0"><code>{1}</code></pre></{0}>', "del" if old else "ins", code
+        )
+    if language == "json" and len(set(lines.format_json_pair(old, new))) == 1:
+        # Only the layout or the order of keys differs, so the texts are compared as they were typed.
+        language = ""
+    hunks = lines.build_hunks(old, new, language, sheet.comparing_budget)
+    return lines.render(hunks, side_by_side=False, budget=sheet.comparing_budget, room=LineBudget(sys.maxsize))
