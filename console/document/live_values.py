@@ -1,0 +1,97 @@
+"""Finds the values of a record that services are served differently: after an override, a roll-back or an edit."""
+
+from collections import defaultdict
+from collections.abc import Iterator
+from typing import Any
+
+from registry.delivery.document import compile_settings
+from registry.design.record import DesignRecord, labels
+from registry.design.record.contracts import Contract
+from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS
+from registry.models import Integration, Release
+
+Path = tuple[str, ...]
+
+
+def load_differences(integration: Integration, record: DesignRecord, content_hash: str) -> dict[str, str]:
+    """Return a sentence for each address whose live value differs, such as "live in Production: 0"."""
+    if integration.in_force_id is None or integration.state == Integration.State.RETIRED:
+        return {}
+    environments: dict[str, dict[str, list[str]]] = defaultdict(lambda: defaultdict(list))
+    for release in Release.objects.filter(integration=integration).in_force().select_related("environment"):
+        if release.content_hash == content_hash and release.override_id is None:
+            continue
+        designed = compile_settings(record, release.environment.slug)
+        for address, path in _iter_paths(record, release.environment.slug):
+            live = _look_up(release.settings, path)
+            is_served = path[0] == "tracing" or _look_up(release.settings, path[:2]) is not None
+            if is_served and live != _look_up(designed, path):
+                environments[address][_format(path[-1], live)].append(release.environment.name)
+    return {
+        address: "; ".join(f"live in {', '.join(names)}: {text}" for text, names in by_text.items())
+        for address, by_text in environments.items()
+    }
+
+
+def _format(name: str, live: Any) -> str:
+    if live is None:
+        return "not set"
+    if name == "forced":
+        return f"forced {live}"
+    return labels.format_choice(live) if name == "action" else labels.format_setting(name, live)
+
+
+def _look_up(settings: Any, path: Path) -> Any:
+    for step in path:
+        if isinstance(settings, list):
+            settings = next((row for row in settings if step in (row.get("name"), row.get("status"))), None)
+        elif settings is not None:
+            settings = settings.get(step)
+    return settings
+
+
+def _iter_paths(record: DesignRecord, environment: str) -> Iterator[tuple[str, Path]]:
+    """Yield the address of each value that is served, with its path in the settings."""
+    for index, contract in enumerate(record.contracts):
+        for address, path in _iter_contract_paths(contract, environment):
+            yield f"contracts.{index}.{address}", ("contracts", contract.name or "", *path)
+    for index, topic in enumerate(record.topics):
+        for name in ("broker", "kind", "key", "dead_letter"):
+            yield f"topics.{index}.{name}", ("topics", topic.name or "", name)
+    for topic in record.topics[:1]:
+        yield "deduplication.window", ("topics", topic.name or "", "deduplication_window")
+    for index, ordering in enumerate(record.ordering):
+        yield f"ordering.{index}.guarantee", ("topics", ordering.topic or "", "ordering")
+        yield f"ordering.{index}.scope", ("topics", ordering.topic or "", "ordering_scope")
+    yield "monitoring.tracing.headers", ("tracing", "headers")
+    for index, sampling in enumerate(record.monitoring.tracing.sampling):
+        if sampling.environment == environment:
+            yield f"monitoring.tracing.sampling.{index}.percent", ("tracing", "sampling_percent")
+
+
+def _iter_contract_paths(contract: Contract, environment: str) -> Iterator[tuple[str, Path]]:
+    for name in ("protocol", "consumer", "provider", "idempotent", "idempotency_header"):
+        yield name, (name,)
+    for index, base_url in enumerate(contract.base_urls):
+        if base_url.environment == environment:
+            yield f"base_urls.{index}.url", ("endpoint",)
+    for index, error in enumerate(contract.errors):
+        yield f"errors.{index}.action", ("errors", error.status or "", "action")
+    yield "policy.circuit_breaker", ("circuit_breaker", "forced")
+    for part_name, part in LIVE_PARTS.items():
+        for name in part.model_fields:
+            yield f"{_find_source(contract, environment, part_name, name)}.{part_name}.{name}", (part_name, name)
+    for index, policy in enumerate(contract.policy.operations):
+        address, path = f"policy.operations.{index}", ("operations", policy.operation or "")
+        yield f"{address}.idempotent", (*path, "idempotent")
+        for part_name in OPERATION_PARTS:
+            for name in getattr(policy, part_name).model_dump(exclude_defaults=True):
+                yield f"{address}.{part_name}.{name}", (*path, part_name, name)
+
+
+def _find_source(contract: Contract, environment: str, part_name: str, name: str) -> str:
+    """Return the policy from which an environment gets this setting."""
+    for index, policy in enumerate(contract.policy.environments):
+        if policy.environment == environment and getattr(getattr(policy, part_name), name) not in (None, ()):
+            return f"policy.environments.{index}"
+    return "policy"

@@ -1,0 +1,120 @@
+"""A record as the blocks need it in order to be drawn, alone or compared with an earlier one."""
+
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Sequence
+from datetime import datetime
+from functools import cached_property
+from typing import Any, TypeVar
+
+from console.changes.alignment import Budget
+from console.document.block_form import BlockForm
+from console.document.compared_nodes import ComparedNode, has_changes, iter_changes
+from console.document.nodes import Node
+from console.document.pickers import Names
+from registry.design.compatibility import Effect
+from registry.design.diff import Consequence, Verdict, assess
+from registry.design.record import DesignRecord
+from registry.design.record.findings import Finding
+from registry.telemetry.estimates import Estimate
+
+Remark = TypeVar("Remark")
+ByBlock = dict[str, list[tuple[Node, Remark]]]
+"""Remarks with their values, by the address of their block."""
+
+
+class Sheet:
+    """This class draws any record for reading. `VersionSheet` adds what only a stored version has."""
+
+    form: BlockForm | None = None
+    """The block that is open."""
+    is_form_drawn = False
+    blank_count = 0
+    """Grows while the blocks are drawn."""
+    own_url = ""
+    """The page's address with its query, to which `&show=` can be added. Without it, nothing can be unfolded."""
+    unfolded: Sequence[str] = ()
+    """Names of unchanged chapters, pointers into long lists, or "all"."""
+    changed_at: datetime | None = None
+    """When the newer of two compared rounds was submitted."""
+    is_for_review = False
+    is_editable = False
+    is_draft = False
+    defaults: frozenset[str] = frozenset()
+
+    def __init__(
+        self, record: DesignRecord, before: DesignRecord | None = None, verdict: Verdict | None = None
+    ) -> None:
+        self.record = record
+        self.before = before
+        self.verdict = verdict
+        self.names = Names(record, before)
+        self.comparing_budget = Budget()
+        self.refused_line: dict[str, str] = {}
+        """The pointer, text and message of a line from which no item could be added."""
+
+    @cached_property
+    def root(self) -> Node:
+        if self.before is None:
+            return Node.from_record(self.record)
+        return ComparedNode.from_records(self.before, self.record)
+
+    @cached_property
+    def consequences_by_block(self) -> dict[str, list[Consequence]]:
+        """Each stands beside the change that is nearest to its cause."""
+        groups = defaultdict(list)
+        for consequence in assess(self.before, self.record) if self.before else ():
+            node = self.root.find_nearest(consequence.path)
+            if not has_changes(node.find_block()):
+                outer = next(outer for outer in node.walk_up() if outer.change or outer.parent is None)
+                node = next(iter_changes(outer), outer)
+            groups[node.find_block().address].append(consequence)
+        return dict(groups)
+
+    @cached_property
+    def effects_by_block(self) -> ByBlock[tuple[str, Effect]]:
+        """What breaks, or wasn't compared."""
+        effects = []
+        for (_, pointer), change_effects in self.verdict.by_change.items() if self.verdict else ():
+            effects += [(pointer, effect) for effect in change_effects if effect.verdict != "harmless"]
+        return self.group_by_block(effects, lambda pair: pair[0])
+
+    @cached_property
+    def addresses_with_remarks(self) -> set[str]:
+        """The blocks that are drawn even if they are unchanged."""
+        return {*self.threads_by_block, *self.pending_by_block}
+
+    @cached_property
+    def page_context(self) -> dict[str, Any]:
+        return {}
+
+    @cached_property
+    def findings_by_block(self) -> ByBlock[Finding]:
+        return {}
+
+    @cached_property
+    def threads_by_block(self) -> ByBlock[Any]:
+        return {}
+
+    @cached_property
+    def pending_by_block(self) -> ByBlock[Any]:
+        return {}
+
+    @cached_property
+    def estimates_by_block(self) -> ByBlock[Estimate]:
+        return {}
+
+    @cached_property
+    def live_values(self) -> dict[str, str]:
+        return {}
+
+    @cached_property
+    def scenario_results(self) -> dict[str, Any] | None:
+        """None if there can't be any yet."""
+        return None
+
+    def group_by_block(self, remarks: Iterable[Remark], get_pointer: Callable[[Remark], str]) -> ByBlock[Remark]:
+        groups = defaultdict(list)
+        for remark in remarks:
+            node = self.root.find_nearest(get_pointer(remark))
+            groups[node.find_block().address].append((node, remark))
+        return dict(groups)
