@@ -1,0 +1,164 @@
+"""Renders a block: its layout, the values that the layout left out, and its margin."""
+
+from typing import Any, get_args
+
+from django.template.loader import render_to_string
+from django.utils.html import format_html
+from django.utils.safestring import SafeString
+
+from console.document import controls, folding, table_layouts, tables, values
+from console.document.compared_nodes import has_changes
+from console.document.drawing import Drawing
+from console.document.nodes import Node
+from console.document.sheet import Sheet
+from registry.design.record.contracts import Protocol
+from registry.design.record.findings import Finding, Severity
+from registry.design.rules.completeness import REQUIREMENTS
+
+_ABSENCE_RULES = frozenset(requirement.code for requirement in REQUIREMENTS)
+
+
+def place(drawing: Drawing, node: Node, question: str = "", derived: str = "") -> SafeString:
+    """Draw a value or a table as the block's mode asks."""
+    drawing.placed.add(node)
+    if table_layouts.is_table(node) and (drawing.form or node.is_stated):
+        return tables.draw_table(drawing, node, place)
+    # An attachment's hash follows from its file.
+    if drawing.form and node.pattern != "attachments.*.sha256":
+        return controls.draw_control(drawing, node, question, derived)
+    return values.draw_value(drawing, node, question, derived)
+
+
+def render_block(sheet: Sheet, node: Node) -> SafeString:
+    if folding.is_folded(sheet, node):
+        return folding.draw_placeholder(node)
+    form = sheet.form if sheet.form and sheet.form.node.address == node.address else None
+    drawing = Drawing(sheet, form.node if form else node, form)
+    sheet.is_form_drawn |= form is not None
+    body = render_body(drawing)
+    margin = render_margin(drawing)
+    sheet.blank_count += len(drawing.blank_addresses)
+    threads = render_threads(sheet, node)
+    if not body and not margin and not threads:
+        return SafeString()
+    if sheet.is_for_review and sheet.before is None and not threads and folding.has_only_standard_rows(node):
+        fold = '<details class="standard-rows"><summary>{}: the template\'s standard rows</summary>{}</details>'
+        body = format_html(fold, drawing.title, body)
+    classes = "doc-block"
+    if drawing.is_unused or node.block.prompt:
+        classes += " is-unused no-print"
+    return format_html(
+        '<div class="{classes}" id="{id}" data-pointer="{pointer}"{change}><div class="block-body">{body}</div>'
+        '<div class="block-margin no-print"><div class="block-remarks">{margin}</div>'
+        '<div class="block-threads">{threads}</div><div class="comment-forms" data-stays></div></div></div>\n',
+        classes=classes,
+        id=drawing.id,
+        pointer=node.pointer,
+        change=SafeString(' tabindex="-1" data-change' if has_changes(node) else ""),
+        body=body,
+        margin=margin,
+        threads=threads,
+    )
+
+
+def render_threads(sheet: Sheet, block: Node) -> SafeString:
+    threads, pending = sheet.threads_by_block.get(block.address), sheet.pending_by_block.get(block.address)
+    if not threads and not pending:
+        return SafeString()
+    context = sheet.page_context | {"sheet": sheet, "threads": threads, "pending": pending}
+    return render_to_string("console/document/threads.html", context)
+
+
+def render_body(drawing: Drawing) -> SafeString:
+    sheet, node = drawing.sheet, drawing.node
+    context = _build_context(drawing)
+    if node.block.prompt:
+        return _render_add_line(drawing, context)
+    if drawing.is_unused:
+        return render_to_string("console/document/unused.html", context) if sheet.is_editable else SafeString()
+    if drawing.is_folded:
+        return _render_line(drawing)
+    context["layout"] = render_to_string(f"console/document/blocks/{node.block.template}.html", context)
+    stated, offered = drawing.list_unplaced()
+    context["stated"] = [(child, place(drawing, child)) for child in stated]
+    if drawing.form is None:
+        return render_to_string("console/document/block.html", context)
+    had_focus = bool(drawing.focused_address)
+    context["offered"] = [(child, place(drawing, child)) for child in offered]
+    has_focus = bool(drawing.focused_address) and not had_focus
+    context["is_add_open"] = has_focus or any(child.is_stated for child in offered)
+    context["options"] = {kind: sheet.names.list_options(kind, node) for kind in sorted(drawing.option_kinds)}
+    return render_to_string("console/document/form.html", context)
+
+
+def _build_context(drawing: Drawing) -> dict[str, Any]:
+    sheet = drawing.sheet
+    return {
+        "drawing": drawing,
+        "sheet": sheet,
+        "node": drawing.node,
+        "form": drawing.form,
+        "asks": drawing.asks,
+        **sheet.page_context,
+    }
+
+
+def _render_line(drawing: Drawing) -> SafeString:
+    """A template would take longer for 200 of these than for the rest of the page."""
+    return format_html(
+        '<p class="folded-line" id="{0}"><a href="{1}&amp;show={2}#{0}" data-unfolds>{3}</a> '
+        '<span class="soft">{4}</span></p>',
+        drawing.anchor,
+        drawing.sheet.own_url,
+        drawing.node.fragment,
+        drawing.title,
+        getattr(drawing.node.stored, "summary", None) or "",
+    )
+
+
+def _render_add_line(drawing: Drawing, context: dict[str, Any]) -> SafeString:
+    sheet, node = drawing.sheet, drawing.node
+    applies = not node.spec.protocols or drawing.protocol in (None, *node.spec.protocols)
+    if not sheet.is_editable or not applies or node.pattern == "notes":
+        return SafeString()
+    if ".policy." in node.pattern:
+        context["options"] = sheet.names.list_options(node.spec.name, node)
+    if sheet.refused_line.get("pointer") == node.pointer:
+        context["refused"] = sheet.refused_line
+    return render_to_string("console/document/add_line.html", context | {"protocols": get_args(Protocol)})
+
+
+def render_margin(drawing: Drawing) -> SafeString:
+    """Call it after `render_body`, which finds the blanks."""
+    sheet, address = drawing.sheet, drawing.node.address
+    findings, needed = [], []
+    for node, finding in _list_findings(drawing):
+        if (
+            finding.severity == Severity.ERROR
+            and finding.code in _ABSENCE_RULES
+            and node.address in drawing.blank_addresses
+        ):
+            needed.append(node)
+        else:
+            findings.append((node, finding))
+    remarks = {
+        "findings": findings,
+        "needed": needed,
+        "consequences": sheet.consequences_by_block.get(address),
+        "effects": sheet.effects_by_block.get(address),
+        "estimates": drawing.node.contract and sheet.estimates_by_block.get(address),
+        "has_defaults": not drawing.is_folded and drawing.has_defaults,
+    }
+    if not any(remarks.values()):
+        return SafeString()
+    return render_to_string("console/document/margin.html", _build_context(drawing) | remarks)
+
+
+def _list_findings(drawing: Drawing) -> list[tuple[Node, Finding]]:
+    by_block, address = drawing.sheet.findings_by_block, drawing.node.address
+    findings = by_block.get(address, [])
+    if drawing.form and drawing.node.pattern == "contracts.*.policy.retry":
+        # The total timeout offers to follow while the retries are typed.
+        of_timeouts = by_block.get(address.removesuffix("retry") + "timeouts", [])
+        return findings + [(node, finding) for node, finding in of_timeouts if finding.repair]
+    return findings

@@ -1,0 +1,102 @@
+"""Draws one value for reading, in the document's words."""
+
+from django.template.loader import render_to_string
+from django.urls import NoReverseMatch, reverse
+from django.utils.html import escape, format_html
+from django.utils.safestring import SafeString
+
+from console.document import marking
+from console.document.drawing import Drawing
+from console.document.nodes import Node
+from console.document.wording import format_value, format_waits
+from console.templatetags.notes import note_html
+
+_PAGES = {
+    "parties.*.system": "system",
+    "parties.*.team": "team",
+    "events.*.type": "event",
+    "topics.*.name": "topic",
+}
+_WEB_PAGES = (
+    "overview.links.*.url",
+    "overview.custom_fields.*.value",
+    "testing.pact.broker_url",
+    "monitoring.tracing.dashboard_url",
+)
+
+
+def draw_value(drawing: Drawing, node: Node, question: str = "", derived: str = "") -> SafeString:
+    """`question` makes a missing value a blank of a draft. `derived` is what applies while it is missing."""
+    sheet, address = drawing.sheet, node.address
+    classes, note = f"value is-{node.spec.kind}", SafeString()
+    if node.change and node.is_value:
+        content = _draw_change(drawing, node)
+        if derived and node.stored in (None, ()):
+            content += format_html(" <ins>{}</ins>", derived)
+    elif derived and not node.is_stated and node.parent and format_waits(node.parent.earlier_self) != derived:
+        content = marking.mark_texts(format_waits(node.parent.earlier_self), derived)
+    elif node.is_stated:
+        content = _draw_content(drawing, node)
+    elif derived:
+        content = escape(derived)
+    elif question and sheet.is_draft:
+        drawing.blank_addresses.add(address)
+        classes, content = "value is-blank", escape(question)
+    else:
+        classes, content = "value not-stated", SafeString("not stated" if question else "—")
+    if address in sheet.defaults:
+        classes += " is-default"
+        note = SafeString('<span class="visually-hidden"> (default)</span>')
+    if live_value := drawing.get_live_value(node):
+        note += format_html(' <span class="live-value">{}</span>', live_value)
+    element = "div" if node.spec.kind == "code" else "span"
+    return format_html(
+        '<{0} class="{1}" id="{2}" data-address="{3}">{4}</{0}>{5}',
+        element,
+        classes,
+        node.fragment,
+        address,
+        content,
+        note,
+    )
+
+
+def _draw_change(drawing: Drawing, node: Node) -> SafeString:
+    """A note's source shows where its links lead, and the note itself how it reads."""
+    marks = marking.mark_change(node, drawing.sheet)
+    if node.stored is None or node.change == "removed":
+        return marks
+    if node.spec.language == "markdown":
+        fold = '{}<details class="fold"><summary>As it reads</summary>{}</details>'
+        return format_html(fold, marks, _draw_content(drawing, node))
+    if node.pattern == "attachments.*.name" and (url := _find_link(node)):
+        return format_html('{} <a href="{}">Open the file</a>', marks, url)
+    return marks
+
+
+def _draw_content(drawing: Drawing, node: Node) -> SafeString:
+    if node.spec.language == "markdown":
+        return format_html('<div class="free-text">{}</div>', note_html(node.stored, drawing.sheet.record.attachments))
+    if node.spec.kind == "code":
+        return render_to_string("console/document/code.html", {"node": node, "record": drawing.sheet.record})
+    text = format_value(node, drawing.sheet.names)
+    url = _find_link(node)
+    if not url:
+        return escape(text)
+    if drawing.sheet.is_editable:
+        link = '{0}<a class="opens no-print" href="{1}" rel="noreferrer" aria-label="Open {0}"></a>'
+        return format_html(link, text, url)
+    return format_html('<a href="{}" rel="noreferrer">{}</a>', url, text)
+
+
+def _find_link(node: Node) -> str:
+    if node.pattern in _WEB_PAGES and node.stored.startswith(("https://", "http://")) and " " not in node.stored:
+        return str(node.stored)
+    try:
+        if node.pattern in _PAGES:
+            return reverse(_PAGES[node.pattern], args=[node.stored])
+        if node.pattern == "attachments.*.name" and node.parent and node.parent.stored.sha256:
+            return reverse("attachment", args=[node.parent.stored.sha256, node.stored])
+    except NoReverseMatch:
+        pass
+    return ""

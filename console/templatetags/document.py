@@ -1,0 +1,106 @@
+"""The tags with which the document and its blocks are written."""
+
+from django import template
+from django.utils.safestring import SafeString
+
+from console.document import contents, diagrams, rendering, tables, wording
+from console.document.change_list import name_place
+from console.document.nodes import Node
+from console.document.sheet import Sheet
+from registry.design.custom_values import Definition
+from registry.design.definitions import bodies
+from registry.design.writing.new_items import METHODS_WITH_BODY
+
+MAX_LISTED_URLS = 6
+register = template.Library()
+register.filter("waits", wording.format_waits)
+register.simple_tag(contents.list_interfaces)
+register.simple_tag(tables.draw_row_buttons, name="row_buttons")
+register.simple_tag(diagrams.render_topology, name="topology_diagram")
+register.simple_tag(diagrams.render_saga, name="saga_diagram")
+
+
+@register.simple_tag(takes_context=True, name="value")
+def place_value(context: template.Context, node: Node, question: str = "", derived: str = "") -> SafeString:
+    """Draw a value or a table. With a question, it is a blank of the template."""
+    return rendering.place(context["drawing"], node, question, derived)
+
+
+@register.simple_tag(takes_context=True, name="draw")
+def draw_blocks(context: template.Context, *nodes: Node) -> SafeString:
+    """Draw blocks. A list of blocks is followed by the line that adds to it."""
+    blocks = []
+    for node in nodes:
+        blocks += [*node, node] if node.block.prompt else [node]
+    return SafeString("".join(rendering.render_block(context["sheet"], block) for block in blocks))
+
+
+@register.simple_tag(takes_context=True, name="add_line")
+def draw_add_line(context: template.Context, node: Node) -> SafeString:
+    return rendering.render_block(context["sheet"], node)
+
+
+@register.simple_tag(takes_context=True)
+def list_custom_fields(context: template.Context, items: Node) -> list[tuple[Definition, Node]]:
+    """Return the values with their definitions. A draft also has a blank for each field without a value."""
+    drawing = context["drawing"]
+    names = drawing.sheet.names
+    if any(row["name"].change for row in items):
+        # The block then lists them as a table, with their names marked.
+        return []
+    drawing.placed.add(items)
+    rows = list(items)
+    if drawing.sheet.is_draft and not drawing.form:
+        missing_slugs = sorted(names.custom_fields.keys() - {row.stored.name for row in rows})
+        for slug in missing_slugs:
+            rows.append(items.build_row(items.spec.inner.model_validate({"name": slug}), len(rows)))
+    fields = [(names.find_custom_field(row["value"]), row["value"]) for row in rows]
+    return sorted(fields, key=lambda field: field[0].name.casefold())
+
+
+@register.simple_tag(takes_context=True)
+def list_details(context: template.Context) -> list[Node]:
+    """Return the stated values that the layout hasn't placed so far."""
+    details: list[Node] = context["drawing"].list_unplaced()[0]
+    return details
+
+
+@register.simple_tag(takes_context=True, name="shown_by_place")
+def skip_value(context: template.Context, node: Node) -> str:
+    """Leave out a value that the position of its block shows."""
+    if not node.change:
+        context["drawing"].placed.add(node)
+    return ""
+
+
+@register.filter
+def sends_body(operation: Node) -> bool:
+    return operation.stored.method in METHODS_WITH_BODY
+
+
+@register.filter(name="common_value")
+def format_common_value(node: Node, sheet: Sheet) -> str:
+    """For a setting of one environment or operation, return the contract's own."""
+    steps = node.pattern.partition(".policy.")[2].partition(".*.")[2]
+    if "." not in steps or node.contract is None:
+        return ""
+    return wording.format_value(node.contract["policy"].find_nearest(steps), sheet.names)
+
+
+@register.simple_tag
+def list_base_urls(sheet: Sheet) -> list[tuple[str, Node]]:
+    urls = []
+    for contract in sheet.root["contracts"]:
+        urls += [(name_place(row, sheet), row["url"]) for row in contract["base_urls"] if row.stored.url]
+    return sorted(urls, key=lambda url: "prod" not in url[0].lower())[:MAX_LISTED_URLS]
+
+
+@register.filter(name="body")
+def get_body(node: Node) -> bodies.Body:
+    return bodies.get_body(node.stored)
+
+
+@register.filter
+def fits_schema(body: bodies.Body) -> bool:
+    comparison = bodies.validate_example(body)
+    return comparison is not None and comparison.fits
