@@ -1,0 +1,127 @@
+// The document for every reader: redraws it in place, unfolds items of long lists, and links to values.
+
+globalThis.documentPage = {
+  root: document.getElementById("document-page"),
+  unfolded: new Set(new URLSearchParams(location.search).getAll("show")),
+
+  get url() {
+    const url = new URL(this.root.dataset.url, location.href);
+    if (this.root.dataset.revision) url.searchParams.set("revision", this.root.dataset.revision);
+    for (const pointer of this.unfolded) url.searchParams.append("show", pointer);
+    return url;
+  },
+
+  // Only the last items stay unfolded, because an address has a limited length.
+  keepUnfolded(pointer) {
+    if (/(operations|frames|^events)\[/.test(pointer)) this.unfolded = new Set([...this.unfolded, pointer].slice(-20));
+  },
+
+  // Returns whether the page could be fetched.
+  async redraw() {
+    try {
+      const response = await fetch(this.url, { redirect: "manual", signal: AbortSignal.timeout(20000) });
+      return response.ok && this.apply(await response.text());
+    } catch {
+      return false;
+    }
+  },
+
+  apply(html) {
+    const fresh = new DOMParser().parseFromString(html, "text/html").getElementById(this.root.id);
+    if (!fresh) return false;
+    for (const block of this.root.querySelectorAll(".doc-block.is-open")) {
+      const freshBlock = fresh.querySelector(`#${CSS.escape(block.id)}`);
+      // Someone has moved this block. Its next save finds the new place.
+      if (freshBlock?.dataset.pointer !== block.dataset.pointer) return false;
+      freshBlock.replaceChildren();
+    }
+    this.holdStill(() => {
+      for (const closedForm of this.root.querySelectorAll(".block-form[inert]")) closedForm.remove();
+      this.morph(this.root, fresh, ".doc-block.is-open, .add-line .entry");
+    });
+    return true;
+  },
+
+  // Changes only what differs, so that the focus, the selection and open folds stay.
+  morph(element, fresh, untouched = "[data-stays]") {
+    Idiomorph.morph(element, fresh, {
+      callbacks: {
+        beforeNodeMorphed(node, freshNode) {
+          if (!(node instanceof Element) || node.id !== freshNode.id) return true;
+          if (node !== element && node.matches(".doc-block, .diagram") && node.isEqualNode(freshNode)) return false;
+          return !node.matches(`[data-stays], ${untouched}`);
+        },
+        beforeAttributeUpdated: (name, node) => !(name === "open" && node.matches("details")),
+      },
+    });
+    htmx.process(element);
+    document.dispatchEvent(new Event("document:drawn"));
+  },
+
+  // Keeps the element with the focus at its place in the window while things above it change their size.
+  holdStill(change) {
+    const anchor = document.activeElement;
+    const { top } = anchor.getBoundingClientRect();
+    change();
+    if (anchor.closest(".doc-block") && anchor.isConnected && top > 0 && top < innerHeight) this.moveTo(anchor, top);
+  },
+
+  moveTo(element, top) {
+    scrollBy({ top: element.getBoundingClientRect().top - top, behavior: "instant" });
+  },
+
+  async reveal(id) {
+    const target = document.getElementById(id);
+    const isFolded = target ? target.matches(".folded-line") : id.includes("[");
+    if (!isFolded) return;
+    this.keepUnfolded(target?.closest(".doc-block").dataset.pointer ?? decodeURIComponent(id));
+    await this.redraw();
+    const unfoldedTarget = document.getElementById(id);
+    if (!unfoldedTarget) return;
+    unfoldedTarget.tabIndex = -1;
+    unfoldedTarget.focus();
+  },
+};
+
+documentPage.reveal(location.hash.slice(1));
+addEventListener("hashchange", () => documentPage.reveal(location.hash.slice(1)));
+
+document.addEventListener("click", (event) => {
+  const line = event.target.closest("[data-unfolds]");
+  if (line) {
+    event.preventDefault();
+    documentPage.reveal(line.parentElement.id);
+  }
+  const fold = event.target.closest("[data-shows]");
+  if (fold) {
+    event.preventDefault();
+    documentPage.unfolded.add(fold.dataset.shows);
+    documentPage.redraw();
+  }
+  // After a click on a value, the address in the browser is the link to it.
+  const value = event.target.closest(".value");
+  if (value && !event.target.closest("a, summary")) history.replaceState(null, "", `#${value.id}`);
+});
+
+// A value under the pointer offers its link, and a comment.
+document.addEventListener("mouseover", ({ target }) => {
+  const value = target.closest(".value:not(.is-code)");
+  if (!value || value.querySelector(".value-link")) return;
+  document.querySelector(".value-link")?.remove();
+  const links = Object.assign(document.createElement("span"), { className: "value-link" });
+  const addLink = (ariaLabel) =>
+    links.appendChild(Object.assign(document.createElement("a"), { ariaLabel, href: `#${value.id}`, tabIndex: -1 }));
+  addLink("Link");
+  if (documentPage.root.dataset.commentUrl) addLink("Comment").dataset.commentsOn = decodeURIComponent(value.id);
+  value.append(links);
+});
+
+// Paper has no folds. Printing doesn't wait for a promise, so this request blocks.
+addEventListener("beforeprint", () => {
+  if (!document.querySelector(".folded-line")) return;
+  documentPage.unfolded.add("all");
+  const request = new XMLHttpRequest();
+  request.open("GET", documentPage.url, false);
+  request.send();
+  documentPage.apply(request.responseText);
+});
