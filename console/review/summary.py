@@ -1,0 +1,98 @@
+"""The document of a review, and what stands above it for one person."""
+
+from typing import Any
+
+from django.urls import reverse
+
+from console import discussion
+from console.document import change_list
+from console.document.assembling import draw_document
+from console.document.sheet import Sheet
+from console.document.version_sheet import DiscussedSheet
+from console.requests import PageRequest
+from console.review.earlier_rounds import EarlierRound
+from registry.access import scoping
+from registry.design.diff import Verdict
+from registry.design.record.findings import RelatedPlace, Severity
+from registry.models import Review, Version, Visit
+
+
+def build_context(
+    request: PageRequest,
+    review: Review,
+    rounds: list[Review],
+    earlier: EarlierRound | None,
+    verdict: Verdict,
+    visit: Visit | None,
+) -> dict[str, Any]:
+    """`rounds` are all of the integration, the newest first."""
+    base = review.revision.based_on
+    compared_round = earlier.review if earlier and earlier.is_compared else None
+    compared = compared_round or base
+    version = Version(review.version, review.revision, review)
+    sheet = DiscussedSheet(request, review.integration, version, compared.record if compared else None, verdict)
+    query = {"version": review.version, "round": str(review.round)}
+    round_url = reverse("review", args=[review.integration.slug], query=query)
+    sheet.own_url = f"{round_url}&since={compared_round.round if compared_round else 0}"
+    sheet.visit = visit
+    sheet.changed_at = review.submitted_at if compared_round else None
+    if review != rounds[0]:
+        sheet.may_comment = False
+    own_rounds = [other for other in rounds if other.revision_id == review.revision_id]
+    earlier_rounds = [other for other in own_rounds if other.round < review.round]
+    approval = next((other for other in rounds if base and other.revision_id == base.pk), None)
+    return {
+        **draw_document(sheet),
+        **_list_warnings(sheet, review, compared_round or approval),
+        "round_url": round_url,
+        "newer_round": own_rounds[0] if own_rounds[0] != review else None,
+        "returned_rounds": _list_returned_rounds(earlier_rounds, sheet.user.pk),
+        "unlisted_address_changes": _list_other_address_changes(sheet, review, own_rounds, compared_round),
+        "changed_sections": [node.spec for node in sheet.root if (node.change if compared else node.is_stated)],
+    }
+
+
+def _list_returned_rounds(earlier_rounds: list[Review], person_id: int) -> list[Review]:
+    """Return this person's last request for changes, and the last one of anybody."""
+    returned = [other for other in earlier_rounds if other.state == Review.State.CHANGES_REQUESTED]
+    own = [other for other in returned if other.ended_by_id == person_id]
+    return list(dict.fromkeys(own[:1] + returned[:1]))
+
+
+def _list_other_address_changes(
+    sheet: Sheet, review: Review, rounds: list[Review], compared_round: Review | None
+) -> list[tuple[str, change_list.ListedChange]]:
+    """Another address for calls stands on top, whichever two texts the link compares."""
+    base = review.revision.based_on
+    if rounds[0] != review:
+        label, other = f"In round {rounds[0].round}", Sheet(rounds[0].record, review.record)
+    elif base and compared_round:
+        label, other = f"Since {base.version}", Sheet(review.record, base.record)
+    elif len(rounds) > 1 and sheet.before is None:
+        label, other = "Since round 1", Sheet(review.record, rounds[-1].record)
+    else:
+        return []
+    listed = change_list.list_address_changes(sheet)
+    return [(label, change) for change in change_list.list_address_changes(other) if change not in listed]
+
+
+def _list_warnings(sheet: Sheet, review: Review, earlier_round: Review | None) -> dict[str, list[dict[str, Any]]]:
+    """A warning is known if the compared text had it with the same words and the same reason."""
+    known = set()
+    if earlier_round:
+        reasons = earlier_round.justifications
+        known = {(stored["key"], stored["message"], reasons.get(stored["key"])) for stored in earlier_round.findings}
+    groups: dict[str, list[dict[str, Any]]] = {"accepted_warnings": [], "known_warnings": []}
+    for stored in scoping.redact_stored(review.findings):
+        if stored["severity"] == Severity.HINT:
+            continue
+        justification = review.justifications.get(stored["key"])
+        warning = {
+            "place": discussion.name_subject(sheet, stored["path"]),
+            "message": stored["message"],
+            "justification": justification,
+            "others": [RelatedPlace(**other) for other in stored.get("others", [])],
+        }
+        is_known = (stored["key"], stored["message"], justification) in known
+        groups["known_warnings" if is_known else "accepted_warnings"].append(warning)
+    return groups
