@@ -1,30 +1,31 @@
-"""Comments on a revision: its threads as shown on the review page, and the form for new comments."""
+"""The comments on a version, in the document's words."""
 
-from collections import defaultdict
-from collections.abc import Container, Iterable, Sequence
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import Any
 
 from django.db.models import Prefetch
+from django.utils.html import escape
+from django.utils.safestring import SafeString
 
-from console import fields
+from console.document import marking
+from console.document.change_list import name_place
+from console.document.compared_nodes import ComparedNode
+from console.document.sheet import Sheet
+from console.document.wording import format_value
+from console.templatetags.editing import as_text
 from registry.access import permissions
-from registry.design.diff import Change
-from registry.design.record import SECTIONS, DesignRecord, documents, labels, pointers
+from registry.design.record import addresses, labels, pointers
+from registry.design.record.findings import InvalidRecord
 from registry.models import Comment, PendingComment, Person, Revision, Thread, Visit
-from registry.services.review import threads as services
 from registry.support.errors import DomainError
 
 MAX_THREADS = 200
-MAX_SUBJECTS = 300
 
 
 @dataclass(frozen=True, slots=True)
 class CommentDisplay:
-    """A comment, with its proposed value next to the current one."""
-
     comment: Comment
-    current_value: Any
+    suggestion: SafeString
     is_new: bool
 
 
@@ -35,14 +36,27 @@ class ThreadDisplay:
     thread: Thread
     label: str
     comments: tuple[CommentDisplay, ...]
+    is_own: bool
     may_resolve: bool
-    problem: str = ""
-    text: str = ""
+    has_changed: bool
+    """Whether the compared versions differ in what it is about."""
 
     @property
     def is_new(self) -> bool:
         """Whether the thread has comments since this user's last visit."""
         return any(comment.is_new for comment in self.comments)
+
+    @property
+    def outcome(self) -> str:
+        """What became of it."""
+        decisions = [display.comment.outcome for display in self.comments if display.comment.outcome]
+        if decisions:
+            return "Applied" if decisions[-1] == Comment.Outcome.TAKEN else "Declined"
+        if self.thread.is_resolved:
+            return "Resolved"
+        if self.has_changed:
+            return "Changed since"
+        return "No answer yet" if self.comments[-1].comment.by_id == self.thread.opened_by_id else "Answered"
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,64 +65,45 @@ class PendingDisplay:
 
     comment: PendingComment
     label: str
+    suggestion: SafeString
 
 
-Talk = TypeVar("Talk", ThreadDisplay, PendingDisplay)
-
-
-@dataclass(frozen=True, slots=True)
-class ThreadSubject:
-    """A possible subject of a thread: a section, or a field that changed."""
-
-    path: str
-    label: str
-
-
-def list_threads(
-    revision: Revision, record: DesignRecord, *, by: Person, since: Visit | None = None, only_open: bool = False
-) -> list[ThreadDisplay]:
+def list_threads(revision: Revision, sheet: Sheet, *, by: Person, since: Visit | None = None) -> list[ThreadDisplay]:
     """Return the threads of a revision, open ones first, then by age with the oldest first."""
     comments = Prefetch("comments", Comment.objects.select_related("by", "decided_by"))
     queryset = Thread.objects.filter(revision=revision).select_related("opened_by", "resolved_by")
-    if only_open:
-        queryset = queryset.filter(resolved_at=None)
-    threads = list(queryset.prefetch_related(comments).order_by("opened_at", "id")[:MAX_THREADS])
+    # PostgreSQL sorts missing times first in a descending order.
+    threads = list(queryset.prefetch_related(comments).order_by("-resolved_at", "opened_at", "id")[:MAX_THREADS])
     may_resolve_all = bool(threads) and _may_resolve_all(revision, by)
-    displays = [
-        ThreadDisplay(
-            thread,
-            format_path(thread.path),
-            tuple(
-                CommentDisplay(
-                    comment, _get_value(record, thread.path) if comment.proposes else None, _is_new(comment, by, since)
-                )
-                for comment in thread.comments.all()
-            ),
-            thread.opened_by_id == by.pk or may_resolve_all,
+    displays = []
+    for thread in threads:
+        comment_displays = tuple(
+            CommentDisplay(comment, _mark_suggestion(sheet, thread.path, comment), _is_new(comment, by, since))
+            for comment in thread.comments.all()
         )
-        for thread in threads
-    ]
-    return sorted(displays, key=lambda display: display.thread.is_resolved)
+        is_own = thread.opened_by_id == by.pk
+        is_older = sheet.changed_at is not None and thread.opened_at < sheet.changed_at
+        has_changed = is_older and bool(thread.path and sheet.root.find_nearest(thread.path).change)
+        label = name_subject(sheet, thread.path)
+        displays.append(ThreadDisplay(thread, label, comment_displays, is_own, is_own or may_resolve_all, has_changed))
+    return displays
 
 
-def list_pending(revision: Revision, *, by: Person) -> list[PendingDisplay]:
+def list_pending(revision: Revision, sheet: Sheet, *, by: Person) -> list[PendingDisplay]:
     """Return this user's unsent comments in order."""
-    pending = PendingComment.objects.filter(person=by, revision=revision)
-    return [PendingDisplay(comment, format_path(comment.path)) for comment in pending]
+    return [
+        PendingDisplay(comment, name_subject(sheet, comment.path), _mark_suggestion(sheet, comment.path, comment))
+        for comment in PendingComment.objects.filter(person=by, revision=revision)
+    ]
 
 
-def group_by_path(displays: Iterable[Talk], visible_paths: Container[str]) -> tuple[dict[str, list[Talk]], list[Talk]]:
-    """Return the comments for each of the places on the page, and the remaining comments."""
-    by_path: defaultdict[str, list[Talk]] = defaultdict(list)
-    rest: list[Talk] = []
-    for display in displays:
-        path = display.thread.path if isinstance(display, ThreadDisplay) else display.comment.path
-        (by_path[path] if path in visible_paths else rest).append(display)
-    return dict(by_path), rest
+def name_subject(sheet: Sheet, path: str) -> str:
+    node = sheet.root.find_nearest(path)
+    return name_place(node, sheet) if node.pointer == path else format_path(path)
 
 
 def format_path(path: str) -> str:
-    """Convert a pointer to a label: “Contracts › payments-api › Policy › Retry › Max retries”."""
+    """Name a place by the steps of its pointer, where the record isn't at hand or no longer has it."""
     if not path:
         return "The whole record"
     try:
@@ -118,32 +113,28 @@ def format_path(path: str) -> str:
     return " › ".join(step[1:-1] if step.startswith("[") else labels.format_field(step) for step in steps)
 
 
-def list_subjects(changes: Sequence[Change], extra_path: str) -> list[ThreadSubject]:
-    """Return the possible subjects of a new thread: the whole record, each section, and each changed field."""
-    paths: Iterable[str] = ["", *SECTIONS, *(change.path for change in changes[:MAX_SUBJECTS]), extra_path]
-    return [ThreadSubject(path, format_path(path)) for path in dict.fromkeys(paths)]
-
-
-def parse_proposal(record: DesignRecord, path: str, typed: str) -> Any:
-    """Convert a typed proposal to plain data, or return MISSING if the path does not take a single value."""
-    section = path.split(".")[0].split("[")[0]
-    if section not in SECTIONS:
-        return services.MISSING
-    control = fields.find_control(section, getattr(record, section), path)
-    return services.MISSING if control is None else fields.parse_control(control[0], typed)
-
-
-def describe_error(error: DomainError) -> str:
-    problems = getattr(error, "problems", ())
-    sentences = [f"The {problem.path or 'comment'} {problem.message}. {problem.fix}" for problem in problems]
-    return " ".join(sentences) or f"{error.message} {error.fix}"
-
-
-def _get_value(record: DesignRecord, path: str) -> Any:
+def _mark_suggestion(sheet: Sheet, path: str, comment: Comment | PendingComment) -> SafeString:
+    """Show a suggested value as the change that it would make."""
+    if not comment.proposes:
+        return SafeString()
+    node = sheet.root.find_nearest(path)
+    if node.pointer != path or not node.is_value:
+        return marking.mark_texts("", as_text(comment.proposal))
     try:
-        return documents.dump(pointers.resolve(record, path))
-    except (KeyError, ValueError):
-        return None
+        suggested: Any = addresses.parse_at(node.address, comment.proposal)
+    except InvalidRecord:
+        return marking.mark_texts("", as_text(comment.proposal))
+    if suggested == node.stored:
+        return escape(format_value(node, sheet.names) or "no value")
+    change = ComparedNode(node.spec, suggested, node.parent)
+    change.earlier = node.stored
+    return marking.mark_change(change, sheet)
+
+
+def describe_error(error: DomainError, subject: str = "comment") -> str:
+    problems = getattr(error, "problems", ())
+    sentences = [f"The {problem.path or subject} {problem.message}. {problem.fix}" for problem in problems]
+    return " ".join(sentences) or f"{error.message} {error.fix}"
 
 
 def _is_new(comment: Comment, by: Person, since: Visit | None) -> bool:

@@ -11,9 +11,9 @@ from django.utils import timezone
 from django.utils.safestring import mark_safe
 
 from console import history_charts, subject
-from console.authoring import document
-from console.authoring.document import load_names
 from console.current_user import get_user
+from console.document import page as document
+from console.document.pickers import load_names
 from console.monitoring import monitoring
 from console.requests import PageRequest
 from registry.delivery.overrides import narrow_to_environment

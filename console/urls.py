@@ -21,12 +21,9 @@ from console.accounts import (
 from console.audit import data_flows, export, log
 from console.authoring import (
     attachments,
-    autosave,
     corrections,
     descriptions,
     difference,
-    document,
-    editor,
     exports,
     followed_sources,
     history,
@@ -36,6 +33,7 @@ from console.authoring import (
     lists,
     new_integration,
     notes,
+    presence,
     rules,
     yaml_editor,
 )
@@ -55,6 +53,8 @@ from console.dead_letters import (
     retry_dialog,
     sources,
 )
+from console.document import block_views, commands, old_addresses
+from console.document import page as document
 from console.live import dialects, live, overrides, releases, rollouts
 from console.monitoring import synthetic_checks
 from console.notifications import delegations, notices, webhooks
@@ -167,17 +167,23 @@ urlpatterns = [
     protected_path("imports/<uuid:upload>/source/", imports.source, "import-source"),
     protected_path("integrations/<plain:slug>/", overview.overview, "integration"),
     protected_path("integrations/<plain:slug>/design/", document.document, "design"),
+    protected_path("integrations/<plain:slug>/design/open/", block_views.open_block, "design-open"),
+    protected_path("integrations/<plain:slug>/design/save/", block_views.save_block, "design-save"),
+    protected_path("integrations/<plain:slug>/design/add/", commands.add_item, "design-add"),
+    protected_path("integrations/<plain:slug>/design/keep/", commands.keep_defaults, "design-keep"),
+    protected_path("integrations/<plain:slug>/design/repair/", commands.repair, "design-repair"),
+    protected_path("integrations/<plain:slug>/design/undo/", commands.restore_item, "design-undo"),
     protected_path("integrations/<plain:slug>/monitoring/charts/", history_charts.chart_data, "chart-data"),
     protected_path("integrations/<plain:slug>/paper.css", document.print_styles, "paper"),
     protected_path("integrations/<plain:slug>/draft/", document.start_draft, "draft-new"),
-    protected_path("integrations/<plain:slug>/edit/", editor.edit_start, "edit-start"),
+    protected_path("integrations/<plain:slug>/edit/", old_addresses.redirect_to_document, "edit-start"),
     protected_path("integrations/<plain:slug>/edit/yaml/", yaml_editor.edit_yaml, "edit-yaml"),
-    protected_path("integrations/<plain:slug>/edit/rename/", editor.rename, "edit-rename"),
+    protected_path("integrations/<plain:slug>/edit/rename/", old_addresses.redirect_to_document, "edit-rename"),
     protected_path("integrations/<plain:slug>/edit/notes/preview/", notes.preview, "note-preview"),
     protected_path("integrations/<plain:slug>/edit/attachments/new/", attachments.attach, "attachment-new"),
-    protected_path("integrations/<plain:slug>/edit/<str:section>/", editor.edit, "edit"),
-    protected_path("integrations/<plain:slug>/edit/<str:section>/autosave/", autosave.autosave, "autosave"),
-    protected_path("integrations/<plain:slug>/edit/<str:section>/here/", autosave.heartbeat, "here"),
+    protected_path("integrations/<plain:slug>/edit/<str:section>/", old_addresses.redirect_to_document, "edit"),
+    protected_path("integrations/<plain:slug>/edit/<str:section>/autosave/", old_addresses.refuse_autosave, "autosave"),
+    protected_path("integrations/<plain:slug>/edit/<str:section>/here/", presence.heartbeat, "here"),
     protected_path("integrations/<plain:slug>/descriptions/", descriptions.redirect_to_list, "descriptions"),
     protected_path("integrations/<plain:slug>/descriptions/<plain:name>/", descriptions.reference, "description"),
     protected_path(
@@ -197,6 +203,7 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/review/carry/<str:role>/", signing.carry, "carry-over"),
     protected_path("integrations/<plain:slug>/review/viewed/", threads.mark_viewed, "review-viewed"),
     protected_path("integrations/<plain:slug>/comments/", threads.comments, "comments"),
+    protected_path("integrations/<plain:slug>/design/comment/", threads.ask, "comment-form"),
     protected_path("integrations/<plain:slug>/threads/", threads.begin, "thread-new"),
     protected_path("integrations/<plain:slug>/threads/<int:key>/", threads.thread, "thread"),
     protected_path("integrations/<plain:slug>/proposals/<int:key>/", threads.proposal, "proposal"),

@@ -1,17 +1,18 @@
 """Uploads and serves attachments."""
 
 from django.contrib import messages
+from django.db import transaction
 from django.http import Http404, HttpResponse
 from django.shortcuts import redirect
 from django.utils.http import content_disposition_header
 from django.views.decorators.http import require_POST, require_safe
 
-from console.authoring.editor import load_draft, render_no_draft
+from console.authoring.drafts import load_draft, render_no_draft
 from console.current_user import get_user
 from console.requests import PageRequest
 from console.uploads import read_files
 from registry.design.attached_files import SVG
-from registry.services.authoring import attachments, uploads
+from registry.services.authoring import attachments, revisions, uploads
 from registry.support.errors import Invalid
 
 INERT_POLICY = "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:"
@@ -26,13 +27,17 @@ def attach(request: PageRequest, slug: str) -> HttpResponse:
         contents = dict(read_files(request))
         if not contents:
             messages.error(request, "Choose a file first.")
-        for name, file in attachments.attach(draft, contents, by=get_user(request)):
+        with transaction.atomic():
+            if contents and draft.pk == integration.in_force_id:
+                draft = revisions.start_draft(integration, by=get_user(request))
+            attached_files = attachments.attach(draft, contents, by=get_user(request)) if contents else []
+        for name, file in attached_files:
             usage = f" A note shows it with ![]({name.replace(' ', '%20')})." if file.is_picture else ""
             messages.success(request, f"{name} is attached.{usage}")
     except Invalid as error:
         problem = error.problems[0]
         messages.error(request, f"Nothing was attached: {problem.path} {problem.message}. {problem.fix}")
-    return redirect("edit", slug, "attachments")
+    return redirect("design", slug)
 
 
 @require_safe

@@ -38,7 +38,7 @@ def exports(request: PageRequest, slug: str) -> HttpResponse:
     if not request.htmx:
         return redirect(reverse("design", args=[slug], query={"revision": revision.version, "export": 1}))
     context = {"integration": integration, "revision": revision, "export_groups": list_groups(revision)}
-    return render(request, "console/authoring/document/exports.html", context)
+    return render(request, "console/document/exports.html", context)
 
 
 def list_groups(revision: Revision) -> list[tuple[str, list[Row]]]:

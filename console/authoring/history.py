@@ -10,7 +10,7 @@ from django.views.decorators.http import require_http_methods
 
 from console import subject
 from console.authoring import timeline
-from console.authoring.editor import render_no_draft
+from console.authoring.drafts import render_no_draft
 from console.comparison import build_comparison
 from console.current_user import get_user
 from console.requests import PageRequest
@@ -91,7 +91,7 @@ def restore(request: PageRequest, slug: str) -> HttpResponse:
         status = 422 if isinstance(error, Invalid) else 409
         return _render_restore_page(request, subject.find(slug), version, notice, status=status)
     messages.success(request, f"Restored from {version}: {_format_sections(sections)}. This is draft {draft.version}.")
-    return redirect("submit", slug) if "then_submit" in request.POST else redirect("edit", slug, sections[0])
+    return redirect("submit", slug) if "then_submit" in request.POST else redirect("design", slug)
 
 
 def _render_restore_page(

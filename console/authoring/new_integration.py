@@ -7,6 +7,7 @@ from django import forms
 from django.contrib import messages
 from django.http import HttpResponse
 from django.shortcuts import redirect, render
+from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
 from console.authoring.importing import imports
@@ -30,7 +31,7 @@ MAX_TO_COPY = 200
 """The most integrations offered in a menu to copy from. If there are more, the name is typed."""
 MAX_SUGGESTIONS = 500
 """The most systems and teams that are suggested while typing. The others are found by their name too."""
-COMMON_KINDS = ("rest", "grpc", "events", "files")
+COMMON_KINDS = ("rest", "grpc", "events", "files", "complete")
 CRITICALITIES = [("", "Choose…"), *((name, name.capitalize()) for name in get_args(Criticality))]
 
 
@@ -86,12 +87,11 @@ def _create(request: PageRequest, answers: FormData) -> HttpResponse:
     create = _create_copy if answers["start"] == "copy" or answers["copy"] else _create_from_template
     overview = {name: answers[name] for name in ("purpose", "criticality", "project") if answers[name]}
     integration, additions = create(answers, overview, get_user(request))
-    messages.success(request, f"The draft of {integration.name} is open.")
     if additions:
         messages.info(request, f"Added to the catalog: {', '.join(additions)}.")
     if answers["address"] and answers["purpose"] and Organisation.load_review_mode() == ReviewMode.ALONE:
-        return redirect("submit", integration.slug)
-    return redirect("edit", integration.slug, "overview")
+        return redirect(reverse("design", args=[integration.slug], query={"submit": "1"}))
+    return redirect("design", integration.slug)
 
 
 def _create_from_template(answers: FormData, overview: dict[str, str], by: Person) -> tuple[Integration, list[str]]:

@@ -8,14 +8,24 @@ from dataclasses import dataclass
 
 import redis
 from django.conf import settings
+from django.http import Http404, JsonResponse
+from django.middleware.csrf import get_token
+from django.template.loader import render_to_string
+from django.views.decorators.cache import never_cache
+from django.views.decorators.http import require_GET
 from redis.backoff import NoBackoff
 from redis.retry import Retry
 
-from console import fields
-from registry.models import Person, Revision
+from console.authoring.drafts import load_draft
+from console.current_user import get_user
+from console.document.chapters import CHAPTER_OF_SECTION
+from console.requests import PageRequest
+from registry.design.record import SECTIONS
+from registry.models import Integration, Person, Revision
 
 log = logging.getLogger("console.presence")
 
+YAML = "yaml"
 EXPIRY_SECONDS = 30
 MAX_VISITORS = 8
 _TIMEOUT_SECONDS = 0.3
@@ -31,8 +41,34 @@ class Visitor:
     @property
     def place(self) -> str:
         """The title of the chapter."""
-        chapter = fields.CHAPTER_OF_SECTION.get(self.section)
+        chapter = CHAPTER_OF_SECTION.get(self.section)
         return chapter.title if chapter else "YAML"
+
+
+@never_cache
+@require_GET
+def heartbeat(request: PageRequest, slug: str, section: str) -> JsonResponse:
+    """Record that this user is still in this chapter, and return the other users in the draft and its ETag."""
+    if section not in (*SECTIONS, YAML):
+        raise Http404(section)
+    integration, draft = load_draft(request, slug)
+    place = YAML if section == YAML else CHAPTER_OF_SECTION[section].name
+    others = arrive(draft, place, get_user(request)) if draft else []
+    return JsonResponse(
+        {
+            "person": get_user(request).username,
+            "token": get_token(request),
+            "etag": draft.etag if draft else "",
+            "version": describe_state(integration),
+            "others": render_to_string("console/authoring/presence.html", {"others": others, "section_name": place}),
+        }
+    )
+
+
+def describe_state(integration: Integration) -> str:
+    """Return a text that changes whenever the newest version does."""
+    assert integration.current is not None
+    return f"{integration.current.state} {integration.current.etag}"
 
 
 def arrive(draft: Revision, section: str, person: Person) -> list[Visitor]:

@@ -1,4 +1,4 @@
-"""Saves typed changes to a draft, and merges them with changes that others saved since the form was opened."""
+"""Saves a whole record to a draft, and merges it with changes that others saved since the form was opened."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
@@ -32,7 +32,7 @@ def unseal(text: str) -> Any:
 
 @dataclass(frozen=True, slots=True)
 class Base:
-    """The document, or the sections of it, that a form was opened with."""
+    """The document that a form was opened with."""
 
     etag: str
     document: dict[str, Any]
@@ -43,9 +43,8 @@ class Base:
         return seal([self.etag, self.document])
 
     @classmethod
-    def from_draft(cls, draft: Revision, sections: Sequence[str] = ()) -> "Base":
-        """Return a draft as saved, or only some sections of it."""
-        return cls(draft.etag, _extract_sections(documents.dump(draft.record), sections))
+    def from_draft(cls, draft: Revision) -> "Base":
+        return cls(draft.etag, documents.dump(draft.record))
 
     @classmethod
     def from_form_value(cls, text: str) -> "Base | None":
@@ -58,13 +57,15 @@ class Base:
 
 @dataclass(frozen=True, slots=True)
 class SaveRequest:
-    """A requested change to a draft: the new content of some sections, or of the whole document if none is named."""
+    """A requested change to a draft."""
 
     draft: Revision
-    sections: tuple[str, ...]
     base: Base
     document: dict[str, Any]
     by: Person
+
+    def name_other_writers(self) -> str:
+        return name_other_writers(self.draft, self.base.etag, by=self.by)
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,7 +94,7 @@ class EditConflict(Exception):
         """The conflict as a value for a form field, kept while the user chooses."""
         base = self.work.base
         theirs = self.theirs
-        return seal([base.etag, theirs.etag, base.document, self.work.document, theirs.document, *self.work.sections])
+        return seal([base.etag, theirs.etag, base.document, self.work.document, theirs.document])
 
 
 def save(work: SaveRequest) -> SaveResult:
@@ -101,9 +102,9 @@ def save(work: SaveRequest) -> SaveResult:
     etag, document, was_merged = work.base.etag, work.document, False
     for _ in range(MAX_MERGES):
         try:
-            return SaveResult(_write(work, document, etag), was_merged)
+            return SaveResult(revisions.save(work.draft, document, by=work.by, if_match=etag), was_merged)
         except Stale as error:
-            theirs = Base(error.current_etag, _extract_sections(error.current_document, work.sections))
+            theirs = Base(error.current_etag, error.current_document)
             merged = _merge(work.base.document, work.document, theirs.document)
             if merged.conflicts:
                 raise EditConflict(work, theirs, merged) from None
@@ -111,11 +112,11 @@ def save(work: SaveRequest) -> SaveResult:
     raise DraftBusy("Others are saving this record right now.", "Save again in a moment.")
 
 
-def unseal_conflict(draft: Revision, sections: tuple[str, ...], sealed: str, *, by: Person) -> EditConflict | None:
+def unseal_conflict(draft: Revision, sealed: str, *, by: Person) -> EditConflict | None:
     """Return the conflict from the form field in which it was kept while the user chose."""
     match unseal(sealed):
-        case [str(base_etag), str(etag), dict(base), dict(mine), dict(theirs), *sealed_sections]:
-            work = SaveRequest(draft, tuple(sealed_sections) or sections, Base(base_etag, base), mine, by)
+        case [str(base_etag), str(etag), dict(base), dict(mine), dict(theirs)]:
+            work = SaveRequest(draft, Base(base_etag, base), mine, by)
             return EditConflict(work, Base(etag, theirs), _merge(base, mine, theirs))
     return None
 
@@ -124,7 +125,7 @@ def resolve_conflict(conflict: EditConflict, take: Mapping[str, Side]) -> SaveRe
     """Return what to save after the user has chosen a side for every field."""
     work = conflict.work
     record = _merge(work.base.document, work.document, conflict.theirs.document, take).record
-    return SaveRequest(work.draft, work.sections, conflict.theirs, documents.dump(record), work.by)
+    return SaveRequest(work.draft, conflict.theirs, documents.dump(record), work.by)
 
 
 def _merge(
@@ -133,14 +134,7 @@ def _merge(
     return merge(documents.parse(base), documents.parse(mine), documents.parse(theirs), take=take)
 
 
-def _extract_sections(document: dict[str, Any], sections: Sequence[str]) -> dict[str, Any]:
-    if not sections:
-        return document
-    return {section: document[section] for section in sections if section in document}
-
-
-def _write(work: SaveRequest, document: dict[str, Any], etag: str) -> Revision:
-    if not work.sections:
-        return revisions.save(work.draft, document, by=work.by, if_match=etag)
-    values = {section: document.get(section) for section in work.sections}
-    return revisions.save_sections(work.draft, values, by=work.by, if_match=etag)
+def name_other_writers(draft: Revision, etag: str, sections: Sequence[str] = (), *, by: Person) -> str:
+    """Name the users who saved since this ETag, as the subject of a sentence."""
+    names = revisions.list_other_editors(draft, etag, exclude=by, sections=sections)
+    return " and ".join(filter(None, [", ".join(names[:-1]), *names[-1:]])) or "You, in another place,"

@@ -9,16 +9,10 @@ from django.shortcuts import redirect, render
 from django.template.loader import render_to_string
 from django.views.decorators.http import require_http_methods
 
-from console.authoring import presence, progress, saving, yaml_marks
-from console.authoring.autosave import YAML
-from console.authoring.editor import (
-    INCOMPLETE,
-    SETTLED,
-    load_draft,
-    parse_chosen_sides,
-    render_conflict_page,
-    render_no_draft,
-)
+from console.authoring import presence, saving, yaml_marks
+from console.authoring.drafts import INCOMPLETE, load_draft, render_no_draft
+from console.authoring.presence import YAML
+from console.authoring.yaml_clashes import parse_chosen_sides, render_conflict_page
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry.design.quantities.plurals import format_count
@@ -28,6 +22,8 @@ from registry.models import Integration, Revision
 from registry.services.authoring import revisions
 from registry.support.errors import Conflict, DomainError
 
+SETTLED = "settled"
+"""Marks the message after which the browser may discard its copy of what the user typed."""
 MAX_NUMBERED_LINES = 5_000
 """The most lines that are shown with line numbers. The longest real record seen has 1,500."""
 
@@ -78,12 +74,12 @@ def _save(source: YamlState) -> HttpResponse:
     parsed = yaml_marks.parse(source.text)
     if parsed.record is None:
         return _refuse(source, "problems", f"{format_count(parsed.problems, 'problem')} to fix first.", 422)
-    work = saving.SaveRequest(source.draft, (), source.base, documents.dump(parsed.record), get_user(source.request))
+    work = saving.SaveRequest(source.draft, source.base, documents.dump(parsed.record), get_user(source.request))
     try:
         saved = saving.save(work)
     except saving.EditConflict as conflict:
         if source.is_for_script:
-            return _respond(source, "clash", f"{progress.name_other_writers(work)} changed the same fields.")
+            return _respond(source, "clash", f"{work.name_other_writers()} changed the same fields.")
         return render_conflict_page(source.request, source.integration, conflict)
     except saving.DraftBusy as busy:
         return _refuse(source, "busy", f"{busy.message} {busy.fix}", 409)
@@ -105,11 +101,7 @@ def _respond_saved(source: YamlState, work: saving.SaveRequest, saved: saving.Sa
         messages.success(source.request, f"Saved{suffix}.", extra_tags=SETTLED)
         return redirect("edit-yaml", source.integration.slug)
     new_base = saving.Base.from_draft(saved.revision)
-    message = (
-        f"{progress.name_other_writers(work)} also changed the draft. All changes are merged."
-        if saved.was_merged
-        else ""
-    )
+    message = f"{work.name_other_writers()} also changed the draft. All changes are merged." if saved.was_merged else ""
     # The typed text is kept, including its comments, unless changes by others were merged into it.
     text = yaml_marks.dump(new_base.document) if saved.was_merged else source.text
     source = replace(source, draft=saved.revision, base=new_base, text=text)
@@ -126,7 +118,7 @@ def _respond(source: YamlState, state: str, message: str = "", **extra: Any) -> 
             "etag": source.draft.etag,
             "seconds_ago": source.draft.seconds_since_save,
             "lines": context["read"].lines,
-            "parts": render_to_string("console/authoring/edit/yaml_checked.html", context),
+            "parts": render_to_string("console/authoring/yaml/marks.html", context | {"oob": True}),
             **extra,
         }
     )
@@ -135,7 +127,7 @@ def _respond(source: YamlState, state: str, message: str = "", **extra: Any) -> 
 def _resolve_conflict(source: YamlState) -> HttpResponse:
     request = source.request
     integration = source.integration
-    conflict = saving.unseal_conflict(source.draft, (), request.POST["clash"], by=get_user(request))
+    conflict = saving.unseal_conflict(source.draft, request.POST["clash"], by=get_user(request))
     if conflict is None:
         return _render_page(replace(source, notice=INCOMPLETE), status=400)
     sides = parse_chosen_sides(request, conflict)
@@ -155,10 +147,6 @@ def _render_page(source: YamlState, *, status: int = 200) -> HttpResponse:
 
 def _build_context(source: YamlState) -> dict[str, Any]:
     parsed = yaml_marks.parse(source.text, source.list_findings)
-    # While the text is invalid, the navigation shows the state of the saved record.
-    record = source.draft.record if parsed.record is None else parsed.record
-    findings = source.list_findings(record) if parsed.record is None else parsed.findings
-    commented_paths = list(source.draft.threads.filter(resolved_at=None).values_list("path", flat=True))
     count = min(source.text.count("\n") + 1, MAX_NUMBERED_LINES)
     return {
         "integration": source.integration,
@@ -166,7 +154,6 @@ def _build_context(source: YamlState) -> dict[str, Any]:
         "source": source,
         "read": parsed,
         "lines": [(line, parsed.lines.get(line, "")) for line in range(1, count + 1)],
-        "rail": progress.build_navigation(source.integration, record, findings, findings, commented_paths),
         "is_unsaved": parsed.record is None or documents.dump(parsed.record) != source.base.document,
         "saved_seconds_ago": source.draft.seconds_since_save,
     }

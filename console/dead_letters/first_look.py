@@ -141,7 +141,7 @@ def start_design(request: PageRequest, source: int) -> HttpResponse:
         f"The draft has the topics and events seen in {letter_source.place}. Once it is approved, add the source under"
         " Dead letters: it keeps its messages.",
     )
-    return redirect("edit-start", integration.slug)
+    return redirect("design", integration.slug)
 
 
 def _list_queues(broker: Broker, text: str) -> dict[str, Any]:

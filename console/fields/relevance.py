@@ -1,23 +1,12 @@
-"""Which fields the editor asks for: those that apply to a contract, and the essential ones first.
-
-The browser hides what doesn't apply (static/css/editor.css), so that it follows a choice at once. A field with a value
-or a finding is never hidden.
-"""
+"""Which fields apply to a contract, and what their help has to say."""
 
 import re
-from typing import get_args
 
 from registry.design.record.base import Part
-from registry.design.record.contracts import Authentication, AuthenticationType, Contract, Protocol
-from registry.design.record.events import Event
-from registry.design.record.policy import CircuitBreaker, RateLimit, Retry
+from registry.design.record.contracts import Contract
+from registry.design.record.policy import Retry
 
-PROTOCOLS = get_args(Protocol)
-AUTHENTICATION_TYPES = get_args(AuthenticationType)
 CALLS = ("rest", "grpc", "graphql", "websocket", "soap")
-TOKENS = ("bearer_jwt", "oauth2_client_credentials", "openid_connect", "managed_identity")
-SECRETS = tuple(name for name in AUTHENTICATION_TYPES if name not in ("none", "managed_identity"))
-
 APPLIES_TO: dict[tuple[type[Part], str], tuple[str, ...]] = {
     (Contract, "idempotency_header"): (*CALLS, "amqp", "other"),
     (Contract, "expected_requests_per_minute"): (*CALLS, "amqp", "database", "other"),
@@ -25,47 +14,10 @@ APPLIES_TO: dict[tuple[type[Part], str], tuple[str, ...]] = {
     (Contract, "operations"): ("rest",),
     (Contract, "errors"): CALLS,
     (Retry, "retry_on_statuses"): CALLS,
-    (Authentication, "header"): (*TOKENS, "api_key", "basic", "hmac_signature", "other"),
-    (Authentication, "scopes"): (*TOKENS, "api_key"),
-    (Authentication, "token_endpoint"): TOKENS,
-    (Authentication, "token_lifetime"): TOKENS,
-    (Authentication, "rotation_period"): SECRETS,
-    (Authentication, "rotation_process"): SECRETS,
 }
-"""The protocols or types of authentication to which a field applies. Those of `Definition` name their own protocol."""
-SECONDARY: dict[type[Part], tuple[str, ...]] = {
-    Contract: ("fallback", "criticality", "rto", "rpo"),
-    Authentication: ("second_type", "details", "token_lifetime", "rotation_period", "rotation_process"),
-    Retry: ("max_delay_ms", "delays_ms", "jitter"),
-    CircuitBreaker: ("slow_call_threshold_ms", "slow_calls_percent", "half_open_calls", "alert_after_seconds"),
-    RateLimit: (
-        "daily_quota",
-        "daily_action",
-        "quota_time_zone",
-        "max_concurrent_calls",
-        "provider_requests_per_minute",
-        "provider_limit_is_shared",
-    ),
-    Event: ("subject", "avro_schema", "proto_schema", "proto_message"),
-}
-"""The fields behind *More*."""
-CONTRACT_IDENTITY = ("name", "protocol", "consumer", "provider")
+"""The protocols for which a field is offered. Those of `Definition` name their own. A stated value is always shown."""
 _PROTOCOL_PREFIX = re.compile(r"(?:gRPC|GraphQL|WebSocket|AMQP|Files): ")
 _FILLER_WORDS = frozenset({"the", "s", "a", "of", "its"})
-
-
-def list_hiding_classes(part: type[Part], name: str, protocol: str) -> str:
-    """Return a CSS class for each choice to which the field doesn't apply."""
-    choices = (protocol,) if protocol else APPLIES_TO.get((part, name))
-    if choices is None:
-        return ""
-    prefix, all_choices = ("not-with", AUTHENTICATION_TYPES) if part is Authentication else ("not-for", PROTOCOLS)
-    return " ".join(f"{prefix}-{choice}" for choice in all_choices if choice not in choices)
-
-
-def list_leading_parts(protocol: str) -> tuple[str, ...]:
-    """Return the parts of a contract with its address and its policy. A file's address is in its definition."""
-    return ("base_urls", "definition", "policy") if protocol in ("file", "database") else ("base_urls", "policy")
 
 
 def write_help(part: type[Part], label: str, description: str) -> str:

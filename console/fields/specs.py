@@ -35,12 +35,10 @@ class Spec:
     longest: int | None = None
     language: str = ""
     part: type[Part] | None = None
-    items_kind: Kind = "line"
     example_of: str = ""
     """For an example, the field that contains its schema."""
-    hiding_classes: str = ""
-    """A CSS class for each protocol or type of authentication to which the field doesn't apply."""
-    is_secondary: bool = False
+    protocols: tuple[str, ...] = ()
+    """The protocols to which the field applies, unless it applies to all."""
     quantity: Quantity | None = None
     """The quantity that the field measures."""
     suggestions: str = ""
@@ -66,15 +64,9 @@ class Spec:
         return self.quantity is not None and self.quantity.measure == "duration"
 
     @property
-    def size(self) -> str:
-        """The width of the control, based on its choices, its limit and its example."""
-        if self.kind == "choice":
-            return "is-long" if max(len(label) for _, label in self.choices) > 16 else ""
-        if self.kind != "line":
-            return ""
-        if self.longest and self.longest <= 20:
-            return "is-narrow"
-        return "is-long" if len(self.example) > 26 else ""
+    def is_list(self) -> bool:
+        """Whether its one control takes several values."""
+        return self.kind in ("words", "lines")
 
     @property
     def is_short(self) -> bool:
@@ -95,16 +87,8 @@ def _build_field_spec(part: type[Part], name: str, info: FieldInfo) -> Spec:
         spec,
         help=relevance.write_help(part, spec.label, spec.help),
         suggestions=CHOICES.get((part, name), ""),
-        hiding_classes=relevance.list_hiding_classes(part, name, str(extra.get("protocol", ""))),
-        is_secondary=name in relevance.SECONDARY.get(part, ()),
+        protocols=(str(extra["protocol"]),) if "protocol" in extra else relevance.APPLIES_TO.get((part, name), ()),
     )
-
-
-@functools.cache
-def list_suggestion_kinds(part: type[Part]) -> frozenset[str]:
-    """Return the kinds of names that are suggested anywhere in a part."""
-    nested = (list_suggestion_kinds(spec.part) for spec in get_specs(part) if spec.part)
-    return frozenset({spec.suggestions for spec in get_specs(part) if spec.suggestions}).union(*nested)
 
 
 @functools.cache
@@ -124,7 +108,7 @@ def _build_spec(name: str, info: FieldInfo) -> Spec:
     scalar = get_scalar_type(info.annotation)
     kind = _get_kind(scalar)
     is_list = _is_list(info.annotation)
-    spec = Spec(name, label, help_, kind, unit=get_unit(name, info), choices=_list_choices(scalar), items_kind=kind)
+    spec = Spec(name, label, help_, kind, unit=get_unit(name, info), choices=_list_choices(scalar))
     if is_list:
         spec = replace(spec, kind="lines" if scalar == Line else "words")
     limits = [*_list_limits(scalar), *([] if is_list else info.metadata)]
@@ -175,7 +159,7 @@ def format_for_control(spec: Spec, value: Any) -> str:
     if value is None:
         return ""
     if isinstance(value, tuple | list):
-        return "\n".join(map(lists.escape_value, value)) if spec.kind == "lines" else ", ".join(map(str, value))
+        return ", ".join(map(lists.escape_value, value)) if spec.kind == "lines" else ", ".join(map(str, value))
     if isinstance(value, bool):
         return "yes" if value else "no"
     return _format_duration_in_words(spec.quantity, str(value)) if spec.quantity and spec.is_duration else str(value)

@@ -10,6 +10,7 @@ from django.urls import reverse
 from django.views.decorators.http import require_POST
 
 from console.current_user import get_user
+from console.document.links import build_field_url
 from console.error_pages import describe_error
 from console.forms import SlugChoiceField
 from console.numbers import parse_number
@@ -89,7 +90,7 @@ def _start_designs(request: PageRequest, entries: list[Observation], *, total: i
         messages.info(request, f"Added to the catalog: {', '.join(all_additions)}.")
     if len(drafted) == total == 1 and "submit" not in posted:
         messages.success(request, "The draft has what was observed. Add what else you know.")
-        return redirect("edit", drafted[0].slug, "overview")
+        return redirect("design", drafted[0].slug)
     if "submit" in posted and (submitted_count := len(entries) - len(errors)):
         messages.success(request, f"{submitted_count} of {total} in review. Sign them from your inbox.")
     elif drafted:
@@ -127,8 +128,7 @@ def propose_fix(request: PageRequest, key: int) -> HttpResponse:
         request, "The draft has the proposed value, and the evidence in its change note. Submit it to have it signed."
     )
     pointer = next(iter(entry.fix))
-    section = pointer.partition(".")[0].partition("[")[0]
-    return redirect(reverse("edit", args=[draft.integration.slug, section], query={"at": pointer}))
+    return redirect(build_field_url(draft.integration, pointer))
 
 
 def match_name(request: PageRequest, key: int, side: str) -> HttpResponse:

@@ -26,7 +26,10 @@ class EarlierRound:
 def choose_earlier_round(
     review: Review, rounds: list[Review], since: str, visit: Visit | None, *, by: Person
 ) -> EarlierRound | None:
-    """Return the round with the number `since`, or else the last that the user answered, or else opened."""
+    """Return the round with the number `since`, or else the last that the user answered, or else opened.
+
+    Without `since`, the page compares with a round that the user answered. With 0, it compares with no round.
+    """
     earlier_rounds = {
         str(other.round): other
         for other in rounds
@@ -36,13 +39,14 @@ def choose_earlier_round(
     earlier = earlier_rounds.get(since) or next(iter(own_actions), None)
     if earlier is None:
         return None
+    has_decided = own_actions.get(earlier) in ("signed", "returned")
     descriptions = Description.objects.filter(
         revision=review.revision_id, saved_at__gt=earlier.submitted_at, saved_at__lte=review.submitted_at
     )
     return EarlierRound(
         earlier,
         own_actions.get(earlier, ""),
-        is_requested=since == OWN_ROUND or since in earlier_rounds,
+        is_requested=since == OWN_ROUND or since in earlier_rounds or (has_decided and not since),
         has_other_text=earlier.document != review.document,
         changed_descriptions=sorted(descriptions.values_list("name", flat=True)),
     )

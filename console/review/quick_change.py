@@ -76,7 +76,7 @@ def _send(request: PageRequest, integration: Integration, form: PolicyForm, iden
     if "add" in posted:
         revisions.save(current, documents.dump(record), by=by, if_match=posted["etag"])
         messages.success(request, f"Added to draft {current.version}. It goes live when the draft is approved.")
-        return redirect("edit", integration.slug, "contracts")
+        return redirect("design", integration.slug)
     if identity is None and single_sign_on.is_needed_to_sign(by):
         return single_sign_on.confirm(request, posted)
     seen = quick_changes.Seen(

@@ -8,21 +8,19 @@ from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
 
-from console import discussion, subject
-from console.comparison import Comparison
+from console import subject
 from console.current_user import get_user
 from console.requests import PageRequest
+from console.review import summary
 from console.review.earlier_rounds import choose_earlier_round
-from console.review.submit import build_diff_context
-from registry.access import permissions, scoping
+from registry.access import permissions
 from registry.access.permissions import RoleOffer
-from registry.design.record import DesignRecord, labels
-from registry.design.record.findings import Problem, RelatedPlace, Severity
+from registry.design.record import labels
+from registry.design.record.findings import Problem
 from registry.models import (
     Integration,
     Person,
     Review,
-    Revision,
     Role,
     SignOff,
     Version,
@@ -142,8 +140,6 @@ def _render_review_page(
     *,
     notice: str = "",
     problem: Problem | None = None,
-    thread: int = 0,
-    comment_problem: str = "",
     status: int = 200,
 ) -> HttpResponse:
     by = get_user(request)
@@ -154,24 +150,16 @@ def _render_review_page(
     visit = Visit.objects.filter(person=by, revision=selected_round.revision_id).select_related("review").first()
     earlier = choose_earlier_round(selected_round, rounds, request.GET.get("since", ""), visit, by=by)
     verdict = judge_review(selected_round)
-    if earlier and earlier.is_compared:
-        difference = build_diff_context(integration, earlier.review, selected_round.version, record, None)
-    else:
-        difference = build_diff_context(integration, base, selected_round.version, record, verdict)
-    discussion_context = _build_discussion_context(
-        request, selected_round, record, difference["comparison"], visit, thread=thread, comment_problem=comment_problem
-    )
+    document_context = summary.build_context(request, selected_round, rounds, earlier, verdict, visit)
     if request.method == "GET" and is_newest:
         reviews.note_visit(selected_round, by=by)
     context = subject.build_head_context(integration, by=by, tab="changes") | {
         "review": selected_round,
         "rounds": rounds,
-        "is_review_page": True,
         "measured_contracts": load_estimates(record) if selected_round.is_open else [],
         "may_mark": selected_round.is_open and is_newest,
-        "may_comment": is_newest and selected_round.revision.state in _OPEN_STATES and permissions.may_comment(by),
         "viewed": viewed.get_sections(selected_round, by=by),
-        "seen": visit,
+        "base": base,
         "earlier": earlier,
         "act": request.POST.get("act", ""),
         "words": request.POST.get("words", ""),
@@ -181,10 +169,10 @@ def _render_review_page(
         if selected_round.is_open
         else None,
         **_build_signing_context(request, selected_round, rounds, verdict),
-        **_build_findings_context(selected_round, record),
-        **discussion_context,
-        **difference,
+        **document_context,
     }
+    if selected_round.is_open:
+        context["impact"] = across.compute_impact(selected_round.revision, base.record if base else None, record)
     return render(request, "console/review/review.html", context, status=status)
 
 
@@ -222,73 +210,6 @@ def _build_signing_context(
     }
 
 
-def _build_discussion_context(
-    request: PageRequest,
-    selected_round: Review,
-    record: DesignRecord,
-    comparison: Comparison,
-    visit: Visit | None,
-    *,
-    thread: int,
-    comment_problem: str,
-) -> dict[str, Any]:
-    """Return the threads and unsent comments by their place on the page, and the state of the comment form."""
-    by = get_user(request)
-    threads = discussion.list_threads(selected_round.revision, record, by=by, since=visit)
-    unsent = discussion.list_pending(selected_round.revision, by=by)
-    comment_path = request.POST.get("path", request.GET.get("on", ""))
-    visible_paths = _list_visible_paths(comparison)
-    threads_at, elsewhere = discussion.group_by_path(threads, visible_paths)
-    pending_at, pending_elsewhere = discussion.group_by_path(unsent, visible_paths)
-    is_commenting = not thread and bool(comment_path or comment_problem)
-    return {
-        "threads": threads,
-        "threads_at": threads_at,
-        "elsewhere": elsewhere,
-        "pending": unsent,
-        "pending_at": pending_at,
-        "discussed_paths": {*threads_at, *pending_at, comment_path},
-        "pending_elsewhere": pending_elsewhere,
-        "say_at": comment_path if is_commenting and comment_path in visible_paths else None,
-        "say_elsewhere": is_commenting and comment_path not in visible_paths,
-        "open_threads": sum(not display.thread.is_resolved for display in threads),
-        "new_comments": sum(comment.is_new for display in threads for comment in display.comments),
-        "refused_thread": thread,
-        "comment_problem": comment_problem,
-        "may_take": permissions.may_edit(by, selected_round.integration),
-        "places": discussion.list_subjects(comparison.changes, comment_path),
-        "on": comment_path,
-        "typed": {name: request.POST.get(name, "") for name in ("text", "value", "propose")},
-    }
-
-
-def _build_findings_context(selected_round: Review, record: DesignRecord) -> dict[str, Any]:
-    """Return the findings that were stored with a round, and the impact of an open one on other integrations."""
-    findings = [_build_finding(selected_round, stored) for stored in scoping.redact_stored(selected_round.findings)]
-    checklist = [finding for finding in findings if finding.get("is_checklist")]
-    findings = [finding for finding in findings if not finding.get("is_checklist")]
-    impact = None
-    if selected_round.is_open:
-        base = selected_round.revision.based_on
-        impact = across.compute_impact(selected_round.revision, base.record if base else None, record)
-    return {
-        "impact": impact,
-        "findings": findings,
-        "serious": [finding for finding in findings if finding["severity"] != Severity.HINT],
-        "hints": [finding for finding in findings if finding["severity"] == Severity.HINT],
-        "checklist": checklist,
-    }
-
-
-_OPEN_STATES = (Revision.State.DRAFT, Revision.State.IN_REVIEW)
-
-
-def _list_visible_paths(comparison: Comparison) -> frozenset[str]:
-    """Return the sections and fields whose comments are shown next to their changes."""
-    fields = (row.change.path for section in comparison.sections for group in section.groups for row in group.rows)
-    return frozenset([*(section.name for section in comparison.sections), *fields])
-
-
 @dataclass(frozen=True, slots=True)
 class LastSignature:
     """The effect of the last missing signature of a review."""
@@ -310,27 +231,6 @@ def describe_last_signature(open_review: Review, verdict: verdicts.Verdict, fore
     major, minor = reviews.compute_approved_version(open_review.revision.based_on, open_review.revision, verdict)
     names = tuple(environment.name for environment in forecast.released)
     return LastSignature(f"{major}.{minor}", names, reviews.count_blocking_threads(open_review))
-
-
-def render_with_error(request: PageRequest, slug: str, notice: str, *, thread: int = 0) -> HttpResponse:
-    """Show the review page with an error message, keeping what the user typed."""
-    integration = subject.find(slug)
-    rounds = list(select_rounds(integration))
-    if not rounds:
-        raise Http404("nothing was reviewed")
-    return _render_review_page(
-        request, integration, rounds, rounds[0], comment_problem=notice, thread=thread, status=422
-    )
-
-
-def _build_finding(selected_round: Review, stored: dict[str, Any]) -> dict[str, Any]:
-    return {
-        **stored,
-        "fix": stored["mend"],
-        "justification": selected_round.justifications.get(stored["key"], ""),
-        "url": "#" + stored["path"].split(".")[0].split("[")[0],
-        "others": [RelatedPlace(**other) for other in stored.get("others", [])],
-    }
 
 
 def _build_seats(

@@ -1,29 +1,26 @@
-"""The page that submits a draft for review."""
+"""Submits a draft for review: a dialog over the document, or a page of its own."""
 
-from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from django.contrib import messages
-from django.http import HttpResponse
+from django.http import HttpResponse, JsonResponse
 from django.shortcuts import redirect, render
+from django.template.loader import render_to_string
 from django.urls import reverse
 from django.utils.http import urlencode
-from django.utils.safestring import mark_safe
 from django.views.decorators.http import require_http_methods
 
-from console import policy_picture
 from console.accounts import single_sign_on
-from console.authoring import progress
-from console.authoring.document import load_names
-from console.authoring.editor import load_draft, render_no_draft
-from console.comparison import build_comparison
+from console.authoring.drafts import load_draft, render_no_draft
 from console.current_user import get_user
+from console.document.links import build_field_url
+from console.document.nodes import Node
 from console.requests import PageRequest
 from registry.access import permissions
-from registry.design.record import DesignRecord
+from registry.design.diff import compare
+from registry.design.record import addresses
 from registry.design.record.findings import Finding, Problem, Severity
-from registry.formats.exporters.topology import NO_LIVE_STATE, render_topology_svg
 from registry.models import (
     Integration,
     Review,
@@ -45,10 +42,12 @@ def submit(request: PageRequest, slug: str) -> HttpResponse:
     if draft is None or not draft.may_change:
         return render_no_draft(request, integration)
     if request.method != "POST":
-        return progress.reveal_findings(_render_submit_page(request, integration, draft), draft)
+        return _render_submit_page(request, integration, draft)
     justifications = {name.removeprefix("why:"): request.POST[name] for name in request.POST if name.startswith("why:")}
     try:
         _check_password(request, draft)
+        if draft.defaults and "keeps_defaults" not in request.POST:
+            raise Invalid([Problem("keeps_defaults", "is not ticked")])
         review = submitting.submit(
             draft,
             by=get_user(request),
@@ -99,6 +98,8 @@ class Question:
     """A finding on the submit page, with the link to fix it and its justification."""
 
     finding: Finding
+    number: int
+    place: str
     url: str
     text: str = ""
     problem: Problem | None = None
@@ -117,7 +118,14 @@ def _render_submit_page(
     by_path = {problem.path: problem for problem in problems or []}
     findings = revisions.list_findings(draft)
     justifications = readiness.load_last_justifications(integration, findings)
-    questions = [_build_question(request, integration, finding, by_path, justifications) for finding in findings]
+    root = Node.from_record(draft.record)
+    questions = []
+    for number, finding in enumerate(findings):
+        last_text = justifications.get(finding.key, "")
+        text = request.POST.get(f"why:{finding.key}", last_text)
+        place, url = root.find_nearest(finding.path).block_path, build_field_url(integration, finding.path)
+        is_carried_over = bool(text) and text == last_text
+        questions.append(Question(finding, number, place, url, text, by_path.get(finding.key), is_carried_over))
     by_severity = {
         severity: [question for question in questions if question.finding.severity == severity] for severity in Severity
     }
@@ -131,12 +139,10 @@ def _render_submit_page(
         "revision": draft,
         "errors": by_severity[Severity.ERROR],
         "warnings": by_severity[Severity.WARNING],
-        "hints": [question for question in by_severity[Severity.HINT] if not question.finding.is_checklist],
-        "checklist": [
-            {"message": question.finding.message, "path": question.finding.path, "url": question.url}
-            for question in questions
-            if question.finding.is_checklist
-        ],
+        "checklist": [question for question in questions if question.finding.is_checklist],
+        "default_blocks": _list_default_blocks(root, set(draft.defaults)),
+        "defaults_problem": by_path.get("keeps_defaults"),
+        "title": "Sign and approve" if preview.is_alone else "Submit for review",
         "needs_justifications": requirements.needs_justifications(requirement),
         "justification": request.POST.get("justification", ""),
         "justification_problem": by_path.get("justification"),
@@ -155,9 +161,17 @@ def _render_submit_page(
         "dispute": request.POST.get("dispute", ""),
         "dispute_problem": by_path.get("dispute"),
         "impact": across.compute_impact(draft, base.record if base else None, draft.record),
-        **build_diff_context(integration, base, draft.version, draft.record, verdict),
+        "base": base,
+        "change_count": len(compare(base.record, draft.record)) if base else 0,
     }
+    if request.htmx:
+        return JsonResponse({"body": render_to_string("console/document/submit_dialog.html", context, request)})
     return render(request, "console/review/submit.html", context, status=status)
+
+
+def _list_default_blocks(root: Node, defaults: set[str]) -> list[str]:
+    marked = [address for address in addresses.iter_stated(root.stored) if address in defaults]
+    return list(dict.fromkeys(root.descend(address).find_block().block.title for address in marked))
 
 
 def _build_signers_context(preview: Review, draft: Revision) -> dict[str, Any]:
@@ -187,39 +201,3 @@ def _build_rule_url(draft: Revision, minimums: dict[str, int]) -> str:
         **minimums,
     }
     return f"{reverse('approval-rule-new')}?{urlencode(suggestion | {'submit': draft.integration.slug})}"
-
-
-def _build_question(
-    request: PageRequest,
-    integration: Integration,
-    finding: Finding,
-    problems: Mapping[str, Problem],
-    last_justifications: Mapping[str, str],
-) -> Question:
-    url = progress.build_field_url(integration, finding.path)
-    last_text = last_justifications.get(finding.key, "")
-    text = request.POST.get(f"why:{finding.key}", last_text)
-    return Question(finding, url, text, problems.get(finding.key), is_carried_over=bool(text) and text == last_text)
-
-
-def build_diff_context(
-    integration: Integration,
-    base: Revision | Review | None,
-    name: str,
-    after: DesignRecord,
-    verdict: verdicts.Verdict | None,
-) -> dict[str, Any]:
-    """Return the context for console/authoring/difference.html. `name` is the version of the newer text."""
-    params = {"from": base.version, "to": name} if base else {"to": name}
-    first_version = {
-        # The exporter escapes its text.
-        "topology": lambda: mark_safe(render_topology_svg(after, NO_LIVE_STATE, *load_names(after)[:2])),  # noqa: S308
-        "pictures": lambda: [
-            policy_picture.draw(contract) for contract in after.contracts[: policy_picture.MAX_PICTURES]
-        ],
-    }
-    return first_version | {
-        "base": base,
-        "comparison": build_comparison(base.record if base else None, after, verdict=verdict),
-        "diff_url": f"{reverse('diff', args=[integration.slug])}?{urlencode(params)}",
-    }

@@ -1,73 +1,153 @@
-"""Comments on a revision: starting and resolving threads, and accepting proposed values. All forms are on the review
-page.
-"""
+"""Comments on the newest version, in *Design* and in its review. A script gets only the comments of one block back."""
 
-from collections.abc import Callable
+from typing import Any
 
 from django.contrib import messages
-from django.http import HttpResponse
-from django.shortcuts import get_object_or_404, redirect
+from django.http import HttpResponse, JsonResponse
+from django.shortcuts import get_object_or_404, redirect, render
+from django.template.loader import render_to_string
 from django.urls import reverse
-from django.views.decorators.http import require_POST
+from django.views.decorators.http import require_POST, require_safe
 
 from console import discussion, subject
 from console.current_user import get_user
+from console.document import page, rendering, typed_values
+from console.document.nodes import Node
+from console.document.pasting import to_control_text
+from console.document.version_sheet import VersionSheet
+from console.document.wording import format_value
 from console.numbers import parse_number
 from console.requests import PageRequest
-from console.review.review import render_with_error
 from registry.design.quantities.plurals import format_count
-from registry.models import Comment, Thread
+from registry.design.record import documents
+from registry.design.record.findings import Problem
+from registry.models import Comment, Revision, Thread
 from registry.services.review import pending, proposals, threads, viewed
-from registry.support.errors import DomainError
+from registry.support.errors import Conflict, DomainError, Invalid
+
+
+def _load_sheet(request: PageRequest, slug: str) -> VersionSheet:
+    sheet = page.load_newest(request, slug)
+    sheet.page = "design" if request.POST.get("page", request.GET.get("page")) == "design" else "review"
+    return sheet
+
+
+@require_safe
+def ask(request: PageRequest, slug: str) -> HttpResponse:
+    """Show the form for a comment on the value or block in `?on=`."""
+    sheet = _load_sheet(request, slug)
+    context = _build_form_context(sheet, request.GET.get("on", ""))
+    if request.htmx:
+        return JsonResponse({"form": render_to_string("console/document/comment_form.html", context, request)})
+    return render(request, "console/document/comment_page.html", context)
+
+
+def _build_form_context(sheet: VersionSheet, path: str) -> dict[str, Any]:
+    node = sheet.root.find_nearest(path)
+    subjects = {node.pointer: discussion.name_subject(sheet, node.pointer)}
+    if node.parent:
+        values = [child for child in node.find_block().walk_block() if child.is_value]
+        subjects |= {child.pointer: child.label_in_block for child in values}
+    current = ""
+    if node.is_value:
+        is_chosen = node.spec.kind in ("choice", "yesno")
+        current = format_value(node, sheet.names) if is_chosen else sheet.names.write(node)
+    return {
+        "sheet": sheet,
+        "integration": sheet.integration,
+        "node": node,
+        "subjects": subjects,
+        "current": current,
+        "typed": sheet.request.POST,
+    }
 
 
 @require_POST
 def begin(request: PageRequest, slug: str) -> HttpResponse:
-    """Start a thread on the newest revision, with a comment, a proposed value, or both."""
-    integration = subject.find(slug)
-    revision = integration.current
-    assert revision is not None
-    revision.integration = integration
-    path = request.POST.get("path", "")
-    text = request.POST.get("text", "")
-    value = threads.MISSING
-    typed = request.POST.get("value", "")
-    if "propose" in request.POST or typed.strip():
-        value = discussion.parse_proposal(revision.record, path, typed)
-        if value is threads.MISSING:
-            return render_with_error(
-                request, slug, "Values can only be proposed for a single field. Choose one, or only comment."
-            )
-    by = get_user(request)
+    """Start a thread, with a comment, a suggested value, or both."""
+    sheet = _load_sheet(request, slug)
+    revision, path, text = sheet.version.revision, request.POST.get("path", ""), request.POST.get("text", "")
     try:
+        suggestion = _read_suggestion(sheet, path)
         if "later" in request.POST:
-            pending.add(revision, path=path, text=text, proposal=value, by=by)
-            return redirect(f"{reverse('review', args=[slug])}#{path.partition('.')[0].partition('[')[0]}")
-        thread = threads.open_thread(revision, path=path, text=text, proposal=value, by=by)
+            pending.add(revision, path=path, text=text, proposal=suggestion, by=sheet.user)
+            return _respond(sheet, path)
+        new_thread = threads.open_thread(revision, path=path, text=text, proposal=suggestion, by=sheet.user)
     except DomainError as error:
-        return render_with_error(request, slug, discussion.describe_error(error))
-    return redirect(f"{reverse('review', args=[slug])}#thread-{thread.pk}")
+        return _refuse(sheet, error, path)
+    return _respond(sheet, path, f"thread-{new_thread.pk}")
+
+
+def _read_suggestion(sheet: VersionSheet, path: str) -> Any:
+    """The control begins with the current value. Changing it suggests another, and emptying it suggests none."""
+    post = sheet.request.POST
+    typed = post.get("value", "").strip()
+    if typed == post.get("current", "").strip() and "propose" not in post:
+        return threads.MISSING
+    node = Node.from_record(sheet.record).find_nearest(path)
+    if not node.is_value or node.pointer != path:
+        raise Conflict("A suggestion has to be about one value.", "Choose it under About, or only comment.")
+    if node.spec.kind in ("choice", "yesno"):
+        typed = to_control_text(node.spec, typed) or typed
+    typed_values.read_text(node, typed, sheet.names)
+    if node.problem:
+        raise Invalid([Problem("suggested value", node.problem.message, node.problem.fix)])
+    return None if node.stored == () else documents.dump(node.stored)
+
+
+@require_POST
+def thread(request: PageRequest, slug: str, key: int) -> HttpResponse:
+    """Reply to a thread or resolve it."""
+    target = get_object_or_404(Thread.objects.select_related("revision"), pk=key, revision__integration__slug=slug)
+    sheet, text = _load_sheet(request, slug), request.POST.get("text", "")
+    try:
+        if "resolve" in request.POST:
+            threads.resolve(target, by=sheet.user, text=text)
+        elif "later" in request.POST:
+            pending.add(target.revision, thread=target, text=text, by=sheet.user)
+        else:
+            threads.reply(target, text=text, by=sheet.user)
+    except DomainError as error:
+        return _refuse(sheet, error, target.path, reply_to=target)
+    return _respond(sheet, target.path, f"thread-{target.pk}")
+
+
+def _respond(sheet: VersionSheet, path: str, anchor: str = "") -> HttpResponse:
+    block = sheet.root.find_nearest(path).find_block()
+    if not sheet.request.htmx:
+        return _go_back(sheet, anchor or f"block-{block.address}")
+    answer = {
+        "threads": rendering.render_threads(sheet, block),
+        "open_points": render_to_string("console/document/open_points.html", sheet.page_context | {"sheet": sheet}),
+        "anchor": anchor,
+    }
+    return JsonResponse(answer)
+
+
+def _go_back(sheet: VersionSheet, anchor: str = "") -> HttpResponse:
+    return redirect(reverse(sheet.page, args=[sheet.integration.slug], fragment=anchor or None))
+
+
+def _refuse(sheet: VersionSheet, error: DomainError, path: str, reply_to: Thread | None = None) -> HttpResponse:
+    message = discussion.describe_error(error)
+    if sheet.request.htmx:
+        return JsonResponse({"message": message}, status=422)
+    context = _build_form_context(sheet, path) | {"problem": message, "reply_to": reply_to}
+    return render(sheet.request, "console/document/comment_page.html", context, status=422)
 
 
 @require_POST
 def comments(request: PageRequest, slug: str) -> HttpResponse:
     """Send the collected comments, or delete one of them."""
-    integration = subject.find(slug)
-    by = get_user(request)
-    revision = integration.current
-    assert revision is not None
-    revision.integration = integration
-    key = request.POST.get("remove", "")
-    if key:
-        pending.remove(parse_number(key) or 0, by=by)
-        return redirect("review", slug)
+    sheet = _load_sheet(request, slug)
     try:
-        count = pending.send(revision, by=by)
+        if key := request.POST.get("remove", ""):
+            pending.remove(parse_number(key) or 0, by=sheet.user)
+        elif count := pending.send(sheet.version.revision, by=sheet.user):
+            messages.success(request, f"{format_count(count, 'comment')} sent.")
     except DomainError as error:
-        return render_with_error(request, slug, discussion.describe_error(error))
-    if count:
-        messages.success(request, f"{format_count(count, 'comment')} sent.")
-    return redirect("review", slug)
+        messages.error(request, discussion.describe_error(error))
+    return _go_back(sheet)
 
 
 @require_POST
@@ -84,39 +164,22 @@ def mark_viewed(request: PageRequest, slug: str) -> HttpResponse:
 
 
 @require_POST
-def thread(request: PageRequest, slug: str, key: int) -> HttpResponse:
-    """Reply to a thread or resolve it."""
-    target = get_object_or_404(Thread.objects.select_related("revision"), pk=key, revision__integration__slug=slug)
-    by = get_user(request)
-    try:
-        if "resolve" in request.POST:
-            threads.resolve(target, by=by, text=request.POST.get("text", ""))
-        elif "later" in request.POST:
-            pending.add(target.revision, thread=target, text=request.POST.get("text", ""), by=by)
-        else:
-            threads.reply(target, text=request.POST.get("text", ""), by=by)
-    except DomainError as error:
-        return render_with_error(request, slug, discussion.describe_error(error), thread=target.pk)
-    return redirect(f"{reverse('review', args=[slug])}#thread-{target.pk}")
-
-
-@require_POST
 def proposal(request: PageRequest, slug: str, key: int) -> HttpResponse:
-    """Accept or decline a proposed value."""
+    """Apply or decline a suggested value."""
     queryset = Comment.objects.select_related("thread", "by")
     comment = get_object_or_404(queryset, pk=key, thread__revision__integration__slug=slug)
-    decide: Callable[..., object] = proposals.decline if "decline" in request.POST else proposals.accept
+    sheet = _load_sheet(request, slug)
     try:
-        new_round = decide(comment, by=get_user(request))
+        if "decline" in request.POST:
+            proposals.decline(comment, by=sheet.user)
+            messages.info(request, f"Declined. {comment.by.name} is notified.")
+        elif proposals.accept(comment, by=sheet.user):
+            messages.success(request, "Applied. A new round has started. Unaffected signatures can be carried over.")
+        elif sheet.version.state == Revision.State.IN_REVIEW:
+            messages.info(request, "Applied. The version is a draft again: check it, then submit it.")
+            return redirect("design", slug)
+        else:
+            return redirect(f"{sheet.url}#thread-{comment.thread_id}")
     except DomainError as error:
-        return render_with_error(request, slug, discussion.describe_error(error), thread=comment.thread_id)
-    if decide is proposals.decline:
-        messages.info(request, f"Declined. {comment.by.name} is notified.")
-    elif new_round is None:
-        messages.info(request, "Accepted. The version is a draft again: check it, then submit it.")
-        return redirect("submit", slug)
-    else:
-        messages.success(
-            request, "Accepted. A new review round has started. Unaffected signatures can be carried over."
-        )
-    return redirect("review", slug)
+        messages.error(request, discussion.describe_error(error))
+    return _go_back(sheet)

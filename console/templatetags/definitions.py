@@ -13,7 +13,7 @@ from console.authoring import definitions
 from console.policy_picture import draw as draw_policy
 from registry.design.definitions import files, graphql, properties, routing, schedules, sources
 from registry.design.record import DesignRecord
-from registry.design.record.contracts import Definition, Frame
+from registry.design.record.contracts import Definition
 
 register = template.Library()
 register.filter("policy_picture", draw_policy)
@@ -82,16 +82,6 @@ def _render_schema_row(row: properties.Row, *, has_words: bool) -> str:
     allowed = row.range and f'<span class="small">{escape(row.range[0].upper() + row.range[1:])}</span>'
     description = f"<td>{escape(row.doc)}{allowed}</td>" if has_words else ""
     return f"{start}{name}\n<td>{escape(row.type)}</td>\n{description}</tr>"
-
-
-@register.filter
-def by_side(frames: tuple[Frame, ...]) -> list[tuple[str, list[tuple[int, Frame]]]]:
-    """Group numbered frames by sender: the consumer's, then the provider's, then those without a stated sender."""
-    numbered = list(enumerate(frames, start=1))
-    sides = [
-        (side, [pair for pair in numbered if (pair[1].sent_by or "") == side]) for side in ("consumer", "provider", "")
-    ]
-    return [group for group in sides if group[1]]
 
 
 @register.filter

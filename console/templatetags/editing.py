@@ -8,15 +8,10 @@ import yaml
 from django import template
 from django.urls import reverse
 
-from console.fields import html
 from registry.formats.importers.base import Note
 from registry.models import Integration, Upload
 
 register = template.Library()
-register.simple_tag(html.render_control, name="control")
-register.simple_tag(html.render_fold_head, name="fold_head")
-register.simple_tag(html.render_notes, name="notes")
-register.simple_tag(html.render_cell, name="cell")
 
 
 @register.simple_tag

@@ -1,7 +1,7 @@
 """Template tags and filters that format states, times, durations and code."""
 
 import functools
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from datetime import datetime, timedelta
 from typing import Any
 
@@ -11,13 +11,11 @@ from django.utils import timezone
 from django.utils.html import format_html
 from django.utils.safestring import SafeString, mark_safe
 
-from console import highlight, icons, policy_differences, verdicts, visible_text
+from console import highlight, icons, verdicts, visible_text
 from console.dead_letters import redrive_progress, statuses
 from registry.design.compatibility import Effect
 from registry.design.record import base, labels
 from registry.design.record.monitoring import Metric
-from registry.design.record.policy import Policy
-from registry.design.record.testing import Scenario
 from registry.models import DeadLetter
 from registry.models.topics import Declaration
 from registry.services.audit import event_names
@@ -283,25 +281,6 @@ def toggle_order(order: str, column: str) -> str:
 def anchor(path: str) -> str:
     """Return the anchor in the document for a pointer."""
     return path.split(".")[0].split("[")[0]
-
-
-@register.filter
-def differing_settings(policy: Policy) -> list[policy_differences.Setting]:
-    """Return the settings for which at least one environment has its own value."""
-    return policy_differences.list_settings(policy)
-
-
-@register.filter
-def operation_settings(policy: Policy) -> list[policy_differences.Setting]:
-    """Return the settings for which at least one operation has its own value."""
-    return policy_differences.list_operation_settings(policy)
-
-
-@register.filter
-def of_kind(scenarios: Iterable[Scenario], kind: str) -> list[tuple[int, Scenario]]:
-    """Return the scenarios of one kind, each with its position among all scenarios."""
-    kinds = {kind, None} if kind == "error" else {kind}
-    return [(position, scenario) for position, scenario in enumerate(scenarios, start=1) if scenario.kind in kinds]
 
 
 @register.filter

@@ -7,9 +7,7 @@ from django import template
 from django.urls import reverse
 from django.utils.safestring import SafeString
 
-from registry.design.attached_files import PICTURE_ENDINGS
-from registry.design.record import DesignRecord
-from registry.design.record.notes import Attachment, Note
+from registry.design.record.notes import Attachment
 from registry.formats.exporters.note_html import render_note
 
 register = template.Library()
@@ -28,14 +26,3 @@ def _render(text: str, attachments: tuple[Attachment, ...], heading_level: int) 
         if attachment.name and attachment.sha256
     }
     return SafeString(render_note(text, addresses, heading_level=heading_level))
-
-
-@register.filter
-def notes_in(record: DesignRecord, section: str) -> list[tuple[int, Note]]:
-    """Return the notes of a chapter, or for "" those on their own, each with its place in the list."""
-    return [(number, note) for number, note in enumerate(record.notes, 1) if (note.section or "") == section]
-
-
-@register.filter
-def is_picture_name(name: str | None) -> bool:
-    return (name or "").lower().endswith(PICTURE_ENDINGS)

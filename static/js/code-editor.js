@@ -60,7 +60,7 @@ const codeEditors = (() => {
       value: textarea.value,
       mode: MODES[textarea.dataset.language] ?? null,
       lineNumbers: true,
-      lineWrapping: textarea.dataset.language === "markdown",
+      lineWrapping: textarea.matches(".entry"),
       inputStyle: "textarea", // With "contenteditable", browsers add inline styles, which the CSP refuses.
       extraKeys: { Tab: false, "Shift-Tab": false },
       screenReaderLabel: textarea.ariaLabel ?? textarea.labels[0].textContent,
@@ -90,11 +90,11 @@ const codeEditors = (() => {
   }
 
   function readNotes(textarea) {
-    const links = document.getElementById(`${textarea.id}-notes`)?.querySelectorAll("[data-at]") ?? [];
+    const links = textarea.closest(".doc-block")?.querySelectorAll(`[data-about="${textarea.name}"] [data-at]`) ?? [];
     return Object.fromEntries([...links].map((link) => [parseInt(link.dataset.at, 10), link.closest(".is-error, .is-problem") ? "error" : "warning"]));
   }
 
-  // A section can have hundreds of text areas, most of them in closed blocks.
+  // A text area in a closed fold has no size yet, which CodeMirror needs.
   const visibility = new IntersectionObserver((entries) => {
     for (const { target } of entries.filter((entry) => entry.isIntersecting)) {
       visibility.unobserve(target);
@@ -104,8 +104,6 @@ const codeEditors = (() => {
 
   function handleNewElement(element) {
     element.querySelectorAll("textarea[data-language]").forEach((textarea) => visibility.observe(textarea));
-    const textarea = element.matches(".notes") && document.getElementById(element.id.replace(/-notes$/, ""));
-    if (editors.has(textarea)) markLines(textarea, readNotes(textarea));
   }
 
   new MutationObserver((mutations) => {
@@ -113,6 +111,9 @@ const codeEditors = (() => {
     elements.filter((element) => !element.closest(".CodeMirror")).forEach(handleNewElement);
   }).observe(document.body, { childList: true, subtree: true });
   handleNewElement(document.body);
+  document.addEventListener("document:drawn", () => {
+    document.querySelectorAll(".code-field > textarea").forEach((textarea) => markLines(textarea, readNotes(textarea)));
+  });
 
   return { markLines };
 })();

@@ -100,9 +100,9 @@ async function copy(button) {
 
 // --- the rail marks the visible section ---
 function followRail(rail) {
-  const links = new Map(queryAll("a[href^='#']", rail).map((link) => [link.hash.slice(1), link]));
-  const headings = [...links.keys()].map((id) => document.getElementById(id)).filter(Boolean);
   const markCurrentLink = () => {
+    const links = new Map(queryAll("a[href^='#']", rail).map((link) => [link.hash.slice(1), link]));
+    const headings = [...links.keys()].map((id) => document.getElementById(id)).filter(Boolean);
     const edge = window.innerHeight / 4;
     const atEnd = window.innerHeight + window.scrollY >= document.documentElement.scrollHeight - 2;
     const headingsAbove = headings.filter((heading) => heading.getBoundingClientRect().top < edge);
@@ -120,6 +120,7 @@ function followRail(rail) {
     isQueued = true;
     requestAnimationFrame(() => { isQueued = false; markCurrentLink(); });
   }, { passive: true });
+  document.addEventListener("document:drawn", markCurrentLink);
   markCurrentLink();
 }
 

@@ -49,6 +49,6 @@
   }
 
   const drawAll = () => document.querySelectorAll(".free-text code.language-mermaid").forEach(draw);
-  document.addEventListener("htmx:afterSettle", drawAll);
+  document.addEventListener("document:drawn", drawAll);
   drawAll();
 })();

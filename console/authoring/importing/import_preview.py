@@ -12,12 +12,11 @@ from typing import Any, get_args
 
 from django.http import QueryDict
 
-from console.authoring import progress
-from console.authoring.choices import find_slug
+from console.authoring.importing.outline import build_outline
 from registry.design import diff, skeletons
 from registry.design.merge import Conflict, Side
 from registry.design.record import SECTIONS, DesignRecord, documents, labels
-from registry.design.record.base import format_duration
+from registry.design.record.base import format_duration, is_slug
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.record.overview import IntegrationType
 from registry.formats import importers
@@ -102,7 +101,7 @@ class Answers:
         values |= {"contract": names.derive_slug(values["contract"]), "spellings": {}}
         for side in ("own", "other"):
             typed = values[side]
-            values[side] = typed and names.derive_slug(find_slug(typed))
+            values[side] = typed and names.derive_slug(_find_system_slug(typed))
             if typed != values[side]:
                 values["spellings"][values[side]] = typed
         for name, choices in CHOICES.items():
@@ -329,7 +328,7 @@ def _assign_teams(document: dict[str, Any], team_slugs: Mapping[str, str]) -> No
 def _match_systems(document: dict[str, Any], spellings: Mapping[str, str]) -> None:
     """Put in the slugs that the catalog has for these names, which need not follow from them."""
     for part, key in itertools.product(document.get("parties", []) + document.get("contracts", []), ("system", *ROLES)):
-        if (name := spellings.get(part.get(key))) and (slug := find_slug(name)) != name:
+        if (name := spellings.get(part.get(key))) and (slug := _find_system_slug(name)) != name:
             part[key] = slug
 
 
@@ -456,7 +455,7 @@ def list_imported_sections(parsed: ImportResult, record: DesignRecord) -> list[I
     for note in parsed.understood:
         notes[re.split(r"[.\[]", note.target_pointer, maxsplit=1)[0]].append(note)
     sections = []
-    for entry in progress.build_outline(record):
+    for entry in build_outline(record):
         part = documents.dump(getattr(record, entry.section))
         stated_fields = tuple(map(labels.format_field, part)) if isinstance(part, dict) else ()
         section_notes = tuple(notes[entry.section])
@@ -520,3 +519,8 @@ def annotate_lines(
         if note.file == file:
             notes[note.line].append(note)
     return [(number, lines[number - 1][:1_000], notes[number][:MAX_ITEMS]) for number in numbers]
+
+
+def _find_system_slug(name: str) -> str:
+    systems = [] if is_slug(name) else list(System.objects.filter(name__iexact=name)[:2])
+    return systems[0].slug if len(systems) == 1 else name

@@ -14,13 +14,13 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods, require_safe
 
-from console.authoring import progress
 from console.authoring.descriptions import build_list_url
-from console.authoring.editor import load_draft, render_no_draft
+from console.authoring.drafts import load_draft, render_no_draft
 from console.authoring.importing import import_preview
 from console.authoring.importing.import_preview import Answers, FileLines, Preview
 from console.comparison import build_comparison
 from console.current_user import get_user
+from console.document.links import build_field_url
 from console.form_pages import Link
 from console.numbers import parse_number
 from console.requests import PageRequest
@@ -112,7 +112,7 @@ def _create_integration(request: PageRequest, preview: Preview) -> HttpResponse:
     created = f"Draft 0.1 of {integration.name} was created from {preview.upload.filename}."
     messages.success(request, f"{created} {_describe_next_step(errors)}")
     if errors:
-        return redirect(progress.build_field_url(integration, errors[0].path))
+        return redirect(build_field_url(integration, errors[0].path))
     return redirect("submit", integration.slug)
 
 
@@ -204,10 +204,10 @@ def _save_import(request: PageRequest, preview: Preview, draft: Revision) -> Htt
         return redirect(build_list_url(slug))
     if not changes:
         messages.info(request, f"The draft already contains everything from {filename}. Nothing changed.")
-        return redirect("edit", slug, "overview")
+        return redirect("design", slug)
     verb = "is" if len(changes) == 1 else "are"
     messages.success(request, f"{format_count(len(changes), 'change')} from {filename} {verb} in the draft.")
-    return redirect("edit", slug, changes[0].section)
+    return redirect("design", slug)
 
 
 # --- the pages --------------------------------------------------------------------------------------------------------

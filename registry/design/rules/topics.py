@@ -11,7 +11,6 @@ from ..record.derived_values import derive_key, is_global
 from ..record.events import Event
 from ..record.findings import Repair, Severity
 from ..record.ordering import Ordering
-from ..record.renames import iter_dead_letter_queues
 from ..record.saga import Saga
 from ..record.topics import Topic
 from ..record.topology import Topology
@@ -425,3 +424,7 @@ def check_saga_single_step(place: Place[Saga]) -> RuleResults:
     """
     if len(place.part.steps) == 1:
         yield "steps", "With a single step, there is nothing to undo.", "Add the other steps, or leave the saga out."
+
+
+def iter_dead_letter_queues(record: DesignRecord) -> list[str | None]:
+    return [record.topology.dead_letter_queue, *(topic.dead_letter for topic in record.topics)]

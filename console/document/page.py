@@ -1,0 +1,127 @@
+"""The page *Design*: one version of the record as a document, which its authors edit in place."""
+
+from django.contrib import messages
+from django.http import HttpResponse
+from django.shortcuts import get_object_or_404, redirect, render
+from django.views.decorators.cache import never_cache
+from django.views.decorators.http import require_POST
+
+from console import subject
+from console.authoring import descriptions, drafts, exports, presence
+from console.current_user import get_user
+from console.document import rendering, undoing
+from console.document.assembling import draw_document
+from console.document.block_form import BlockForm
+from console.document.links import build_section_url
+from console.document.nodes import Node
+from console.document.version_sheet import VersionSheet
+from console.requests import PageRequest
+from registry.design.record.findings import Severity
+from registry.formats.exporters.html_page import build_page_css
+from registry.models import Integration, Review, Revision, SignOff, Version, to_version
+from registry.models.review.reviews import list_document_roles
+from registry.services.authoring import revisions
+
+
+@never_cache
+def document(request: PageRequest, slug: str) -> HttpResponse:
+    """Show the newest version, or the one in `?revision=`, which may also be a reviewed text that was changed later.
+
+    `?edit=` opens the block of a value, and `?show=` unfolds an item of a long list.
+    """
+    integration = subject.find(slug)
+    version = subject.get_version(integration, request.GET.get("revision", ""))
+    version.revision.integration = integration
+    sheet = VersionSheet(request, integration, version)
+    if "edit" in request.GET and sheet.is_editable:
+        sheet.form = open_form(sheet, request.GET["edit"])
+    return render_page(sheet)
+
+
+def load_newest(request: PageRequest, slug: str) -> VersionSheet:
+    """A script gets single blocks, which need nothing of the page's header."""
+    if request.htmx:
+        integration = get_object_or_404(Integration.objects.select_related("current").defer("search_text"), slug=slug)
+    else:
+        integration = subject.find(slug)
+    version = subject.get_version(integration, "")
+    version.revision.integration = integration
+    return VersionSheet(request, integration, version)
+
+
+def continue_with(sheet: VersionSheet, revision: Revision) -> VersionSheet:
+    """Return the sheet of the version that an edit has left."""
+    sheet.integration.current = revision
+    return VersionSheet(sheet.request, sheet.integration, to_version(revision))
+
+
+def open_form(sheet: VersionSheet, pointer: str) -> BlockForm | None:
+    """A list of blocks has no form, only a line that adds to it."""
+    target = Node.from_record(sheet.record).find_nearest(pointer)
+    if target.find_block().block.prompt:
+        return None
+    return BlockForm.open(target, sheet.version.revision, sheet.names)
+
+
+def render_incomplete(sheet: VersionSheet) -> HttpResponse:
+    messages.error(sheet.request, drafts.INCOMPLETE)
+    return render_page(sheet, status=400)
+
+
+def render_page(sheet: VersionSheet, *, status: int = 200) -> HttpResponse:
+    request, integration, version = sheet.request, sheet.integration, sheet.version
+    context = subject.build_head_context(integration, by=get_user(request), tab="design")
+    context |= descriptions.build_list_context(version.revision)
+    context |= draw_document(sheet)
+    context |= {
+        "record": sheet.record,
+        "version": version,
+        "revision": version.revision,
+        "export_groups": exports.list_groups(version.revision) if "export" in request.GET else (),
+        "error_count": sum(finding.severity == Severity.ERROR for finding in sheet.findings),
+        "warning_count": sum(finding.severity == Severity.WARNING for finding in sheet.findings),
+        "newest_state": presence.describe_state(integration),
+        "deleted": undoing.find_offer(sheet),
+        "past": integration.revisions.select_related("created_by").defer("document").order_by("number"),
+    }
+    last_round = _load_last_round(version)
+    context["sign_offs"] = _list_sign_offs(last_round)
+    if sheet.is_draft and last_round and last_round.state == Review.State.CHANGES_REQUESTED:
+        context["returned"] = last_round
+    if sheet.form and not sheet.is_form_drawn:
+        # Someone has deleted its block. What was typed stays on the page.
+        context["stray_form"] = rendering.render_block(sheet, sheet.form.node)
+    return render(request, "console/document/page.html", context, status=status)
+
+
+def print_styles(request: PageRequest, slug: str) -> HttpResponse:
+    """Return the headers and footers for printing a version. The address changes whenever their content does."""
+    integration = subject.find(slug)
+    version = subject.get_version(integration, request.GET.get("revision", ""))
+    version_label = f"Version {version.number} · {(version.review or version.revision).get_state_display()}"
+    return HttpResponse(
+        build_page_css(integration.name, version_label, version.content_hash),
+        content_type="text/css; charset=utf-8",
+        headers={"Cache-Control": "private, max-age=31536000, immutable"},
+    )
+
+
+@require_POST
+def start_draft(request: PageRequest, slug: str) -> HttpResponse:
+    """Create a draft from the newest revision, and show it."""
+    integration = subject.find(slug)
+    revisions.start_draft(integration, by=get_user(request))
+    return redirect(build_section_url(integration, request.POST.get("section") or request.GET.get("section", "")))
+
+
+def _load_last_round(version: Version) -> Review | None:
+    """Return the version's round, or else the newest round."""
+    rounds = Review.objects.filter(revision=version.revision).select_related("ended_by").defer("document")
+    return version.review or rounds.order_by("-round").first()
+
+
+def _list_sign_offs(review: Review | None) -> list[tuple[str, list[SignOff]]]:
+    """Return the roles with their signatures, including voided ones."""
+    sign_offs = list(review.sign_offs.all()) if review else []
+    roles = list_document_roles(review)
+    return [(role.label, [sign_off for sign_off in sign_offs if sign_off.role == role]) for role in roles]
