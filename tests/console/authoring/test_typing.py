@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 from django.test import Client
+from registry.design.record.renames import Rename, rename_topic, suggest
 
 from registry.design.record import documents
-from registry.design.record.renames import Rename, rename_topic, suggest
 from registry.models import Integration, Person, Revision
 from registry.services.authoring import revisions
 from tests.console import browsing

@@ -1,0 +1,71 @@
+"""Writes in the document as a person does, and counts the inputs."""
+
+from playwright.sync_api import Page, expect
+
+
+class Author:
+    def __init__(self, page: Page):
+        self.page = page
+        self.input_count = 0
+
+    def wait(self):
+        expect(self.page.locator("body")).not_to_have_attribute("data-busy", "")
+
+    def find_block(self, address):
+        """Return the innermost block around an address."""
+        while not self.page.locator(f'[id="block-{address}"]').count():
+            address, dot, _ = address.rpartition(".")
+            assert dot, "no such block"
+        return self.page.locator(f'[id="block-{address}"]')
+
+    def open(self, address):
+        """Click a value, or *Edit* and *Add* if the document doesn't show it. Return its control."""
+        self.wait()
+        block, control = self.find_block(address), self.page.locator(f'[id="field-{address}"]')
+        if not block.locator(".block-form").count():
+            value = block.locator(f'.value[data-address="{address}"]:not(:has(details))')
+            (value if value.count() else block.locator(".block-body [data-edits]")).click()
+            self.wait()
+        if not control.count():
+            self.save()
+        if not control.is_visible():
+            block.locator(".block-add > summary").click()
+        return control
+
+    def write(self, address, text):
+        control = self.open(address)
+        self.input_count += 1
+        control.focus()
+        if control.evaluate("control => Boolean(control.options)"):
+            control.select_option(text)
+        elif control.get_attribute("data-language"):
+            expect(control.locator("+ .CodeMirror-focused")).to_be_visible()
+            self.page.keyboard.press("Control+a")
+            self.page.keyboard.insert_text(text)
+        else:
+            control.fill(text)
+
+    def fill(self, address, /, **texts):
+        for name, text in texts.items():
+            self.write(f"{address}.{name}", text)
+
+    def add(self, address, text):
+        """Use the line below a list of blocks."""
+        self.wait()
+        self.input_count += 1
+        line = self.page.locator(f'[id="line-{address}"]')
+        line.fill(text)
+        line.press("Enter")
+        self.wait()
+
+    def press(self, name):
+        self.page.get_by_role("button", name=name, exact=True).click()
+        self.wait()
+
+    def save(self):
+        self.page.keyboard.press("Control+s")
+        self.wait()
+
+    def finish(self):
+        self.press("Done")
+        expect(self.page.locator(".block-form")).to_have_count(0)
