@@ -2,7 +2,7 @@ from django.db import migrations, models
 
 
 class Migration(migrations.Migration):
-    dependencies = [("registry", "0093_check_keyless_writes")]
+    dependencies = [("registry", "0094_required_details")]
 
     operations = [
         migrations.AddField(
