@@ -7,6 +7,8 @@ from html import escape
 from django.utils.safestring import SafeString
 from pydantic_core import from_json, to_json
 
+from registry.support import exact_json
+
 MAX_HIGHLIGHTED_LENGTH = 40_000
 _TOKENS = re.compile(
     r"""(?=["/#a-z\d-])(?:(?P<k>"(?:[^"\\\n]++|\\.)*+"(?=\s*:))"""
@@ -18,7 +20,8 @@ _TOKENS = re.compile(
     re.DOTALL,
 )
 _JSON_STRING = re.compile(r'("[^"\\]*+(?:\\.[^"\\]*+)*+")')
-_JSON_NUMBER = re.compile(r"[-0-9][-+.e0-9]*")
+_JSON_NUMBER = re.compile(r"[-0-9][-+.eE0-9]*")
+_INEXACT_NUMBER = re.compile(r"[0-9][.eE]|-0")
 
 
 def highlight_code(text: str, language: str, max_length: int = MAX_HIGHLIGHTED_LENGTH) -> SafeString:
@@ -26,11 +29,19 @@ def highlight_code(text: str, language: str, max_length: int = MAX_HIGHLIGHTED_L
     mark = _mark_tokens
     if language == "json":
         with suppress(ValueError):
-            text = to_json(from_json(text.encode(), allow_inf_nan=False), indent=2).decode()
+            text = _indent_json(text)
             mark = _mark_json_tokens
     # Without quotes, escaping adds nothing that looks like a token. The result is for an element, not an attribute.
     escaped = escape(text, quote=False)
     return SafeString(mark(escaped) if len(text) <= max_length else escaped)
+
+
+def _indent_json(text: str) -> str:
+    """Raises ValueError. Pydantic is much faster, but only keeps the digits of whole numbers."""
+    parsed = from_json(text.encode(), allow_inf_nan=False)
+    if _INEXACT_NUMBER.search(text):
+        return exact_json.dump(exact_json.parse_at(text.lstrip(), 0), indent=2)
+    return to_json(parsed, indent=2).decode()
 
 
 def _mark_tokens(text: str) -> str:

@@ -1,6 +1,5 @@
 """Compares source text line by line. JSON is formatted first, with the keys of both texts in the same order."""
 
-import json
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
@@ -10,8 +9,9 @@ from django.utils.safestring import SafeString, mark_safe
 from console.changes import words
 from console.changes.alignment import Budget, align, keep_new, keep_old
 from console.changes.html import LineBudget, join_html
+from registry.design.record.documents import MAX_DOCUMENT_SIZE
 from registry.design.record.findings import InvalidRecord
-from registry.design.untrusted import parse_untrusted
+from registry.support import exact_json
 
 CONTEXT_LINES = 3
 """The number of unchanged lines shown around a change. The others can be expanded."""
@@ -55,15 +55,19 @@ def format_json_pair(before: str, after: str) -> tuple[str, str]:
     Texts that are not valid JSON are returned unchanged.
     """
     try:
-        old = parse_untrusted(before) if before else None
-        new = parse_untrusted(after) if after else None
+        old = _parse_json(before) if before else None
+        new = _parse_json(after) if after else None
     except InvalidRecord:
         return before, after
     return _dump_json(_order_like(new, old)) if before else "", _dump_json(new) if after else ""
 
 
+def _parse_json(text: str) -> Any:
+    return exact_json.parse(text.encode(), max_bytes=MAX_DOCUMENT_SIZE)
+
+
 def _dump_json(value: Any) -> str:
-    return json.dumps(value, indent=2, ensure_ascii=False)
+    return exact_json.dump(value, indent=2)
 
 
 def _order_like(model: Any, value: Any) -> Any:

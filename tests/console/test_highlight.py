@@ -27,3 +27,8 @@ def test_json_is_marked_like_any_other_source(value):
 @pytest.mark.parametrize("text", ["[" * 5_000 + "]" * 5_000, r'"\ud800"', "{1: NaN}", "9" * 5_000], ids=range(4))
 def test_unformattable_json_is_shown_verbatim(text):
     assert re.sub("<[^>]*>", "", highlight_code(text, "json")) == text
+
+
+@pytest.mark.parametrize("number", ["19.90", "9999999999999999.99", "0.123456789012345678", "1E3", "-0", "1.0e-07"])
+def test_numbers_keep_their_digits(number):
+    assert highlight_code(f"[{number}]", "json") == f'[\n  <span class="n">{number}</span>\n]'

@@ -2,6 +2,7 @@
 
 import functools
 import json
+import math
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any, Literal
@@ -9,7 +10,6 @@ from typing import Any, Literal
 from ..record import DesignRecord, labels, pointers
 from ..record.base import Duration, Part, get_unit, holds_parts
 from ..record.documents import dump
-from ..record.findings import InvalidRecord
 from ..untrusted import parse_untrusted
 from .matching import find_moved, match
 
@@ -177,6 +177,9 @@ def _normalize_lines(text: str) -> list[str]:
 def _normalize_json(text: str) -> str | None:
     """Return normalized JSON as text, because `true` equals 1 in Python. Return None if the text isn't valid JSON."""
     try:
-        return json.dumps(parse_untrusted(text), sort_keys=True)
-    except InvalidRecord:
+        parse_untrusted(text)
+        # A fraction keeps its digits. NaN marks it, because valid JSON has none.
+        parsed = json.loads(text.removeprefix("\ufeff"), parse_float=lambda digits: [math.nan, digits])
+    except ValueError:
         return None
+    return json.dumps(parsed, sort_keys=True)

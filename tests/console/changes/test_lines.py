@@ -2,10 +2,13 @@
 
 import json
 
+import pytest
+
 from console.changes import Marker
 from console.changes.alignment import Budget
 from console.changes.lines import build_hunks, format_json_pair
-from registry.design.diff import Change
+from registry.design.diff import Change, compare
+from registry.design.record import documents
 
 
 def build_schema(**properties: str) -> str:
@@ -61,3 +64,11 @@ def test_markup_in_source_text_is_escaped() -> None:
 def test_long_text_is_truncated_with_a_line_count() -> None:
     html = render_cells(None, "\n".join(str(n) for n in range(5_000)), language="proto")
     assert "2,000 more lines in the document." in html
+
+
+@pytest.mark.parametrize("numbers", [("49.90", "49.9"), ("0.123456789012345678", "0.123456789012345679")])
+def test_other_digits_are_a_change_and_are_shown_as_typed(numbers: tuple[str, str]) -> None:
+    old, new = (documents.parse({"events": [{"name": "a", "example": f"[{number}]"}]}) for number in numbers)
+    [change] = compare(old, new)
+    assert change.kind == "changed"
+    assert format_json_pair(change.before, change.after) == tuple(f"[\n  {number}\n]" for number in numbers)
