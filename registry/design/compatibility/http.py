@@ -69,14 +69,17 @@ class HttpApi:
 def compare_http(old: HttpApi, new: HttpApi) -> Iterator[Effect]:
     schemas = SchemaComparison(old.document, new.document)
     by_name = {operation.name: operation for operation in new.operations}
-    by_key = {to_key(operation.name): operation for operation in new.operations}
+    # Paths may differ only in a placeholder's name. One that was there before can't stand in for its removed twin.
+    old_names = {operation.name for operation in old.operations}
+    by_key = {to_key(operation.name): operation for operation in new.operations if operation.name not in old_names}
     by_full_path = {to_key(_include_base_path(operation).name): operation for operation in new.operations}
     unmatched = dict(by_name)
     for before in old.operations:
         after = by_name.get(before.name) or by_key.get(to_key(before.name))
-        if after is None and (after := by_full_path.get(to_key(_include_base_path(before).name))):
+        moved = by_full_path.get(to_key(_include_base_path(before).name)) if after is None else None
+        if moved and to_key(moved.name) != to_key(before.name):
             before = replace(before, addresses=_include_base_path(before).addresses)
-            after = replace(after, addresses=_include_base_path(after).addresses)
+            after = replace(moved, addresses=_include_base_path(moved).addresses)
         if after is None:
             reason = "Its receivers are no longer called" if before.is_webhook else "Its callers fail"
             yield Effect("breaking", before.name, "the operation was removed", reason, before.reaches)

@@ -233,3 +233,13 @@ def test_swagger_rewritten_as_openapi_is_no_change():
     response = {"headers": {"Left": {"schema": {"type": "integer"}}}, "content": {"image/png": {}}}
     get = {"parameters": parameters, "responses": {"200": response}}
     assert compare_texts(old, build_api({"/a/{id}": {"get": get}}, servers=[{"url": "https://a.example.com"}])) == []
+
+
+@pytest.mark.parametrize("remaining", ["/files/{id}", "/files/{name}"])
+def test_removed_operation_is_not_matched_with_its_twin(remaining):
+    def describe(*paths):
+        operation = {"get": {"responses": {"200": {"description": "A file"}}}}
+        return {"openapi": "3.0.3", "info": {"title": "Files"}, "paths": dict.fromkeys(paths, operation)}
+
+    effects = compare_texts(describe("/files/{id}", "/files/{name}"), describe(remaining))
+    assert [(effect.verdict, effect.what) for effect in effects] == [("breaking", "the operation was removed")]
