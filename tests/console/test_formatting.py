@@ -103,9 +103,7 @@ def test_numbers_are_marked_with_units() -> None:
 def test_settings_are_read_in_the_order_of_the_document() -> None:
     body = {"contracts": {"api": {"timeouts": {"total_ms": 7500, "connect_ms": 500}, "protocol": "rest"}}}
     [block] = settings_table.build_blocks(body, body)
-    assert block.details == [
-        settings_table.Group("Contract", (settings_table.Value("Protocol", "protocol", "REST/HTTPS"),))
-    ]
+    assert block.details == [settings_table.Group("Contract", (settings_table.Value("Protocol", "protocol", "REST"),))]
     assert [(value.label, value.text) for value in block.groups[0].values] == [
         ("Connect", "500 ms"),
         ("Total", "7,500 ms"),

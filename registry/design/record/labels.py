@@ -3,9 +3,10 @@
 from typing import Any
 
 from .base import UNITS
+from .contracts import Contract
 
 _LABELS = {
-    "rest": "REST/HTTPS",
+    "rest": "REST",
     "grpc": "gRPC",
     "graphql": "GraphQL",
     "websocket": "WebSocket",
@@ -55,6 +56,14 @@ _UNIT_SUFFIXES = ("_ms", "_seconds", "_percent")
 def format_choice(value: str) -> str:
     """Return the display name of a choice, such as "OAuth 2 client credentials" for `oauth2_client_credentials`."""
     return _LABELS.get(value) or (value if value.isupper() else value.replace("_", " ").capitalize())
+
+
+def format_protocol(contract: Contract) -> str:
+    """Return the display name of a contract's protocol. REST isn't called HTTPS if an address says otherwise."""
+    schemes = {base_url.url.partition("://")[0] for base_url in contract.base_urls if base_url.url}
+    if contract.protocol == "rest" and schemes <= {"https"}:
+        return "REST/HTTPS"
+    return format_choice(contract.protocol or "")
 
 
 def format_field(name: str) -> str:

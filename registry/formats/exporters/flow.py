@@ -52,7 +52,7 @@ class Call:
     @property
     def protocol(self) -> str:
         """The display name of the contract's protocol."""
-        return labels.format_choice(self.contract.protocol) if self.contract.protocol else ""
+        return labels.format_protocol(self.contract)
 
     @property
     def is_handed_over(self) -> bool:
@@ -209,10 +209,13 @@ class _FlowBuilder:
         contract = next(
             (candidate for candidate in self.record.contracts if amqp_topics.get(candidate.name) is topic), None
         )
-        links = [*self.build_reader_links(topic, events, contract), self.build_writer_link(topic, events, contract)]
+        links = [*self.build_reader_links(topic, events, contract), *self.build_writer_links(topic, events, contract)]
         parts = f"{topic.partitions} partitions" if (topic.partitions or 0) > 1 else ""
         retention = f"kept {format_duration(topic.retention)}" if topic.retention else ""
-        dead_letter = topic.dead_letter or (None if self.record.topics[1:] else self.record.topology.dead_letter_queue)
+        dead_letter = topic.dead_letter
+        common_queue = self.record.topology.dead_letter_queue
+        if topic.name != common_queue and not any(other.dead_letter for other in self.record.topics):
+            dead_letter = common_queue
         details = tuple(detail for detail in (parts, retention) if detail)
         return Channel(topic.name or "queue", topic.kind or "topic", details, tuple(links), dead_letter)
 
@@ -222,7 +225,8 @@ class _FlowBuilder:
             systems.append(contract.consumer)
         writer = self.find_writer(topic, events, contract)
         readers = [system for system in systems if system != writer] or self.list_readers(writer)
-        readers = [system for system in readers if _find_consumer_group(system, topic)] or readers
+        stated = {system for event in events if event.topic for system in event.consumed_by}
+        readers = [system for system in readers if system in stated or _find_consumer_group(system, topic)] or readers
         is_only_reader = len(readers) == 1 and len(topic.consumer_groups) > 0
         return [
             Link(
@@ -246,10 +250,17 @@ class _FlowBuilder:
         first = next((service.key for service in self.services.values() if service.side == "provider"), "provider")
         return producer or first
 
-    def build_writer_link(self, topic: Topic, events: list[Event], contract: Contract | None) -> Link:
-        system = self.find_writer(topic, events, contract)
-        names = tuple(event.name for event in events if event.name)
-        return Link(self.ensure_worker("provider", system), publishes=True, lines=names)
+    def build_writer_links(self, topic: Topic, events: list[Event], contract: Contract | None) -> list[Link]:
+        writer = self.find_writer(topic, events, contract)
+        event_names: dict[str, list[str]] = {writer: []}
+        for event in events:
+            publisher = event.published_by if event.topic and event.published_by else writer
+            if event.name:
+                event_names.setdefault(publisher, []).append(event.name)
+        return [
+            Link(self.ensure_worker("provider", system), publishes=True, lines=tuple(names))
+            for system, names in event_names.items()
+        ]
 
     def list_store_users(self) -> list[Service]:
         services = [service for service in self.services.values() if service.side == "provider"]
@@ -279,6 +290,12 @@ def _find_amqp_topic(contract: Contract, topics: list[Topic]) -> Topic | None:
 
 
 def _list_topic_events(topic: Topic, events: tuple[Event, ...], topics: list[Topic]) -> list[Event]:
+    """Return the events that name this topic, and those without a topic that probably travel on it."""
+    stated = [event for event in events if event.topic == topic.name]
+    return stated + _guess_topic_events(topic, [event for event in events if event.topic is None], topics)
+
+
+def _guess_topic_events(topic: Topic, events: list[Event], topics: list[Topic]) -> list[Event]:
     """Return the events of the topic's producer. If it has several topics, match the entity with the topic's name."""
     producer_events = [event for event in events if not topic.producer or event.published_by in (topic.producer, None)]
     producer_topics = [candidate for candidate in topics if candidate.producer == topic.producer]

@@ -61,13 +61,13 @@ def test_map_links_systems_and_topics_to_their_pages(mapped_integration: Integra
         "/topics/orders.events/",
     ):
         assert f'<a href="{address}">' in html
-    assert "proposed: REST/HTTPS" in html
+    assert "proposed: REST" in html
 
 
 def test_list_view_matches_the_map(mapped_integration: Integration, by_ann: Client) -> None:
     page_text = text(by_ann.get(PAGE))
     assert "The map as a list: 3 lines" in page_text
-    assert "Order Service Payment Service REST/HTTPS, proposed Orders to payments" in page_text
+    assert "Order Service Payment Service REST, proposed Orders to payments" in page_text
     assert "orders.events mail-service message, proposed Orders to mail" in page_text
 
 

@@ -186,7 +186,7 @@ def test_limit_and_breaker_changes_are_described_in_numbers() -> None:
 
 def test_breaking_change_is_labeled() -> None:
     assert list_consequences(edit_old("contracts", 0, "protocol", to="grpc")) == [
-        "payments-api: protocol REST/HTTPS → gRPC",
+        "payments-api: protocol REST → gRPC",
         "Breaking: consumers of the approved version may fail.",
     ]
 

@@ -52,7 +52,7 @@ def write_contracts(record: DesignRecord) -> Iterator[str]:
 
 def _write_contract(contract: Contract) -> Iterator[str]:
     yield write_lines(
-        ("Protocol", format_choice(contract.protocol)),
+        ("Protocol", labels.format_protocol(contract)),
         ("Direction", RawMarkdown(f"{escape(contract.consumer)} → {escape(contract.provider)}")),
         ("Idempotency", _format_idempotency(contract)),
     )

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator
 from itertools import chain, groupby
 
+from registry.design.definitions.envelopes import has_whole_envelope
 from registry.design.record import DesignRecord, labels
 from registry.design.record.events import Event
 from registry.design.record.monitoring import AlertRoute, Metric, Tracing
@@ -33,13 +34,6 @@ SIGNS = {"above": ">", "below": "<", "equals": "=="}
 SIDES = {"consumer": "Consumer (caller)", "provider": "Provider (server)"}
 KINDS = {"happy": "Happy path", "error": "Error scenarios", None: "Other scenarios"}
 GUARANTEES = {"strict": "Strict order", "best_effort": "Best-effort", "none": "No ordering"}
-STEPS = """For each consumed event:
-
-1. In one transaction with the effect, insert its ID and consumer group into the table of processed events, under a \
-unique key.
-2. If the key is taken: log “Duplicate event skipped” and acknowledge; do not process it again.
-3. If not: process the event and commit.
-4. Acknowledge the message after the commit."""
 
 
 def write_overview(record: DesignRecord, name: str) -> Iterator[str]:
@@ -87,7 +81,8 @@ def write_topology(record: DesignRecord) -> Iterator[str]:
 def write_events(record: DesignRecord) -> Iterator[str]:
     """Section 4: events, topics, ordering and deduplication."""
     yield write_heading(2, "4. Event-Driven Integrations")
-    yield write_heading(3, "4.1 Event Schemas (CloudEvents 1.0)")
+    has_plain_events = any(event.envelope == "none" for event in record.events)
+    yield write_heading(3, "4.1 Event Schemas" if has_plain_events else "4.1 Event Schemas (CloudEvents 1.0)")
     yield from chain.from_iterable(_write_event(event) for event in record.events)
     yield "" if record.events else UNSTATED
     yield write_heading(3, "4.2 Topics / Queues")
@@ -116,7 +111,6 @@ def write_events(record: DesignRecord) -> Iterator[str]:
     yield write_table(("Integration", "Ordering", "Scope", "Notes"), order)
     yield write_heading(3, "4.4 Idempotency Strategy")
     deduplication = record.deduplication
-    yield STEPS if deduplication.strategy == "processed_events" else ""
     yield write_lines(("Deduplication window", format_iso_duration(deduplication.window)))
     yield write_bullets(
         ("Strategy", format_choice(deduplication.strategy)),
@@ -139,6 +133,9 @@ def _write_event(event: Event) -> Iterator[str]:
         ("Compatibility", event.compatibility),
         ("Protobuf message", event.proto_message),
     )
+    if event.envelope == "none" and has_whole_envelope(event):
+        # The example stays whole, so that importing this file gives the same record.
+        yield write_bullets(("Sent part of the example", "only what is under “data”"))
     yield from write_fence("json", event.example)
     yield from write_fence("json", event.data_schema, "Data schema")
     yield from write_fence("json", event.avro_schema, "Avro schema")
@@ -187,8 +184,6 @@ def _write_pact(pact: Pact) -> str:
     if pact == Pact():
         return UNSTATED
     return write_bullets(
-        ("Consumer-driven contracts", "Consumer writes tests defining expected provider behavior"),
-        ("Provider verification", "Provider CI runs consumer contracts on every build"),
         ("Pact Broker", pact.broker_url),
         ("Consumer", pact.consumer),
         ("Provider", pact.provider),

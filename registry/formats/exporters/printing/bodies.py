@@ -38,7 +38,8 @@ class BodyWriter:
             yield from self._write_table(table)
         elif schema:
             yield build_paragraph(f"{caption}: its schema names no fields.")
-        if example and example.count("\n") < MAX_EXAMPLE_LINES:
+        # Without a table of fields, the example is all that describes the body.
+        if example and (not table.rows or example.count("\n") < MAX_EXAMPLE_LINES):
             yield build_paragraph("Example" if schema else f"{caption}: example", is_caption=True)
             yield build_code(example)
         elif example:

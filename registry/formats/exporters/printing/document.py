@@ -8,13 +8,14 @@ from http.client import responses
 from registry.design.record import DesignRecord, labels
 from registry.design.record.base import format_duration
 from registry.design.record.characters import reveal_hidden
-from registry.design.record.contracts import Contract, Operation
+from registry.design.record.contracts import Contract, Operation, Response
 from registry.design.record.documents import hash_content
 from registry.design.record.events import Event
 from registry.design.record.monitoring import Metric
 from registry.design.record.notes import Note, NoteSection
 
 from ..base import CannotExport
+from ..event_examples import format_example
 from ..markdown import Cover
 from ..saga import render_saga_svg
 from ..topology import NO_LIVE_STATE, render_topology_svg
@@ -26,7 +27,7 @@ from .values import ValueWriter
 
 MAX_LINES = 20_000
 SHORTENED = (
-    "Descriptions of fields are shortened to their first sentence, and long examples are left out. "
+    "Descriptions of fields are shortened to their first sentence, and long examples beside them are left out. "
     "The exports for other tools contain them in full."
 )
 
@@ -103,7 +104,7 @@ class _Writer:
         yield from under_heading(build_heading(1, "Data types"), self.bodies.write_types())
         if self.bodies.is_shortened:
             yield build_paragraph(SHORTENED)
-        attachments = self.values.write_list(self.record.attachments, skip=["sha256"])
+        attachments = self.values.write_list(self.record.attachments)
         yield from under_heading(build_heading(1, "Attachments"), attachments)
         yield from under_heading(build_heading(1, "History and approval"), self._write_approval())
 
@@ -129,8 +130,7 @@ class _Writer:
         if self.record.contracts or self.record.topics:
             svg = render_topology_svg(self.record, NO_LIVE_STATE, self.material.system_names, self.material.team_names)
             yield pictures.build_generated_diagram(svg)
-        else:
-            yield from self.values.write_part(self.record.topology)
+        yield from self.values.write_part(self.record.topology)
 
     def _write_contracts(self) -> Iterator[Block]:
         for contract in self.record.contracts:
@@ -157,18 +157,21 @@ class _Writer:
         yield build_heading(3, title)
         if operation.summary:
             yield build_paragraph(operation.summary)
-        in_heading = ("name", "method", "path", "summary", "operation_id", "responses", "error_responses")
+        in_heading = ("method", "path", "summary", "responses", "error_responses")
         yield from self.values.write_part(operation, skip=in_heading)
         yield from self.bodies.write("Request", title, operation.request_schema, operation.request_example)
         for response in operation.responses:
-            caption = _describe_response([response.status], response.media_type)
-            blocks = list(self.bodies.write(caption, title, response.body_schema, response.body_example))
-            yield from blocks or [build_paragraph(f"{caption}: no body is described.")]
-        statuses_by_schema: dict[str | None, list[int | None]] = {}
+            yield from self._write_response(response, [response.status], title)
+        statuses_by_body: dict[Response, list[int | None]] = {}
         for response in operation.error_responses:
-            statuses_by_schema.setdefault(response.body_schema, []).append(response.status)
-        for schema, statuses in statuses_by_schema.items():
-            yield from self.bodies.write(_describe_response(statuses, None), title, schema, None)
+            statuses_by_body.setdefault(response.model_copy(update={"status": None}), []).append(response.status)
+        for response, statuses in statuses_by_body.items():
+            yield from self._write_response(response, statuses, title)
+
+    def _write_response(self, response: Response, statuses: list[int | None], owner: str) -> Iterator[Block]:
+        caption = _describe_response(statuses, response.media_type)
+        blocks = list(self.bodies.write(caption, owner, response.body_schema, response.body_example))
+        yield from blocks or [build_paragraph(f"{caption}: no body is described.")]
 
     def _write_events(self) -> Iterator[Block]:
         for event in self.record.events:
@@ -181,9 +184,8 @@ class _Writer:
         title = event.name or "Unnamed event"
         yield build_heading(2, title)
         yield from self.values.write_part(event, skip=["name"])
-        yield from self.bodies.write("Data", title, event.data_schema, event.example)
-        if not event.data_schema:
-            yield from map(build_code, filter(None, (event.avro_schema, event.proto_schema)))
+        yield from self.bodies.write("Data", title, event.data_schema, format_example(event))
+        yield from map(build_code, filter(None, (event.avro_schema, event.proto_schema)))
 
     def _write_consistency(self) -> Iterator[Block]:
         saga = self.record.saga

@@ -24,7 +24,7 @@ PHRASES = {
     "asynchronous": ("Asynchronous (Events/Queue)", "Asynchronous (Events)", "Asynchronous (Queue)", "async"),
     "consumer": ("Consumer (caller)",),
     "provider": ("Provider (server)",),
-    "rest": ("HTTP", "HTTPS", "REST API", "REST/HTTP"),
+    "rest": ("HTTP", "HTTPS", "REST API", "REST/HTTP", "REST/HTTPS"),
     "amqp": ("RabbitMQ",),
     "bearer_jwt": ("JWT", "Bearer", "Bearer token"),
     "oauth2_client_credentials": ("OAuth 2.0 client credentials",),

@@ -184,6 +184,7 @@ PAIRS: dict[str, dict[str, tuple[str, ValueParser]]] = {
         "subject": ("event", single_parser("subject")),
         "topic": ("event", single_parser("topic")),
         "data classification": ("event", build_choice_parser("classification", Classification)),
+        "sent part of the example": ("", ignore_value),
         "envelope": ("event", build_choice_parser("envelope", events.Envelope)),
         "media type": ("event", single_parser("media_type")),
         "compatibility": ("event", build_choice_parser("compatibility", events.Compatibility)),

@@ -57,7 +57,7 @@ def test_calls_point_to_the_provider_and_files_to_the_reader() -> None:
     ]
     assert list_links(build_graph(agreements)) == [
         ("bank", "message", "Files", "ledger"),
-        ("shop", "call", "REST/HTTPS, gRPC", "stock"),
+        ("shop", "call", "REST, gRPC", "stock"),
     ]
 
 
@@ -162,7 +162,7 @@ def test_team_map_collapses_other_teams() -> None:
     part = focus_on_team(
         build_graph(agreements, [System(slug, slug, team, team.upper()) for slug, team in teams.items()]), "sales"
     )
-    assert list_links(part) == [("shop", "call", "REST/HTTPS", "STORE")]
+    assert list_links(part) == [("shop", "call", "REST", "STORE")]
     assert [agreement.slug for agreement in part.links[0].agreements] == ["a", "b"]
 
 
@@ -210,7 +210,7 @@ def test_no_two_boxes_overlap_and_none_leaves_the_picture() -> None:
 def test_proposed_integration_is_drawn_differently() -> None:
     svg = render_svg(build_graph([build_call("a", "shop", "stock", state="proposed")]))
     assert "is-proposed" in svg
-    assert "proposed: REST/HTTPS" in svg
+    assert "proposed: REST" in svg
 
 
 def test_unaffected_systems_are_dimmed() -> None:

@@ -1,0 +1,138 @@
+"""Markdown, Word and PDF show every field of a record. The fields are found by reflection."""
+
+import json
+import re
+from collections.abc import Iterator
+from itertools import count
+from typing import Any, Literal, get_args, get_origin
+
+import pytest
+from pydantic import ValidationError
+
+from registry.design.record import DesignRecord, documents, pointers
+from registry.design.record.base import Part, holds_parts
+from registry.formats.exporters.flow import build_flow
+from registry.formats.exporters.printing.blocks import join_runs
+from registry.formats.exporters.printing.document import build_document
+from tests.registry.design.rules.test_template import REST, edit
+
+from .samples import COVER, export
+from .test_printing import extract_text
+
+
+def iter_candidates(part: type[Part], name: str, number: int) -> Iterator[tuple[Any, str]]:
+    """Yield values of every type, each with the text that a document has to show for it. Choices have any label."""
+    word = f"w{number}x"
+    for option in get_args(part.model_fields[name].annotation):
+        if get_origin(option) is Literal:
+            yield from ((choice, "") for choice in get_args(option))
+    if name.endswith("schema"):
+        yield json.dumps({"properties": {word: {"type": "string"}}}), word
+    yield from ((text, word) for text in (word, [word], f"https://{word}.example"))
+    yield f"P{number}D", f"{number} days"
+    yield from ((text, text) for text in (f"{number:064}", "Asia/Tokyo", "Europe/Oslo"))
+    for amount in (number, 400 + number % 100, 11 + number % 80, 7, 9):
+        yield from ((form, str(amount)) for form in (amount, [amount], str(amount)))
+    yield from ((True, ""), (False, ""))
+
+
+def choose_value(part: type[Part], name: str, number: int, old: Any = None) -> tuple[Any, str]:
+    for candidate, expected in iter_candidates(part, name, number):
+        try:
+            if getattr(part.model_validate({name: candidate}), name) != old:
+                return candidate, expected
+        except ValidationError:
+            continue
+    raise AssertionError(f"no value for {part.__name__}.{name}")
+
+
+def fill(part: type[Part], numbers: Iterator[int]) -> dict[str, Any]:
+    document: dict[str, Any] = {}
+    for name, info in part.model_fields.items():
+        inner = documents.get_part_type(info.annotation)
+        if inner is None:
+            document[name], _ = choose_value(part, name, next(numbers))
+        elif info.default == ():
+            document[name] = [fill(inner, numbers)]
+        else:
+            document[name] = fill(inner, numbers)
+    return document
+
+
+FULL = documents.parse(fill(DesignRecord, count(101)))
+
+
+def list_printed_texts(record: DesignRecord) -> list[str]:
+    """Return what Word and PDF are written from, without pictures and without the hash in the footer."""
+    document = build_document(record, COVER)
+    texts = []
+    for block in (document.facts, *document.blocks):
+        if block.kind != "picture":
+            texts += [block.text, *(join_runs(cell) for row in block.rows for cell in row)]
+    return texts
+
+
+def write_text(name: str, record: DesignRecord) -> str:
+    if name == "markdown":
+        return re.sub(rf"(?s)```mermaid.*?```|<!--.*?-->|{documents.hash_content(record)}", "", export(name, record))
+    return "\n".join(list_printed_texts(record))
+
+
+@pytest.mark.parametrize("name", ["markdown", "printed"])
+@pytest.mark.slow
+def test_document_shows_a_change_of_each_field(name: str) -> None:
+    before = write_text(name, FULL)
+    is_shown = {}
+    for part_pointer, part in pointers.walk(FULL):
+        for pointer, field, old in pointers.iter_fields(part, part_pointer):
+            if not holds_parts(old):
+                new, expected = choose_value(type(part), field, 987, old)
+                after = write_text(name, documents.replace_value(FULL, pointer, new))
+                is_shown[pointer] = after.count(expected) > before.count(expected) if expected else after != before
+    assert len(is_shown) > 250
+    assert [pointer for pointer in is_shown if not is_shown[pointer]] == []
+
+
+@pytest.mark.programs
+@pytest.mark.parametrize("name", ["pdf", "docx"])
+def test_file_contains_every_printed_text(name: str) -> None:
+    breaks = re.compile(r"[\s\u200b\xad-]")
+    content = breaks.sub("", extract_text(name, export(name, FULL)))
+    assert [text for text in list_printed_texts(FULL) if breaks.sub("", text) not in content] == []
+
+
+@pytest.mark.parametrize("name", ["markdown", "printed"])
+def test_document_keeps_examples_and_adds_no_procedure_or_envelope(name: str) -> None:
+    long_example = "[\n" + "0.123456789012345670,\n" * 40 + "1E3]"
+    text = write_text(name, edit({"deduplication.notes": None, f"{REST}.operations[#1].request_example": long_example}))
+    assert long_example in text
+    assert '"amount": 49.90' in text
+    assert re.findall("(?i)insert|specversion|every build", text) == []
+
+
+def test_event_without_envelope_is_not_printed_in_one() -> None:
+    event = {"name": "a", "envelope": "none", "example": '{"specversion": "1.0", "data": {"amount": 49.90}}'}
+    record = documents.parse({"events": [event]})
+    assert '{\n  "amount": 49.90\n}' in list_printed_texts(record)
+    assert "specversion" not in write_text("printed", record)
+    assert "only what is under “data”" in write_text("markdown", record)
+    assert "CloudEvents" not in write_text("markdown", record)
+
+
+@pytest.mark.parametrize("first", ["refunds.completed", "refunds.failed"])
+@pytest.mark.parametrize("second", ["refunds.completed", "refunds.failed"])
+@pytest.mark.parametrize("publisher", ["refund-service", "warehouse"])
+def test_diagram_has_events_and_their_systems_on_the_stated_topics(first: str, second: str, publisher: str) -> None:
+    topics = {"events[refund.COMPLETED].topic": first, "events[refund.FAILED].topic": second}
+    record = edit(topics | {"events[refund.FAILED].published_by": publisher})
+    links = [(channel.name, link) for channel in build_flow(record).channels for link in channel.links]
+    published = {(topic, link.service.key, name) for topic, link in links if link.publishes for name in link.lines}
+    assert published == {(event.topic, event.published_by, event.name) for event in record.events}
+    readers = {(topic, link.service.key) for topic, link in links if not link.publishes}
+    assert readers >= {(event.topic, system) for event in record.events for system in event.consumed_by}
+
+
+@pytest.mark.parametrize("name", ["markdown", "topology", "html"])
+def test_plain_http_is_not_called_https(name: str) -> None:
+    assert "REST/HTTPS" in export(name, edit({}))
+    assert "HTTPS" not in export(name, edit({f"{REST}.base_urls[production].url": "http://refunds.internal"}))
