@@ -8,6 +8,11 @@ from .base import Decimal, Integer, Line, Part, Slug, Status, TimeZone, YesNo, l
 Strategy = Literal["exponential", "fixed", "explicit"]
 Jitter = Literal["full", "equal", "none"]
 LimitAction = Literal["reject_with_retry_after", "reject_immediately", "reject_and_contact_support", "wait"]
+LIMITS_BY_ACTION = {
+    "requests_per_minute_action": "requests_per_minute",
+    "burst_action": "burst_per_second",
+    "daily_action": "daily_quota",
+}
 DAY_MS = 86_400_000
 
 

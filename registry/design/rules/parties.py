@@ -108,6 +108,9 @@ def check_party_unused(place: Place[Party]) -> RuleResults:
     name = place.part.system
     used_systems = {system for contract in record.contracts for system in (contract.consumer, contract.provider)}
     used_systems |= {system for event in record.events for system in (event.published_by, *event.consumed_by)}
+    if not used_systems and not any(topic.consumer_groups for topic in record.topics):
+        # The readers are still a blank of the template.
+        return
     used_systems |= {topic.producer for topic in record.topics}
     readers = " ".join(group for topic in record.topics for group in topic.consumer_groups)
     if name is not None and used_systems - {None} and name not in used_systems and name not in readers:

@@ -12,8 +12,9 @@ from typing import Any
 import yaml
 
 from ..record import DesignRecord, addresses, documents, pointers
-from ..record.base import MAX_LIST_LENGTH, to_seconds
+from ..record.base import MAX_LIST_LENGTH
 from ..record.contracts import ASK_FOR_RETRY, CALL_PROTOCOLS, FORBID_RETRY, Contract
+from ..record.policy import LIMITS_BY_ACTION
 
 HERE = Path(__file__).parent
 _CHOSEN = re.compile(
@@ -130,19 +131,41 @@ def apply_defaults(
         _use_environments(default_record, environments)
     filled: dict[str, Any] = _fill(document, default_record)
     contracts = [
-        _fill_contract(contract, defaults["contracts"].get(contract.get("protocol"), {}))
+        _fill_contract(
+            contract, _drop_unused_actions(defaults["contracts"].get(contract.get("protocol"), {}), contract)
+        )
         for contract in filled.get("contracts", [])
     ]
     filled |= {"contracts": contracts} if contracts else {}
     if filled.get("monitoring", {}).get("metrics") and (route := _build_alert_route(filled.get("parties", []))):
         filled["monitoring"].setdefault("alert_routes", [route])
     if kind in ("asynchronous", "bidirectional"):
-        filled |= _fill_topics(filled, defaults["topics"])
+        filled["ordering"] = _fill_ordering(filled)
     original, record = documents.parse(document), documents.parse(filled)
     for pointer in questions:
         record = remove_defaults(record, original, pointer)
     normalized: dict[str, Any] = documents.dump(record)
     return normalized
+
+
+def _drop_unused_actions(defaults: dict[str, Any], contract: dict[str, Any]) -> dict[str, Any]:
+    """Return a contract's defaults without the actions for limits that it doesn't have."""
+    limits = {name.removeprefix("provider_") for name in contract.get("policy", {}).get("rate_limit", {})}
+    remaining = copy.deepcopy(defaults)
+    for action, limit in LIMITS_BY_ACTION.items():
+        if limit not in limits:
+            remaining.get("policy", {}).get("rate_limit", {}).pop(action, None)
+    return remaining
+
+
+def _fill_ordering(document: dict[str, Any]) -> list[dict[str, Any]]:
+    """Promise no more than best effort. Retention and dead-letter queues are facts of a broker, and have no default."""
+    topics, ordering = document.get("topics", []), list(document.get("ordering", []))
+    settled = {row.get("topic") for row in ordering} | {topic.get("dead_letter") for topic in topics}
+    for topic in topics:
+        if topic.get("name") and topic["name"] not in settled:
+            ordering.append({"topic": topic["name"], "guarantee": "best_effort"})
+    return ordering[:MAX_LIST_LENGTH]
 
 
 def remove_defaults(record: DesignRecord, original: DesignRecord, pointer: str) -> DesignRecord:
@@ -161,10 +184,9 @@ def _fill_contract(contract: dict[str, Any], defaults: Mapping[str, Any]) -> dic
     filled: dict[str, Any] = _fill(contract, copy.deepcopy(defaults))
     retry, limits = (filled.get("policy", {}).get(name, {}) for name in ("retry", "rate_limit"))
     accepted = stated.policy.rate_limit.provider_requests_per_minute
-    if accepted and "requests_per_minute" in limits and stated.policy.rate_limit.requests_per_minute is None:
+    if accepted and "max_retries" in retry and stated.policy.rate_limit.requests_per_minute is None:
         # The provider counts retries too.
-        share = max(accepted // (retry["max_retries"] + 1), 1)
-        limits["requests_per_minute"] = min(limits["requests_per_minute"], share)
+        limits["requests_per_minute"] = max(accepted // (retry["max_retries"] + 1), 1)
     for status in set(retry.get("retry_on_statuses", ())) - set(stated.policy.retry.retry_on_statuses):
         if (stated_row := stated.find_error_row(status)) and stated_row.action in FORBID_RETRY:
             retry["retry_on_statuses"].remove(status)
@@ -179,8 +201,6 @@ def _fill_contract(contract: dict[str, Any], defaults: Mapping[str, Any]) -> dic
             row["action"] = "alert_and_stop"
         if row["action"] in ASK_FOR_RETRY and row["status"].isdigit() and int(row["status"]) not in retried:
             row["action"] = "fail_fast"
-    if authentication == "none":
-        filled["authentication"] = contract["authentication"]
     return filled
 
 
@@ -194,49 +214,6 @@ def _build_alert_route(parties: list[dict[str, Any]]) -> dict[str, str] | None:
             if mail and party.get("role") == role:
                 return {"condition": "Any alert of this integration", "channel": "email", "target": mail[0]}
     return None
-
-
-def _fill_topics(document: dict[str, Any], defaults: Mapping[str, Any]) -> dict[str, Any]:
-    """Add retention, a dead-letter topic and an ordering guarantee for every topic."""
-    original_topics = document.get("topics", [])
-    targets = {topic.get("dead_letter") for topic in original_topics} | {
-        document.get("topology", {}).get("dead_letter_queue")
-    }
-    ordered = {row.get("topic") for row in document.get("ordering", [])}
-    topics: list[dict[str, Any]] = []
-    dead_letter_topics: list[dict[str, Any]] = []
-    ordering = list(document.get("ordering", []))
-    topic_names = {topic.get("name") for topic in original_topics}
-    for original in original_topics:
-        topic = _fill(original, defaults[original.get("kind") or "topic"])
-        topics.append(topic)
-        name = topic.get("name")
-        if name is None or name in targets:
-            continue
-        if len(name) < 290 and len(original_topics) + len(dead_letter_topics) < MAX_LIST_LENGTH:
-            topic.setdefault("dead_letter", f"{name}.dlq")
-            if topic["dead_letter"] not in topic_names:
-                dead_letter_topics.append(
-                    _build_dead_letter_topic(topic, defaults["dead_letter"], document.get("parties", []))
-                )
-                topic_names.add(topic["dead_letter"])
-        if name not in ordered and len(ordering) < MAX_LIST_LENGTH:
-            ordering.append({"topic": name, "guarantee": "best_effort"})
-    return {"topics": [*topics, *dead_letter_topics], "ordering": ordering}
-
-
-def _build_dead_letter_topic(
-    topic: dict[str, Any], defaults: Mapping[str, Any], parties: list[dict[str, Any]]
-) -> dict[str, Any]:
-    """Return the dead-letter topic for a topic. It is written by the consumer of the original topic."""
-    inherited: dict[str, Any] = {
-        name: topic[name] for name in ("kind", "broker", "replication_factor") if name in topic
-    }
-    readers = [party["system"] for party in parties if party.get("system") not in (None, topic.get("producer"))]
-    producer = {"producer": readers[0]} if topic.get("producer") and readers else {}
-    days = int(to_seconds(topic["retention"])) // 86_400
-    longer = {"retention": f"P{days + 7}D"} if days > 7 else {}
-    return {"name": topic["dead_letter"], **inherited, **defaults, **longer, **producer}
 
 
 def _fill(current: Any, default: Any) -> Any:

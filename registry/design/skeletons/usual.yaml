@@ -1,12 +1,10 @@
 # Default settings for values that a record does not state. Authors can change them in the record.
-# A template gets only the errors and policies of contracts, and the topics. An import lists what it adds, and can add all.
+# A template gets only the errors and policies of contracts. An import lists what it adds, and can add all.
+# What only the other party can know has no default, such as its limits and how it rotates keys.
 # {name} stands for the integration's name in metrics.
 
 contracts:  # by protocol
   rest: &http
-    authentication: &rotation
-      rotation_period: P90D
-      rotation_process: Old and new credential are both valid for 24 hours; the provider's team announces the day a week ahead.
     errors:
       - {status: '400', code: VALIDATION_ERROR, action: fix_request}
       - {status: '401', code: UNAUTHORIZED, action: refresh_credentials_and_retry_once}
@@ -36,11 +34,8 @@ contracts:  # by protocol
         half_open_calls: 1
         alert_after_seconds: 30
       rate_limit: &limits
-        requests_per_minute: 600
         requests_per_minute_action: reject_with_retry_after
-        burst_per_second: 20
         burst_action: reject_immediately
-        daily_quota: 500000
         daily_action: reject_and_contact_support
       timeouts: &timeouts
         connect_ms: 500
@@ -48,7 +43,6 @@ contracts:  # by protocol
         total_ms: 10000
   graphql: *http
   grpc:
-    authentication: *rotation
     errors:
       - {status: INVALID_ARGUMENT, action: fix_request}
       - {status: UNAUTHENTICATED, action: refresh_credentials_and_retry_once}
@@ -73,7 +67,6 @@ contracts:  # by protocol
       rate_limit: *limits
       timeouts: {connect_ms: 500, read_ms: 1000, total_ms: 5000}
   websocket:
-    authentication: *rotation
     policy:
       retry:
         max_retries: 5
@@ -86,7 +79,6 @@ contracts:  # by protocol
         attempt_timeout_ms: 5000
       timeouts: {connect_ms: 5000}
   amqp:
-    authentication: *rotation
     policy:
       retry:
         max_retries: 5
@@ -98,7 +90,6 @@ contracts:  # by protocol
         jitter: full
         attempt_timeout_ms: 30000
   file:
-    authentication: *rotation
     policy:
       retry:
         max_retries: 3
@@ -108,11 +99,6 @@ contracts:  # by protocol
         jitter: equal
         attempt_timeout_ms: 600000
 
-topics:
-  topic: {retention: P7D}
-  queue: {retention: P7D, partitions: 1}
-  dead_letter: {retention: P14D, partitions: 1}
-
 records:  # by type
   synchronous:
     testing:
@@ -121,11 +107,11 @@ records:  # by type
         - {name: staging, purpose: Full integration with the other side's staging, trigger: Every merge to main}
         - {name: production, purpose: Synthetic monitoring, trigger: Every 5 minutes}
       scenarios:
-        - &answered {title: An ordinary call, kind: happy, expected: The answer arrives within the promised latency and is as the contract says., how_verified: 'Automated, in staging, on every merge'}
-        - &fails {title: Provider returns 500, kind: error, expected: The circuit breaker opens after its threshold and the alert is raised., how_verified: 'Fault proxy in staging, every night'}
-        - &late {title: Provider times out, kind: error, expected: The retry policy kicks in; the call ends within its total timeout., how_verified: 'Fault proxy in staging, every night'}
-        - &expired {title: Auth token expired, kind: error, expected: The token is refreshed and the call goes through once., how_verified: 'Automated, in staging, on every merge'}
-        - &limited {title: Rate limit exceeded, kind: error, expected: The answer 429 is handled; the caller waits as Retry-After says., how_verified: 'Load test in staging, every week'}
+        - &answered {title: An ordinary call, kind: happy, expected: The answer arrives within the promised latency and is as the contract says.}
+        - &fails {title: Provider returns 500, kind: error, expected: The circuit breaker opens after its threshold and the alert is raised.}
+        - &late {title: Provider times out, kind: error, expected: The retry policy kicks in; the call ends within its total timeout.}
+        - &expired {title: Auth token expired, kind: error, expected: The token is refreshed and the call goes through once.}
+        - &limited {title: Rate limit exceeded, kind: error, expected: The answer 429 is handled; the caller waits as Retry-After says.}
     monitoring:
       metrics:
         - &requests {name: 'integration_{name}_requests_total', type: counter}
@@ -149,9 +135,9 @@ records:  # by type
     testing:
       environments: *environments
       scenarios:
-        - &handled {title: An ordinary event, kind: happy, expected: Its reader has handled it once and within the acceptable lag., how_verified: 'Automated, in staging, on every merge'}
-        - &twice {title: Duplicate event consumed, kind: error, expected: The second delivery has no effect and is logged., how_verified: 'Automated, in staging, on every merge'}
-        - &poison {title: An event cannot be processed, kind: error, expected: It becomes a dead letter after the last retry and the others go on., how_verified: 'Automated, in staging, on every merge'}
+        - &handled {title: An ordinary event, kind: happy, expected: Its reader has handled it once and within the acceptable lag.}
+        - &twice {title: Duplicate event consumed, kind: error, expected: The second delivery has no effect and is logged.}
+        - &poison {title: An event cannot be processed, kind: error, expected: It becomes a dead letter after the last retry and the others go on.}
     monitoring:
       metrics:
         - *requests
@@ -172,10 +158,10 @@ records:  # by type
     testing:
       environments: *environments
       scenarios:
-        - {title: The file comes on time, kind: happy, expected: Every line of it is taken over once., how_verified: 'Automated, in staging, on every merge'}
-        - {title: The file does not come, kind: error, expected: An alert is raised an hour after it was due., how_verified: 'Left out in staging, once a month'}
-        - {title: The same file comes twice, kind: error, expected: The second one has no effect and is logged as a duplicate., how_verified: 'Automated, in staging, on every merge'}
-        - {title: A line cannot be read, kind: error, expected: The whole file is refused and its sender is told which line., how_verified: 'Automated, in staging, on every merge'}
+        - {title: The file comes on time, kind: happy, expected: Every line of it is taken over once.}
+        - {title: The file does not come, kind: error, expected: An alert is raised an hour after it was due.}
+        - {title: The same file comes twice, kind: error, expected: The second one has no effect and is logged as a duplicate.}
+        - {title: A line cannot be read, kind: error, expected: The whole file is refused and its sender is told which line.}
     monitoring:
       metrics:
         - {name: 'integration_{name}_files_total', type: counter}

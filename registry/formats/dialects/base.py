@@ -9,18 +9,13 @@ from urllib.parse import quote, urlsplit
 from registry.design.record import labels
 from registry.design.record.contracts import HTTP
 from registry.design.record.findings import Severity
-from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS
+from registry.design.record.policy import LIMITS_BY_ACTION, LIVE_PARTS, OPERATION_PARTS
 
 Settings = Mapping[str, Any]
 """The settings of one integration in one environment, in the format in which they are served."""
 
 WAIT_SETTINGS = ("strategy", "base_delay_ms", "multiplier", "max_delay_ms")
 """The values from which the waits are calculated. A dialect that uses `delays_ms` has covered them."""
-_LIMITS_BY_ACTION = {
-    "rate_limit.requests_per_minute_action": "rate_limit.requests_per_minute",
-    "rate_limit.burst_action": "rate_limit.burst_per_second",
-    "rate_limit.daily_action": "rate_limit.daily_quota",
-}
 NOT_FOR_LIBRARIES = {
     "circuit_breaker.alert_after_seconds",
     "rate_limit.provider_requests_per_minute",
@@ -268,6 +263,9 @@ class Contract:
             self.handled |= {f"retry.{name}" for name in WAIT_SETTINGS} | {"retry.delays_ms"}
         elif self.peek("retry.delays_ms") is not None:
             self.handled |= {f"retry.{name}" for name in WAIT_SETTINGS}
+        for action, limit in LIMITS_BY_ACTION.items():
+            if self.peek(f"rate_limit.{limit}") is None and not self.is_lost(f"rate_limit.{action}"):
+                self.lose(f"rate_limit.{action}", "Omitted: the limit is not stated.", Severity.HINT)
         for path in self.iter_stated_paths():
             if path not in self.handled:
                 self.lose(path, self._explain_no_effect(path) or f"{library} has no such setting.")
@@ -279,7 +277,8 @@ class Contract:
             description = f"{len(self.peek('errors'))} rows of the error table"
             self.lose("errors", "Your code has to handle them.", Severity.HINT, designed=description)
         position = {f"{self.pointer}.{path}": index for index, path in enumerate(ORDER)}
-        return sorted(self.losses, key=lambda loss: position.get(loss.path, len(position))) + [
+        # Two routes of one operation can have the same loss.
+        return sorted(dict.fromkeys(self.losses), key=lambda loss: position.get(loss.path, len(position))) + [
             *self._iter_operation_losses(library)
         ]
 
@@ -297,8 +296,6 @@ class Contract:
         """Return why a value has no effect without another one, or an empty string."""
         if path.startswith("retry.") and self.peek("retry.max_retries") is None:
             return "Omitted: the number of retries is not stated."
-        if path in _LIMITS_BY_ACTION and self.peek(_LIMITS_BY_ACTION[path]) is None:
-            return "Omitted: the limit is not stated."
         if path == "rate_limit.shared_by_instances":
             return "Each process may use the limits in full."
         if path.removeprefix("circuit_breaker.") in TRIGGERS:
@@ -313,6 +310,8 @@ class Contract:
             section = self.peek(part)
             for name in section if isinstance(section, Mapping) else ():
                 path = f"{part}.{name}"
+                if name in LIMITS_BY_ACTION and self.peek(f"{part}.{LIMITS_BY_ACTION[name]}") is None:
+                    continue
                 is_usual = path == "rate_limit.shared_by_instances" and not self.peek(path)
                 if path not in NOT_FOR_LIBRARIES and self.peek(path) not in (None, []) and not is_usual:
                     yield path

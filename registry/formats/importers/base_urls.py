@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from registry.design.record.contracts import BaseUrl
@@ -9,6 +10,9 @@ from registry.design.record.contracts import BaseUrl
 from .base import ImportResult, Note
 from .descriptions.environments import guess_environment
 from .system_guesses import ONE_SIDED_FORMATS
+
+_STAGES = {"local": 0, "development": 2, "test": 5, "sandbox": 6, "staging": 7, "production": 8}
+"""How far each kind of environment is from a developer's machine."""
 
 
 def place_base_urls(
@@ -27,6 +31,7 @@ def place_base_urls(
         other_kinds = [False, True] if len(rows) == 1 else [False]
         kinds = [True] if name.startswith("production") else other_kinds
         free = [slug for kind in kinds for slug in environments if environments[slug] == kind and slug not in used]
+        free.sort(key=partial(_rank_environment, guessed_name=name, environments=environments))
         if environment := in_draft.get(url.rstrip("/")):
             rows.remove(row)
             note = Note(None, "", "contracts", f"{url} is already the base URL in {environment}.")
@@ -40,3 +45,14 @@ def place_base_urls(
         others = (old for old in imported.understood if url not in old.text.replace(", ", " ").split())
         imported = replace(imported, understood=(*others, note))
     return imported
+
+
+def _rank_environment(slug: str, *, guessed_name: str, environments: Mapping[str, bool]) -> tuple[bool, int]:
+    """Prefer the environment whose stage is closest to the server's, so that a test server doesn't become local."""
+    stage, server_stage = (_find_stage(name) for name in (slug, guessed_name))
+    return environments[slug], abs(stage - server_stage)
+
+
+def _find_stage(name: str) -> int:
+    environment, is_named = guess_environment("", name)
+    return _STAGES[environment if is_named else "test"]

@@ -6,13 +6,14 @@ from typing import Any
 import pytest
 import yaml
 
-from registry.models import Integration, Person, Review, Revision
+from registry.models import Integration, Organisation, Person, Review, Revision, System
 from registry.services.authoring import integrations, labels, revisions
 from registry.services.review import reviews
 from tests.api.checked import CheckedClient
 from tests.api.conftest import ClientFactory
 from tests.landscape import build_document
 from tests.queries import QueryLimit
+from tests.registry.design.rules.test_template import FILLED
 
 LIST = "/api/v1/integrations"
 DETAIL = f"{LIST}/orders-to-payments"
@@ -238,6 +239,24 @@ def test_a_draft_is_submitted_and_its_review_read(draft: Revision, client_of_ann
         f"{DRAFT}/submit", body, content_type="application/json", headers={"If-Match": draft.etag}
     )
     assert again.status_code == 409
+
+
+@pytest.mark.parametrize(("requires_details", "status"), [(False, 201), (True, 422)])
+def test_filled_template_is_a_complete_record(
+    draft: Revision, client_of_ann: CheckedClient, requires_details: bool, status: int
+) -> None:
+    Organisation.objects.update_or_create(pk=1, defaults={"requires_details": requires_details})
+    System.objects.get_or_create(slug="notification-service", defaults={"name": "Notification Service"})
+    text = json.dumps(FILLED | {"parties": draft.document["parties"]})
+    text = text.replace("returns-portal", "order-service").replace("refund-service", "payment-service")
+    saved = put(client_of_ann, text, draft.etag)
+    response = client_of_ann.post(
+        f"{DRAFT}/submit",
+        {"change_note": "First"},
+        content_type="application/json",
+        headers={"If-Match": saved["ETag"]},
+    )
+    assert response.status_code == status, response.json()
 
 
 def test_submission_with_errors_is_refused_per_field(draft: Revision, client_of_ann: CheckedClient) -> None:

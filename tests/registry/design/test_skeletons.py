@@ -89,19 +89,7 @@ def test_defaults_fill_open_fields_and_keep_set_values() -> None:
         "consistency": {"model": "causal"},
     }
     filled = apply_defaults(document, "b-to-a")
-    assert filled["topics"] == [
-        document["topics"][0] | {"dead_letter": "t.dlq"},
-        document["topics"][1] | {"retention": "P7D"},
-        {
-            "name": "t.dlq",
-            "kind": "topic",
-            "broker": "kafka",
-            "partitions": 1,
-            "retention": "P14D",
-            "producer": "b",
-        },
-        {"name": "u.dead", "partitions": 1, "retention": "P14D", "producer": "a"},
-    ]
+    assert filled["topics"] == document["topics"]
     assert filled["ordering"] == [*document["ordering"], {"topic": "u", "guarantee": "best_effort"}]
     assert filled["consistency"] == {"model": "causal", "max_lag_seconds": 600}
     assert filled["monitoring"]["alert_routes"][0]["target"] == "team-b@example.com"
@@ -119,10 +107,11 @@ def test_existing_error_table_only_gets_the_429_row() -> None:
     assert [error["status"] for error in contract["errors"]] == ["404", "429"]
 
 
-def test_completion_respects_the_topic_limit() -> None:
+def test_completion_respects_the_limit_of_a_list() -> None:
     topics = [{"name": f"t{n}"} for n in range(150)]
-    filled = apply_defaults({"overview": {"type": "asynchronous"}, "topics": topics}, "a")
-    assert len(filled["topics"]) == 200
+    ordering = [{"topic": f"u{n}"} for n in range(150)]
+    filled = apply_defaults({"overview": {"type": "asynchronous"}, "topics": topics, "ordering": ordering}, "a")
+    assert len(filled["ordering"]) == 200
 
 
 @pytest.mark.parametrize("name", ["orders.openapi.yaml", "van-positions.asyncapi3.yaml", "stock.proto", "filled.md"])

@@ -18,7 +18,6 @@ from ..coercion import (
     make_unique,
     to_choice,
     to_line,
-    to_prose,
     to_slug,
     to_system_name,
     to_url,
@@ -30,6 +29,7 @@ from ..reference.asyncapi import iter_entries
 from .bindings import get_consumer_group, read_channel_facts
 from .interfaces import MessageApiBuilder
 from .messages import Messages, Use
+from .purpose import extract_purpose
 from .schemas import Schemas
 from .servers import Servers, expand_url, read_servers
 
@@ -152,10 +152,12 @@ class _AsyncApiReader:
     def read_overview(self) -> dict[str, Any]:
         kind = "asynchronous" if self.topics else "bidirectional"
         self.report.note_taken(("asyncapi",), "overview.type", f"AsyncAPI describes messages: {kind}.")
-        purpose = to_prose(self.info.get("description"))
+        purpose = extract_purpose(self.info.get("description"))
         if purpose:
             self.report.note_guessed(
-                ("info", "description"), "overview.purpose", "Taken from the file's description. Check the wording."
+                ("info", "description"),
+                "overview.purpose",
+                "The beginning of the file's description. Check the wording.",
             )
         return {"type": kind, "purpose": purpose}
 

@@ -72,12 +72,21 @@ def build_envelope(event: dict[str, Any], data: Any, content_type: str) -> dict[
     }
 
 
+def has_known_envelope(event: dict[str, Any]) -> bool:
+    return event.get("envelope") != "none" and bool(event.get("type") and event.get("source"))
+
+
 def generate_example(event: dict[str, Any]) -> str | None:
     """Generate an example from the schema of an event's data, or return None if no valid one can be generated."""
     schema = event.get("data_schema")
     # Not validated here. Values that are invalid in a record are removed at the end of the import.
-    event_part = Event.model_construct(type=event["type"], source=event["source"], data_schema=schema)
+    if has_known_envelope(event):
+        event_part = Event.model_construct(type=event["type"], source=event["source"], data_schema=schema)
+        member = "data"
+    else:
+        event_part = Event.model_construct(envelope="none", data_schema=schema)
+        member = ""
     example = examples.generate(event_part) if schema else None
-    if example is None or len(example) > MAX_EXAMPLE_LENGTH or find_example_problem(schema, example, "data"):
+    if example is None or len(example) > MAX_EXAMPLE_LENGTH or find_example_problem(schema, example, member):
         return None
     return example

@@ -17,6 +17,7 @@ from .cloudevents import (
     extract_payload,
     generate_example,
     guess_domain,
+    has_known_envelope,
 )
 from .schemas import Schemas, find_example_problem
 
@@ -209,20 +210,23 @@ class Messages:
             if not event.get("source") and source:
                 event["source"] = source
                 self.report.note_guessed(path, f"{pointer}.source", f"CloudEvents source {source[:200]}.")
-            if event.get("type") and event.get("source") and not event.get("example") and count < MAX_EXAMPLES:
+            if not event.get("example") and count < MAX_EXAMPLES:
                 event["example"] = self._build_example(event, path, f"{pointer}.example")
         return list(self.events.values())
 
     def _build_example(self, event: dict[str, Any], path: Path, target: str) -> str | None:
-        """Return the file's example in an envelope if that is valid, or else one generated from the schema."""
+        """Return the file's example if that is valid, or else one generated from the schema."""
         kind = as_text(self.value.get("defaultContentType")) or "application/json"
         schema = event.get("data_schema")
         payload = self.payloads.get(event["name"])
         if payload is not None:
-            text = self.schemas.dump_value(build_envelope(event, payload, kind), (*path, "examples"), "example")
-            mismatch = find_example_problem(schema, text, "data") if text else ""
+            member = "data" if has_known_envelope(event) else ""
+            message = build_envelope(event, payload, kind) if member else payload
+            text = self.schemas.dump_value(message, (*path, "examples"), "example")
+            mismatch = find_example_problem(schema, text, member) if text else ""
             if text and not mismatch:
-                self.report.note_taken((*path, "examples"), target, "The file's example, in a CloudEvents envelope.")
+                note = "The file's example, in a CloudEvents envelope." if member else "The file's example."
+                self.report.note_taken((*path, "examples"), target, note)
                 return text
             if mismatch:
                 self.report.note_left_out(

@@ -18,7 +18,6 @@ from ..coercion import (
     make_unique,
     to_kebab_case,
     to_line,
-    to_prose,
     to_slug,
     to_system_name,
     to_url,
@@ -33,6 +32,7 @@ from .error_responses import ErrorResponses
 from .hints import find_policy_hints
 from .interfaces import build_http_api
 from .paths import Operation, build_groups, iter_callbacks, list_operations, select_operations
+from .purpose import extract_purpose
 from .schemas import Schemas, find_example_problem, mask_secrets
 from .servers import read_base_urls
 
@@ -147,10 +147,12 @@ class OpenApiReader:
         kind = "bidirectional" if is_both_ways else "synchronous"
         reason = "Each side calls the other" if is_both_ways else "A REST API is called"
         self.report.note_taken(("openapi",), "overview.type", f"{reason}: {kind}.")
-        purpose = to_prose(self.info.get("description"))
+        purpose = extract_purpose(self.info.get("description"))
         if purpose:
             self.report.note_guessed(
-                ("info", "description"), "overview.purpose", "Taken from the API's description. Check the wording."
+                ("info", "description"),
+                "overview.purpose",
+                "The beginning of the API's description. Check the wording.",
             )
         return {"type": kind, "purpose": purpose}
 

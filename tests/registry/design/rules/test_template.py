@@ -16,8 +16,9 @@ from registry.design.record import DesignRecord, documents
 from registry.design.record.policy import Retry
 from registry.design.rules import Catalog, check, merge_equal_findings
 from registry.design.rules.completeness import CRITICALITIES, TYPES
-from registry.design.skeletons import apply_defaults, read_yaml
+from registry.design.skeletons import TEMPLATES, Template, apply_defaults, read_yaml
 from registry.formats import exporters
+from registry.formats.dialects import DIALECTS
 from registry.formats.exporters.pact import build_pacts
 from tests.registry.design.definitions import protoc
 from tests.registry.formats.exporters.samples import COVER
@@ -198,3 +199,19 @@ def test_many_equal_findings_are_one() -> None:
     assert len(privacy_finding.further_paths) == 39
     assert path_finding.repair
     assert len(path_finding.repair.values) == 40
+
+
+@pytest.mark.parametrize("template", TEMPLATES, ids=lambda template: template.name)
+def test_new_record_only_has_findings_about_its_blanks(template: Template) -> None:
+    record = documents.parse(template.build_document("returns-to-refunds", parties=FILLED["parties"]))
+    codes = {finding.code for finding in check(record, LIGHT) if not finding.is_checklist}
+    assert codes == {"criticality-missing"}
+
+
+@pytest.mark.parametrize("dialect", DIALECTS, ids=lambda dialect: dialect.name)
+def test_file_for_a_library_says_that_it_leaves_out_an_action_without_a_limit(dialect: Any) -> None:
+    limits = {"daily_action": "reject_and_contact_support"}
+    record = edit({f"{REST}.policy.rate_limit": limits, "contracts[refund-status].policy.rate_limit": limits})
+    losses = dialect.write(compile_settings(record, "production")).losses
+    reasons = {(loss.instead, loss.severity) for loss in losses if loss.path.endswith(".daily_action")}
+    assert reasons == {("Omitted: the limit is not stated.", "hint")}

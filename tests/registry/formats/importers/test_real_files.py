@@ -124,7 +124,7 @@ def test_notes_that_need_review_are_listed_by_line(name: str) -> None:
 def test_avro_payload_and_legacy_examples_are_imported(name: str, full_name: str) -> None:
     [event] = read(sample(name), name, options=ImportOptions(domain="com.example")).document["events"]
     assert list(json.loads(event["data_schema"])["properties"]) == ["fullName", "email", "age"]
-    assert json.loads(event["example"])["data"]["fullName"] == full_name
+    assert json.loads(event["example"])["fullName"] == full_name
 
 
 @pytest.mark.parametrize("name", ["lockers.openapi.yaml", *if_public("openapi31-ofrep.yaml")])

@@ -6,6 +6,7 @@ import pytest
 import yaml
 
 from registry.design.record import documents
+from registry.design.skeletons import find_template
 from registry.formats.monitoring import Subject
 from tests import landscape
 from tests.programs import find_program
@@ -59,3 +60,15 @@ def test_merged_routes_reach_the_registry_the_record_and_the_existing_routes(tex
     command = [find_program("amtool"), "config", "routes", "test", f"--config.file={tmp_path / 'merged.yml'}", *labels]
     receivers = subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip().split(",")
     assert receivers == ["integration registry", "pagerduty: checkout", "slack: #checkout", "ours"]
+
+
+def test_files_name_the_standard_rows_whose_blanks_are_open(tmp_path):
+    template = find_template("complete")
+    assert template
+    record = documents.parse(template.build_document("pay"))
+    files = tools.write([Subject("pay", "pay", "1.0", record, tools.PLACES, tools.URL)], tmp_path)
+    assert "Left out: alert of integration_pay_error_rate." in files["prometheus-rules"]
+    assert "Left out: alert route Circuit breaker open." in files["alertmanager"]
+    rules = yaml.safe_load(files["prometheus-rules"])["groups"][0]["rules"]
+    [dead_letter_alert] = [rule for rule in rules if "alert" in rule and "dlq_depth" in rule["expr"]]
+    assert dead_letter_alert.get("for", "0s") == "0s"

@@ -73,8 +73,8 @@ def test_realistic_file_gives_a_nearly_complete_record() -> None:
     moved, arrived, changed = parsed.document["events"]
     assert moved["type"] == "example.groenmarkt.van-tracker-events.van.moved"
     assert moved["source"] == "urn:example:groenmarkt:van-tracker"
-    assert json.loads(moved["example"])["data"]["vanId"] == "van-17"
-    assert json.loads(arrived["example"])["data"]["vanId"] == "van-17", "made from the schema's own example"
+    assert json.loads(moved["example"])["vanId"] == "van-17"
+    assert json.loads(arrived["example"])["vanId"] == "van-17", "made from the schema's own example"
     assert json.loads(changed["data_schema"])["properties"]["reason"] == {"type": ["string", "null"]}
     assert "source" not in changed, "somebody else publishes it, and nobody said who"
     assert parsed.document["topics"][0] == {
@@ -105,7 +105,8 @@ def test_other_party_publishes_the_received_events() -> None:
     options = ImportOptions(sides=Sides("van-tracker", "planner", "provider"), domain="com.example")
     changed = read(read_sample("van-positions.asyncapi3.yaml"), options=options).document["events"][2]
     assert (changed["type"], changed["source"]) == ("com.example.planner.round.changed", "/planner")
-    assert json.loads(changed["example"])["source"] == "/planner"
+    assert changed["envelope"] == "none"
+    assert "source" not in json.loads(changed["example"])
 
 
 def test_channels_are_selected_by_address_or_prefix() -> None:
@@ -125,5 +126,5 @@ def test_example_that_fails_its_schema_is_left_out_with_a_reason() -> None:
         "        examples: [{payload: {}}]\n"
         "operations: {s: {action: send, channel: {$ref: '#/channels/c'}}}\n"
     )
-    assert "id" in json.loads(imported.document["events"][0]["example"])["data"], "one is made in its place"
+    assert "id" in json.loads(imported.document["events"][0]["example"]), "one is made in its place"
     assert list_left_out(imported) == [(9, "Example does not match its schema: $: 'id' is a required property.")]

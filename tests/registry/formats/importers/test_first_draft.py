@@ -1,0 +1,85 @@
+"""The draft that an import makes states nothing that nobody said, and can be submitted."""
+
+import json
+from typing import Any
+
+import pytest
+
+from registry.design.record import documents
+from registry.design.rules import Catalog, check
+from registry.design.skeletons import apply_defaults
+from registry.formats.importers import read
+from registry.formats.importers.base_urls import place_base_urls
+
+from .corpus import read_sample
+
+ANSWER = {"responses": {"200": {"description": "Done"}}}
+
+
+def read_openapi(**fields: Any):
+    description = {"openapi": "3.0.3", "info": {"title": "Depots"}, "paths": {"/depots": {"get": ANSWER}}} | fields
+    return read(json.dumps(description), "depots.json")
+
+
+@pytest.mark.parametrize("name", ["orders.openapi.yaml", "van-positions.asyncapi3.yaml", "stock.proto"])
+def test_defaults_say_nothing_for_the_other_party(name: str) -> None:
+    document = read(read_sample(name), name).document
+    before, after = json.dumps(document), json.dumps(apply_defaults(document, "a"))
+    fields = ("rotation_", "daily_", "burst_", "how_verified", "retention", "dead_letter")
+    assert [field for field in fields if after.count(field) != before.count(field)] == []
+
+
+@pytest.mark.parametrize(
+    "description",
+    [
+        "Book slots.\n\n## Authentication\n```\ncurl -u a https://a.example\n```",
+        "# Depots\nBook [slots](https://a.example).\n```\ncurl\n\nmore\n```",
+        "Depots\n======\n\n[![Build](a.svg)](b)\n\n    curl a\n\nBook\nslots.",
+        "<h1>Depots</h1><p>Book slots.</p><pre>curl a</pre>",
+        "Book slots. " + "and more " * 100,
+    ],
+)
+def test_purpose_is_the_first_prose_of_the_description(description: str) -> None:
+    imported = read_openapi(info={"title": "Depots", "description": description})
+    assert imported.document["overview"]["purpose"] == "Book slots."
+
+
+@pytest.mark.parametrize(
+    ("url", "slugs", "expected"),
+    [
+        ("https://depots-test.example.com", ["local", "staging"], "staging"),
+        ("https://sandbox.example.com", ["dev", "integration"], "integration"),
+        ("https://test.example.com", ["staging", "qa"], "qa"),
+        ("http://localhost:8080", ["staging", "dev"], "dev"),
+    ],
+)
+def test_server_gets_the_closest_free_environment(url: str, slugs: list[str], expected: str) -> None:
+    imported = read_openapi(servers=[{"url": url}])
+    [contract] = imported.document["contracts"]
+    place_base_urls(imported, contract, (), {"production": True} | dict.fromkeys(slugs, False))
+    assert contract["base_urls"] == [{"environment": expected, "url": url}]
+
+
+@pytest.mark.parametrize(
+    "paths",
+    [
+        {"/files/{id}": {"get": ANSWER}, "/files/{name}": {"get": ANSWER}},
+        {"/slots": {"put": ANSWER | {"callbacks": {"booked": {"{$request.body#/url}": {"put": ANSWER}}}}}},
+    ],
+)
+def test_twin_paths_and_callbacks_cause_no_error(paths: dict[str, Any]) -> None:
+    def list_errors(**fields: Any) -> set[str]:
+        record = documents.parse(read_openapi(**fields).document)
+        findings = check(record, Catalog(requires_completeness=False))
+        return {finding.code for finding in findings if finding.severity == "error"}
+
+    assert list_errors(paths=paths) == list_errors()
+
+
+@pytest.mark.parametrize("servers", [{}, {"main": {"url": "broker.depots.example.com", "protocol": "mqtt"}}])
+def test_example_of_a_plain_event_stays_as_it_is(servers: dict[str, Any]) -> None:
+    message = {"name": "SlotBooked", "payload": {"type": "object"}, "examples": [{"payload": {"slot": 5}}]}
+    channels = {"slots": {"subscribe": {"message": message}}}
+    description = {"asyncapi": "2.6.0", "info": {"title": "Depots"}, "servers": servers, "channels": channels}
+    [event] = read(json.dumps(description), "depots.json").document["events"]
+    assert json.loads(event["example"]) == {"slot": 5}
