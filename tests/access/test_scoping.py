@@ -122,6 +122,7 @@ def test_cached_results_are_kept_apart(erik, ann):
         assert scoping.build_cache_key("map") != shared == "map"
 
 
+@pytest.mark.slow
 def test_an_external_lead_gives_the_last_signature(review, sign, cora, client):
     sign(review, "author", "provider_lead", "platform", "approver")
     Person.objects.filter(pk=cora.pk).update(is_external=True)
@@ -140,6 +141,7 @@ def test_after_leaving_the_team_an_external_user_gets_no_notices(review, erik, a
     assert [notice.text.splitlines()[-1] for notice in Notice.objects.filter(person=erik)] == ["Because."]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("way", ["", "autosave/"])
 def test_external_architect_removing_own_team_saves_edit_and_loses_access(erik, way):
     client, page = browse(erik), "/integrations/orders-to-payments/edit/parties/"

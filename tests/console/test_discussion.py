@@ -146,6 +146,7 @@ def start_next_round(review: Review, ann: Person) -> Review:
     return submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Better")
 
 
+@pytest.mark.slow
 def test_review_can_show_only_changes_since_the_last_visit(by_cora: Client, review: Review, ann: Person) -> None:
     assert "since your last visit" not in get_html(by_cora.get(REVIEW_URL))
     assert "No changes since your last visit" in get_html(by_cora.get(REVIEW_URL))

@@ -71,6 +71,7 @@ def test_all_menus_together_have_at_most_18_places(db: None) -> None:
 
 
 @pytest.mark.long("sweeps")
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize(("kind", "count"), [("member", 6), ("operator", 6), ("auditor", 6), ("external", 5)])
 def test_everyone_can_open_each_page_in_their_settings(db: None, kind: str, count: int) -> None:
     client = sign_in(company.set_up(kind)[0])
@@ -133,6 +134,7 @@ def test_the_palette_leads_to_sections_that_exist(db: None) -> None:
         assert not fragment or f'id="{fragment}"' in response.text, page.label
 
 
+@pytest.mark.slow
 def test_palette_finds_pages_and_permitted_actions(approved: Integration, ann: Person, mallory: Person) -> None:
     assert search_pages(sign_in(ann), "new int") == ["New integration"]
     assert search_pages(sign_in(mallory), "new int") == []

@@ -78,6 +78,7 @@ def test_each_period_has_a_fixed_number_of_points_and_queries(approved, ann, rep
     assert len(charts["times"]) == length
 
 
+@pytest.mark.slow
 def test_charts_have_service_levels_and_marks(approved, just_now, ann):
     charts = load_charts(ann, approved)
     assert charts["levels"]["p99_ms"] == 800

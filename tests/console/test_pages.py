@@ -261,6 +261,7 @@ ODD = [
 
 
 @pytest.mark.long("sweeps")
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("text", ODD, ids=range(len(ODD)))
 @pytest.mark.parametrize(
     ("name", "parameters"),

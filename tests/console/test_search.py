@@ -36,6 +36,7 @@ def test_results_are_grouped_highlighted_and_linked(approved: Integration, by_an
     assert "<mark>create</mark>-payment" in page.content.decode()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("query", "link"),
     [

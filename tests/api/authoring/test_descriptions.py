@@ -29,6 +29,7 @@ def test_description_downloads_byte_for_byte(integration, ann, mallory, client_f
         assert Client(**client.defaults).get(item["url"]).getvalue() == content
 
 
+@pytest.mark.slow
 def test_a_source_is_followed_read_and_removed(integration, ann, client_for, file_host):
     file_host.publish(PAYMENTS)
     client, payload = client_for(ann), {"url": f"{file_host.url}/api/openapi.yaml", "credential": "s3cret"}
@@ -69,6 +70,7 @@ def test_a_landscape_says_that_a_system_keeps_its_team(catalog, ada, client_for)
     assert plan["notes"][-1].startswith("The file names another team for order-service.")
 
 
+@pytest.mark.slow
 def test_an_outdated_plan_is_refused_and_nothing_is_half_applied(catalog, ann, client_for):
     client, files = client_for(ann), {"files": {"a.json": json.dumps(landscape.build_document())}}
     with QueryLimit(15):

@@ -16,6 +16,7 @@ IMPORT = "/api/v1/import"
 BINARY = "application/octet-stream"
 
 
+@pytest.mark.slow
 def test_import_returns_document_with_source_positions(ann: Person, client_for: ClientFactory) -> None:
     text = read_sample("van-positions.asyncapi3.yaml").encode()
     response = client_for(ann).post(f"{IMPORT}?filename=vans.yaml", text, content_type=BINARY)
@@ -100,6 +101,7 @@ BODIES: dict[str, Any] = {
 }
 
 
+@pytest.mark.long("sweeps")
 @pytest.mark.long("sweeps")
 @pytest.mark.parametrize("name", BODIES)
 @pytest.mark.large_input

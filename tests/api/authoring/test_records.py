@@ -33,6 +33,7 @@ def put(client: CheckedClient, value: Any, etag: str, **options: Any) -> Any:
     return client.put(DRAFT, text, **{"content_type": "application/json", **options}, headers=headers)
 
 
+@pytest.mark.slow
 def test_a_draft_is_read_changed_and_saved(draft: Revision, client_of_ann: CheckedClient) -> None:
     read = client_of_ann.get(DRAFT)
     assert read.json() == draft.document
@@ -388,6 +389,7 @@ def test_the_catalog_is_read(catalog: Any, client_of_ann: CheckedClient) -> None
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "address",
     [

@@ -90,6 +90,7 @@ def test_a_folder_is_planned_applied_once_and_pulled_back(run):
     assert "Nothing was written" in run("pull --configuration --to company", 1)
 
 
+@pytest.mark.slow
 def test_a_mistake_in_one_file_is_named_and_nothing_of_the_folder_is_saved(run):
     Path("company/more.yaml").write_text("systems:\n  - slug: crm\n    name: CRM\n    team: sales\n")
     line = "company/more.yaml:4: error: systems[crm].team: there is no team 'sales'. Correct the name, or add the team."

@@ -57,6 +57,7 @@ def test_report_is_stored_and_returns_the_reporting_interval(approved: Integrati
     assert report.counters["payments-api"]["retries"] == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("overrides", "pointer"),
     [

@@ -45,6 +45,7 @@ def test_releases_are_listed_and_rolled_back(second: None, client_for: ClientFac
     assert (response.status_code, response.json()["errors"][0]["pointer"]) == (422, "environment")
 
 
+@pytest.mark.slow
 def test_release_is_promoted_from_another_environment(
     second: None, client_for: ClientFactory, zoe: Person, ada: Person
 ) -> None:

@@ -41,6 +41,7 @@ def test_an_environment_has_its_sources_version_and_state(service: Client, relea
     assert all(not isinstance(value, dict | list) for value in source["source"].values())
 
 
+@pytest.mark.slow
 def test_system_name_returns_all_its_integrations(service: Client, ann: Person, sign: Any) -> None:
     single = service.get("/spring/order-service/default").json()
     assert [property_source["name"] for property_source in single["propertySources"]] == [

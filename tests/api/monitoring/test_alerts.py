@@ -43,6 +43,7 @@ def get_alert_check_state(integration: Integration) -> str:
     return next(check.state for check in checks if check.name == "alerts")
 
 
+@pytest.mark.slow
 def test_an_alert_is_shown_until_it_is_resolved(
     approved: Integration, client_for: ClientFactory, oncall: Person
 ) -> None:
@@ -100,6 +101,7 @@ def test_invalid_alert_is_refused_with_a_pointer(
     assert not Alert.objects.exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("messages", "expected"),
     [

@@ -99,6 +99,7 @@ def test_metrics_report_the_age_of_the_ledger_check(approved: Integration, ops: 
     assert not [name for name in samples if name.startswith("registry_dead_letters{")]
 
 
+@pytest.mark.slow
 def test_scrape_does_not_query_dead_letter_tables(approved: Integration, client: Client) -> None:
     with QueryLimit(25) as statements:
         client.get("/metrics")

@@ -80,6 +80,7 @@ class TestRecordWithAlerts:
         [group] = yaml.safe_load(reader.get(f"{DETAIL}/prometheus-rules").content)["groups"]
         assert [rule["for"] for rule in group["rules"] if rule.get("alert") == "IntegrationCircuitOpen"] == ["17s"]
 
+    @pytest.mark.slow
     def test_each_slack_route_has_its_own_and_a_shared_secret(
         self, approved: Integration, reader: CheckedClient
     ) -> None:

@@ -31,6 +31,7 @@ def get_outcomes(response: Any) -> dict[str, str]:
     return {row["scenario"]: row["outcome"] for row in response.json()["scenarios"]}
 
 
+@pytest.mark.slow
 def test_service_token_reports_results_that_any_user_reads(
     approved: Integration, issue_service_token: TokenFactory, client_for: ClientFactory, mallory: Person
 ) -> None:

@@ -73,6 +73,7 @@ def test_a_personal_token_is_shown_once(by_ann: Client, ann: Person) -> None:
     assert secrets[0] not in by_ann.get(reverse("account")).content.decode()
 
 
+@pytest.mark.slow
 def test_a_service_token_is_issued_by_administrators_only(
     client: Client, ann: Person, ada: Person, catalog: landscape.Catalog
 ) -> None:
@@ -118,6 +119,7 @@ def test_user_cannot_revoke_another_users_token(client: Client, ann: Person, mal
     assert tokens.find(secret) is not None
 
 
+@pytest.mark.slow
 def test_too_many_wrong_passwords_block_sign_in_temporarily(client: Client, ann: Person) -> None:
     cache.clear()
     for _ in range(passwords.MAX_SIGN_INS):

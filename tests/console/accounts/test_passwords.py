@@ -78,6 +78,7 @@ def test_requests_for_a_reset_do_not_reveal_accounts_and_are_limited(client, ann
     assert [message.to for message in mail.outbox] == [[ann.email]] * 3
 
 
+@pytest.mark.slow
 def test_password_set_by_administrator_must_be_changed_before_use(client, root, ann, review):
     temporary = "told-on-the-phone"
     root.post(f"/admin/registry/person/{ann.pk}/password/", {"password1": temporary, "password2": temporary})

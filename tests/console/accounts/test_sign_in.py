@@ -56,6 +56,7 @@ def test_guessing_is_blocked_with_the_time_to_wait(client, ann, zoe, limit, name
     assert sign_in(client, "zoe", REMOTE_ADDR="198.51.100.1").status_code == 302
 
 
+@pytest.mark.slow
 def test_correct_passwords_from_one_office_are_not_limited(ann):
     for _ in range(passwords.MAX_SIGN_INS_PER_ADDRESS + 1):
         assert passwords.authenticate("ann", "ann") == ann

@@ -29,6 +29,7 @@ def add_note(draft, by):
     return revisions.save_section(draft, "notes", [NOTE], by=by, if_match=draft.etag)
 
 
+@pytest.mark.slow
 def test_a_note_shows_its_picture_in_the_document_the_preview_and_the_review(draft, ann):
     assert "flow.png is attached" in text(attach(ann, {"flow.png": PNG}))
     states.submit(add_note(draft, ann), by=ann)
@@ -44,6 +45,7 @@ def test_search_finds_the_text_of_a_note(draft, ann):
     assert "Orders to payments" in text(browse(ann).get("/search/?q=refunds"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("content", "media_type", "disposition"),
     [
@@ -109,6 +111,7 @@ def test_external_users_only_get_the_files_of_their_own_integrations(draft, ann,
     assert [response.status_code for response in responses] == [200, 404]
 
 
+@pytest.mark.slow
 def test_the_pictures_of_a_word_file_are_only_stored_when_the_import_is_confirmed(catalog, ann):
     browser = browse(ann)
     preview = upload_file(browser, build_word(), "agreement.docx")

@@ -152,6 +152,7 @@ HOSTILE: dict[str, dict[str, Any]] = {
 
 
 @pytest.mark.long("sweeps")
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("name", HOSTILE)
 def test_hostile_definitions_break_no_page(browser: Client, write: Any, name: str) -> None:
     texts = {field: text for field, text in HOSTILE[name].items() if isinstance(text, str)}

@@ -72,6 +72,7 @@ def test_an_environment_shows_its_roll_backs_and_overrides(
     assert "Live now in Local, Production" in text(by_ann.get(f"{BASE}/history/", follow=True))
 
 
+@pytest.mark.slow
 def test_a_newer_version_is_rolled_forward_to(second: Integration, client: Client, zoe: Person) -> None:
     releases.roll_back(second.releases.get(environment__slug="staging", number=1), by=zoe, reason="Too slow")
     client.force_login(zoe)

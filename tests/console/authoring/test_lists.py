@@ -40,6 +40,7 @@ def list_names(response: Any) -> list[str]:
 # --- filters and order -------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_list_is_filtered_by_tag_and_owner(by_ann: Client, feeds: list[Integration], cora: Person) -> None:
     by = Person.objects.get(username="ann")
     labels.tag([feeds[0].pk], ["pci"], by=by)

@@ -148,6 +148,7 @@ def test_line_with_several_integrations_links_to_the_list(
     assert f'<tr id="{anchor}">' in html
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("query", ["", "?system=payment-service", "?team=payments"])
 def test_map_query_counts(
     mapped_integration: Integration,

@@ -51,6 +51,7 @@ def test_group_is_archived_after_confirming_the_count(source: DeadLetterSource, 
     assert "None of the selected messages" in text(client.post(url, form_data | {"why": "Again"}))
 
 
+@pytest.mark.slow
 def test_bulk_action_above_the_batch_limit_asks_again(
     source: DeadLetterSource, client: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -80,6 +81,7 @@ def test_bulk_discard_explains_the_two_person_rule(
     assert not source.letters.exclude(state="open").exists()
 
 
+@pytest.mark.slow
 def test_invalid_or_unauthorized_bulk_action_changes_nothing(
     source: DeadLetterSource, client: Client, mia: Person
 ) -> None:

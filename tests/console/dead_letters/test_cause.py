@@ -37,6 +37,7 @@ def test_one_action_is_recommended(
     assert advise(open_count=opened, quiet_for=quiet_for, clause=clause, fails_schema=fails_schema).action == action
 
 
+@pytest.mark.slow
 def test_cause_page_shows_failure_prior_changes_and_advice(
     approved: Integration,
     client: Client,

@@ -16,6 +16,8 @@ from tests import letters
 from tests.console.browsing import browse, text
 from tests.states import shared_fixture
 
+pytestmark = pytest.mark.slow
+
 API = "/api/v1/dead-letter-sources"
 JSON = "application/json"
 PRIVATE = "Quillfeather"

@@ -49,6 +49,7 @@ def post(source, by, **fields):
     return client.post(url, form(client.get(url), "conventions") | fields, follow=True)
 
 
+@pytest.mark.slow
 def test_the_preview_is_masked_and_saves_nothing(source, cora):
     letters.collect(source, build_message(1), build_message(2))
     page = text(post(source, cora, **CONVENTIONS, preview="0"))
@@ -78,6 +79,7 @@ def test_only_those_who_keep_the_source_see_the_form(source, mallory):
     assert browse(mallory).get(reverse("source-conventions", args=[source.pk])).status_code == 403
 
 
+@pytest.mark.slow
 def test_stored_and_new_messages_are_read_by_the_conventions(source, cora):
     letters.collect(source, build_message(1))
     assert "x-host matches nothing" in text(post(source, cora, **CONVENTIONS))

@@ -131,6 +131,7 @@ def test_masked_values_are_not_searchable(job: RedriveJob, oncall: Person) -> No
     assert "CardError" in page_text
 
 
+@pytest.mark.slow
 def test_database_stores_no_masked_value_in_clear_text(job: RedriveJob) -> None:
     rows = [*DeadLetter.objects.values(), *DeadLetterGroup.objects.values(), *LetterWords.objects.values()]
     rows += RedriveJob.objects.values()
@@ -138,6 +139,7 @@ def test_database_stores_no_masked_value_in_clear_text(job: RedriveJob) -> None:
     assert {letter.message for letter in DeadLetter.objects.all()} == {HIDDEN}
 
 
+@pytest.mark.slow
 def test_letters_with_the_same_masked_key_still_share_a_key(job: RedriveJob) -> None:
     source = job.source
     [same_key, other] = collect(source, build_message(3), build_message(4, key="order-of-paul"))

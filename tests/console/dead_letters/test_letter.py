@@ -80,6 +80,7 @@ def test_only_the_newest_edits_are_compared(letter: DeadLetter, oncall: Person) 
     assert page_text.count("This edit is too large to compare.") == 4
 
 
+@pytest.mark.slow
 def test_a_long_body_is_not_compared(source: DeadLetterSource, oncall: Person) -> None:
     DeadLetterSource.objects.update(masked=[])
     letter = letters.create_letter(source, body=b"x" * 150_000)
@@ -299,6 +300,7 @@ def test_masked_value_is_revealed_under_unusual_key_names(source: DeadLetterSour
     assert SECRET not in event.data
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("value", [SECRET, SECRET.encode(), {"x": SECRET}])
 def test_a_hidden_header_is_revealed(source: DeadLetterSource, oncall: Person, value: Any) -> None:
     letter = letters.create_letter(source, headers=[("Email", value)])
@@ -318,6 +320,7 @@ def test_revealing_an_unmasked_path_is_refused(letter: DeadLetter, oncall: Perso
     assert not Event.objects.filter(kind="letter.revealed").exists()
 
 
+@pytest.mark.slow
 def test_list_of_revealable_values_is_limited(source: DeadLetterSource, oncall: Person) -> None:
     letter = letters.create_letter(source, body=json.dumps([{"email": n} for n in range(3_000)]).encode())
     page_text = text(get_letter_page(letter, oncall))

@@ -229,6 +229,7 @@ def test_invalid_filter_causes_no_server_error(
     assert by_ann.get(reverse("letters", args=[source.pk]), params).status_code in (200, 400)
 
 
+@pytest.mark.slow
 def test_letters_are_parked_opened_archived_and_discarded(source: DeadLetterSource, oncall: Person) -> None:
     client, dead_letters = browse(oncall), [letters.create_letter(source) for _ in range(3)]
     for action, state in (("park", "parked"), ("reopen", "open"), ("archive", "archived")):
@@ -272,6 +273,7 @@ def test_chosen_letters_go_to_the_plan(source: DeadLetterSource, oncall: Person)
     )
 
 
+@pytest.mark.slow
 def test_team_member_reads_letters_but_cannot_act(source: DeadLetterSource, mia: Person) -> None:
     client, letter = browse(mia), letters.create_letter(source, body=HOSTILE)
     for name, key in (("source", source.pk), ("letters", source.pk), ("letter", letter.pk)):

@@ -111,12 +111,14 @@ def test_plan_previews_the_redrive_without_starting(
     assert {letter.state for letter in DeadLetter.objects.all()} == {"open", "parked"}
 
 
+@pytest.mark.slow
 def test_plan_describes_its_selection(source: DeadLetterSource, browse: Browse, ops_on_call: Person) -> None:
     letter = letters.create_letter(source)
     page_text = text(browse(ops_on_call).get(build_plan_url(source, group=letter.group_id)))
     assert f"Group: {letter.group}" in page_text
 
 
+@pytest.mark.slow
 def test_double_submit_starts_a_single_redrive(source: DeadLetterSource, browse: Browse, ops_on_call: Person) -> None:
     letter_ids = [letters.create_letter(source).pk for _ in range(2)]
     letters.create_letter(source)
@@ -180,6 +182,7 @@ def test_do_not_retry_override_needs_a_reason_and_new_plan(
     assert RedriveJob.objects.get().override_reason == "The rule was wrong"
 
 
+@pytest.mark.slow
 def test_user_not_on_call_views_but_cannot_control_redrives(
     source: DeadLetterSource, browse: Browse, ops_on_call: Person, mallory: Person
 ) -> None:
@@ -271,6 +274,7 @@ def test_redrive_is_paused_resumed_and_cancelled_with_feedback(
     assert count_imbalance() == 0
 
 
+@pytest.mark.slow
 def test_page_with_form_errors_keeps_input_and_stops_refreshing(
     source: DeadLetterSource, browse: Browse, ops_on_call: Person, mallory: Person
 ) -> None:
@@ -346,6 +350,7 @@ def test_finished_redrive_refreshes_until_its_return_window_ends(
         )
 
 
+@pytest.mark.slow
 def test_redrive_outcomes_are_counted_and_listed_separately(
     source: DeadLetterSource, browse: Browse, ops_on_call: Person
 ) -> None:
@@ -395,6 +400,7 @@ def create_uncertain_redrive(source: DeadLetterSource, *, by: Person) -> tuple[R
     return job, both
 
 
+@pytest.mark.slow
 def test_uncertain_messages_are_settled_manually_with_a_note(
     source: DeadLetterSource, browse: Browse, ops_on_call: Person
 ) -> None:
@@ -514,6 +520,7 @@ def test_plan_estimates_hours_and_minutes(source: DeadLetterSource, browse: Brow
     assert "About 1 hour 11 minutes: one message, then ten" in " ".join(text(page).split())
 
 
+@pytest.mark.slow
 def test_a_finished_redrive_names_its_failures_wherever_its_state_is_shown(
     source: DeadLetterSource, browse: Browse, ops_on_call: Person
 ) -> None:

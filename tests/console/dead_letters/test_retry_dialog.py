@@ -59,6 +59,7 @@ def test_a_lead_accepts_the_proposal_and_the_messages_go_at_once(source, valkey,
     assert [rule.topic for rule in source.destinations.all()] == [TOPIC], "The missing stream isn't accepted."
 
 
+@pytest.mark.slow
 def test_someone_who_may_not_set_destinations_cannot_accept_one(source, valkey, ops_on_call):
     dialog = open_dialog(ops_on_call, source)
     assert "Only a lead or an administrator can allow it" in text(dialog)
@@ -68,6 +69,7 @@ def test_someone_who_may_not_set_destinations_cannot_accept_one(source, valkey, 
     assert not source.destinations.exists() and not RedriveJob.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_form_cannot_name_a_place_that_was_not_offered(source, lead):
     send(lead, open_dialog(lead, source), **{f"to:origin:{TOPIC}": RETRY})
     assert not source.destinations.exists() and not RedriveJob.objects.exists()
@@ -102,6 +104,7 @@ def test_messages_of_unknown_origin_go_only_where_a_person_sends_them(source, va
     assert sending.drive() == valkey.xlen(RETRY) == 2
 
 
+@pytest.mark.slow
 def test_a_broker_that_does_not_answer_changes_nothing(source, lead):
     dialog = open_dialog(lead, source)
     Broker.objects.update(url="redis://127.0.0.1:1")

@@ -141,6 +141,7 @@ def test_an_override_is_marked_at_its_values_and_ended_beside_them(
     assert f'action="{LIVE}overrides/{override.pk}/"' in page.content.decode()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("seen", "reloads"), [(1, True), (2, False)])
 def test_the_page_reloads_when_other_settings_go_live(
     second: Revision, browse: Any, ann: Person, seen: int, reloads: bool
@@ -252,6 +253,7 @@ def test_on_call_override_is_shown_on_every_page(
     assert "Override reviewed" in text(response)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("address", "status"),
     [
@@ -275,6 +277,7 @@ def test_user_without_rights_cannot_release_roll_back_or_override(
         assert client.post(LIVE + address, {"reason": "x", "minutes": "60"}).status_code == 403
 
 
+@pytest.mark.slow
 def test_release_diff_shows_changes_from_the_previous_release(
     approved: Integration, second: Revision, browse: Any, ann: Person, oncall: Person
 ) -> None:

@@ -96,6 +96,7 @@ def test_delegation_is_created_and_ended(by_cora: Client, cora: Person, mia: Per
     assert "Mia Marsh no longer signs for Cora Cole." in get_html(ended)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("overrides", "message"),
     [

@@ -51,6 +51,7 @@ def test_pages_have_a_fixed_number_of_queries(observed, ada, path, max_queries, 
     assert expected in text(page)
 
 
+@pytest.mark.slow
 def test_names_stay_text_in_the_list_and_on_the_map(observed, ann):
     entry = Observation.objects.get(provider=MARKUP)
     for path in (
@@ -66,6 +67,7 @@ def test_names_stay_text_in_the_list_and_on_the_map(observed, ann):
     assert "Calls without a design" in text(browse(ann).get("/landscape/", {"selected": MARKUP}))
 
 
+@pytest.mark.slow
 def test_selected_entries_become_drafts_once(observed, ann, mallory):
     selected = {
         "draft": "",
@@ -85,6 +87,7 @@ def select_all():
     return list(Observation.objects.current().filter(state="undesigned").values_list("pk", flat=True))
 
 
+@pytest.mark.slow
 def test_a_selection_follows_entries_whose_name_became_a_system(approved, ann):
     observe(*(Calls(caller, "tax api", 90) for caller in ("cron", "shop", "till")), minutes_ago=(2, 1, 0))
     first, *others = select_all()
@@ -107,6 +110,7 @@ def test_selected_entries_that_left_the_list_are_counted(observed, ann, action, 
     assert "The list has changed: 2 of 3 selected are no longer in it." in page and outcome in page
 
 
+@pytest.mark.slow
 def test_a_mistyped_team_is_refused_and_a_new_one_is_named(observed, ada):
     ada.groups.add(landscape.get_group("lead-architects"))
     posted = {"draft": Observation.objects.get(consumer="cron").pk, "consumer_team": "Paymnets"}
@@ -115,6 +119,7 @@ def test_a_mistyped_team_is_refused_and_a_new_one_is_named(observed, ada):
     assert "Added to the catalog: team Batch jobs, system cron, system payments.example." in text(page)
 
 
+@pytest.mark.slow
 def test_a_missing_answer_is_named_once_and_the_selection_stays(observed, ann):
     keys = select_all()
     browser, posted = browse(ann), {"submit": "", "selected": keys}
@@ -124,6 +129,7 @@ def test_a_missing_answer_is_named_once_and_the_selection_stays(observed, ann):
     assert "and 1 more: Criticality is not stated." in text(page) and "2 of 2 drafted." in text(page)
 
 
+@pytest.mark.slow
 def test_calls_are_without_a_draft_once_it_is_deleted(observed, ann):
     entry = Observation.objects.get(consumer="cron")
     browse(ann).post("/observations/decide/", {"draft": entry.pk, "consumer_team": "payments"})
@@ -134,6 +140,7 @@ def test_calls_are_without_a_draft_once_it_is_deleted(observed, ann):
     assert "Not in force yet" not in text(browse(ann).get("/problems/?source=undesigned"))
 
 
+@pytest.mark.slow
 def test_ignoring_can_be_undone(observed, ann):
     browser = browse(ann)
     page = browser.post("/observations/decide/", {"ignore": Observation.objects.get(consumer="cron").pk}, follow=True)
@@ -161,6 +168,7 @@ def test_a_proposed_fix_has_its_measurements_in_the_editor_and_the_review(observ
     assert "Timeout below the measured p99 in Production." in review
 
 
+@pytest.mark.slow
 def test_monitoring_names_its_source(observed, ann, without_triggers):
     assert "Calls in the last hour" in text(browse(ann).get(f"{PAYMENTS}/?show=checks"))
     assert browse(ann).get(f"{PAYMENTS}/monitoring/charts/?format=json").json()["sources"] == [
@@ -195,6 +203,7 @@ def test_the_api_lists_by_traffic(observed, ann):
     assert browser.get("/api/v1/observations?state=agrees").status_code == 422
 
 
+@pytest.mark.slow
 def test_external_people_only_see_their_own(observed, catalog):
     erik = landscape.create_person("erik", "Erik Extern", group="architects")
     erik.is_external = True

@@ -69,6 +69,7 @@ def test_an_outage_has_the_same_status_everywhere(approved, oncall, mallory, las
     assert expected not in text(browse(mallory).get("/"))
 
 
+@pytest.mark.slow
 def test_stopping_retries_is_only_offered_while_there_are_some(approved, oncall):
     take_samples((0, 0, "closed"), (100, 0, "closed"), (300, 0, "open"))
     browser, pages = browse(oncall), (f"/integrations/{SLUG}/", f"/integrations/{SLUG}/live/")
@@ -79,6 +80,7 @@ def test_stopping_retries_is_only_offered_while_there_are_some(approved, oncall)
         assert "Open the breaker" in page_text and "Stop retries" not in page_text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("failed", "share"), [(0, ""), (1, ""), (150, " 50 % of the calls in the last 5 minutes failed or were rejected.")]
 )
@@ -87,12 +89,14 @@ def test_an_outage_never_says_that_no_call_failed(approved, oncall, failed, shar
     assert [row.text for row in list_rows(oncall)] == [f"1 breaker open.{share}"]
 
 
+@pytest.mark.slow
 def test_few_errors_and_a_closed_breaker_are_quiet(approved, oncall):
     take_samples((0, 0, "open"), (100, 0, "open"), (200, 4, "closed"))
     assert list_rows(oncall) == []
     assert f"{approved.name} Order Service → Payment Service Live" in text(browse(oncall).get("/integrations/"))
 
 
+@pytest.mark.slow
 def test_some_errors_are_a_problem_but_no_outage(approved, oncall):
     take_samples((0, 0, "closed"), (100, 0, "closed"), (200, 6, "closed"))
     assert [(row.title, row.is_outage) for row in list_rows(oncall)] == [(f"6 % errors: {approved.name}", False)]
@@ -124,6 +128,7 @@ def test_the_worst_comes_first(approved, oncall, catalog):
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fields", "expected"),
     [
@@ -148,6 +153,7 @@ def test_an_instance_may_be_behind_for_two_minutes(approved, oncall, catalog, wi
     assert [row.text for row in list_rows(oncall, source="instances")] == ["1 behind"]
 
 
+@pytest.mark.slow
 def test_the_number_of_queries_is_constant(approved, oncall):
     take_samples((100, 0, "open"))
     for number in range(30):

@@ -22,6 +22,7 @@ def test_only_an_administrator_chooses_the_rules(catalog, ada, ann):
     assert Organisation.objects.values_list("has_wording_rule", "requires_completeness").get() == (True, False)
 
 
+@pytest.mark.slow
 def test_the_pages_say_that_the_rule_for_wording_applied(approved, ada, ann):
     organisation.set_rules(**organisation.FIRST_RULES, by=ada)
     draft = revisions.start_draft(approved, by=ann)

@@ -94,6 +94,7 @@ def test_a_refusal_leaves_no_draft_and_keeps_the_text(
     assert Event.objects.filter(kind="review.password_refused").exists() == ("password" in values)
 
 
+@pytest.mark.slow
 def test_the_same_value_in_another_unit_is_no_change(approved: Integration, ann: Person) -> None:
     client = browse(ann)
     same = {"timeouts.connect_ms": f"{load_newest_policy().timeouts.connect_ms} ms"}

@@ -125,6 +125,7 @@ def test_a_draft_saved_meanwhile_is_not_submitted_unread(as_: SignInAs, draft: R
     assert browser.post(SUBMIT, form(stale)).status_code == 302
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("post", [{}, {"etag": "\x00", "change_note": "x"}, {"change_note": "\x00", "why:": "x"}])
 def test_odd_submissions_submit_nothing(as_: SignInAs, draft: Revision, ann: Person, post: dict[str, str]) -> None:
     assert as_(ann).post(SUBMIT, post).status_code in (409, 422)
@@ -140,6 +141,7 @@ def test_review_page_without_a_review_leads_to_the_draft(as_: SignInAs, draft: R
     assert "Submit 0.1 for review" in text(page)
 
 
+@pytest.mark.slow
 def test_review_page_query_counts(as_: SignInAs, review: Review, cora: Person, sign: Signs) -> None:
     sign(review, "author", "provider_lead")
     browser = as_(cora)
@@ -222,6 +224,7 @@ def test_the_author_withdraws_with_a_reason(as_: SignInAs, review: Review, ann: 
     assert "This review has ended" in text(late)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "post", [{}, {"act": "withdraw"}, {"act": "approve", "review": "1"}, {"act": "withdraw", "review": "²\x00"}]
 )
@@ -270,6 +273,7 @@ def test_full_document_link_shows_the_reviewed_version(
     assert "Version 0.1 · Withdrawn" in printed
 
 
+@pytest.mark.slow
 def test_new_round_shows_void_signatures_and_reason_to_sign_again(
     as_: SignInAs, review: Review, draft: Revision, ann: Person, paul: Person, cora: Person, sign: Signs
 ) -> None:
@@ -297,6 +301,7 @@ def test_changes_are_shown_against_the_revision_in_force(
     assert "Effects on other integrations" not in page
 
 
+@pytest.mark.slow
 def test_submit_and_review_pages_show_effects_on_other_integrations(
     as_: SignInAs, approved: Integration, ann: Person, cora: Person
 ) -> None:
@@ -427,6 +432,7 @@ def test_nothing_is_signed_before_a_review(as_: SignInAs, draft: Revision, cora:
     assert as_(cora).get(build_sign_url("consumer_lead")).status_code == 404
 
 
+@pytest.mark.slow
 def test_open_threads_hide_the_password_field_from_the_last_signer(
     as_: SignInAs, review: Review, cora: Person, zoe: Person, sign: Signs
 ) -> None:

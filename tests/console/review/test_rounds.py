@@ -33,6 +33,7 @@ def list_new_values(page):
     return {change.after for change in page.context["comparison"].changes}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("answer", ["signed", "returned", "opened"])
 def test_looking_never_changes_the_comparison(review, ann, cora, sign, answer):
     browser = browse(cora)
@@ -63,6 +64,7 @@ def test_a_round_that_was_only_opened_does_not_replace_the_signed_one(review, an
     assert list_new_values(browser.get(f"{REVIEW}?since=seen")) == {"Pay the drivers.", "Payouts"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("since", ["seen", "2", "3", "-1", "x", "\x00"])
 def test_without_such_an_earlier_round_everything_is_shown(review, ann, cora, since):
     submit_again(review, ann, purpose="Pay the drivers.")
@@ -71,6 +73,7 @@ def test_without_such_an_earlier_round_everything_is_shown(review, ann, cora, si
     assert '<h2 id="changes">First version</h2>' in markup(browser.get(REVIEW, {"since": since}))
 
 
+@pytest.mark.slow
 def test_a_changed_api_description_is_named_although_the_record_is_the_same(review, ann, cora):
     def import_description(version):
         content = f"openapi: 3.0.3\ninfo: {{title: Payments, version: '{version}'}}\npaths: {{/ping: {{get: {{}}}}}}"

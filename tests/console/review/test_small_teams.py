@@ -27,11 +27,13 @@ def send_submit_form(browser, **fields):
     return browser.post(SUBMIT, form(browser.get(SUBMIT)) | {"change_note": "First"} | fields, follow=True)
 
 
+@pytest.mark.slow
 def test_submitting_signs_as_author(draft, ann):
     assert "Signed as author." in text(send_submit_form(browse(ann), password="ann"))
     assert SignOff.objects.get().role == "author"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fields", [{"password": ""}, {"password": "ann", "later": "1"}])
 def test_the_author_can_sign_later(draft, ann, fields):
     assert "Sign as author next." in text(send_submit_form(browse(ann), **fields))
@@ -64,6 +66,7 @@ def test_nothing_is_approved_alone_from_a_page_that_did_not_say_so(draft, ann, a
     assert not SignOff.objects.exists()
 
 
+@pytest.mark.slow
 def test_justifications_of_the_last_review_are_filled_in(draft, ann):
     parties = [party | {"team": "checkout"} for party in landscape.DOCUMENT["parties"]]
     reviews.withdraw(submit(ann, parties=parties), by=ann, reason="Typo")
@@ -81,6 +84,7 @@ def test_the_submit_page_says_that_a_review_cannot_finish(draft, ann, cora, ivy,
     ) in text(browse(ann).get(SUBMIT))
 
 
+@pytest.mark.slow
 def test_an_administrator_restarts_a_stuck_review_for_all_to_see(review, ann, ivy, ada):
     ivy.memberships.all().delete()
     assert "Platform/infra: no one is left who can sign." in text(browse(ann).get(REVIEW))

@@ -24,6 +24,8 @@ from tests.on_call import ops_on_call  # noqa: F401
 from tests.registry.dead_letters.test_decoding import ORDER, ORDER_FIELDS
 from tests.serializers import ORDER_AVRO, Producer, answer_for
 
+pytestmark = pytest.mark.slow
+
 ERROR = (("kafka_dlt-exception-fqcn", b"shop.Refused"), ("kafka_dlt-exception-message", b"No pat@example.com here"))
 
 
@@ -69,7 +71,6 @@ def test_avro_is_decoded_before_masking_and_indexing_and_stored_unchanged(source
     assert "pat@example.com" not in page
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("answer", "problem"),
     [

@@ -79,6 +79,7 @@ def test_workers_that_start_together_are_not_rejected() -> None:
 
 
 @pytest.mark.long("sweeps")
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize(
     ("limit", "overload"),
     [(MINUTE, 5), (MINUTE, 1.3), (replace(MINUTE, calls=3_000), 2), (replace(SECOND, calls=50), 3)],

@@ -116,6 +116,7 @@ def test_every_piece_pointer_resolves() -> None:
                 assert resolve(record, piece.pointer) is not None
 
 
+@pytest.mark.slow
 def test_huge_record_gives_a_bounded_number_of_pieces() -> None:
     errors = [{"status": str(status)} for status in range(400, 600)]
     contracts = [{"name": f"c-{n}", "errors": errors} for n in range(50)]

@@ -93,6 +93,7 @@ DAMAGES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("damage", DAMAGES.values(), ids=DAMAGES)
 def test_reindexing_brings_everything_back(approved: Integration, damage: Any) -> None:
     entries, words = read_index(), get_words()

@@ -144,6 +144,7 @@ def test_invalid_file_shows_an_error_and_is_not_stored(browser: Client, content:
 
 
 @pytest.mark.long("sweeps")
+@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("name", BODIES)
 @pytest.mark.parametrize("way", ["file", "text"])
 @pytest.mark.large_input
@@ -352,6 +353,7 @@ def test_conflicts_are_resolved_per_field_or_all_at_once(browser: Client, integr
     assert get_current_draft("orders-to-payments").document["overview"]["purpose"] == "Take money in another way."
 
 
+@pytest.mark.slow
 def test_concurrent_draft_save_requires_a_new_preview(
     browser: Client, integration: Integration, draft: Revision, ann: Person
 ) -> None:

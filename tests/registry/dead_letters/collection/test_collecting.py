@@ -79,6 +79,7 @@ def build_message(body: bytes = b"{}", *headers: tuple[str, Any], position: str 
     return BrokerMessage(position, body, headers, **more)
 
 
+@pytest.mark.slow
 def test_large_letters_are_split_across_statements(stream: DeadLetterSource, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(payloads, "MAX_STATEMENT_SIZE", 2_000)
     with CaptureQueriesContext(connection) as captured:
@@ -116,6 +117,7 @@ def test_many_letters_are_collected_in_several_runs(stream: DeadLetterSource, cl
     assert DeadLetterGroup.objects.values_list("letters", flat=True).get() == 1_200
 
 
+@pytest.mark.slow
 def test_batch_uses_a_fixed_number_of_queries(stream: DeadLetterSource) -> None:
     reader = leases.claim(stream.pk)
     assert reader is not None
@@ -412,6 +414,7 @@ def test_broker_key_is_the_ordering_key_unless_the_topic_is_unordered(stream: De
     assert letter.ordering_key == ""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "headers", "problem"),
     [
@@ -515,6 +518,7 @@ def test_any_message_becomes_a_letter_with_unchanged_bytes(
     assert count_imbalance() == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "value",
     [
@@ -607,6 +611,7 @@ def test_message_is_a_duplicate_if_unsent_or_identified_by_the_broker(
     assert collect(stream, bare) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("forged", ["0", "-1", "1e3", "9" * 30, "\u0663", "nobody's", ""])
 def test_forged_attempt_header_creates_no_lineage(
     stream: DeadLetterSource, attempt: RedriveAttempt, forged: str

@@ -21,6 +21,7 @@ from tests import letters as factories
 from tests.registry.dead_letters.redrives.redriving import create_breaker_report, execute_without_triggers
 
 
+@pytest.mark.slow
 def test_plan_reports_counts_warnings_and_rate(
     source: DeadLetterSource, ops_on_call: Person, approved: Integration
 ) -> None:
@@ -52,6 +53,7 @@ def test_plan_reports_counts_warnings_and_rate(
     assert first.state == "open"
 
 
+@pytest.mark.slow
 def test_plan_checks_the_latest_edit_against_the_schema(source: DeadLetterSource, ops_on_call: Person) -> None:
     """The latest edit of each message is checked. Messages that weren't checked don't count as valid."""
     broken, sound, unknown, as_it_came = (
@@ -70,6 +72,7 @@ def test_plan_checks_the_latest_edit_against_the_schema(source: DeadLetterSource
     assert make_plan(source, Selector(letters=(as_it_came.pk,)), by=ops_on_call).failing_schema == 1
 
 
+@pytest.mark.slow
 def test_skipped_letters_are_excluded_from_other_plan_counts(source: DeadLetterSource, ops_on_call: Person) -> None:
     now = timezone.now()
     sendable = factories.create_letter(source, died_at=now - timedelta(hours=2))

@@ -75,6 +75,7 @@ def test_returned_letter_is_only_parked_at_the_redrive_limit(
     )
 
 
+@pytest.mark.slow
 def test_forged_attempt_numbers_are_ignored(source: DeadLetterSource, sent_attempt: RedriveAttempt) -> None:
     for number in ("", "0", "-1", "x", "9" * 30, "1e3", "\u0661", "123456789"):
         forged = BrokerMessage(
@@ -364,6 +365,7 @@ def test_letter_marked_not_arrived_is_not_resent_after_consumer_report(
     assert len(stream.read_ids()) == 1
 
 
+@pytest.mark.slow
 def test_resolved_letter_is_skipped_by_another_redrive(
     source: DeadLetterSource,
     stream: Stream,
@@ -416,6 +418,7 @@ def test_next_wave_waits_until_the_return_window_was_read(
     assert job.wave == 1
 
 
+@pytest.mark.slow
 def test_redrive_waits_while_its_source_is_not_being_read(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:

@@ -67,6 +67,7 @@ def test_letter_is_resent_with_its_body_and_tracking_headers(
     assert [move.became for move in letter.moves.all()] == ["open", "queued", "publishing", "published"]
 
 
+@pytest.mark.slow
 def test_letter_without_its_original_body_is_sent_only_if_edited(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person, zoe: Person
 ) -> None:
@@ -123,6 +124,7 @@ def test_cancelling_a_redrive_reopens_waiting_letters(
     assert (progress.resolved, progress.presumed_resolved, jobs.load_outlook(job).presumed_at) == (0, 1, None)
 
 
+@pytest.mark.slow
 def test_critical_redrive_waits_for_a_second_approver(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person, zoe: Person
 ) -> None:
@@ -141,6 +143,7 @@ def test_critical_redrive_waits_for_a_second_approver(
     assert list(kinds) == ["redrive.requested", "redrive.approved", "redrive.finished"]
 
 
+@pytest.mark.slow
 def test_nothing_is_sent_while_the_consumers_breaker_is_open(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -308,6 +311,7 @@ def test_do_not_retry_letters_are_skipped_unless_overridden(
     assert stream.read_ids() == [good.wire_id, bad.wire_id]
 
 
+@pytest.mark.slow
 def test_newest_edit_is_sent_after_second_approval(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive, ops_on_call: Person, zoe: Person
 ) -> None:
@@ -324,6 +328,7 @@ def test_newest_edit_is_sent_after_second_approval(
     assert (message["tenant"], message["message-id"]) == ("red", letter.wire_id)
 
 
+@pytest.mark.slow
 def test_letter_with_a_deleted_payload_is_skipped(
     source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive
 ) -> None:
@@ -334,6 +339,7 @@ def test_letter_with_a_deleted_payload_is_skipped(
     assert (stream.read_ids(), list_states(source)) == ([intact.wire_id], ["open", "presumed_resolved"])
 
 
+@pytest.mark.slow
 def test_sending_respects_the_rate(source: DeadLetterSource, stream: Stream, start_redrive: StartRedrive) -> None:
     for _ in range(5):
         factories.create_letter(source)

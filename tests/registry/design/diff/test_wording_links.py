@@ -9,6 +9,8 @@ from registry.design.diff.wording import is_wording_change
 from registry.design.record import DesignRecord, documents
 from registry.formats.exporters.note_html import render_note
 
+pytestmark = pytest.mark.slow
+
 ATTACHMENTS = {name: f"/files/{name}" for name in ("a.png", "b.png", "my a.png", "my b.png")}
 DEFINITIONS = "\n\n[a]: https://a.example.com\n[b]: https://b.example.com\n[pa]: a.png\n[pb]: b.png"
 LINKS = (

@@ -109,6 +109,7 @@ def test_several_contracts_keep_their_own_security():
     assert [path_item["get"]["security"] for path_item in paths.values()] == [[{"a": []}], []]
 
 
+@pytest.mark.slow
 def test_archive_has_a_file_per_contract_and_reports_failed_exports():
     record = {
         "contracts": [build_rest_contract("a"), build_rest_contract("b")],

@@ -312,6 +312,7 @@ def test_what_html_loses_is_listed(page, loss):
     assert convert(f"<p>Kept</p>{page}".encode())[1] == [loss]
 
 
+@pytest.mark.slow
 @pytest.mark.large_input
 def test_a_long_numbered_list_is_converted():
     assert convert(b"<ol>" + b"<li>a" * 3_000)[0].endswith("\n3000. a")

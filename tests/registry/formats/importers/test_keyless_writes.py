@@ -14,6 +14,8 @@ from registry.formats import importers
 from registry.formats.importers import ImportOptions, updates
 from registry.formats.importers.defaults import remove_contradictions
 
+pytestmark = pytest.mark.slow
+
 KEY, OTHER_KEY = "Idempotency-Key", "X-Idempotency-Token"
 PAYOUTS = {"post /transfers": KEY, "post /cashouts": ""}
 RETRY = {"max_retries": 3, "strategy": "fixed", "base_delay_ms": 1, "retry_on_statuses": [500]}

@@ -71,6 +71,7 @@ def test_other_forms_of_a_sheet_give_the_same_result(content):
     assert summarize(read(content)) == summarize(read(SHEET))
 
 
+@pytest.mark.slow
 def test_workbooks_have_titles_several_sheets_and_merged_cells():
     assert summarize(read(build_workbook([["Interfaces"], [], *ROWS]), "a.xlsx")) == summarize(read(SHEET))
     systems = [["ID", "Application", "Owner"], ["crm", "Customers", "Sales"], [7, "Offers", None]]

@@ -65,6 +65,7 @@ def test_a_discarded_draft_leaves_nothing_but_its_events(approved, ann):
     verify_everything()
 
 
+@pytest.mark.slow
 def test_a_draft_that_someone_saved_meanwhile_is_not_discarded(approved, ann):
     draft = revisions.start_draft(approved, by=ann)
     browser = browse(ann)
@@ -100,6 +101,7 @@ def test_what_was_signed_outlives_its_discarded_draft(approved, ann, sign):
     verify_everything()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_comment", [False, True])
 def test_the_next_draft_inherits_no_description_from_a_discarded_one(approved, ann, cora, has_comment):
     draft = revisions.start_draft(approved, by=ann)
@@ -112,6 +114,7 @@ def test_the_next_draft_inherits_no_description_from_a_discarded_one(approved, a
     assert descriptions.load_hashes(revisions.start_draft(approved, by=ann)) == {}
 
 
+@pytest.mark.slow
 def test_a_proposal_is_deleted_with_its_reviews_and_its_slug_is_free_again(review, ann, cora, sign):
     sign(review, "author")
     threads.open_thread(review.revision, path="sla", text="Why?", by=cora)
@@ -132,6 +135,7 @@ def test_what_was_approved_is_never_deleted(approved, ann):
     assert "Retire it instead." in browse(ann).delete(API).content.decode()
 
 
+@pytest.mark.slow
 def test_the_console_renames_and_deletes(draft, ann):
     browser = browse(ann)
     assert "Payments" in text(browser.post(f"/integrations/{SLUG}/rename/", {"name": "Payments"}, follow=True))
@@ -140,6 +144,7 @@ def test_the_console_renames_and_deletes(draft, ann):
     assert "Payments is deleted." in text(browser.post(f"/integrations/{SLUG}/discard/", form(page), follow=True))
 
 
+@pytest.mark.slow
 def test_a_system_is_deleted_once_nothing_uses_it(draft, ann, ada):
     url = "/systems/payment-service/delete/"
     assert f'href="{url}"' in browse(ada).get("/systems/payment-service/edit/").content.decode()

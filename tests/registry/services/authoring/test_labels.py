@@ -65,6 +65,7 @@ def test_number_of_tags_is_limited(three: list[Integration], ann: Person) -> Non
     assert "one-more" not in list_tags(three[0])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "words", [[], [" "], ["no spaces"], ["a\x00"], ["ä"], ["x" * 51], [f"t{n}" for n in range(21)]]
 )

@@ -52,6 +52,7 @@ def test_restoring_starts_a_draft_with_the_old_content(second: Integration, ann:
     assert [change["path"] for change in event.details["changes"]] == ["overview.purpose"]
 
 
+@pytest.mark.slow
 def test_only_the_sections_asked_for_are_restored(second: Integration, ann: Person) -> None:
     draft = create_draft(second, by=ann, **RENAMED)
     restored = revisions.restore(second, get_version(second, "1.0"), by=ann, sections=["sla"], if_match=draft.etag)

@@ -90,6 +90,7 @@ def test_a_critical_alert_rolls_back_once(second: Integration, oncall: Person, z
     assert "zoe" in notified, "who released it did not roll it back"
 
 
+@pytest.mark.slow
 @WITH_ROLL_BACK
 @pytest.mark.parametrize(
     "alert",

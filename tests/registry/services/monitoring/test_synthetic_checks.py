@@ -138,6 +138,7 @@ def test_an_outage_lasts_from_the_first_failure_to_the_next_success(
     assert (summary.day_percent, summary.month_percent) == (50, 50)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("status", "body", "fragment"),
     [
@@ -231,6 +232,7 @@ def build_amqp_document() -> dict[str, Any]:
     return document
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("design_document", [build_amqp_document()], ids=["AMQP"])
 def test_an_amqp_contract_is_checked_at_the_broker_of_its_environment(
     approved: Integration, catalog: Catalog, ada: Person, provider: Provider, settings: Any

@@ -91,6 +91,7 @@ def test_latency_that_is_not_certain_is_not_observed(calls, reason):
     assert reason in list_entries("not_observed", "observed")[0]
 
 
+@pytest.mark.slow
 def test_a_limit_for_each_instance_is_compared_with_the_busiest_one():
     observe(*(Calls(per_minute=300, pod=pod) for pod in "abc"))
     assert list_entries("different", "kind") == ["load"]
@@ -155,6 +156,7 @@ def test_a_contract_is_not_silent_while_there_is_doubt(pairs, times, reason):
     assert reason in list_entries("not_observed", "observed")[0]
 
 
+@pytest.mark.slow
 def test_a_retired_integration_is_listed_for_calls_after_its_end(approved, ann):
     observe(Calls(), minutes_ago=(1,))
     assert [check.state for check in release_checks.check_retirement(approved) if check.name == "observed_calls"] == [
@@ -203,6 +205,7 @@ def test_a_draft_states_no_load_from_the_first_minutes(approved, ann, minutes_ag
     assert integration.revisions.get().record.contracts[0].expected_requests_per_minute == expected
 
 
+@pytest.mark.slow
 def test_a_fix_is_a_draft_with_the_evidence_and_releases_nothing(approved, ann):
     observe(Calls(per_minute=300, shares=SLOW))
     release_count = Release.objects.count()
@@ -218,6 +221,7 @@ def test_a_fix_is_a_draft_with_the_evidence_and_releases_nothing(approved, ann):
         drafts.propose_fix(Observation.objects.get(kind="timeout"), by=ann)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("per_minute", "code"), [(700, "limit-below-load"), (4, "breaker-never-opens")])
 def test_rules_warn_about_the_measured_load_after_an_hour(approved, per_minute, code):
     def list_severities():

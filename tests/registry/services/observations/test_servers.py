@@ -69,6 +69,7 @@ def test_a_server_that_is_down_or_not_allowed_says_so(settings):
     assert requests == []
 
 
+@pytest.mark.slow
 def test_password_token_tenant_and_private_authority_are_used(tmp_path):
     authority = Authority(tmp_path)
     with run_canned_server(answer_with(Calls()), authority.build_server_context("127.0.0.1")) as (url, requests):
@@ -114,6 +115,7 @@ def test_a_reading_that_was_overtaken_is_not_counted_twice():
     assert ObservedPair.objects.get().days.get().summary["calls"] == 500
 
 
+@pytest.mark.slow
 def test_the_number_of_queries_does_not_depend_on_the_number_of_pairs():
     counts = []
     for size in (2, 200):

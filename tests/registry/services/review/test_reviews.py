@@ -40,6 +40,7 @@ def list_event_kinds(review: Review) -> list[str]:
     return list(Event.objects.filter(chain=review.integration.slug).order_by("id").values_list("kind", flat=True))
 
 
+@pytest.mark.slow
 def test_the_fifth_signature_approves_and_releases_everywhere(review: Review, sign: Sign) -> None:
     sign(review, "author", "consumer_lead", "provider_lead", "platform")
     assert not Release.objects.exists()

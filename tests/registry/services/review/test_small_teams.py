@@ -24,6 +24,8 @@ from tests.registry.services.review.test_required_signers import (
     submit,
 )
 
+pytestmark = pytest.mark.slow
+
 TWO = {"author": 1, "approver": 1}
 TEAMLESS_PROVIDER = {name: text for name, text in PROVIDER.items() if name != "team"}
 
@@ -113,7 +115,6 @@ def test_changing_the_mode_is_an_event_and_needs_an_administrator(ann, ada):
 # --- one team on both sides -------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("role", ["consumer_lead", "provider_lead"])
 def test_the_lead_of_a_team_on_both_sides_signs_both_at_once(one_team, ann, cora, sign, role):
     review = submit(ann, parties=one_team)
@@ -241,7 +242,6 @@ def test_a_status_page_must_be_a_web_address(ada):
 # --- rules by system, team and tag ------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("condition", "rule"),
     [

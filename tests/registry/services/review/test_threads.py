@@ -23,6 +23,7 @@ def open_thread(review: Review, by: Person, path: str = RETRIES, **fields: Any) 
     return threads.open_thread(review.revision, path=path, by=by, **(defaults | fields))
 
 
+@pytest.mark.slow
 def test_the_last_signature_waits_for_open_threads(
     review: Review, cora: Person, zoe: Person, sign: Callable[..., None]
 ) -> None:
@@ -57,6 +58,7 @@ def test_opener_or_approver_resolves_a_thread_and_a_reply_reopens(
     ]
 
 
+@pytest.mark.slow
 def test_accepting_a_proposal_starts_the_next_round(
     review: Review, ann: Person, cora: Person, sign: Callable[..., None]
 ) -> None:

@@ -90,6 +90,7 @@ TAMPERING = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("statement", TAMPERING.values(), ids=TAMPERING)
 def test_tampering_in_the_database_is_detected(signed: Review, without_triggers: Break, statement: str) -> None:
     without_triggers(statement)

@@ -61,6 +61,7 @@ def test_a_collection_with_a_credential_is_imported_but_not_kept():
     assert "s3cret" not in repr(imported)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["parcels.swagger.yaml", "parcels.postman.json"])
 def test_a_value_of_the_wrong_type_anywhere_is_read_or_refused(name):
     value = read_source(read_sample(name)).value

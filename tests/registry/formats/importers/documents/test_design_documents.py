@@ -124,6 +124,7 @@ def test_word_is_recognized_by_its_content():
     assert "Mapping" in map_notes(import_file(build_word(), "agreement.pdf"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("build", "message"),
     [
