@@ -1,5 +1,7 @@
 """The comments on a version, in the document's words."""
 
+import html
+import re
 from dataclasses import dataclass
 from typing import Any
 
@@ -13,6 +15,7 @@ from console.document.compared_nodes import ComparedNode
 from console.document.sheet import Sheet
 from console.document.wording import format_value
 from console.templatetags.editing import as_text
+from console.templatetags.notes import note_html
 from registry.access import permissions
 from registry.design.record import addresses, labels, pointers
 from registry.design.record.findings import InvalidRecord
@@ -45,6 +48,11 @@ class ThreadDisplay:
     def is_new(self) -> bool:
         """Whether the thread has comments since this user's last visit."""
         return any(comment.is_new for comment in self.comments)
+
+    @property
+    def first_text(self) -> str:
+        """The first comment without its Markdown."""
+        return html.unescape(re.sub("<[^>]*>", "", note_html(self.comments[0].comment.text, ())))
 
     @property
     def outcome(self) -> str:

@@ -63,6 +63,7 @@ def _rearrange_row(form: BlockForm, verb: str, row: Node) -> None:
     items = row.parent
     assert items is not None
     if verb == "delete":
+        row.stored = row.collect()
         form.undo = _seal_rows(items)
         form.remarks.append(f"Deleted: {row.label}.")
     rows = list(items)

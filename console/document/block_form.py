@@ -9,7 +9,7 @@ from console.authoring import saving
 from console.document import typed_values
 from console.document.nodes import Node
 from console.document.pickers import Names
-from console.document.places import Place
+from console.document.places import Place, Step
 from registry.design import merge
 from registry.design.record import DesignRecord, addresses, documents
 from registry.design.record.base import MAX_LIST_LENGTH
@@ -62,8 +62,8 @@ class BlockForm:
     def read(cls, post: Mapping[str, str], revision: Revision, names: Names) -> "BlockForm | None":
         """Return the form as typed, or None if it arrived incomplete. Its base is its last field."""
         match saving.unseal(post.get("base", "")):
-            case [revision.integration_id, str(etag), str(address), list(keys), plain]:
-                place = Place(address, keys)
+            case [revision.integration_id, str(etag), str(address), list(steps), plain]:
+                place = Place(address, [Step(*step) for step in steps])
             case _:
                 return None
         node = place.rebuild(Node.from_record(revision.record))
@@ -83,7 +83,7 @@ class BlockForm:
         return self.seal(self.base)
 
     def seal(self, base: Any) -> str:
-        return saving.seal([self.integration_id, self.etag, self.place.address, self.place.keys, documents.dump(base)])
+        return saving.seal([self.integration_id, self.etag, self.place.address, self.place.steps, documents.dump(base)])
 
     @property
     def unread_nodes(self) -> list[Node]:

@@ -173,6 +173,7 @@ def _describe_form(drawing: Drawing) -> dict[str, object]:
         "pointer": drawing.node.pointer,
         "body": rendering.render_body(drawing),
         "focus": drawing.focused_address,
+        "etag": drawing.form.etag,
         "is_draft": drawing.sheet.is_draft,
     }
 

@@ -3,7 +3,7 @@
 import itertools
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from console.document import table_layouts, typed_values
 from console.document.clipboard import PastedTable, parse_table
@@ -55,6 +55,8 @@ def paste(start: Start, text: str, names: Names) -> tuple[Node | None, list[str]
     """Change the table completely or not at all. Return the first pasted row, and what there is to say."""
     items = start.items
     table = parse_table(items.spec, text)
+    if table.header is None and start.column == 0 and _has_alert_conditions(items, table):
+        table = replace(table, header=parse_header(items.spec, ("Metric", "Type", "Alert Condition", "Severity")))
     if not table.rows:
         return None, ["The clipboard is empty."]
     row_indexes = _choose_rows(start, table)
@@ -72,6 +74,11 @@ def paste(start: Start, text: str, names: Names) -> tuple[Node | None, list[str]
     summary = f"Pasted {format_count(len(table.rows), 'row')}"
     summary += f", {replaced_count:,} over existing ones." if replaced_count else "."
     return items.children[row_indexes[0]], [summary, *remarks[:MAX_REPORTED], *_describe_omissions(table, columns)]
+
+
+def _has_alert_conditions(items: Node, table: PastedTable) -> bool:
+    """The template has `> 5% for 5m` in one cell, for which the document has four."""
+    return items.spec.name == "metrics" and any(re.search(r"\d", "".join(cells[2:3])) for cells in table.rows)
 
 
 def _list_columns(start: Start) -> list[Column]:

@@ -133,14 +133,11 @@ def render_margin(drawing: Drawing) -> SafeString:
     sheet, address = drawing.sheet, drawing.node.address
     findings, needed = [], []
     for node, finding in _list_findings(drawing):
-        if (
-            finding.severity == Severity.ERROR
-            and finding.code in _ABSENCE_RULES
-            and node.address in drawing.blank_addresses
-        ):
-            needed.append(node)
-        else:
+        is_about_blank = finding.code in _ABSENCE_RULES and node.address in drawing.blank_addresses
+        if not is_about_blank or finding.severity == Severity.WARNING:
             findings.append((node, finding))
+        elif finding.severity == Severity.ERROR:
+            needed.append(node)
     remarks = {
         "findings": findings,
         "needed": needed,

@@ -12,6 +12,7 @@ globalThis.BlockEditor = class BlockEditor {
     this.block = block;
     this.storageKey = unsavedBlocks.createKey();
     this.failureCount = 0;
+    this.etag = reply?.etag;
     if (reply) block.firstElementChild.innerHTML = reply.body;
     block.classList.add("is-open");
     this.serverTexts = readEntries(block);
@@ -96,8 +97,10 @@ globalThis.BlockEditor = class BlockEditor {
 
   handleFailure(reply, wasButton) {
     let { message } = reply;
-    if (!this.keepInBrowser()) message = "Not saved, and too long to be kept in this browser. Keep this page open.";
-    else if (wasButton && !this.isEdited) message = `Nothing was changed. ${message.split(". ")[0]}.`;
+    if (!this.keepInBrowser())
+      message = `${message.split(" Your text")[0]} The text is too long to be kept in this browser, so keep this page open.`;
+    else if (wasButton && !this.isEdited && reply.state !== "refused")
+      message = `Nothing was changed. ${message.split(". ")[0]}.`;
     connection.show({ state: reply.state, message });
     this.failureCount += 1;
     if (reply.state !== "refused") this.schedule(Math.min(1000 * 2 ** this.failureCount, 60000));
@@ -116,6 +119,7 @@ globalThis.BlockEditor = class BlockEditor {
     const focusedName = focused.name;
     const hasMoved = reply.id !== this.block.id;
     if (hasMoved) await this.moveTo(reply);
+    this.etag = reply.etag;
     this.block.dataset.pointer = reply.pointer;
     documentPage.keepUnfolded(reply.pointer);
     documentPage.holdStill(() => this.morph(reply, edits));

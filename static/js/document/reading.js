@@ -1,5 +1,8 @@
 // The document for every reader: redraws it in place, unfolds items of long lists, and links to values.
 
+// Chromium's tab can crash when Idiomorph moves parts of this page with moveBefore. Without it, Idiomorph inserts them.
+delete Element.prototype.moveBefore;
+
 globalThis.documentPage = {
   root: document.getElementById("document-page"),
   unfolded: new Set(new URLSearchParams(location.search).getAll("show")),

@@ -154,13 +154,14 @@ globalThis.writing = {
   },
 
   async followOthers() {
-    const state = await connection.poll();
-    if (!state) return;
     await connection.enqueue(async () => {
+      const state = await connection.poll();
+      if (!state) return;
       const hasChanged = state !== documentPage.root.dataset.state;
       for (const editor of BlockEditor.open) {
         const isChoosing = editor.block.querySelector(".block-clash");
-        if ((hasChanged || editor.failureCount) && !isChoosing) await editor.save({}, { isTyping: true });
+        const isBehind = editor.etag ? !state.endsWith(editor.etag) : hasChanged;
+        if ((isBehind || editor.failureCount) && !isChoosing) await editor.save({}, { isTyping: true });
       }
       if (hasChanged || document.querySelector(".block-form[inert]")) await documentPage.redraw();
     });
