@@ -32,3 +32,21 @@ document.addEventListener("htmx:beforeSwap", () => {
 document.addEventListener("htmx:afterSwap", () => {
   for (const fold of listFolds()) if (openTitles.has(getFoldTitle(fold))) fold.open = true;
 });
+
+// A new integration's slug is derived from its name until the user enters one. Names with other letters are converted
+// by the server, which also does this for imported files.
+const LETTERS = { ß: "ss", ø: "o", ł: "l", đ: "d", ð: "d", þ: "th", æ: "ae", œ: "oe", ı: "i", ħ: "h", ŋ: "ng", ŧ: "t" };
+const slug = document.querySelector("input[data-slug-of]");
+if (slug) {
+  const name = document.getElementById(slug.dataset.slugOf);
+  let isCustom = slug.value !== "";
+  slug.addEventListener("input", () => { isCustom = slug.value !== ""; });
+  name.addEventListener("input", () => {
+    if (!isCustom) {
+      const normalizedName = name.value.replace(/→/g, " to ").normalize("NFKD").toLowerCase().replace(/[\u0300-\u036f]/g, "")
+        .replace(/[ßøłđðþæœıħŋŧ]/g, (letter) => LETTERS[letter]);
+      slug.value = /[^\x00-\x7f]/.test(normalizedName.replace(/\P{L}/gu, "")) ? ""
+        : normalizedName.replace(/[^a-z0-9]+/g, "-").replace(/^-+|-+$/g, "").slice(0, 100).replace(/-+$/, "");
+    }
+  });
+}

@@ -1,5 +1,7 @@
-// Stores unsaved text in this browser, offers to restore it, and asks for confirmation before leaving the page.
+// Stores the YAML editor's unsaved text in this browser, offers to restore it, and asks for confirmation before leaving the page.
 "use strict";
+
+const editorForm = document.getElementById("sheet");
 
 const unsaved = {
   key: editorForm && `unsaved:${editorForm.dataset.keptAs}`,
@@ -12,9 +14,7 @@ const unsaved = {
   // Returns the form's data without temporary fields.
   readForm() {
     const form = new FormData(editorForm);
-    for (const name of [...form.keys()]) {
-      if (/^(csrfmiddlewaretoken$|noted$|visited$|pasted|undo\.)/.test(name)) form.delete(name);
-    }
+    form.delete("csrfmiddlewaretoken");
     return new URLSearchParams(form);
   },
 
@@ -60,20 +60,7 @@ const unsaved = {
     return this.read(`${this.key}:offered`) ?? [];
   },
 
-  // The previous release stored text by section. It is offered in the chapter that has the section now.
-  adoptSectionTexts() {
-    for (const section of editorForm.elements.whole?.value.split(" ") ?? []) {
-      const key = this.key.replace(/[^:]*$/, section);
-      const snapshots = key === this.key ? [] : [...(this.read(`${key}:offered`) ?? []), this.read(key)].filter(Boolean);
-      if (!snapshots.length) continue;
-      for (const snapshot of snapshots) snapshot.body += `&whole=${section}`;
-      this.store(`${this.key}:offered`, JSON.stringify([...this.readOffers(), ...snapshots]));
-      for (const oldKey of [key, `${key}:offered`]) this.store(oldKey, null);
-    }
-  },
-
   offer() {
-    this.adoptSectionTexts();
     const snapshot = this.read(this.key);
     if (snapshot && !this.matchesForm(snapshot)) this.store(`${this.key}:offered`, JSON.stringify([...this.readOffers(), snapshot]));
     this.store(this.key, null);
@@ -81,7 +68,7 @@ const unsaved = {
   },
 
   matchesForm(snapshot) {
-    const serialize = (body) => [...body].filter(([name]) => name !== "base" && !name.endsWith("~open")).join("\n");
+    const serialize = (body) => [...body].filter(([name]) => name !== "base").join("\n");
     const normalizeNewlines = (text) => text.replace(/\r\n/g, "\n");
     return normalizeNewlines(serialize(new URLSearchParams(snapshot.body))) === normalizeNewlines(serialize(this.readForm()));
   },
@@ -106,7 +93,6 @@ const unsaved = {
     this.store(this.key, JSON.stringify(snapshot));
     const form = document.createElement("form");
     form.method = "post";
-    form.action = editorForm.dataset.restoresTo ?? "";
     const body = new URLSearchParams(snapshot.body);
     body.set("check", "1");
     body.set("csrfmiddlewaretoken", editorForm.elements.csrfmiddlewaretoken.value);
