@@ -10,16 +10,17 @@ from django.contrib.sessions.models import Session
 from playwright.sync_api import Browser, Locator, Page, Route, expect
 from pytest_django.live_server_helper import LiveServer
 
-from registry.design.record import SECTIONS
 from registry.models import Event, Integration, Revision
 from registry.services.audit import integrity
 from registry.services.authoring import integrations
 from tests import landscape
 from tests.e2e.code_fields import read_selected_code, set_code
 from tests.e2e.conftest import WatchedContext, give_session
+from tests.e2e.writing import Author
 
 pytestmark = pytest.mark.browser
-EDIT = "/integrations/orders-to-payments/edit"
+DESIGN = "/integrations/orders-to-payments/design/"
+YAML = "/integrations/orders-to-payments/edit/yaml/"
 
 
 @pytest.fixture
@@ -38,7 +39,7 @@ def draft(transactional_db: None) -> Revision:
 
 @pytest.fixture
 def visit(browser: Browser, draft: Revision, live_server: LiveServer) -> Iterator[Callable[..., Page]]:
-    """`visit("ann", "overview")` returns a page in a new browser context in which ann has opened that section."""
+    """`visit("ann", "overview")` returns a page in a new browser context in which ann has opened that block."""
     windows: list[WatchedContext] = []
 
     def open_section(name: str, section: str, **options: Any) -> Page:
@@ -46,7 +47,7 @@ def visit(browser: Browser, draft: Revision, live_server: LiveServer) -> Iterato
         windows.append(window)
         give_session(window.context, name, live_server.url)
         page = window.context.new_page()
-        page.goto(f"{EDIT}/{section}/")
+        page.goto(YAML if section == "yaml" else f"{DESIGN}?edit={section}" if section else DESIGN)
         return page
 
     yield open_section
@@ -67,15 +68,15 @@ def find_field(page: Page, name: str) -> Locator:
 
 
 def find_status(page: Page) -> Locator:
-    return page.locator("#state")
+    return page.locator("#save-state, #state")
 
 
 def wait_until_saved(page: Page) -> None:
     """Wait until all input is saved and the result is shown."""
-    assert page.evaluate("autosave.save().then(() => true)")
+    page.evaluate("connection.enqueue(() => writing.saveAll()).then(() => writing.followOthers())")
 
 
-SAVED = re.compile(r"^Saved \d+ s ago as 0\.1")
+SAVED = re.compile(r"^Saved")
 
 
 # --- saving by itself -------------------------------------------------------------------------------------------------
@@ -84,7 +85,7 @@ SAVED = re.compile(r"^Saved \d+ s ago as 0\.1")
 def test_input_is_saved_on_blur_or_after_a_pause(visit: Callable[..., Page]) -> None:
     page = visit("ann", "overview")
     find_field(page, "overview.purpose").fill("Left the field.")
-    expect(find_status(page)).to_have_text(re.compile("Unsaved changes"), use_inner_text=True)
+    expect(find_status(page)).to_have_text(re.compile("Not saved yet"), use_inner_text=True)
     find_field(page, "overview.purpose").blur()
     expect(find_status(page)).to_have_text(SAVED, use_inner_text=True)
     assert load_document()["overview"]["purpose"] == "Left the field."
@@ -92,7 +93,6 @@ def test_input_is_saved_on_blur_or_after_a_pause(visit: Callable[..., Page]) -> 
     expect(find_status(page)).to_have_text(SAVED, use_inner_text=True, timeout=8_000)
     expect(find_field(page, "overview.purpose")).to_be_focused()
     assert load_document()["overview"]["purpose"] == "Rests in the field."
-    expect(find_status(page)).to_have_text(re.compile("Saved [3-9] s ago"), use_inner_text=True, timeout=8_000)
     assert Event.objects.filter(kind="revision.saved").count() == 2
 
 
@@ -101,41 +101,99 @@ def test_invalid_values_are_reported_and_stay_in_the_form(visit: Callable[..., P
     find_field(page, "sla.rto").fill("soon")
     find_field(page, "sla.rpo").fill("late")
     find_field(page, "sla.rpo").blur()
-    expect(find_status(page)).to_have_text("Saved, except for 2 values", use_inner_text=True)
-    expect(page.locator("#f-sla-rto-notes")).to_contain_text("is not an ISO 8601 duration")
-    page.keyboard.press("Control+s")
+    expect(page.locator("[id='problem-sla.rpo']")).to_contain_text("Write 15 minutes, 4 hours or 7 days")
+    expect(find_status(page)).to_contain_text("Not everything is saved: Service levels")
+    author = Author(page)
+    author.write("topology.gateway", "Kong")
+    page.get_by_role("link", name="Submit…").click()
     expect(find_field(page, "sla.rto")).to_be_focused()
-    find_field(page, "sla.rto").fill("PT1H")
-    find_field(page, "sla.rpo").fill("PT5M")
-    page.get_by_role("button", name="Next: Topology").click()
-    expect(page.get_by_role("heading", name="Topology", level=1)).to_be_visible()
-    assert load_document()["sla"] == {"rto": "PT1H", "rpo": "PT5M"}
+    expect(find_field(page, "sla.rto")).to_have_value("soon")
+    author.fill("sla", rto="1h", rpo="PT5M")
+    author.finish()
+    assert (load_document()["sla"], load_document()["topology"]) == (
+        {"rto": "PT1H", "rpo": "PT5M"},
+        {"gateway": "Kong"},
+    )
 
 
-def test_findings_appear_after_a_visit_and_titles_follow_a_save(visit: Callable[..., Page]) -> None:
+def test_a_click_opens_a_value_where_it_stands(visit: Callable[..., Page]) -> None:
     page = visit("ann", "overview")
-    expect(page.get_by_role("button", name="Save", exact=True)).to_have_count(0)
-    find_field(page, "overview.criticality").select_option("critical")
-    wait_until_saved(page)
-    expect(page.locator("#f-overview-impact_if_down-notes")).to_be_hidden()
-    find_field(page, "overview.impact_if_down").focus()
-    find_field(page, "overview.impact_if_down").blur()
-    expect(page.locator("#f-overview-impact_if_down-notes")).to_contain_text("is not stated")
-    expect(page.locator("#f-overview-impact_if_down-help")).to_be_hidden()
-    page.get_by_role("link", name="Service contracts").click()
-    find_field(page, "contracts.0.name").fill("refunds")
-    find_field(page, "contracts.0.name").blur()
-    expect(page.get_by_role("heading", name="refunds")).to_be_visible()
+    address = "contracts.0.policy.retry.attempt_timeout_ms"
+    value = page.locator(f"[data-address='{address}']")
+    value.evaluate("value => value.scrollIntoView({block: 'center'})")
+    top = value.bounding_box()["y"]
+    value.click()
+    page.keyboard.type("9 s")
+    Author(page).wait()
+    expect(find_field(page, address)).to_have_value("9 s")
+    assert abs(find_field(page, address).bounding_box()["y"] - top) < 4
+    page.locator(".is-open").get_by_role("button", name=re.compile("^Set the total")).first.click()
+    Author(page).wait()
+    assert load_document()["contracts"][0]["policy"]["timeouts"]["total_ms"] >= 27_600
 
 
-def test_attaching_a_file_saves_the_chapter_first(visit: Callable[..., Page]) -> None:
-    page = visit("ann", "attachments")
-    page.set_input_files("#file", {"name": "scope.txt", "mimeType": "text/plain", "buffer": b"Refunds"})
-    find_field(page, "overview.purpose").fill("Typed last.")
-    with page.expect_navigation():
-        page.get_by_role("button", name="Attach", exact=True).click()
-    expect(find_field(page, "attachments.0.name")).to_have_value("scope.txt")
-    assert load_document()["overview"]["purpose"] == "Typed last."
+def test_tab_leads_into_the_next_block_and_no_key_is_lost(visit: Callable[..., Page]) -> None:
+    page = visit("ann", "overview.impact_if_down")
+    for text in ("Nobody can pay.", "4 hours", "0"):
+        page.keyboard.type(text)
+        page.keyboard.press("Tab")
+    expect(find_field(page, "parties.0.role")).to_be_focused()
+    page.keyboard.press("Shift+Tab")
+    expect(find_field(page, "sla.rpo")).to_be_focused()
+    page.keyboard.press("Escape")
+    expect(page.get_by_role("link", name="Edit Service levels")).to_be_focused()
+    assert load_document()["overview"]["impact_if_down"] == "Nobody can pay."
+    assert load_document()["sla"] == {"rto": "PT4H", "rpo": "PT0S"}
+
+
+def test_a_system_is_added_from_its_picker(visit: Callable[..., Page]) -> None:
+    author = Author(visit("ann", ""))
+    author.add("events", "order.PAID")
+    author.write("events.0.consumed_by", "返金サービス")
+    author.save()
+    author.press("Add it to the catalog")
+    author.finish()
+    expect(author.page.locator("[data-address='events.0.consumed_by']")).to_have_text("返金サービス")
+
+
+def test_a_block_is_moved_deleted_and_brought_back(visit: Callable[..., Page]) -> None:
+    author = Author(visit("ann", ""))
+    author.add("contracts.0.operations", "GET /payments/{id}")
+    author.page.locator(".block-foot").get_by_role("button", name="Move up").click()
+    author.wait()
+    expect(find_field(author.page, "contracts.0.operations.0.path")).to_have_value("/payments/{id}")
+    moved = load_document()
+    author.page.locator(".block-foot").get_by_role("button", name="Delete").click()
+    expect(author.page.locator("#draft-bar")).to_contain_text("Deleted: GET /payments/{id}")
+    assert len(load_document()["contracts"][0]["operations"]) == 1
+    author.press("Undo")
+    assert load_document() == moved
+
+
+def test_the_document_is_written_without_javascript(visit: Callable[..., Page]) -> None:
+    page = visit("ann", "", java_script_enabled=False)
+    page.get_by_role("link", name="Edit Service levels").click()
+    find_field(page, "sla.rto").fill("soon")
+    page.get_by_role("button", name="Done").click()
+    expect(find_field(page, "sla.rto")).to_have_attribute("aria-invalid", "true")
+    find_field(page, "sla.rto").fill("4 hours")
+    find_field(page, "sla.rto").press("Enter")
+    expect(page.locator("[data-address='sla.rto']")).to_have_text("4 hours")
+    page.get_by_label("Type a method and a path").fill("GET /refunds")
+    page.get_by_role("button", name="Add to Operations").click()
+    expect(find_field(page, "contracts.0.operations.1.path")).to_have_value("/refunds")
+
+
+def test_attaching_a_file_saves_the_block_first(visit: Callable[..., Page]) -> None:
+    author = Author(page := visit("ann", "attachments"))
+    for name in ("scope.txt", "terms.txt"):
+        page.get_by_label("Attach files").set_input_files(
+            {"name": name, "mimeType": "text/plain", "buffer": b"Refunds"}
+        )
+        with page.expect_navigation():
+            page.get_by_role("button", name="Attach", exact=True).click()
+        author.write("attachments.0.description", "Typed last.")
+    assert [file.get("description") for file in load_document()["attachments"]] == ["Typed last.", None]
 
 
 def test_following_a_link_saves_first(visit: Callable[..., Page]) -> None:
@@ -144,8 +202,11 @@ def test_following_a_link_saves_first(visit: Callable[..., Page]) -> None:
     page.get_by_role("link", name="YAML", exact=True).click()
     expect(page.locator("#text")).to_have_value(re.compile("purpose: On the way out."))
     set_code(page.locator("#text"), page.locator("#text").input_value().replace("On the way out.", "And back."))
-    page.get_by_role("link", name="Form", exact=True).click()
-    expect(find_field(page, "overview.purpose")).to_have_value("And back.")
+    page.get_by_role("link", name="Document", exact=True).click()
+    expect(page.locator(".purpose")).to_have_text("And back.")
+    page.go_back()
+    page.go_back()
+    expect(page.locator(".purpose")).to_have_text("And back.")
 
 
 def test_offline_input_is_saved_after_reconnecting(visit: Callable[..., Page]) -> None:
@@ -163,29 +224,29 @@ def test_offline_input_is_saved_after_reconnecting(visit: Callable[..., Page]) -
 
 def test_text_survives_a_reload_without_a_network(visit: Callable[..., Page]) -> None:
     page = visit("ann", "overview")
-    page.route("**/autosave/", lambda route: route.abort())
+    page.route("**/design/save/", lambda route: route.abort())
     page.on("dialog", lambda dialog: dialog.accept())
     find_field(page, "overview.purpose").fill("Typed before the crash.")
     find_field(page, "overview.purpose").blur()
     expect(find_status(page)).to_contain_text("You are offline.")
     page.reload()
-    recovery_notice = page.locator("#kept")
-    expect(recovery_notice).to_contain_text("This browser has text you typed")
-    expect(find_field(page, "overview.purpose")).not_to_have_value("Typed before the crash.")
-    page.unroute("**/autosave/")
+    recovery_notice = page.locator("#unsaved-blocks")
+    expect(recovery_notice).to_contain_text("This browser has text that you typed")
+    expect(page.locator("#document")).not_to_contain_text("Typed before the crash.")
+    page.unroute("**/design/save/")
     recovery_notice.get_by_role("button", name="Restore").click()
     expect(find_field(page, "overview.purpose")).to_have_value("Typed before the crash.")
     expect(find_status(page)).to_have_text(SAVED, use_inner_text=True)
     assert load_document()["overview"]["purpose"] == "Typed before the crash."
     page.reload()
-    expect(page.locator("#kept")).to_be_hidden()
+    expect(page.locator("#unsaved-blocks")).to_be_hidden()
 
 
 def test_autosave_retries_after_server_errors(visit: Callable[..., Page]) -> None:
     page = visit("ann", "overview")
     statuses = iter((429, 200))
     page.route(
-        "**/autosave/",
+        "**/design/save/",
         lambda route: (
             route.fulfill(status=code, body="<p>A proxy's page") if (code := next(statuses, 0)) else route.continue_()
         ),
@@ -224,18 +285,15 @@ def test_two_editors_see_each_other_and_their_changes(visit: Callable[..., Page]
     expect(ann.locator("#presence")).to_have_text(
         re.compile("Ben Osei is here too"), use_inner_text=True, timeout=12_000
     )
-    ben.get_by_role("button", name="Add a party").click()
-    find_field(ben, "parties.2.system").fill("broker")
-    find_field(ben, "parties.2.system").blur()
+    find_field(ben, "parties.2.role").select_option("consumer")
     find_field(ann, "parties.1.contact").fill("ann@example.com")
     expect(find_status(ben)).to_have_text(SAVED, use_inner_text=True)
     find_field(ann, "parties.1.contact").blur()
-    expect(find_field(ann, "parties.2.system")).to_have_value("broker", timeout=12_000)
-    expect(find_status(ann)).to_contain_text("Ben Osei changed")
+    expect(find_field(ann, "parties.2.role")).to_have_value("consumer", timeout=12_000)
+    expect(ann.locator(".form-remarks")).to_contain_text("Ben Osei also changed this")
     find_field(ben, "parties.0.contact").fill("ben@example.com")
     find_field(ben, "parties.0.contact").blur()
     expect(find_field(ann, "parties.0.contact")).to_have_value("ben@example.com", timeout=12_000)
-    expect(ann.locator("td:has([name='parties.0.contact'])")).to_have_class(re.compile("is-brought"))
     assert [party.get("contact") for party in load_document()["parties"]] == [
         "ben@example.com",
         "ann@example.com",
@@ -245,20 +303,20 @@ def test_two_editors_see_each_other_and_their_changes(visit: Callable[..., Page]
 
 def test_conflict_is_resolved_without_a_leftover_recovery_prompt(visit: Callable[..., Page]) -> None:
     ann, ben = visit("ann", "overview"), visit("ben", "overview")
+    ann.route("**/here/", lambda route: route.abort())
     find_field(ben, "overview.purpose").fill("Ben's.")
     find_field(ben, "overview.purpose").blur()
     expect(find_status(ben)).to_have_text(SAVED, use_inner_text=True)
     find_field(ann, "overview.purpose").fill("Ann's.")
     find_field(ann, "overview.impact_if_down").fill("Ann's alone.")
     find_field(ann, "overview.impact_if_down").blur()
-    expect(find_status(ann)).to_contain_text("Not saved: Ben Osei changed Purpose too.")
+    expect(ann.locator(".form-remarks")).to_contain_text("Ben Osei changed this too.")
     assert load_document()["overview"]["purpose"] == "Ben's."
-    find_status(ann).get_by_role("button", name="Choose…").click()
-    expect(ann.get_by_role("heading", name="Ben Osei saved changes in the meantime")).to_be_visible()
     ann.get_by_role("radio", name="Theirs").check()
     ann.get_by_role("button", name="Save").click()
     expect(find_field(ann, "overview.purpose")).to_have_value("Ben's.")
-    expect(ann.locator("#kept")).to_be_hidden()
+    ann.reload()
+    expect(ann.locator("#unsaved-blocks")).to_be_hidden()
     assert (load_document()["overview"]["purpose"], load_document()["overview"]["impact_if_down"]) == (
         "Ben's.",
         "Ann's alone.",
@@ -268,7 +326,7 @@ def test_conflict_is_resolved_without_a_leftover_recovery_prompt(visit: Callable
 def test_random_concurrent_typing_loses_no_accepted_value(visit: Callable[..., Page]) -> None:
     """Each value that was typed is either saved, was replaced by a user who saw it, or was rejected in a conflict."""
     dice = random.Random(20_261_124)
-    pages = {name: visit(name, "topology") for name in ("ann", "ben")}
+    pages = {name: visit(name, "topology.worker") for name in ("ann", "ben")}
     names = [f"topology.{name}" for name in ("consumer_service", "provider_service", "gateway", "queue", "worker")]
     typed: set[tuple[str, str]] = set()
     given_up: set[tuple[str, str]] = set()
@@ -309,61 +367,50 @@ def type_over(page: Page, name: str, text: str) -> str:
 
 def resolve_conflicts(page: Page, dice: random.Random) -> set[tuple[str, str]]:
     """Resolve conflicts at random. Return the rejected values by field."""
-    choose = find_status(page).get_by_role("button", name="Choose…")
-    if choose.is_visible():
-        choose.click()
-        page.locator(".clash").first.wait_for()
+    if not page.locator(".block-clash").count():
+        return set()
+    wait_until_saved(page)
     rejected = set()
-    for conflict in page.locator(".clash").all():
-        label = conflict.locator("legend").inner_text().split(" › ")[1]
+    for conflict in page.locator(".block-clash fieldset").all():
+        name = conflict.locator("legend").inner_text().lower().replace(" ", "_")
         choice = dice.randrange(2)
         conflict.get_by_role("radio").nth(choice).check()
-        rejected.add(
-            (f"topology.{label.lower().replace(' ', '_')}", conflict.locator(".value").nth(1 - choice).inner_text())
-        )
+        rejected.add((f"topology.{name}", conflict.locator(".prose").nth(1 - choice).inner_text()))
     if rejected:
-        with page.expect_navigation():
-            page.get_by_role("button", name="Save").click()
-        return rejected | resolve_conflicts(page, dice)
-    return rejected
+        Author(page).press("Save my choice")
+    return rejected | resolve_conflicts(page, dice)
 
 
 # --- tables -----------------------------------------------------------------------------------------------------------
 
 
 def test_table_is_editable_by_keyboard(visit: Callable[..., Page]) -> None:
-    page = visit("ann", "parties")
-
-    def expect_focus(name: str) -> None:
-        expect(find_field(page, name)).to_be_focused()
-
-    find_field(page, "parties.0.system").focus()
-    for key, name in (
-        ("ArrowDown", "parties.1.system"),
-        ("Enter", "parties.2.system"),
-        ("ArrowUp", "parties.1.system"),
-        ("ArrowRight", "parties.1.system"),
-        ("End", "parties.1.system"),
-        ("ArrowRight", "parties.1.team"),
-        ("Home", "parties.1.team"),
-        ("ArrowLeft", "parties.1.system"),
-        ("Alt+ArrowUp", "parties.0.system"),
-        ("Alt+ArrowDown", "parties.1.system"),
-        ("Alt+ArrowDown", "parties.2.system"),
-        ("Alt+Shift+ArrowDown", "parties.3.system"),
-        ("Alt+Shift+Backspace", "parties.2.system"),
-        ("Alt+Enter", "parties.3.system"),
+    page = visit("ann", "contracts[payments-api].errors")
+    for key, cell in (
+        ("ArrowDown", "1.status"),
+        ("Enter", "2.status"),
+        ("ArrowUp", "1.status"),
+        ("End", "1.status"),
+        ("ArrowRight", "1.code"),
+        ("Home", "1.code"),
+        ("ArrowLeft", "1.status"),
+        ("Alt+ArrowUp", "0.status"),
+        ("Alt+ArrowDown", "1.status"),
+        ("Alt+ArrowDown", "2.status"),
+        ("Alt+Shift+ArrowDown", "3.status"),
+        ("Alt+Shift+Backspace", "3.status"),
+        ("Alt+Enter", "4.status"),
     ):
         page.keyboard.press(key)
-        expect_focus(name)
-    page.keyboard.type("broker")
-    page.keyboard.press("Alt+Shift+Delete")
-    expect(page.locator(".said")).to_contain_text("Deleted broker.")
+        Author(page).wait()
+        expect(find_field(page, f"contracts.0.errors.{cell}")).to_be_focused()
+    page.keyboard.type("402")
+    page.keyboard.press("Alt+Shift+Backspace")
+    expect(page.locator(".form-remarks")).to_contain_text("Deleted: Error 402.")
     page.keyboard.press("Alt+z")
-    expect(find_field(page, "parties.3.system")).to_have_value("broker")
-    wait_until_saved(page)
-    systems = [party.get("system") for party in load_document()["parties"]]
-    assert systems == ["order-service", "payment-service", "broker"]
+    expect(find_field(page, "contracts.0.errors.4.status")).to_have_value("402")
+    statuses = [error["status"] for error in load_document()["contracts"][0]["errors"]]
+    assert statuses == ["400", "429", "401", "500", "402", "502/503"]
     page.locator("h1").click()
     page.keyboard.press("?")
     expect(page.get_by_role("dialog", name="Keyboard")).to_contain_text("Move the row or block")
@@ -385,42 +432,34 @@ def paste(page: Page, name: str, text: str, html: str = "") -> None:
 
 
 def test_pasted_spreadsheet_rows_are_undone_in_a_single_step(visit: Callable[..., Page]) -> None:
-    page = visit("ann", "parties")
-    paste(page, "parties.1.role", "Consumer\tledger\nprovider\tbroker\tmessaging\tm@example.com\tmore\n")
-    expect(find_field(page, "parties.2.system")).to_have_value("broker")
-    expect(find_field(page, "parties.1.role")).to_be_focused()
-    expect(page.locator(".said")).to_contain_text(
-        "Pasted 2 rows, 1 of them new. Not pasted, because the table has no such column: 1 value."
-    )
-    expect(find_status(page)).to_have_text(SAVED, use_inner_text=True)
-    assert load_document()["parties"][2] == {
-        "role": "provider",
-        "system": "broker",
-        "team": "messaging",
-        "contact": "m@example.com",
-    }
+    page = visit("ann", "contracts[payments-api].errors")
+    before, cell, remarks = load_document(), "contracts.0.errors.4.status", page.locator(".form-remarks")
+    paste(page, cell, "402\tDECLINED\tDo not retry\n504\tLATE\tRetry\tOnce more\tsurplus\n")
+    expect(remarks).to_contain_text("Pasted 2 rows, 1 over existing ones.")
+    expect(remarks).to_contain_text("no column left: surplus.")
+    expect(find_field(page, cell)).to_be_focused()
+    assert load_document()["contracts"][0]["errors"][4] == {"status": "402", "code": "DECLINED", "action": "escalate"}
     page.keyboard.press("Alt+z")
-    expect(find_field(page, "parties.1.system")).to_have_value("payment-service")
-    expect(find_field(page, "parties.2.system")).to_have_count(0)
-    paste(page, "parties.0.system", "\n".join(f"s-{row}" for row in range(10_000)))
-    expect(page.locator(".said")).to_contain_text("Nothing was pasted: 10,000 rows exceed")
-    paste(page, "parties.0.system", "x\t" * 600_000)
-    expect(page.locator(".said")).to_have_text("Nothing was pasted: there are too many rows for one list.")
-    expect(find_field(page, "parties.0.system")).to_have_value("order-service")
+    expect(find_field(page, cell)).to_have_value("502/503")
+    paste(page, cell, "\n".join(f"s-{row}" for row in range(10_000)))
+    expect(remarks).to_contain_text("Nothing was pasted: 10,000 rows exceed")
+    paste(page, cell, "x\t" * 600_000)
+    expect(find_status(page)).to_contain_text("larger than the limit")
+    assert load_document() == before
 
 
-def test_input_typed_while_rows_load_is_kept(visit: Callable[..., Page]) -> None:
+def test_input_typed_while_a_save_runs_is_kept(visit: Callable[..., Page]) -> None:
     page = visit("ann", "parties")
-
-    def delay_request(route: Route) -> None:
-        page.wait_for_timeout(400)
-        route.continue_()
-
-    page.route("**/edit/parties/", delay_request)
-    page.get_by_role("button", name="Add a party").click(no_wait_after=True)
+    held_requests: list[Route] = []
+    page.route("**/design/save/", lambda route: held_requests.append(route), times=1)
+    with page.expect_request("**/design/save/"):
+        find_field(page, "parties.2.role").select_option("consumer")
     find_field(page, "parties.0.contact").fill("typed meanwhile")
-    expect(find_field(page, "parties.2.contact")).to_be_visible()
-    expect(find_field(page, "parties.0.contact")).to_have_value("typed meanwhile")
+    held_requests[0].continue_()
+    expect(find_field(page, "parties.3.contact")).to_be_visible()
+    expect(find_field(page, "parties.0.contact")).to_be_focused()
+    expect(find_status(page)).to_have_text(SAVED, use_inner_text=True)
+    assert load_document()["parties"][0]["contact"] == "typed meanwhile"
 
 
 def test_oversized_form_is_reported_and_input_is_kept(visit: Callable[..., Page]) -> None:
@@ -456,7 +495,7 @@ def test_yaml_is_checked_while_typing_and_links_to_the_line(visit: Callable[...,
 
 def unfold(page: Page) -> None:
     """Expand all sections, in a window as tall as the page, so that sticky bars cover nothing."""
-    for fold in page.locator("#sheet details:not([open]) > summary").all():
+    for fold in page.locator(".sheet details:not([open]) > summary").all():
         if fold.is_visible():
             fold.click()
     width, height = page.evaluate("[innerWidth, document.documentElement.scrollHeight]")
@@ -469,8 +508,14 @@ def test_every_section_is_accessible_and_fits(
 ) -> None:
     page = visit("ann", "overview")
     problems: dict[str, list[str]] = {}
-    for section in (*SECTIONS, "yaml"):
-        problems |= list_layout_problems(page, f"{EDIT}/{section}/", f"edit-{section}", prepare=unfold)
+    contract = "contracts[payments-api]"
+    in_contract = ("", ".operations[create-payment]", ".errors", ".policy.retry")
+    for number, pointer in enumerate(("overview", "attachments", "topics", *(contract + end for end in in_contract))):
+        problems |= list_layout_problems(page, f"{DESIGN}?edit={pointer}", f"edit-{number}", prepare=unfold)
+    problems |= list_layout_problems(page, YAML, "edit-yaml", prepare=unfold)
+    problems |= list_layout_problems(
+        page, f"{DESIGN}?submit=1", "submit-dialog", prepare=lambda page: page.get_by_role("dialog").wait_for()
+    )
     assert problems == {}
 
 

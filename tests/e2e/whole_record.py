@@ -85,8 +85,6 @@ def write_events(author):
     author.fill("events.0", topic="refunds.completed", consumed_by="Returns Portal, Notification Service")
     author.fill("events.0", type="com.example.refund.completed", source="https://refunds.example/refunds")
     author.write("events.0.example", json.dumps(EVENT | {"amount": 49.9, "currency": "EUR", "newState": "PAID"}))
-    author.save()
-    author.press("Add it to the catalog")
     author.add("events", "refund.FAILED")
     failure = json.dumps(EVENT | {"reason": "CARD_EXPIRED", "retryable": False, "newState": "FAILED"})
     author.fill("events.1", topic="refunds.failed", type="com.example.refund.failed", example=failure)
