@@ -34,6 +34,8 @@ class OpenBlock:
 
     def take(self, response):
         self.status, self.reply = response.status_code, response.json()
+        if self.reply["state"] == "deleted":
+            return self
         self.html = parse(self.reply["body"])
         self.fields = read_fragment_form(self.html.form.decode_contents())
         self.text = read_text(self.html)

@@ -1,0 +1,124 @@
+"""Names are picked, references follow, and defaults are marked until someone confirms them."""
+
+import pytest
+from model_bakery import baker
+
+from registry.models import Organisation, System, Team
+from registry.services.authoring import revisions
+from tests.console.browsing import browse, form, text
+from tests.console.document.blocks import DESIGN, SLUG, OpenBlock, load_revision, parse, read_text, run_command
+
+CONTRACT = f"contracts[{SLUG}-api]"
+
+
+def start(person, kind="complete"):
+    Organisation.objects.update_or_create(defaults={"requires_completeness": False, "requires_details": False})
+    client = browse(person)
+    answers = {"consumer": "order-service", "provider": "payment-service", "slug": SLUG, "criticality": "high"}
+    assert client.post("/integrations/new/", answers | {"start": kind, "purpose": "Pay."}).url == DESIGN
+    return client
+
+
+@pytest.fixture
+def client(catalog, ann):
+    return start(ann)
+
+
+@pytest.mark.parametrize(
+    "kind", ["rest", "grpc", "graphql", "events", "bidirectional", "websocket", "files", "complete"]
+)
+def test_a_new_record_has_blanks_and_no_finding(catalog, ann, kind):
+    page = parse(start(ann, kind).get(DESIGN).content)
+    assert [finding for finding in revisions.list_findings(load_revision()) if not finding.is_checklist] == []
+    assert f"{len(page.select('.is-blank'))} blanks left" in read_text(page.find(id="draft-bar"))
+
+
+def test_added_items_bring_no_finding(client):
+    for pointer, line in ((f"{CONTRACT}.operations", "POST /a\nGET /a/{id}\nDELETE /a/{id}"), ("contracts", "graphql")):
+        assert run_command(client, "add", pointer, line)["state"] == "saved"
+    assert [finding for finding in revisions.list_findings(load_revision()) if not finding.is_checklist] == []
+
+
+def test_editing_confirms_one_default_and_keep_the_rest_of_its_block(client, ann):
+    timeouts = "contracts.0.policy.timeouts"
+    OpenBlock(ann, f"{CONTRACT}.policy.timeouts").save({f"{timeouts}.total_ms": "20 s"})
+    edited = load_revision()
+    assert [mark for mark in edited.defaults if timeouts in mark] == [f"{timeouts}.connect_ms", f"{timeouts}.read_ms"]
+    run_command(client, "keep", f"{CONTRACT}.policy.timeouts")
+    assert load_revision().defaults == [mark for mark in edited.defaults if timeouts not in mark]
+    assert load_revision().content_hash == edited.content_hash
+
+
+def test_a_mark_moves_with_its_row(client, ann):
+    block = OpenBlock(ann, "testing.environments").save({"testing.environments.1.trigger": "Nightly"})
+    block.save(act="delete:testing.environments.0")
+    assert [mark for mark in load_revision().defaults if "trigger" in mark] == ["testing.environments.1.trigger"]
+
+
+def test_submitting_confirms_the_defaults_with_one_tick(client):
+    url = f"/integrations/{SLUG}/submit/"
+    fields = form(client.get(url), "submit")
+    assert "Tick this to confirm the defaults" in text(client.post(url, fields))
+    client.post(url, fields | {"keeps_defaults": "on"})
+    assert (load_revision().state, load_revision().defaults) == ("in_review", [])
+
+
+def test_events_bring_their_topics_and_follow_a_rename(client, ann):
+    for index, name in enumerate(("paid", "failed")):
+        run_command(client, "add", "events", name)
+        OpenBlock(ann, f"events[{name}]").save({f"events.{index}.topic": f"orders.{name}"})
+    OpenBlock(ann, "topics").save({"topics.0.name": "settled"})
+    record = load_revision().record
+    assert [(topic.name, topic.dead_letter) for topic in record.topics] == [
+        ("settled", "settled.dlq"),
+        ("orders.failed", None),
+    ]
+    assert [part.topic for part in (*record.events, *record.ordering)] == ["settled", "orders.failed"] * 2
+
+
+def test_another_party_is_picked_by_name_with_its_team(client, ann):
+    team = baker.make(Team, slug="books", name="Books", contact="#books")
+    baker.make(System, slug="id-01f8706e", name="返金", team=team)
+    block = OpenBlock(ann, "parties").save({"parties.1.system": "返金"})
+    assert (block.fields["parties.1.team"], block.fields["parties.1.contact"]) == ("Books", "#books")
+    record = load_revision().record
+    assert {record.contracts[0].provider, record.contracts[1].provider, record.topics[0].producer} == {"id-01f8706e"}
+    assert "id-01f8706e" not in text(client.get(DESIGN))
+
+
+def test_an_architect_adds_a_system_but_no_team(client, ann):
+    block = OpenBlock(ann, "parties").save({"parties.2.system": "Ledger", "parties.2.team": "Books"})
+    assert "ask an administrator to add it" in block.text
+    assert block.save(act="catalog:parties.2.team").status == 409
+    block.save(act="catalog:parties.2.system")
+    assert load_revision().record.parties[2].system == System.objects.get(name="Ledger").slug
+    assert not Team.objects.filter(name="Books").exists()
+
+
+def test_an_operations_name_is_derived_once_and_its_settings_follow_it(client, ann):
+    pointer = run_command(client, "add", f"{CONTRACT}.operations", "post /refunds")["opens"]
+    run_command(client, "add", f"{CONTRACT}.policy.operations", "post-refunds")
+    block = OpenBlock(ann, pointer).save({"contracts.0.operations.0.path": "PUT /returns"})
+    assert (block.fields["contracts.0.operations.0.method"], block.reply["pointer"]) == ("PUT", pointer)
+    block.save({"contracts.0.operations.0.name": "Create return"})
+    assert load_revision().record.contracts[0].policy.operations[0].operation == "create-return"
+
+
+def test_typed_delays_are_served_and_the_total_offers_to_follow(client, ann):
+    block = OpenBlock(ann, f"{CONTRACT}.policy.retry").save({"contracts.0.policy.retry.delays_ms": "1s, 3s, 5s"})
+    assert load_revision().record.contracts[0].policy.retry.waits_ms() == (1_000, 3_000, 5_000)
+    button = parse(block.reply["margin"]).find("button", string="Set the total to 17 s")
+    repair = ("repair", button.parent.find(attrs={"name": "at"})["value"], button["value"])
+    assert run_command(client, *repair)["state"] == "saved"
+    assert load_revision().record.contracts[0].policy.timeouts.total_ms == 17_000
+    assert "no longer fits" in run_command(client, *repair)["message"]
+
+
+def test_a_live_value_stands_beside_the_one_that_differs(approved, ann):
+    block = OpenBlock(ann, "contracts[payments-api].policy.timeouts")
+    assert not parse(block.client.get(DESIGN).content).select(".live-value")
+    served = block.fields["contracts.0.policy.timeouts.connect_ms"]
+    block.save({"contracts.0.policy.timeouts.connect_ms": "123"})
+    [live] = parse(block.client.get(DESIGN).content).select(".live-value")
+    assert read_text(live.find_previous(class_="value")) == "123 ms"
+    assert read_text(live).endswith(f"Production: {served} ms")

@@ -1,0 +1,111 @@
+"""Paste what you have. What wasn't understood stays visible."""
+
+import json
+
+import pytest
+
+from tests.console.browsing import browse
+from tests.console.document.blocks import DESIGN, OpenBlock, load_revision, parse, run_command
+
+CONTRACT = "contracts[payments-api]"
+CURL = """curl https://payments.example.com/v1/refunds \\\n -H 'Authorization: Bearer s3cr3t' -d '{"amount": 49.90}'"""
+DECLINED = {"status": "402", "code": "DECLINED", "action": "alert_and_stop"}
+pytestmark = pytest.mark.usefixtures("draft")
+
+
+def paste_errors(person, cells, cell=""):
+    block = OpenBlock(person, f"{CONTRACT}.errors").save(act=f"paste:contracts.0.errors{cell}", pasted=cells)
+    return block, load_revision().document["contracts"][0]["errors"]
+
+
+def test_a_replaced_row_keeps_no_old_value(ann):
+    block, errors = paste_errors(ann, "402\tDECLINED\tCall the bank", ".1.status")
+    assert errors[1] == {"status": "402", "code": "DECLINED", "notes": "Call the bank"}
+    assert "“Call the bank” in row 2 was not understood" in block.text
+    assert paste_errors(ann, "403\tFORBIDDEN", ".1.status")[1][1] == {"status": "403", "code": "FORBIDDEN"}
+
+
+def test_one_column_changes_only_its_cells(ann):
+    _, errors = paste_errors(ann, "A\n\nC\n", ".0.code")
+    assert [(row["status"], row["code"]) for row in errors[:3]] == [("400", "A"), ("401", "UNAUTHORIZED"), ("429", "C")]
+
+
+@pytest.mark.parametrize(
+    "cells",
+    [
+        "402\tDECLINED\tAlert engineering, do NOT retry\r\n\r\n",
+        "Error Code\tHTTP Status\tConsumer Action\nDECLINED\t402\talert, do not retry",
+        "Errors of March\n\nstatus;code;action\n402;DECLINED;alert_and_stop",
+        'STATUS,CODE,ACTION\n402,DECLINED,"Alert engineering, do not retry"',
+        "| Status | Code | Action |\n|---|---|---|\n| 402 | DECLINED | Alert engineering, do not retry |",
+    ],
+)
+def test_rows_are_read_as_people_have_them(ann, cells):
+    assert paste_errors(ann, cells)[1][5:] == [DECLINED]
+
+
+def test_a_header_replaces_rows_by_name_and_unknown_columns_are_named(ann, draft):
+    block, errors = paste_errors(ann, "Status\tAction\tOwner\n429\tRetry\tPaul")
+    assert (len(errors), errors[2]) == (5, {"status": "429", "action": "retry_with_backoff"})
+    assert "no such column: Owner" in block.text
+    block.save(act="undo")
+    assert load_revision().document == draft.document
+
+
+@pytest.mark.parametrize(
+    ("cells", "cell", "message"),
+    [("\n", "", "clipboard is empty"), ("400\tA\n" * 200, "", "exceed the limit"), ("a", ".9.x", "no longer exists")],
+    ids=["empty", "too many", "unknown cell"],
+)
+def test_a_refused_paste_changes_nothing(ann, draft, cells, cell, message):
+    assert message in paste_errors(ann, cells, cell)[0].text
+    assert load_revision().etag == draft.etag
+
+
+@pytest.mark.parametrize("header", ["", "Topic/Queue\tPartitions\tRetention\tConsumers\tProducer\n"])
+def test_the_templates_topics_become_rows(ann, header):
+    cells = header + 'refunds\t12\t7 days\t"portal\nmail"\tPayment service'
+    OpenBlock(ann, "topics").save({"pasted.topics": cells}, act="paste:topics")
+    [topic] = load_revision().record.topics
+    assert (topic.name, topic.partitions, topic.retention) == ("refunds", 12, "P7D")
+    assert (topic.consumer_groups, topic.producer) == (("portal", "mail"), "payment-service")
+
+
+@pytest.mark.parametrize("header", ["", "Metric\tType\tAlert Condition\tSeverity\n"])
+def test_the_templates_metrics_become_rows(ann, header):
+    cells = header + "error_rate\tGauge\t> 5% for 5m\tHIGH"
+    OpenBlock(ann, "monitoring.metrics").save(act="paste:monitoring.metrics", pasted=cells)
+    metric = load_revision().record.monitoring.metrics[-1]
+    assert (metric.condition, metric.threshold, metric.lasting, metric.severity) == ("above", "5", "PT5M", "high")
+
+
+def test_a_cell_without_a_place_for_notes_keeps_its_words(ann):
+    block = OpenBlock(ann, "parties").save(act="paste:parties.0.role", pasted="Bystander\tOrder service")
+    assert (block.fields["parties.0.role"], block.reply["state"]) == ("Bystander", "unsaved")
+    assert load_revision().document["parties"][0] == {"system": "order-service"}
+
+
+def test_a_curl_command_becomes_an_operation_wherever_it_is_pasted(ann):
+    reply = run_command(browse(ann), "add", f"{CONTRACT}.operations", CURL)
+    assert reply["message"] == "Credentials were left out: Authorization."
+    OpenBlock(ann, f"{CONTRACT}.operations[create-payment]").save({"contracts.0.operations.0.path": CURL})
+    operations = load_revision().record.contracts[0].operations
+    assert [(row.path, row.request_example) for row in operations] == [("/refunds", '{\n  "amount": 49.90\n}')] * 2
+    assert "s3cr3t" not in str(load_revision().document)
+
+
+def test_a_cloud_event_becomes_an_event_and_offers_a_schema(ann):
+    envelope = {"specversion": "1.0", "type": "com.example.refund.paid.v1", "source": "/r", "id": "1", "data": {"a": 1}}
+    block = OpenBlock(ann, run_command(browse(ann), "add", "events", json.dumps(envelope, indent=2))["opens"])
+    assert "Valid against its schema" in block.save(act=block.html.find(string="Derive a schema").parent["value"]).text
+    [event] = load_revision().record.events
+    assert (event.name, event.source, json.loads(event.example)) == ("refund.PAID", "/r", envelope)
+    assert json.loads(event.data_schema) == {"type": "object", "properties": {"a": {"type": "integer"}}}
+
+
+def test_cells_become_a_table_in_a_note(ann):
+    block = OpenBlock(ann, run_command(browse(ann), "add", "notes", "events")["opens"])
+    block.save({"notes.0.text": 'Mapping:\r\nOurs\tTheirs\r\na|b\t"two\nlines"\r\n```\nx\ty\nx\ty\n```'})
+    note = parse(block.client.get(DESIGN).content).find(id="note-1")
+    assert [cell.text for cell in note.select("th, td")] == ["Ours", "Theirs", "a|b", "two lines"]
+    assert note.pre.text == "x\ty\nx\ty\n"
