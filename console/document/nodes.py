@@ -4,7 +4,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 from functools import cache, cached_property
 from typing import Any
-from urllib.parse import quote
 
 from console.document.blocks import BLOCKS, Block
 from console.fields.specs import Spec, get_specs
@@ -13,11 +12,6 @@ from registry.design.record.base import Part
 from registry.design.record.findings import Problem
 
 RECORD_SPEC = Spec("", DesignRecord.TITLE, "", "group", part=DesignRecord)
-
-
-def to_fragment(pointer: str) -> str:
-    """Return the ID of a value, which links to it use."""
-    return quote(pointer, safe="[]")
 
 
 @cache
@@ -103,7 +97,7 @@ class Node:
 
     @property
     def fragment(self) -> str:
-        return to_fragment(self.pointer)
+        return pointers.to_fragment(self.pointer)
 
     @property
     def is_value(self) -> bool:

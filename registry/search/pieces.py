@@ -13,8 +13,9 @@ from typing import Any, Literal, get_args, get_origin
 
 from pydantic.fields import FieldInfo
 
+from registry.design.diff.changes import list_fields
 from registry.design.record import SECTIONS, DesignRecord, labels, pointers
-from registry.design.record.base import Part, holds_parts
+from registry.design.record.base import Part, format_duration, holds_parts
 from registry.design.record.contracts import Contract, ErrorRow, Frame, Operation
 from registry.design.record.events import Event
 from registry.design.record.findings import InvalidRecord
@@ -216,16 +217,37 @@ def _split_long_note(note: Piece) -> list[Piece]:
 
 def _read_part(part: Part, pointer: str, anchor: str, parent: Piece) -> list[Piece]:
     if isinstance(part, Policy):
-        # Policies contain only numbers and choices, which are not searched for.
-        return []
+        return list(_iter_policy_pieces(part, pointer))
     pieces: list[Piece] = []
     for field_pointer, name, value in pointers.iter_fields(part, pointer):
         field_anchor = FIELD_ANCHORS.get(name, "{}").format(anchor)
         if holds_parts(value):
             pieces += _read_field(value, name, field_pointer, field_anchor, parent)
+        elif amount := _describe_amount(part, name):
+            parent.lines.append(Line("", pointers.to_fragment(field_pointer), amount))
         elif (text := _extract_text(value)) and text not in (parent.title, *parent.title.split()):
             parent.lines.append(_build_line(part, name, field_anchor, text))
     return pieces
+
+
+def _iter_policy_pieces(policy: Policy, pointer: str) -> Iterator[Piece]:
+    """Each part of a policy is one result, which shows its numbers."""
+    for part_pointer, part in pointers.walk(policy, pointer):
+        amounts = {name: amount for name in type(part).model_fields if (amount := _describe_amount(part, name))}
+        if amounts:
+            anchor = pointers.to_fragment(pointers.join(part_pointer, next(iter(amounts))))
+            yield Piece("section", part_pointer, part.TITLE, anchor, [Line("", anchor, " · ".join(amounts.values()))])
+
+
+def _describe_amount(part: Part, name: str) -> str:
+    """Return a number or a duration with its label, by which people search for it. Other fields give ""."""
+    amount = getattr(part, name)
+    if not isinstance(amount, int | str) or isinstance(amount, bool) or name == "status":
+        return ""
+    facts = next(facts for facts in list_fields(type(part)) if facts.name == name)
+    if facts.widget == "duration":
+        return f"{facts.title}: {format_duration(str(amount))}"
+    return f"{facts.title}: {amount} {facts.unit}".strip() if facts.unit or isinstance(amount, int) else ""
 
 
 def _build_item_anchor(name: str, position: int, parent_anchor: str) -> str:

@@ -8,6 +8,7 @@ List items are identified by their key. Items without a key, or with a duplicate
 import re
 from collections.abc import Iterator, Sequence
 from typing import Any
+from urllib.parse import quote
 
 from .base import Part
 
@@ -113,3 +114,8 @@ def to_location(part: Part, pointer: str) -> tuple[int | str, ...]:
             items, node = node, _get_item(node, step, pointer)
             location.append(list_item_steps(items).index(step))
     return tuple(location)
+
+
+def to_fragment(pointer: str) -> str:
+    """Return the ID of a value in the document, which links to it use."""
+    return quote(pointer, safe="[]")

@@ -12,7 +12,7 @@ CONTRACT = f"contracts[{SLUG}-api]"
 
 
 def start(person, kind="complete"):
-    Organisation.objects.update_or_create(defaults={"requires_completeness": False, "requires_details": False})
+    Organisation.objects.update_or_create(pk=1, defaults={"requires_completeness": False, "requires_details": False})
     client = browse(person)
     answers = {"consumer": "order-service", "provider": "payment-service", "slug": SLUG, "criticality": "high"}
     assert client.post("/integrations/new/", answers | {"start": kind, "purpose": "Pay."}).url == DESIGN
@@ -122,3 +122,13 @@ def test_a_live_value_stands_beside_the_one_that_differs(approved, ann):
     [live] = parse(block.client.get(DESIGN).content).select(".live-value")
     assert read_text(live.find_previous(class_="value")) == "123 ms"
     assert read_text(live).endswith(f"Production: {served} ms")
+
+
+@pytest.mark.parametrize(
+    ("words", "answer"), [("payments RTO", "(acceptable downtime): 4 hours"), ("payment timeout", "Total: 10000 ms")]
+)
+def test_a_value_is_found_by_its_label(client, ann, words, answer):
+    OpenBlock(ann, "sla").save({"sla.rto": "4h"})
+    results = parse(client.get("/search/", {"q": words}).content).select("main li")
+    link = next(result for result in results if answer in read_text(result)).find("a")["href"]
+    assert "value" in parse(client.get(DESIGN).content).find(id=link.partition("#")[2])["class"]
