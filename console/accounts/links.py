@@ -13,8 +13,11 @@ from console.accounts import session, single_sign_on
 from console.accounts.sign_in_forms import EmailForm, NewPasswordForm
 from console.form_pages import FormData, Link
 from console.requests import PageRequest
+from console.set_up.organisation import set_up_with_first_account
+from registry.access import permissions
 from registry.models import SignIn
 from registry.services.accounts import links, passwords
+from registry.services.set_up import organisation
 from registry.support.errors import Conflict, NotAllowed
 
 
@@ -59,11 +62,16 @@ def reset(request: PageRequest) -> HttpResponse:
 def invitation(request: PageRequest) -> HttpResponse:
     token = request.GET.get("token", "")
     try:
-        context = {"person": links.INVITATION.find_owner(token), "provider": session.get_provider_name()}
+        owner = links.INVITATION.find_owner(token)
     except NotAllowed as error:
         return _render_expired(request, error)
     if "sso" in request.POST:
         return single_sign_on.connect(request, invitation=token)
+    context = {"person": owner, "provider": session.get_provider_name()}
+    is_first_account = permissions.may_manage_catalog(owner) and organisation.needs_set_up()
+    # A form with only the two passwords sets up the account alone.
+    if is_first_account and not context["provider"] and "repeated" not in request.POST:
+        return set_up_with_first_account(request, owner, token)
 
     def submit(cleaned: FormData) -> HttpResponse:
         session.begin(request, passwords.accept_invitation(token, cleaned["new_password"]), SignIn.Method.PASSWORD)

@@ -89,7 +89,8 @@ def _create(request: PageRequest, answers: FormData) -> HttpResponse:
     integration, additions = create(answers, overview, get_user(request))
     if additions:
         messages.info(request, f"Added to the catalog: {', '.join(additions)}.")
-    if answers["address"] and answers["purpose"] and Organisation.load_review_mode() == ReviewMode.ALONE:
+    is_servable = answers["address"] and answers["criticality"] and answers["start"] in ("rest", "grpc", "files")
+    if is_servable and Organisation.load_review_mode() == ReviewMode.ALONE:
         return redirect(reverse("design", args=[integration.slug], query={"submit": "1"}))
     return redirect("design", integration.slug)
 

@@ -5,6 +5,7 @@ from typing import Any, get_args
 
 from django import forms
 
+from console.accounts.sign_in_forms import NewPasswordForm
 from registry.design.record.overview import Criticality
 from registry.models import ReviewMode
 from registry.services.set_up.organisation import MAX_REVIEW_MONTHS
@@ -64,8 +65,9 @@ class ReviewPeriodsForm(forms.Form):
 class SetUpForm(OrganisationForm):
     """What an empty registry needs to know."""
 
-    name = forms.CharField(max_length=200, label="Organisation")
+    name = forms.CharField(max_length=200, label="Organisation", required=False)
     own_name = forms.CharField(max_length=150, label="Your full name", help_text="Shown on your signatures.")
+    email = forms.EmailField(label="Your e-mail address", required=False, help_text="For mail about reviews.")
     environments = forms.CharField(
         max_length=1_000,
         initial="Staging, Production",
@@ -74,3 +76,9 @@ class SetUpForm(OrganisationForm):
 
     def clean_environments(self) -> list[str]:
         return [name for name in re.split(r"[,;]", self.cleaned_data["environments"]) if name.strip()]
+
+
+class FirstAccountForm(SetUpForm):
+    """The first account's password comes with the set-up. It is typed once, and can be shown."""
+
+    new_password = NewPasswordForm.base_fields["new_password"]

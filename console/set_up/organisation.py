@@ -3,20 +3,34 @@
 import functools
 
 from django.contrib import messages
+from django.db import transaction
 from django.db.models import OuterRef
 from django.http import HttpResponse, QueryDict
 from django.shortcuts import redirect
 from django.views.decorators.http import require_POST
 
 from console import form_pages
+from console.accounts import session
 from console.current_user import get_user
 from console.form_pages import FormData
 from console.listings import read_cursor
 from console.requests import PageRequest
-from console.set_up.forms import OrganisationForm, SetUpForm
+from console.set_up.forms import FirstAccountForm, OrganisationForm, SetUpForm
 from console.uploads import read_upload
 from registry.access import permissions
-from registry.models import CustomField, Organisation, Page, ReviewMode, Tag, Tagging, count_capped, paginate
+from registry.models import (
+    CustomField,
+    Organisation,
+    Page,
+    Person,
+    ReviewMode,
+    SignIn,
+    Tag,
+    Tagging,
+    count_capped,
+    paginate,
+)
+from registry.services.accounts import passwords
 from registry.services.set_up import organisation
 from registry.support.errors import Invalid
 
@@ -31,11 +45,29 @@ def set_up(request: PageRequest) -> HttpResponse:
 
     def submit(cleaned: FormData) -> HttpResponse:
         organisation.set_up(**cleaned, by=by)
-        messages.success(request, "The registry is set up. You can write and approve design records.")
-        return redirect("integration-new" if cleaned["review_mode"] == ReviewMode.ALONE else "home")
+        return _leave_set_up(request, cleaned["review_mode"])
 
-    form = functools.partial(SetUpForm, initial={"own_name": by.get_full_name()})
+    form = functools.partial(SetUpForm, initial={"own_name": by.get_full_name(), "email": by.email})
     return form_pages.handle(request, "console/set_up/set_up.html", form, submit)
+
+
+def set_up_with_first_account(request: PageRequest, owner: Person, token: str) -> HttpResponse:
+    """Accept the invitation of an empty registry's administrator, and set the registry up."""
+
+    def submit(cleaned: FormData) -> HttpResponse:
+        with transaction.atomic():
+            person = passwords.accept_invitation(token, cleaned.pop("new_password"))
+            organisation.set_up(**cleaned, by=person)
+        session.begin(request, Person.objects.get(pk=person.pk), SignIn.Method.PASSWORD)
+        return _leave_set_up(request, cleaned["review_mode"])
+
+    form = functools.partial(FirstAccountForm, initial={"own_name": owner.get_full_name(), "email": owner.email})
+    return form_pages.handle(request, "console/set_up/set_up.html", form, submit, lambda: {"owner": owner})
+
+
+def _leave_set_up(request: PageRequest, review_mode: str) -> HttpResponse:
+    messages.success(request, "The registry is set up. You can write and approve design records.")
+    return redirect("integration-new" if review_mode == ReviewMode.ALONE else "home")
 
 
 def edit(request: PageRequest) -> HttpResponse:

@@ -82,6 +82,12 @@ document.addEventListener("click", (event) => {
   const opener = event.target.closest("[data-opens]");
   if (opener) openDialog(opener.dataset.opens);
 
+  const revealer = event.target.closest("[data-reveals]");
+  if (revealer) {
+    revealer.ariaPressed = String(revealer.ariaPressed === "false");
+    revealer.form.elements[revealer.dataset.reveals].type = revealer.ariaPressed === "true" ? "text" : "password";
+  }
+
   const copier = event.target.closest("[data-copies]");
   if (copier) copy(copier);
 

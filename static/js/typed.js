@@ -12,7 +12,7 @@ const typedForms = (() => {
   const isChoice = (field) => field.type === "checkbox" || field.type === "radio";
   const isText = (field) => !isChoice(field) && !field.options;
   const isVisible = (field) => field.matches("input, select, textarea") && field.name && field.type !== "hidden";
-  const isSecret = (field) => field.type === "password" || field.autocomplete === "one-time-code";
+  const isSecret = (field) => field.type === "password" || ["one-time-code", "new-password"].includes(field.autocomplete);
   const listFields = (form) => [...form.elements].filter((field) => isVisible(field) && !isSecret(field) && !["file", "submit"].includes(field.type));
   const isKept = (form) => Boolean(user && form?.matches("[method=post i]:not([data-kept-as])"));
   const getFieldKey = (field) => (isChoice(field) ? `${field.name}=${field.value}` : field.name);

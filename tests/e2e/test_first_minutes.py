@@ -62,13 +62,15 @@ def join(browser, screens, inputs):
         if frame.parent_frame is None and screens[-1:] != [path]:
             screens.append(path)
 
-    def accept_invitation(url, link):
+    def accept_invitation(url, link, *, is_first=False):
         page = windows.enter_context(WatchedContext(browser, base_url=url)).new_page()
         page.on("framenavigated", count_screen)
         page.expose_binding("countInput", lambda source, name: inputs.add(name))
         page.add_init_script("addEventListener('input', (event) => countInput(location.pathname + event.target.name))")
         page.goto(link[link.index("/sign-in/") :])
         page.get_by_label("New password", exact=True).fill(PASSWORD)
+        if is_first:
+            return page
         page.get_by_label("Repeat the new password").fill(PASSWORD)
         page.get_by_role("button", name="Set password and sign in").click()
         expect(page.get_by_text("Your account is ready.")).to_be_visible()
@@ -87,7 +89,6 @@ def empty_registry(tmp_path):
 
 
 def set_up(page, mode):
-    page.get_by_label("Organisation").fill("Acme")
     page.get_by_label("Your full name").fill("Ada Adams")
     page.get_by_label(mode).check()
     page.get_by_role("button", name="Set up").click()
@@ -100,7 +101,6 @@ def create_integration(page, address, *, is_external=False):
     if is_external:
         page.get_by_label("Another company runs the provider").check()
     page.get_by_label("Address in production").fill(address)
-    page.get_by_label("Purpose").fill("Take payments for orders.")
     page.get_by_label("Criticality").select_option("high")
     expect(page.get_by_placeholder("Web shop to Stripe")).to_be_visible()
     page.get_by_role("button", name="Continue").click()
@@ -142,16 +142,17 @@ def sign_from_inbox(page, button):
     expect(page).to_have_url(re.compile(r"\?signed="))
 
 
-def test_one_person_calls_a_provider_after_five_screens_and_twelve_inputs(
+def test_one_person_calls_a_provider_after_four_screens_and_ten_inputs(
     empty_registry, provider, join, screens, inputs, list_layout_problems, picture, tmp_path
 ):
     url = f"http://127.0.0.1:{empty_registry.port}"
     link = re.findall(rf"{url}/sign-in/invitation/\S+", empty_registry.start())[0]
-    page = join(url, link)
+    page = join(url, link, is_first=True)
     page.set_viewport_size({"width": 1440, "height": 900})
     set_up(page, "Alone, for trying it out")
     expect(page.get_by_role("button", name="Continue")).to_be_in_viewport(ratio=1)
     create_integration(page, f"http://127.0.0.1:{provider.server_port}/v1")
+    page.get_by_label("Keep the remaining defaults").check()
     picture(page, "first-submit")
     sign(page, "Sign and approve alone")
     shell = connect(page)
@@ -160,7 +161,7 @@ def test_one_person_calls_a_provider_after_five_screens_and_twelve_inputs(
     python = page.locator("#python").inner_text()
     assert run_in_shell(f'{shell}\nPYTHONPATH=sdk/python/src "$0" -c "$1"', sys.executable, python).endswith("200\n")
     assert provider.paths == ["/v1/"]
-    assert (len(screens), len(inputs)) == (5, 12), (screens, inputs)
+    assert (len(screens), len(inputs)) == (4, 10), (screens, inputs)
 
     (tmp_path / "node_modules").mkdir()
     (tmp_path / "node_modules" / "integration-registry-sdk").symlink_to(PROJECT / "sdk" / "node")
@@ -176,8 +177,10 @@ def test_three_people_of_one_team_approve_an_outside_provider(
     transactional_db, live_server, settings, join, list_layout_problems, picture
 ):
     settings.PUBLIC_URL = live_server.url
-    ada = join(live_server.url, organisation.invite_first_administrator())
-    assert list_layout_problems(ada, "/set-up/", "first-set-up") == {}
+    ada = join(live_server.url, organisation.invite_first_administrator(), is_first=True)
+    assert list_layout_problems(ada, ada.url, "first-set-up") == {}
+    ada.get_by_label("New password", exact=True).fill(PASSWORD)
+    ada.get_by_label("Organisation").fill("Acme")
     set_up(ada, "The document's five roles")
     expect(ada.get_by_role("heading", name="Set up Acme")).to_be_visible()
     assert list_layout_problems(ada, "/", "first-inbox") == {}
@@ -190,6 +193,8 @@ def test_three_people_of_one_team_approve_an_outside_provider(
     expect(ada.get_by_text("Platform/infra: no one is left who can sign.")).to_be_visible()
     ada.get_by_role("link", name="add a rule that these people can meet").click()
     ada.get_by_role("button", name="Save").click()
+    ada.get_by_label("Keep the remaining defaults").check()
+    ada.get_by_text("Required signatures").click()
     expect(ada.get_by_text("rule “Integrations with stripe”")).to_be_visible()
     expect(ada.get_by_text("can't finish")).to_have_count(0)
     sign(ada, "Sign and submit for review")

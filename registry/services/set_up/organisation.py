@@ -43,14 +43,18 @@ def needs_set_up() -> bool:
 
 
 @transaction.atomic
-def set_up(*, name: str, own_name: str, environments: Sequence[str], review_mode: str, by: Person) -> Organisation:
+def set_up(
+    *, name: str, own_name: str, environments: Sequence[str], review_mode: str, email: str = "", by: Person
+) -> Organisation:
     """Name the organisation, create its environments, and let the user write and approve records and be on call.
 
     The last environment is production, unless the name of another says so. `own_name` is the user's full name.
     """
     permissions.require_organisation_editor(by)
     validator = Validator()
-    name = validator.clean_line("name", name)
+    name = validator.clean_line("name", name, required=False)
+    if email and Person.objects.filter(email__iexact=email).exclude(pk=by.pk).exists():
+        validator.add_error("email", "belongs to another account", "Enter your own address.")
     own_name = validator.clean_line("own_name", own_name, max_length=150)
     names_by_slug = _validate_environments(validator, environments)
     _validate_mode(validator, review_mode)
@@ -66,7 +70,8 @@ def set_up(*, name: str, own_name: str, environments: Sequence[str], review_mode
             slug=slug, name=title, position=position, is_production=slug in production_slugs, by=by
         )
     by.first_name, _, by.last_name = own_name.partition(" ")
-    by.save(update_fields=("first_name", "last_name"))
+    by.email = email or by.email
+    by.save(update_fields=("first_name", "last_name", "email"))
     access = people.get_access(by)
     people.change_access(by, replace(access, roles=access.roles | FIRST_ROLES), by=by)
     events.record("organisation.set_up", by=by, subject="organisation", data={"after": fields})
