@@ -6,6 +6,7 @@ from typing import Any
 from django.contrib import messages
 from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
+from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
 from console import subject
@@ -77,6 +78,8 @@ def review(request: PageRequest, slug: str) -> HttpResponse:
     rounds = list(select_rounds(integration))
     if not rounds:
         return redirect("changes", slug)
+    if "on" in request.GET:
+        return redirect(reverse("comment-form", args=[slug], query={"on": request.GET["on"]}))
     selected_round = _find_round(rounds, request.GET.get("version", ""), request.GET.get("round", ""))
     if request.method == "POST":
         return _end_review(request, integration, rounds, selected_round)

@@ -7,7 +7,7 @@ from registry.models import Comment, Person, Revision
 from registry.services.review import threads
 
 pytestmark = pytest.mark.browser
-EDITOR = "/integrations/delivery-slots/edit/overview/"
+EDITOR = "/integrations/delivery-slots/design/"
 
 
 @pytest.mark.parametrize("has_script", [True, False])
@@ -18,17 +18,24 @@ def test_neither_an_edit_nor_a_reply_is_lost(visit, picture, list_page_problems,
         threads.open_thread(draft, path=path, text="Too vague.", by=reviewer) for path in ("overview.purpose", "")
     )
     page = visit("ann", java_script_enabled=has_script)
-    page.goto(EDITOR)
-    page.locator(f"#thread-{whole.pk} textarea").fill("Half a thought")
+    page.goto(f"{EDITOR}?edit=overview.purpose")
     page.locator("[name='overview.purpose']").fill("Offer slots at the checkout.")
-    page.locator(f"#thread-{purpose.pk} textarea").fill("Is it clear now?")
-    page.locator(f"#thread-{purpose.pk}").get_by_role("button", name="Reply").click()
-    expect(page.locator(f"#thread-{purpose.pk} .comments")).to_contain_text("Is it clear now?")
+    thread, other_reply = page.locator(f"#thread-{purpose.pk}"), page.locator(f"#thread-{whole.pk} textarea")
+    if has_script:
+        other_reply.fill("Half a thought")
+    else:
+        expect(other_reply).to_be_hidden()
+        page.get_by_role("button", name="Done").click()
+    thread.locator("textarea").fill("Is it clear now?")
+    thread.get_by_role("button", name="Reply").click()
+    expect(thread.locator(".comment").last).to_contain_text("Is it clear now?")
     picture(page, "editor-with-comments")
-    page.goto(EDITOR)
-    expect(page.locator("[name='overview.purpose']")).to_have_value("Offer slots at the checkout.")
-    expect(page.locator(f"#thread-{whole.pk} textarea")).to_have_value("Half a thought")
-    expect(page.locator(f"#thread-{purpose.pk} textarea")).to_have_value("")
+    if has_script:
+        expect(page.locator("#save-state")).to_contain_text("Saved")
+    page.reload()
+    expect(page.locator(".purpose")).to_have_text("Offer slots at the checkout.")
+    expect(thread.locator("textarea")).to_have_value("")
     assert Comment.objects.filter(thread=purpose).count() == 2
     if has_script:
+        expect(other_reply).to_have_value("Half a thought")
         assert list_page_problems(page) == []

@@ -13,6 +13,7 @@ from tests.console.authoring.test_definitions import PROTO, SCHEMA
 from tests.e2e.code_fields import read_selected_code, set_code
 from tests.e2e.conftest import NARROW
 from tests.e2e.test_pages import sign_in
+from tests.e2e.writing import Author
 
 pytestmark = pytest.mark.browser
 
@@ -27,15 +28,11 @@ def with_definitions(draft: Revision, integration: Integration, ann: Person) -> 
     return integration
 
 
-def unfold(page: Page) -> None:
-    page.evaluate("document.querySelectorAll('#sheet details').forEach(each => { each.open = true; })")
-
-
 def leave(page: Page) -> None:
     """Wait until everything is saved, and leave the page, so that no request is pending when the test's tables are
     emptied.
     """
-    expect(page.locator("#sheet")).not_to_have_attribute("data-unsaved", "")
+    Author(page).finish()
     page.goto("about:blank")
 
 
@@ -46,13 +43,13 @@ def test_syntax_problem_appears_while_typing_and_link_selects_its_text(
     page = context.new_page()
     page.on("dialog", lambda dialog: dialog.accept())
     sign_in(page, live_server.url, ann)
-    page.goto(f"{live_server.url}/integrations/orders-to-payments/edit/contracts/")
-    unfold(page)
+    page.goto(f"{live_server.url}/integrations/orders-to-payments/design/?edit=contracts[api].definition")
     source = page.locator("[name='contracts.0.definition.proto']")
     set_code(source, PROTO.replace("uint32 count", "Uint count"))
-    notes = page.locator("#f-contracts-0-definition-proto-notes")
+    notes = page.locator(".is-open .block-remarks")
     expect(notes).to_contain_text("“Uint” is not declared.")
     notes.get_by_role("link", name="Line 9, column 70").click()
+    Author(page).wait()
     assert read_selected_code(page) == "Uint"
     set_code(source, PROTO)
     expect(notes).not_to_contain_text("is not declared")
@@ -66,16 +63,17 @@ def test_only_fields_of_the_selected_protocol_are_shown(
     page = context.new_page()
     page.on("dialog", lambda dialog: dialog.accept())
     sign_in(page, live_server.url, ann)
-    page.goto(f"{live_server.url}/integrations/orders-to-payments/edit/contracts/")
-    unfold(page)
+    page.goto(f"{live_server.url}/integrations/orders-to-payments/design/?edit=contracts[api].definition")
     key, pattern = (page.locator(f"[name='contracts.0.definition.{name}']") for name in ("routing_key", "file_pattern"))
-    expect(key).to_be_hidden()
-    page.locator("[name='contracts.0.protocol']").select_option("amqp")
+    expect(key).to_have_count(0)
+    Author(page).write("contracts.0.protocol", "amqp")
+    Author(page).open("contracts.0.definition.routing_key")
     expect(key).to_be_visible()
-    expect(pattern).to_be_hidden()
+    expect(pattern).to_have_count(0)
     # Fields with a value are never hidden.
     expect(page.locator("[name='contracts.0.definition.proto']")).to_be_visible()
-    page.locator("[name='contracts.0.protocol']").select_option("")
+    Author(page).write("contracts.0.protocol", "")
+    Author(page).open("contracts.0.definition.file_pattern")
     expect(pattern).to_be_visible()
     leave(page)
 
@@ -91,16 +89,14 @@ def test_example_is_generated_and_validated_against_its_schema(
     page = context.new_page()
     page.on("dialog", lambda dialog: dialog.accept())
     sign_in(page, live_server.url, ann)
-    page.goto(f"{live_server.url}/integrations/orders-to-payments/edit/events/")
-    unfold(page)
-    page.get_by_role("button", name="Generate from the schema").click()
-    example, notes = page.locator("[name='events.0.example']"), page.locator("#f-events-0-example-notes")
+    page.goto(f"{live_server.url}/integrations/orders-to-payments/design/?edit=events[order.PLACED]")
+    page.get_by_role("button", name="Derive an example").click()
+    example, notes = page.locator("[name='events.0.example']"), page.locator(".is-open")
     expect(notes).to_contain_text("Valid against its schema.")
     assert '"id": 3' in example.input_value()
     assert violations(page) == []
     schema = page.locator("[name='events.0.data_schema']")
-    schema.fill(SCHEMA.replace("3", "4"))
-    schema.blur()
+    set_code(schema, SCHEMA.replace("3", "4"))
     expect(notes).to_contain_text("$.data.id: 3 is less than the minimum of 4")
     leave(page)
 

@@ -12,21 +12,17 @@ from pytest_django.live_server_helper import LiveServer
 
 from registry.demo import files
 from tests.e2e.test_journey import SIGNERS, fetch, issue_token
+from tests.e2e.writing import Author
 
 pytestmark = pytest.mark.browser
 ADDRESS = "/integrations/orders-to-payments"
 Picture = Callable[[Page, str], None]
 
 
-def edit(page: Page, section: str, name: str, value: str, *, folds: tuple[str, ...] = ()) -> None:
-    page.goto(f"{ADDRESS}/edit/{section}/")
-    field = page.locator(f"[name='{name}']")
-    for fold in folds:
-        if not field.is_visible():
-            page.locator("summary", has_text=fold).first.click()
-    field.fill(value)
-    page.keyboard.press("Control+s")
-    expect(page.locator("#state .when-saved")).to_be_visible()
+def edit(page: Page, address: str, text: str) -> None:
+    page.goto(f"{ADDRESS}/design/")
+    Author(page).write(address, text)
+    Author(page).finish()
 
 
 def submit(page: Page, note: str) -> None:
@@ -57,14 +53,12 @@ def find_signature(page: Page, role: str) -> Locator:
 def ask_for_changes(page: Page, picture: Picture) -> None:
     """Paul comments on a changed field, proposes another value, and requests changes."""
     page.goto(f"{ADDRESS}/review/")
-    page.locator(".change", has_text="Latency p99").get_by_role("link", name=re.compile("^Comment")).click()
-    form = page.locator(".change #say")
-    form.get_by_label("Comment on").fill("We measured 850 ms at the peak; 900 promises too little.")
-    form.get_by_text("Propose another value").click()
-    form.get_by_label("The value proposed").fill("850")
-    form.get_by_role("button", name="Comment").click()
-    thread = page.locator(".thread")
-    expect(thread).to_contain_text("Proposes 900 → 850")
+    page.locator("[data-address='sla.latency_p99_ms']").click()
+    form = page.locator(".comment-form")
+    form.get_by_label("Comment").fill("We measured 850 ms at the peak; 900 promises too little.")
+    form.get_by_label("Suggested value").fill("850")
+    form.get_by_role("button", name="Send", exact=True).click()
+    expect(page.locator(".thread")).to_contain_text("Suggests 900 ms 850 ms")
     picture(page, "five-people-1-thread")
     page.get_by_text("Request changes…").click()
     page.get_by_label("What needs to change").fill("The latency, as proposed.")
@@ -80,9 +74,9 @@ def accept_proposal(page: Page, picture: Picture) -> None:
     waiting.get_by_role("link", name="Orders to payments").click()
     expect(page).to_have_url(re.compile(rf"{ADDRESS}/review/#thread-\d+$"))
     picture(page, "five-people-2-sent-back")
-    page.get_by_role("button", name="Accept value").click()
-    expect(page.get_by_text("Accepted. The version is a draft again")).to_be_visible()
-    edit(page, "consistency", "consistency.notes", "The order page shows “paid” once the bank has answered.")
+    page.get_by_role("button", name="Apply").click()
+    expect(page.locator("[data-address='sla.latency_p99_ms']")).to_have_text("850 ms")
+    edit(page, "consistency.notes", "The order page shows “paid” once the bank has answered.")
 
 
 def test_five_people_review_a_change_through_to_release(
@@ -93,11 +87,8 @@ def test_five_people_review_a_change_through_to_release(
 ) -> None:
     people = {name: visit(name) for name, _ in SIGNERS}
     ann, cora, paul, ivy, zoe = (people[name] for name in ("ann", "cora", "paul", "ivy", "zoe"))
-    ann.goto(f"{ADDRESS}/")
-    ann.get_by_role("button", name="Start draft").click()
-    edit(ann, "sla", "sla.latency_p99_ms", "900")
-    folds = ("payments-api", "Resilience policy")
-    edit(ann, "contracts", "contracts.0.policy.rate_limit.requests_per_minute", "800", folds=folds)
+    edit(ann, "sla.latency_p99_ms", "900")
+    edit(ann, "contracts.0.policy.rate_limit.requests_per_minute", "800")
     submit(ann, "Slower answers are promised, and fewer of them.")
 
     sign(cora, "consumer team lead")
@@ -110,8 +101,8 @@ def test_five_people_review_a_change_through_to_release(
 
     late.get_by_role("button", name=re.compile("^Sign")).click()
     expect(late.get_by_role("heading", name="Nothing was signed")).to_be_visible()
-    expect(late.locator(".change", has_text="Latency p99")).to_contain_text("850")
-    expect(late.locator(".change", has_text="Notes")).to_be_visible()
+    expect(late.locator(".change-list li", has_text="Latency p99")).to_contain_text("850")
+    expect(late.locator(".change-list li", has_text="Notes")).to_be_visible()
     picture(late, "five-people-3-stale")
     assert violations(late) == []
     late.get_by_role("link", name="Open the review").click()

@@ -136,7 +136,7 @@ def test_pasted_text_is_imported_without_javascript(visit: Visit) -> None:
 
 def test_file_is_imported_into_a_draft_field_by_field(visit: Visit, picture: Picture, violations: Violations) -> None:
     page = visit("ann")
-    upload_file(page, SAMPLES_DIR / "orders.openapi.yaml", "/integrations/delivery-slots/edit/overview/")
+    upload_file(page, SAMPLES_DIR / "orders.openapi.yaml", "/integrations/delivery-slots/design/")
     picture(page, "import-into-draft")
     assert violations(page) == []
     purpose = page.get_by_role("group", name="Overview › Purpose")

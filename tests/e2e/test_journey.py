@@ -28,6 +28,7 @@ from registry.services.accounts import delegations
 from registry.services.monitoring import synthetic_checks
 from registry.services.notifications import webhooks
 from registry.services.review import approvals, reviews, threads
+from tests.e2e.writing import Author
 
 pytestmark = pytest.mark.browser
 ADDRESS = "/integrations/orders-to-gift-cards"
@@ -60,11 +61,7 @@ def write(page: Page, picture: Callable[[Page, str], None]) -> None:
     page.get_by_label("Integration to copy").select_option(label="Orders to payments")
     expect(page.get_by_label("A copy of another integration")).to_be_checked()
     page.get_by_role("button", name="Continue").click()
-    page.goto(f"{ADDRESS}/edit/contracts/")
-    retries = page.locator("[name='contracts.0.policy.retry.max_retries']")
-    for fold in ("payments-api", "Resilience policy"):
-        if not retries.is_visible():
-            page.locator("summary", has_text=fold).first.click()
+    retries = Author(page).open("contracts.0.policy.retry.max_retries")
     retries.fill("a few")
     retries.blur()
     expect(page.get_by_text("Max retries is not a whole number. Write digits only")).to_be_visible()
@@ -73,8 +70,7 @@ def write(page: Page, picture: Callable[[Page, str], None]) -> None:
     retries.fill("1")
     retries.blur()
     expect(page.get_by_text("is not a whole number")).to_have_count(0)
-    page.keyboard.press("Control+s")
-    expect(page.locator("#state .when-saved")).to_be_visible()
+    Author(page).finish()
     picture(page, "editor")
 
 
@@ -83,12 +79,11 @@ def fix(page: Page, picture: Callable[[Page, str], None]) -> None:
     page.goto(f"{ADDRESS}/submit/")
     expect(page.get_by_role("button", name="Submit for review")).to_be_disabled()
     picture(page, "submit-blocked")
-    page.locator("#errors + ul a").first.click()
+    page.locator("#errors + p a").first.click()
     waits = page.locator("[name='contracts.0.policy.retry.delays_ms']")
     expect(waits).to_be_visible()
     waits.fill("250")
-    page.keyboard.press("Control+s")
-    expect(page.locator("#state .when-saved")).to_be_visible()
+    Author(page).finish()
 
 
 def submit(page: Page, picture: Callable[[Page, str], None]) -> None:
@@ -150,18 +145,18 @@ def test_a_record_is_written_signed_by_five_and_served(
 
 def test_without_javascript_a_draft_is_edited_submitted_and_signed(visit: Callable[..., Page]) -> None:
     page = visit("ann", java_script_enabled=False)
-    page.goto("/integrations/delivery-slots/edit/parties/")
-    rows = page.locator("[name^='parties.'][name$='.system']")
+    page.goto("/integrations/delivery-slots/design/?edit=parties")
+    rows = page.locator("[name^='parties.'][name$='.contact']")
     before = rows.count()
-    page.get_by_role("button", name=re.compile("^Add a party")).click()
+    rows.last.fill("nobody yet")
+    page.get_by_role("button", name="Save", exact=True).click()
     expect(rows).to_have_count(before + 1)
-    page.locator(f"[name='parties.{before}.contact']").fill("nobody yet")
-    page.locator("#f-parties").get_by_role("button", name=re.compile("^Delete")).nth(before).click()
+    page.get_by_role("button", name=re.compile("^Delete")).last.click()
     expect(rows).to_have_count(before)
     page.get_by_role("button", name="Undo").click()
-    expect(page.locator(f"[name='parties.{before}.contact']")).to_have_value("nobody yet")
-    page.locator("#f-parties").get_by_role("button", name=re.compile("^Delete")).nth(before).click()
-    page.get_by_role("button", name="Save", exact=True).click()
+    expect(rows.nth(before - 1)).to_have_value("nobody yet")
+    page.get_by_role("button", name=re.compile("^Delete")).last.click()
+    page.get_by_role("button", name="Done").click()
     page.goto("/integrations/delivery-slots/submit/")
     for justification in page.locator("textarea[name^='why:']").all():
         justification.fill("Agreed with the planners.")
@@ -194,15 +189,15 @@ PAGES = {
     "review-open": "/integrations/shop-to-catalogue/review/",
     "review-done": "/integrations/orders-to-payments/review/",
     "review-none": "/integrations/delivery-slots/review/",
-    "review-threads": "/integrations/payment-status-live/review/?on=sla.latency_p99_ms",
+    "review-threads": "/integrations/payment-status-live/review/",
     "record-as-reviewed": "/integrations/orders-to-payments/?revision=0.1",
     "verify": "/verify/{hash}/",
     "verify-none": "/verify/",
     "notices": "/?show=earlier",
     "approval-rules": "/approval-rules/",
-    "edit-overview": "/integrations/delivery-slots/edit/overview/",
-    "edit-contracts": "/integrations/delivery-slots/edit/contracts/",
-    "edit-topics": "/integrations/delivery-slots/edit/topics/",
+    "design-draft": "/integrations/delivery-slots/design/",
+    "design-open": "/integrations/orders-to-warehouse/design/?edit=topics",
+    "comment": "/integrations/payment-status-live/design/comment/?on=sla.latency_p99_ms",
     "edit-yaml": "/integrations/delivery-slots/edit/yaml/",
     "submit": "/integrations/payments-to-ledger/submit/",
     "retire": "/integrations/delivery-slots/retire/",

@@ -38,7 +38,7 @@ def test_a_change_is_commented_on_and_its_section_marked_by_keys(visit):
     expect(page.locator("#say textarea")).to_be_focused()
     page.keyboard.type("Why this project?")
     page.locator("#say").get_by_role("button", name="Comment").press("Enter")
-    expect(page.locator(".change .thread").first).to_contain_text("Why this project?")
+    expect(page.locator(".doc-block .thread").first).to_contain_text("Why this project?")
     press(page, "v")
     expect(page.locator("#overview ~ .viewed button")).to_have_attribute("aria-pressed", "true")
 
@@ -51,7 +51,7 @@ def test_palette_opens_pages_and_runs_page_actions(visit):
     dialog.get_by_role("combobox").fill("edit dr")
     expect(dialog.get_by_role("option", selected=True)).to_have_text("Edit draft")
     press(page, "Enter")
-    expect(page).to_have_url(re.compile("/delivery-slots/edit/overview/"))
+    expect(page).to_have_url(re.compile("/delivery-slots/design/"))
     press(page, "Control+k")
     dialog.get_by_role("combobox").fill("dlq")
     expect(dialog.get_by_role("option", selected=True)).to_have_text("Dead letters")

@@ -56,7 +56,7 @@ def test_list_supports_live_search_and_keyboard_navigation(
     expect(page.get_by_role("dialog", name="Keyboard")).to_be_visible()
     page.keyboard.press("Escape")
     page.keyboard.press("e")
-    page.wait_for_url("**/integrations/orders-to-payments/edit/overview/")
+    page.wait_for_url("**/integrations/orders-to-payments/design/")
 
 
 @pytest.mark.django_db(transaction=True)

@@ -10,13 +10,12 @@ REVIEW = "/integrations/payment-status-live/review/"
 
 
 def start_comment(page, position, text):
-    page.locator(".talk:visible").nth(position).click()
-    expect(page.locator("#say textarea")).to_be_empty()
-    page.locator("#say textarea").fill(text)
+    page.locator(".value").nth(position).click()
+    page.locator(".comment-form [name=text]").nth(position).fill(text)
 
 
 def list_comment_texts(page):
-    return page.locator(".say-here textarea").evaluate_all("boxes => boxes.map(box => box.value)")
+    return page.locator(".comment-form [name=text]").evaluate_all("boxes => boxes.map(box => box.value)")
 
 
 def test_half_written_comments_outlive_other_controls(visit):
@@ -26,18 +25,18 @@ def test_half_written_comments_outlive_other_controls(visit):
     start_comment(page, 1, "Second thought")
     page.get_by_text("Request changes…").click()
     page.get_by_label("What needs to change").fill("Almost there")
+    page.get_by_text("Tick what you have viewed").click()
     with page.expect_navigation():
         page.locator(".viewed button").last.click()
-    expect(page.locator(".say-here [data-restored]")).to_have_count(2)
+    expect(page.locator(".comment-form [data-restored]")).to_have_count(2)
     assert list_comment_texts(page) == ["First thought", "Second thought"]
     expect(page.get_by_label("What needs to change")).to_have_value("Almost there")
-    expect(page.locator("#say textarea")).not_to_be_focused()
-    with page.expect_navigation():
-        page.locator(".say-here").first.get_by_role("button", name="Comment").click()
-    expect(page.locator(".say-here [data-restored]")).to_have_count(1)
+    expect(page.locator(".comment-form :focus")).to_have_count(0)
+    page.locator(".comment-form").first.get_by_role("button", name="Send", exact=True).click()
+    expect(page.locator(".comment-form [data-restored]")).to_have_count(1)
     assert list_comment_texts(page) == ["Second thought"]
     assert Comment.objects.filter(text__endswith=" thought").get().text == "First thought"
-    page.locator(".say-here").get_by_role("button", name="Discard").click()
+    page.locator(".comment-form").get_by_role("button", name="Discard").click()
     page.reload()
     expect(page.get_by_label("What needs to change")).to_have_value("Almost there")
     assert page.evaluate(f"typedForms.listSubjects('{REVIEW.replace('review', 'threads')}')") == []
