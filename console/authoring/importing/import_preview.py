@@ -19,6 +19,7 @@ from registry.design.record import SECTIONS, DesignRecord, documents, labels
 from registry.design.record.base import format_duration, is_slug
 from registry.design.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.design.record.overview import IntegrationType
+from registry.design.writing.defaults import mark_additions
 from registry.formats import importers
 from registry.formats.importers import Description, Folder, ImportOptions, ImportResult, Note, Role, Sides, updates
 from registry.formats.importers.base_urls import place_base_urls
@@ -143,6 +144,11 @@ class Preview:
     conflicts: tuple[Conflict, ...]
     contradictions: tuple[Conflict, ...]
     """Ticked suggestions for a field that already has another value."""
+
+    @property
+    def default_addresses(self) -> frozenset[str]:
+        """The values that neither the file, the draft nor an answer states."""
+        return mark_additions(self.merged, self.record).defaults
 
     @property
     def document(self) -> dict[str, Any]:

@@ -134,6 +134,7 @@ def _create(preview: Preview, *, by: Person) -> Integration:
         document=preview.document,
         by=by,
         source=preview.source,
+        defaults=preview.default_addresses,
     )
     assert integration.current is not None
     for description in preview.descriptions:
@@ -190,7 +191,8 @@ def _save_import(request: PageRequest, preview: Preview, draft: Revision) -> Htt
     try:
         with transaction.atomic():
             _store_references(preview, by=by)
-            revisions.save(draft, preview.document, by=by, if_match=request.POST.get("etag", ""), source=preview.source)
+            etag, defaults = request.POST.get("etag", ""), preview.default_addresses
+            revisions.save(draft, preview.document, by=by, if_match=etag, source=preview.source, new_defaults=defaults)
             were_saved = [descriptions.save(draft, description, by=by) for description in preview.descriptions]
     except Conflict as error:
         notice = STALE if draft.may_change else f"Nothing was saved. {error.message} {error.fix}"

@@ -132,9 +132,18 @@ def _build_successor(integration: Integration, *, by: Person) -> Revision:
 
 @transaction.atomic
 def save(
-    draft: Revision, document: Mapping[str, Any], *, by: Person, if_match: str, source: Source | None = None
+    draft: Revision,
+    document: Mapping[str, Any],
+    *,
+    by: Person,
+    if_match: str,
+    source: Source | None = None,
+    new_defaults: Collection[str] = (),
 ) -> Revision:
-    """Replace the whole document. Nothing happens if it is unchanged. `source` is the file it was imported from."""
+    """Replace the whole document. Nothing happens if it is unchanged.
+
+    `source` is the file it was imported from, and `new_defaults` has the addresses of the defaults that came with it.
+    """
     permissions.require_writer(by, draft.integration)
     record = parse(document)
     integration, locked_draft = locks.lock_revision(draft.pk)
@@ -142,7 +151,11 @@ def save(
     require_fresh(locked_draft, if_match)
     if source is None:
         return replace(integration, locked_draft, record, by=by)
-    return replace(integration, locked_draft, record, by=by, kind=IMPORTED, event_data={"imported": source.event_data})
+    marked = MarkedRecord(locked_draft.record, frozenset(locked_draft.defaults)).change_to(record).mark(new_defaults)
+    event_data = {"imported": source.event_data}
+    return replace(
+        integration, locked_draft, record, by=by, kind=IMPORTED, event_data=event_data, defaults=marked.defaults
+    )
 
 
 def save_section(draft: Revision, section: str, value: Any, *, by: Person, if_match: str) -> Revision:

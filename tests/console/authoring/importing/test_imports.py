@@ -589,3 +589,17 @@ def test_the_key_of_one_file_does_not_cover_a_write_of_another(
         assert resubmit(browser, page, create="1").status_code == 302
     contract = get_current_draft(integration.slug).document["contracts"][-1]
     assert list_repeated_calls({"contracts": [contract]}, PAYOUTS) == ["post /transfers"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("url", "slug"), [(NEW, "stock"), (IMPORT_INTO_DRAFT, "orders-to-payments")])
+def test_draft_marks_the_defaults_that_an_import_adds(browser: Client, draft: Revision, url: str, slug: str) -> None:
+    page = upload_file(browser, read_sample("stock.proto"), "stock.proto", url)
+    assert (
+        resubmit(browser, page, name="Stock", slug=slug, other="order-service", create="1", usual="1").status_code
+        == 302
+    )
+    imported = get_current_draft(slug)
+    contract = f"contracts.{len(imported.record.contracts) - 1}"
+    assert f"{contract}.policy.timeouts.total_ms" in imported.defaults
+    assert f"{contract}.definition.proto" not in imported.defaults
