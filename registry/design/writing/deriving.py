@@ -111,7 +111,7 @@ def _follow_delays(before: Retry, retry: Retry) -> Retry:
         return retry.model_copy(update={"delays_ms": (), "base_delay_ms": retry.base_delay_ms or retry.delays_ms[0]})
     if retry.delays_ms == before.delays_ms:
         return retry
-    if retry.delays_ms == retry.waits_ms():
+    if not retry.uses_listed_delays and retry.delays_ms == retry.waits_ms():
         return retry.model_copy(update={"delays_ms": ()})
     formula = dict.fromkeys(("base_delay_ms", "multiplier", "max_delay_ms"))
     return retry.model_copy(update={"strategy": "explicit", **formula})

@@ -17,6 +17,7 @@ from registry.design.record.policy import Retry
 from registry.design.rules import Catalog, check, merge_equal_findings
 from registry.design.rules.completeness import CRITICALITIES, TYPES
 from registry.design.skeletons import TEMPLATES, Template, apply_defaults, read_yaml
+from registry.design.writing.deriving import _follow_delays
 from registry.formats import exporters
 from registry.formats.dialects import DIALECTS
 from registry.formats.exporters.pact import build_pacts
@@ -215,3 +216,9 @@ def test_file_for_a_library_says_that_it_leaves_out_an_action_without_a_limit(di
     losses = dialect.write(compile_settings(record, "production")).losses
     reasons = {(loss.instead, loss.severity) for loss in losses if loss.path.endswith(".daily_action")}
     assert reasons == {("Omitted: the limit is not stated.", "hint")}
+
+
+def test_delays_typed_over_listed_ones_are_kept() -> None:
+    before = RECORD.contracts[0].policy.retry
+    typed = before.model_copy(update={"delays_ms": (100, 300, 900)})
+    assert _follow_delays(before, typed).waits_ms() == (100, 300, 900)
