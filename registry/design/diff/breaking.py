@@ -10,6 +10,7 @@ from ..compatibility.effects import REQUEST, RESPONSE, WEBHOOK, WEBHOOK_REPLY, m
 from ..record import FREE_SECTIONS, DesignRecord, pointers
 from ..record.contracts import UNREAD_PROTOCOLS, Frame, Operation
 from ..record.events import Event
+from . import examples
 from .changes import Change
 from .sources import SourceComparer
 
@@ -138,6 +139,8 @@ class _Judge:
         last = field.rpartition(".")[2]
         if last in _DEFAULTS and (change.before or _DEFAULTS[last]) != (change.after or _DEFAULTS[last]):
             yield _build_effect(change, "Programs that expect the old format can fail")
+        elif last in examples.SCHEMA_FIELDS and not _INPUT.fullmatch(field):
+            yield from self._judge_example(change, owner, field)
         elif isinstance(owner, Operation):
             yield from self._judge_operation_field(change, owner, field)
         elif isinstance(owner, Frame) and field == "body_schema":
@@ -145,6 +148,29 @@ class _Judge:
             yield from self.sources.compare_body(change.before, change.after, directions, owner.name or "A frame", "")
         elif isinstance(owner, Event) and (match := _OWNER.fullmatch(change.path)):
             yield from self.sources.compare_event(owner, self._resolve(self.new, match[1]) or owner, field)
+
+    def _judge_example(self, change: Change, owner: Any, field: str) -> Iterator[Effect]:
+        if self._has_schema(self.old, change.was or change.path) and self._has_schema(self.new, change.path):
+            return
+        if not isinstance(owner, Operation):
+            yield from examples.compare(
+                change.before, change.after, getattr(owner, "name", None) or "A message", "the example"
+            )
+        elif field == "request_example":
+            yield from examples.compare(change.before, change.after, format_operation(owner), "the example request")
+        elif change.before is not None or owner.webhook:
+            label = f"the example of response {pointers.split(field)[1].strip('[]')}"
+            yield from examples.compare(change.before, change.after, format_operation(owner), label)
+
+    def _has_schema(self, record: DesignRecord, example_pointer: str) -> bool:
+        if example_pointer.startswith("contracts"):
+            contract = self._resolve(record, "".join(pointers.split(example_pointer)[:2]))
+            if contract and contract.protocol == "grpc" and contract.definition.proto:
+                return True
+            if contract and contract.protocol == "graphql" and contract.definition.graphql:
+                return True
+        part_pointer, _, field = example_pointer.rpartition(".")
+        return examples.has_schema(self._resolve(record, part_pointer), field)
 
     def _judge_operation_field(self, change: Change, operation: Operation, field: str) -> Iterator[Effect]:
         request, response = (WEBHOOK, WEBHOOK_REPLY) if operation.webhook else (REQUEST, RESPONSE)

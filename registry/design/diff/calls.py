@@ -66,7 +66,7 @@ KEY_MEASURES = (
 MEASURES = (
     *KEY_MEASURES,
     Measure(
-        "a failure is reported after at most",
+        "the first attempt fails after at most",
         "retry",
         format_ms,
         "worse",

@@ -24,7 +24,7 @@ class Note(Part):
     title: Line | None = optional_field("Scope")
     """The note's title."""
     section: NoteSection | None = optional_field("overview")
-    """The chapter at whose end it stands. Without one, it stands on its own."""
+    """Show this note under that chapter. Without one, it gets its own heading."""
     text: Code | None = optional_field("Refunds are **not** included.", widget="code", language="markdown")
     """Markdown, with tables and Mermaid diagrams. It can show an attached picture by its name."""
 

@@ -40,7 +40,7 @@ def assess_impact(before: Facts, after: Facts, elsewhere: Facts, *, is_complete:
             ]
     impacts += _assess_topics(before.topics, after.topics, elsewhere.topics)
     impacts += _assess_events(before.events, after.events, elsewhere.events)
-    return list({entry.text: entry for entry in impacts}.values())
+    return list({entry.text: entry for entry in impacts if entry.others}.values())
 
 
 def _get_network(landscape: Landscape, environment: str) -> Network:
@@ -130,9 +130,10 @@ def _assess_limits(
     old_network: Network, new_network: Network, old: Call | None, new: Call | None, suffix: str, qualifier: str
 ) -> Iterator[Impact]:
     """What all who share a provider may send it together, and what it accepts."""
+    own_slugs = {call.owner.slug for call in (old, new) if call is not None}
     for provider in dict.fromkeys(call.provider for call in (new, old) if call is not None):
         before, after = old_network.get_limit(provider), new_network.get_limit(provider)
-        sharing = [call for call in {**before.sharing, **after.sharing} if call not in (old, new)]
+        sharing = [call for call in {**before.sharing, **after.sharing} if call.owner.slug not in own_slugs]
         if not sharing or (before.total, before.accepted) == (after.total, after.accepted):
             continue
         accepts = "" if after.accepted == LIMITLESS else f"; it accepts {after.accepted:,}"

@@ -50,7 +50,7 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
         [
             "better: payments-api: worst-case time per call 6.6 s → 2.1 s (× 0.32)",
             "better: payments-api in staging: worst-case time per call 4.2 s → 1.2 s (× 0.29)",
-            "better: payments-api: a failure is reported after at most 2 s → 500 ms (× 0.25)",
+            "better: payments-api: the first attempt fails after at most 2 s → 500 ms (× 0.25)",
             "worse: payments-api: calls within the promised p99 may now time out",
         ],
     ),

@@ -125,3 +125,11 @@ def test_any_change_has_a_well_formed_impact(before: DesignRecord, after: Design
         assert effect.text
         assert effect.verdict in {"worse", "better", "neutral"}
     assert list_impacts(after, after, third=third) == []
+
+
+def test_an_integration_is_not_its_own_other() -> None:
+    contract = build_contract("orders", "payments", retries=2, limit=100)
+    record = build_record(contract, contract | {"name": "refunds"}, build_contract("shop", "orders", retries=1))
+    assert list_impacts(None, record) == []
+    impacts = list_impacts(None, record, till=build_record(build_contract("till", "payments", limit=50)))
+    assert [impact.text.rpartition("The others: ")[2] for impact in impacts] == ["till."]
