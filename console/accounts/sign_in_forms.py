@@ -1,6 +1,9 @@
 """The forms for signing in, and for passwords and second factors."""
 
+from typing import Any
+
 from django import forms
+from django.conf import settings
 from django.contrib.auth.forms import UsernameField
 
 
@@ -19,6 +22,12 @@ class SignInForm(forms.Form):
         label="Username or e-mail address", max_length=254, widget=forms.TextInput(attrs={"autofocus": True})
     )
     password = _build_password_field("Password", "current-password")
+
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        if settings.IS_DEMO and not self.is_bound:
+            # The focus would scroll past the demo's ways in.
+            del self.fields["username"].widget.attrs["autofocus"]
 
     def clean(self) -> None:
         # PostgreSQL cannot store NUL characters, so no user has such a name.

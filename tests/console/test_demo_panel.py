@@ -30,7 +30,11 @@ def test_other_registries_show_nothing_of_the_demo(client, ann):
 
 def test_sign_in_page_offers_the_people_and_marks_the_data(client, db, streams):
     page = text(client.get("/sign-in/"))
-    assert "Oskar Petrov On call for Platform" in page
+    assert "On call Cause an outage and handle it, as Oskar Petrov" in page
+    assert page.index("Write") < page.index("Review") < page.index("On call") < page.index("Paul Okafor")
+    assert b"autofocus" not in client.get("/sign-in/").content
+    assert b'name="next" value="/demo/"' in client.get("/sign-in/").content
+    assert b'name="next" value="/demo/"' not in client.get("/sign-in/?next=/problems/").content
     assert b"Demo data." in client.get("/sign-in/").content
 
 

@@ -74,6 +74,7 @@ def switch_person(page: Page, name: str) -> None:
     """Sign in as someone else, and open the list of integrations."""
     page.context.clear_cookies()
     page.goto("/sign-in/?next=/integrations/")
+    page.get_by_text("More people").click()
     page.get_by_role("button", name=name).click()
 
 
