@@ -126,7 +126,7 @@ def _render_page(
         "is_requested": action == "retire" and integration.retirement_requested_at is not None,
         "may_agree": permissions.may_agree_to_retire(by, integration),
         "is_own": by.pk == integration.retirement_requested_by_id,
-        "needs_second": action == "retire" and lifecycle.needs_second_person(integration),
+        "needs_second": action == "retire" and lifecycle.needs_second_person(integration, by=get_user(request)),
         "reason": request.POST.get("reason", ""),
         "ends_on": request.POST.get("ends_on", str(integration.ends_on or "")),
         "end_problem": problem if is_about_end else None,

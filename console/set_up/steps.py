@@ -20,6 +20,7 @@ class Step:
 
 def list_steps(*, has_integrations: bool) -> list[Step]:
     """Return the steps, or none if all are done."""
+    has_colleagues = Person.objects.filter(is_active=True, is_machine=False)[1:2].exists()
     steps = [
         Step(
             "Serve your first settings",
@@ -31,13 +32,7 @@ def list_steps(*, has_integrations: bool) -> list[Step]:
             "Invite people",
             "Give them roles, and name a lead for each team.",
             reverse("person-invite"),
-            Person.objects.filter(is_active=True, is_machine=False)[1:2].exists(),
-        ),
-        Step(
-            "Review with a second person",
-            "Until then, versions are marked as approved alone.",
-            reverse("approval-rules"),
-            Organisation.load_review_mode() != ReviewMode.ALONE,
+            has_colleagues,
         ),
         Step(
             "Turn on single sign-on",
@@ -53,4 +48,8 @@ def list_steps(*, has_integrations: bool) -> list[Step]:
         ),
         Step("Add a broker", "See and redrive its dead letters.", reverse("broker-new"), Broker.objects.exists()),
     ]
+    is_alone = Organisation.load_review_mode() == ReviewMode.ALONE
+    if has_colleagues or not is_alone:
+        explanation = "Until then, versions are marked as approved alone."
+        steps.insert(2, Step("Review with a second person", explanation, reverse("approval-rules"), not is_alone))
     return [] if all(step.is_done for step in steps) else steps

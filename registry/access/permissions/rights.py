@@ -11,10 +11,12 @@ from registry.models import (
     IndexedParty,
     Integration,
     Membership,
+    Organisation,
     Override,
     Person,
     RedriveJob,
     Review,
+    ReviewMode,
     SourceDestination,
     System,
     Team,
@@ -114,11 +116,18 @@ def _is_second_person(person: Person, first_person_id: int | None) -> bool:
     return person.pk != first_person_id and not person.is_machine
 
 
+def works_alone(person: Person) -> bool:
+    """Whether the user needs no second person: an approver of an organisation that has chosen to work alone."""
+    if person.is_machine or Organisation.load_review_mode() != ReviewMode.ALONE:
+        return False
+    return has_permission(person, "approve_revision")
+
+
 def may_agree_to_retire(person: Person, integration: Integration) -> bool:
-    """Whether the user may confirm that a critical integration is retired: an approver who didn't request it."""
-    return _is_second_person(person, integration.retirement_requested_by_id) and has_permission(
-        person, "approve_revision"
-    )
+    """Whether the user may confirm that a critical integration is retired: another approver, or one who works alone."""
+    if _is_second_person(person, integration.retirement_requested_by_id):
+        return has_permission(person, "approve_revision")
+    return works_alone(person)
 
 
 def may_release(person: Person) -> bool:
@@ -142,8 +151,12 @@ def may_end_override(person: Person) -> bool:
 
 
 def may_review_override(person: Person, override: Override) -> bool:
-    """Whether the user may review an override after it ended: anyone on call or an approver, except its creator."""
-    return _is_second_person(person, override.begun_by_id) and may_end_override(person)
+    """Whether the user may review an override after it ended: anyone on call or an approver. Its creator may only
+    if they work alone.
+    """
+    if _is_second_person(person, override.begun_by_id):
+        return may_end_override(person)
+    return works_alone(person)
 
 
 def may_redrive(person: Person) -> bool:

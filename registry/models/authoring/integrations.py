@@ -186,8 +186,8 @@ class Integration(models.Model):
     """An integration between systems. Its versions contain the design record."""
 
     class State(models.TextChoices):
-        PROPOSED = "proposed", "Proposed"
-        ACTIVE = "active", "Active"
+        PROPOSED = "proposed", "Not live yet"
+        ACTIVE = "active", "Live"
         DEPRECATED = "deprecated", "Deprecated"
         RETIRED = "retired", "Retired"
 

@@ -45,6 +45,8 @@ class Override(models.Model):
     end_note = models.CharField(max_length=500, blank=True)
     reviewed_at = models.DateTimeField(null=True)
     reviewed_by = models.ForeignKey(Person, on_delete=models.PROTECT, null=True, related_name="+")
+    is_reviewed_alone = models.BooleanField(default=False, db_default=False)
+    """Whether its creator reviewed it, while working alone."""
     review_note = models.CharField(max_length=500, blank=True)
 
     objects = OverrideQuerySet.as_manager()
@@ -68,7 +70,8 @@ class Override(models.Model):
                 condition=both_or_neither("reviewed_at", "reviewed_by"), name="override_reviewed_paired"
             ),
             models.CheckConstraint(
-                condition=Q(reviewed_by__isnull=True) | (~Q(reviewed_by=F("begun_by")) & Q(ended_at__isnull=False)),
+                condition=Q(reviewed_by__isnull=True)
+                | ((~Q(reviewed_by=F("begun_by")) | Q(is_reviewed_alone=True)) & Q(ended_at__isnull=False)),
                 name="override_reviewed_by_another_afterwards",
             ),
         )

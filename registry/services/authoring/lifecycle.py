@@ -49,8 +49,12 @@ def list_uses(integration: Integration, *, now: datetime | None = None) -> list[
     return [Use(*row) for row in rows]
 
 
-def needs_second_person(integration: Integration) -> bool:
+def needs_second_person(integration: Integration, *, by: Person) -> bool:
     """Whether a second user must agree before the integration is retired, because its approved record is critical."""
+    return _is_critical(integration) and not permissions.works_alone(by)
+
+
+def _is_critical(integration: Integration) -> bool:
     approved = integration.in_force
     return approved is not None and approved.record.overview.criticality == "critical"
 
@@ -112,8 +116,10 @@ def retire(integration: Integration, *, by: Person, reason: str) -> Integration:
     reason = clean_text("reason", reason, max_length=MAX_REASON_LENGTH)
     if locked_integration.state == Integration.State.RETIRED:
         raise Conflict(f"{locked_integration.name} is retired already.")
-    if not needs_second_person(locked_integration):
-        _retire(locked_integration, reason, by=by)
+    if not needs_second_person(locked_integration, by=by):
+        alone = {"is_alone": True} if _is_critical(locked_integration) else {}
+        _clear_request(locked_integration)
+        _retire(locked_integration, reason, by=by, **alone)
         return locked_integration
     if locked_integration.retirement_requested_at is not None:
         raise Conflict(f"Retiring {locked_integration.name} was requested already.", "An approver can approve it.")
@@ -135,7 +141,8 @@ def agree_to_retire(integration: Integration, *, by: Person) -> Integration:
     reason = locked_integration.retirement_reason
     assert requested_by is not None
     _clear_request(locked_integration)
-    _retire(locked_integration, reason, by=by, requested_by=requested_by.username)
+    alone = {"is_alone": True} if by == requested_by else {}
+    _retire(locked_integration, reason, by=by, requested_by=requested_by.username, **alone)
     return locked_integration
 
 
@@ -174,7 +181,7 @@ def _lock_with_request(integration: Integration) -> Integration:
     return locked_integration
 
 
-def _retire(integration: Integration, reason: str, *, by: Person, **extra_data: str) -> None:
+def _retire(integration: Integration, reason: str, *, by: Person, **extra_data: str | bool) -> None:
     _set_state(integration, Integration.State.RETIRED, {"reason": reason, **extra_data}, by=by)
     review_dates.update_due_date(integration)
     notices.notify_state_changed(integration, "retired", reason, by=by)

@@ -147,9 +147,12 @@ def review(override: Override, *, by: Person, note: str = "") -> Override:
     locked_override.reviewed_at = timezone.now()
     locked_override.reviewed_by = by
     locked_override.review_note = note
-    locked_override.save(update_fields=("reviewed_at", "reviewed_by", "review_note"))
+    locked_override.is_reviewed_alone = by.pk == locked_override.begun_by_id
+    locked_override.save(update_fields=("reviewed_at", "reviewed_by", "review_note", "is_reviewed_alone"))
     subject = f"integration/{integration.slug}/{locked_override.environment.slug}/override/{locked_override.pk}"
     data = {"override": locked_override.pk, "note": note}
+    if locked_override.is_reviewed_alone:
+        data["is_alone"] = True
     events.record("override.reviewed", by=by, integration=integration, subject=subject, data=data)
     return locked_override
 
