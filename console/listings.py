@@ -202,7 +202,7 @@ INTEGRATIONS = Listing(
         "finding",
     ),
     columns=(
-        Column("parties", "Consumer → provider"),
+        Column("parties", "Systems"),
         Column("state", "Status"),
         Column("health", "Errors"),
         Column("project", "Project"),

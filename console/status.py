@@ -4,7 +4,8 @@ from dataclasses import dataclass
 from typing import Any, Literal
 
 from django.db.models import F
-from django.utils.html import format_html
+from django.urls import reverse
+from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
 from console.icons import render_icon
@@ -47,14 +48,32 @@ def decide(row: Any, *, with_dead_letters: bool = True) -> Status:
         return Status("warn", "warning", "Overridden")
     if health.dead_letters and with_dead_letters:
         return Status("warn", "warning", format_count(health.dead_letters, "dead letter"))
-    return _decide_by_design(row)
+    return decide_by_design(row.state, row.current_state)
 
 
-def _decide_by_design(row: Any) -> Status:
-    if row.state == Integration.State.RETIRED:
+def decide_by_design(state: str, current_state: str) -> Status:
+    """Return the status from the state of an integration and that of its newest version."""
+    if state == Integration.State.RETIRED:
         return Status("quiet", "cross", "Retired")
-    if row.current_state == Revision.State.IN_REVIEW:
+    if current_state == Revision.State.IN_REVIEW:
         return Status("note", "half", "In review")
-    if row.state == Integration.State.DEPRECATED:
+    if state == Integration.State.DEPRECATED:
         return Status("note", "past", "Deprecated")
-    return Status("quiet", "full", "Live") if row.in_force_id else Status("quiet", "outline", "Draft")
+    if state == Integration.State.ACTIVE:
+        return Status("quiet", "full", "Live")
+    return Status("quiet", "outline", "Draft")
+
+
+def render_versions(integration: Integration) -> SafeString:
+    """Name the version in force and the open one, each as a link: "1.0 live, 1.1 in review"."""
+    in_force, current = integration.in_force, integration.current
+    design_url = reverse("design", args=[integration.slug])
+    links = []
+    if in_force:
+        state = "was live" if integration.state == Integration.State.RETIRED else "live"
+        links.append((f"{design_url}?revision={in_force.version}", in_force.version, state))
+    if current and current.state == Revision.State.IN_REVIEW:
+        links.append((reverse("review", args=[integration.slug]), current.version, "in review"))
+    elif current and current.state == Revision.State.DRAFT:
+        links.append((design_url, current.version, "draft"))
+    return format_html_join(", ", '<a href="{}">{} {}</a>', links)

@@ -34,6 +34,8 @@ def rename(request: PageRequest, slug: str) -> HttpResponse:
         corrections.rename(integration, cleaned["name"], by=by)
         if Integration.objects.filter(name__iexact=cleaned["name"]).exclude(slug=slug).exists():
             messages.warning(request, "Renamed. Another integration has this name too.")
+        else:
+            messages.success(request, "Renamed. Its address stays the same.")
         return redirect("integration", slug)
 
     form = partial(NameForm, initial={"name": integration.name})

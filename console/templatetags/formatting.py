@@ -16,7 +16,7 @@ from console.dead_letters import redrive_progress, statuses
 from registry.design.compatibility import Effect
 from registry.design.record import base, labels
 from registry.design.record.monitoring import Metric
-from registry.models import DeadLetter
+from registry.models import DeadLetter, Integration
 from registry.models.topics import Declaration
 from registry.services.audit import event_names
 
@@ -33,8 +33,8 @@ _STATES = {
     "approved": ("is-good", "done"),
     "superseded": ("is-out", "past"),
     "proposed": ("", "outline"),
-    "active": ("is-good", "full"),
-    "deprecated": ("is-warn", "triangle"),
+    "active": ("is-quiet", "full"),
+    "deprecated": ("is-note", "past"),
     "retired": ("is-out", "cross"),
     "open": ("is-note", "half"),
     "changes_requested": ("is-warn", "edit"),
@@ -80,6 +80,7 @@ _STATES |= {
     "failed": ("is-bad", "error"),
     "not_checked": ("", "dashed"),
 }
+_STATE_WORDS = dict(Integration.State.choices)
 _SHORT_UNITS = ((86_400, "d"), (3_600, "h"), (60, "min"))
 _UNITS = ((86_400, "day"), (3_600, "hour"), (60, "minute"), (1, "second"))
 
@@ -93,7 +94,7 @@ def state_badge(state: str, word: str = "") -> SafeString:
         '<span class="badge {}">{}{}</span>',
         color,
         icons.render_icon(shape),
-        word or state.replace("_", " ").capitalize(),
+        word or _STATE_WORDS.get(state) or state.replace("_", " ").capitalize(),
     )
 
 
@@ -369,3 +370,9 @@ def list_effects(effects: list[Effect] | str, name: str = "") -> verdicts.Effect
     return verdicts.build_list(
         effect for effect in effects if isinstance(effect, Effect) and name in ("", effect.verdict)
     )
+
+
+@register.filter
+def state_word(state: str) -> str:
+    """Name an integration's state inside a sentence."""
+    return str(_STATE_WORDS.get(state, state)).lower()

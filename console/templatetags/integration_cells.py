@@ -51,7 +51,7 @@ def render_parties(row: Any) -> SafeString:
     if not consumers and not providers:
         return NOT_STATED
     return SafeString(
-        f'<span><span class="side">{consumers or "?"}</span> → <span class="side">{providers or "?"}</span></span>'
+        f'<span><span class="side">{consumers or "?"}</span> uses <span class="side">{providers or "?"}</span></span>'
     )
 
 

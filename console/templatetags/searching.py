@@ -6,6 +6,7 @@ from django.utils.html import format_html, format_html_join
 from django.utils.http import urlencode
 from django.utils.safestring import SafeString
 
+from console import status
 from registry.access import permissions
 from registry.models import Person, Release, Revision
 from registry.search.finder import Hit
@@ -57,3 +58,8 @@ def search_url_for_all(query: SearchQuery) -> str:
     """Return the address of the same search for all kinds of results."""
     text = " ".join(word for word in query.text.split() if not word.startswith("in:"))
     return f"{reverse('search')}?{urlencode({'q': text})}"
+
+
+@register.simple_tag
+def design_status(state: str, current_state: str) -> SafeString:
+    return status.decide_by_design(state, current_state).render()

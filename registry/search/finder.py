@@ -50,7 +50,8 @@ SET_LIMITS = "SELECT set_config('statement_timeout', %s, true), set_config('enab
 
 ENTRIES = """
 SELECT asked.kind, best.fitting, best.tier, entry.pointer, entry.title, entry.anchor, entry.lines,
-       integration.slug, integration.name, integration.state
+       integration.slug, integration.name, integration.state,
+       (SELECT state FROM registry_revision WHERE id = integration.current_id AND asked.kind = 'integration')
 FROM unnest(%(kinds)s::text[]) WITH ORDINALITY AS asked (kind, place)
 CROSS JOIN LATERAL (
     SELECT fitting.id, tier, rank, length, integration.state = 'retired' AS is_over, count(*) OVER () AS fitting
@@ -133,6 +134,8 @@ class Hit:
     where: tuple[str, ...] = ()
     """The names of the integration, section and part that contain the result."""
     state: str = ""
+    current_state: str = ""
+    """The state of an integration's newest version."""
     pointer: str = ""
     anchor: str = ""
     label: str = ""
@@ -293,6 +296,7 @@ def _build_hit(
     slug: str | None,
     name: str | None,
     state: str | None,
+    current_state: str | None,
 ) -> Hit:
     plain_title = words.normalize(title)
     title_match = fragments.match(plain_title, terms)
@@ -311,6 +315,7 @@ def _build_hit(
         slug=slug,
         where=where,
         state=state or "",
+        current_state=current_state or "",
         pointer=pointer,
         anchor=anchor,
         label=label,

@@ -18,7 +18,7 @@ function setUpMap(frame) {
   const map = frame.querySelector("svg.map");
   const tools = document.querySelector(".map-tools");
   const naturalSize = { width: map.viewBox.baseVal.width, height: map.viewBox.baseVal.height };
-  const minScale = 0.2;
+  const minScale = Math.min(0.2, computeFitScale());
   const maxScale = 3;
   let scale = 1;
 
@@ -33,8 +33,9 @@ function setUpMap(frame) {
   }
   function computeFitScale() {
     const heightOnFirstScreen = window.innerHeight - frame.getBoundingClientRect().top - window.scrollY;
-    const height = Math.max(heightOnFirstScreen, window.innerHeight / 2);
-    return Math.min((frame.clientWidth - 24) / naturalSize.width, (height - 24) / naturalSize.height, 1.5);
+    const maxHeight = Number.parseFloat(getComputedStyle(frame).maxHeight) || Infinity;
+    const height = Math.min(Math.max(heightOnFirstScreen, window.innerHeight / 2), maxHeight);
+    return Math.min((frame.clientWidth - 28) / naturalSize.width, (height - 28) / naturalSize.height, 1.5);
   }
   const zoomActions = { in: () => zoomTo(scale * 1.25), out: () => zoomTo(scale / 1.25), fit: () => zoomTo(computeFitScale()) };
 
@@ -143,12 +144,7 @@ function setUpMap(frame) {
   }
   if (map.querySelector(".map-status")) setInterval(refreshLines, 30_000);
 
-  // Below its natural size, the labels would be too small to read.
-  if (computeFitScale() > 1) zoomTo(computeFitScale());
-  const middle = (map.querySelector(".is-focus") ?? map.querySelector(".map-line.is-bad") ?? map).getBoundingClientRect();
-  const box = frame.getBoundingClientRect();
-  frame.scrollLeft += middle.x + middle.width / 2 - box.x - box.width / 2;
-  frame.scrollTop += middle.y + middle.height / 2 - box.y - box.height / 2;
+  zoomActions.fit();
 }
 
 // A line for several integrations links to a row in the list, which may be collapsed.

@@ -101,7 +101,7 @@ def test_the_table_has_the_values_of_the_charts(approved, ann, report):
 
 def test_the_overview_says_what_needs_attention(approved, ann, report):
     client, url = browse(ann), reverse("integration", args=[approved.slug])
-    assert "Nothing is known: no instance reports." in text(client.get(url))
+    assert "No service is connected yet." in text(client.get(url))
     report(0, 10, breaker="open")
     report(0, 10, instance="b")
     with QueryLimit(15):

@@ -139,3 +139,21 @@ def test_map_works_without_javascript_on_a_narrow_screen(
         page.get_by_text("The map as a list").click()
         expect(page.locator("#lines table")).to_be_visible()
         picture(page, f"landscape-narrow-{scheme}")
+
+
+@pytest.mark.django_db(transaction=True)
+def test_the_map_opens_whole_with_named_lines(
+    live_server: Any, context: BrowserContext, mapped_integration: Integration, ann: Person
+) -> None:
+    page = context.new_page()
+    sign_in(page, live_server.url, ann)
+    page.set_viewport_size({"width": 320, "height": 400})
+    page.goto(f"{live_server.url}/landscape/")
+    frame = page.locator(".map-frame")
+    overflow = frame.evaluate(
+        "frame => [frame.scrollWidth - frame.clientWidth, frame.scrollHeight - frame.clientHeight]"
+    )
+    assert overflow == [0, 0]
+    lines = frame.locator(".map-line").all()
+    names = {" ".join(line.locator("text:not(.map-status)").all_text_contents()) for line in lines}
+    assert names == {"Orders to payments", "Orders to mail"}

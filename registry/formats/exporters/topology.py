@@ -5,6 +5,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
+from registry.design.quantities.plurals import format_count
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
 
@@ -169,7 +170,9 @@ class _Drawing:
             if open_count:
                 node = replace(node, css="is-breaker is-failing", details=(f"open in {open_count:,} of {total:,}",))
             elif total:
-                node = replace(node, css="is-breaker is-healthy", details=(f"closed in all {total:,}",))
+                node = replace(
+                    node, css="is-breaker is-healthy", details=("calls pass on", format_count(total, "instance"))
+                )
             keys.append(self._place(f"{side} breaker", node, row))
             self.alerting.append((node.key, contract))
         if facts := summarize_retry(contract.policy.retry):

@@ -82,7 +82,7 @@ def test_every_sort_order_pages_forward_and_back(by_ann: Client, ann: Person) ->
 def test_columns_parameter_selects_the_columns(by_ann: Client, feeds: list[Integration]) -> None:
     page = text(by_ann.get(f"{LIST}?columns=owner,type,nothing"))
     assert "Integration Type Owner" in page
-    assert "Integration Consumer → provider Status Criticality Changed" in text(by_ann.get(f"{LIST}?columns=nothing"))
+    assert "Integration Systems Status Criticality Changed" in text(by_ann.get(f"{LIST}?columns=nothing"))
 
 
 # --- views -------------------------------------------------------------------------------------------------------

@@ -126,7 +126,7 @@ def test_system_page_lists_its_integrations(client: Client, ann: Person, approve
     page = client.get(reverse("system", args=["payment-service"])).content.decode()
     assert "Orders to payments" in page
     assert "payments-api" in page
-    assert "Order Service → Payment Service" in page
+    assert "Order Service uses Payment Service" in page
 
 
 def test_uncataloged_system_page_shows_a_notice(client: Client, ann: Person, approved: Integration) -> None:
@@ -209,13 +209,13 @@ def test_environment_page_shows_current_releases(
     draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Sooner"))
     served = text(by_ann.get(reverse("environment", args=["production"])))
-    assert "Orders to payments Active 1.1 2" in served
+    assert "Orders to payments Live 1.1 2" in served
     history = text(by_ann.get(reverse("environment", args=["production"]), {"show": "releases"}))
     assert "2 Orders to payments 1.1" in history
     assert "1 Orders to payments 1.0" in history
     releases.publish(first, Environment.objects.get(slug="production"), by=zoe)
     served = text(by_ann.get(reverse("environment", args=["production"])))
-    assert "Orders to payments Active 1.0 1.1 is in force 3" in served
+    assert "Orders to payments Live 1.0 1.1 is in force 3" in served
     everywhere = text(by_ann.get(reverse("environments")))
     assert "Orders to payments 1.1 1.1 1.1 1.0, not 1.1" in everywhere
     catalogs.save_environment(slug="qa", name="QA", position=9, by=ada)

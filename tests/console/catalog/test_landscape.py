@@ -61,13 +61,13 @@ def test_map_links_systems_and_topics_to_their_pages(mapped_integration: Integra
         "/topics/orders.events/",
     ):
         assert f'<a href="{address}">' in html
-    assert "proposed: REST" in html
+    assert "not live yet: REST" in html
 
 
 def test_list_view_matches_the_map(mapped_integration: Integration, by_ann: Client) -> None:
     page_text = text(by_ann.get(PAGE))
     assert "The map as a list: 3 lines" in page_text
-    assert "Order Service Payment Service REST, proposed Orders to payments" in page_text
+    assert "Order Service Payment Service REST, not live yet Orders to payments" in page_text
     assert "orders.events mail-service message, proposed Orders to mail" in page_text
 
 
@@ -76,8 +76,8 @@ def test_system_focus_lists_direct_and_indirect_dependents(mapped_integration: I
     page_text = text(page)
     assert "What depends on Payment Service" in page_text
     assert "1 system needs it directly, 1 more through others." in page_text
-    assert "Order Service Orders to payments (proposed)" in page_text
-    assert "mail-service in 2 steps, through Order Service Orders to mail (proposed)" in page_text
+    assert "Order Service Orders to payments (not live yet)" in page_text
+    assert "mail-service in 2 steps, through Order Service Orders to mail (not live yet)" in page_text
     assert 'class="map-place is-focus" data-place="payment-service"' in page.content.decode()
 
 

@@ -34,4 +34,4 @@ def test_firing_alerts_are_problems_and_ended_ones_are_kept(approved: Integratio
     ended = text(browse(mallory).get(reverse("problems"), {"source": "ended-alerts"}))
     assert ended.index("Ended <b>now") < ended.index("Forgotten <b>now")
     assert "Newer" not in ended
-    assert f"{approved.name} Order Service → Payment Service 2 alerts" in text(browse(mallory).get("/integrations/"))
+    assert f"{approved.name} Order Service uses Payment Service 2 alerts" in text(browse(mallory).get("/integrations/"))

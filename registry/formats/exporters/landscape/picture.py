@@ -16,6 +16,7 @@ MIN_WIDTH, MAX_WIDTH = 104.0, 220.0
 MAX_FACTS_WIDTH = 130.0
 """A long name of a team is cut off, so that the map stays narrow."""
 MAX_LABEL_WIDTH = 150.0
+MAX_UNWRAPPED_LENGTH = 12
 LABEL_SIZE = 12
 LABEL_LINE = 15
 STATUS_WIDTHS = {"call": 86, "message": 106}
@@ -114,11 +115,28 @@ def _describe_line(link: Link) -> str:
 
 
 def _list_label_texts(link: Link) -> list[Text]:
-    """Return the lines of a label above its live state. Dots already mark a proposed line without other words."""
-    state = "" if link.state == "active" or (link.state == "proposed" and not link.words) else link.state
-    # The load is left to the title, because the layout is cached by the sizes of the labels.
-    texts = ("no design",) if link.observed_load else (link.words, state)
+    """Return the lines of a label above its live state. Dots mark what isn't live, and the title has the protocols."""
+    if link.observed_load:
+        # The load is left to the title, because the layout is cached by the sizes of the labels.
+        texts = ["no design"]
+    elif len(link.agreements) == 1:
+        texts = _wrap_name(link.agreements[0].name)
+    elif link.agreements:
+        texts = [*_wrap_name(link.agreements[0].name), f"and {len(link.agreements) - 1:,} more"]
+    else:
+        texts = [link.words]
+    if link.state in ("deprecated", "retired"):
+        texts.append(link.state)
     return [Text(words, "map-label", LABEL_SIZE) for words in texts if words]
+
+
+def _wrap_name(name: str) -> list[str]:
+    """Break a name at the space nearest to its middle, so that the map stays narrow."""
+    spaces = [index for index, character in enumerate(name) if character == " "]
+    if len(name) <= MAX_UNWRAPPED_LENGTH or not spaces:
+        return [name]
+    middle = min(spaces, key=lambda index: abs(index - len(name) / 2))
+    return [name[:middle], name[middle + 1 :]]
 
 
 def _has_status_label(graph: Graph, link: Link) -> bool:
@@ -175,7 +193,8 @@ def _render_line(
     *points, tip = curve
     first, *rest = (format_coords(x, y) for x, y in points)
     names = ", ".join(agreement.name for agreement in link.agreements)
-    title = ": ".join(filter(None, (_describe_line(link), names, status.text if status else "")))
+    state = {"active": "", "proposed": "not live yet"}.get(link.state, link.state)
+    title = ": ".join(filter(None, (state, link.words, names, status.text if status else "")))
     svg = f"<title>{escape_xml(title)}</title>"
     path = f'd="M{first}C{" ".join(rest)}" fill="none"'
     svg += f'<path class="map-target" {path}/><path class="topo-line" {path} stroke="currentColor"/>'

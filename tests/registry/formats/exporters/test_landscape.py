@@ -210,7 +210,7 @@ def test_no_two_boxes_overlap_and_none_leaves_the_picture() -> None:
 def test_proposed_integration_is_drawn_differently() -> None:
     svg = render_svg(build_graph([build_call("a", "shop", "stock", state="proposed")]))
     assert "is-proposed" in svg
-    assert "proposed: REST" in svg
+    assert "not live yet: REST" in svg
 
 
 def test_unaffected_systems_are_dimmed() -> None:

@@ -1,0 +1,24 @@
+"""The header, the list and the search name a state alike."""
+
+from django.utils.html import strip_tags
+
+from tests import landscape
+from tests.console.browsing import browse, markup
+from tests.registry.services.review.test_required_signers import submit
+
+
+def test_all_pages_follow_an_integration_through_its_states(draft, ann, sign):
+    browser = browse(ann)
+
+    def check(header, state):
+        assert header in strip_tags(markup(browser.get("/integrations/orders-to-payments/changes/")))
+        for url in ("/integrations/", "/search/?q=orders"):
+            assert f"{state}</span>" in markup(browser.get(url))
+
+    check("0.1 draft", "Draft")
+    review = submit(ann)
+    check("0.1 in review", "In review")
+    sign(review)
+    check("1.0 live", "Live")
+    submit(ann, overview=landscape.DOCUMENT["overview"] | {"purpose": "Pay for orders."})
+    check("1.0 live, 1.1 in review", "In review")
