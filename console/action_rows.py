@@ -27,6 +27,7 @@ class ActionRow:
     """The name and value of the action's button, if the action changes something."""
     finding: Any = None
     """The finding whose places are linked below the text."""
+    is_new: bool = False
 
     @property
     def is_outage(self) -> bool:

@@ -1,4 +1,4 @@
-"""The inbox: everything that waits for the signed-in user, most urgent first, each with one action."""
+"""The inbox: the tasks of the signed-in user, most urgent first, each with one action. News is listed below them."""
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
@@ -24,14 +24,30 @@ from console.templatetags.editing import as_text
 from registry.access import permissions
 from registry.dead_letters import waiting_sources
 from registry.design.quantities.plurals import format_count
-from registry.models import Comment, Integration, Notice, Override, Person, RedriveJob, Review, Thread, Visit
+from registry.models import Comment, Integration, Notice, Override, Person, RedriveJob, Review, Revision, Thread, Visit
 from registry.models import inbox as queries
 from registry.models.accounts.people import select_display_name
 from registry.services.live import troubles
+from registry.services.notifications import review_links
+from registry.services.notifications.notices import mark_seen
 from registry.services.set_up import organisation
+from registry.support.page_paths import build_path, find_integration_slug
 
 MAX_ROWS = 20
 MAX_RECENT = 5
+MAX_NOTICES = 100
+REQUEST_KINDS = ("review.opened", "review.reminded", "revision.review_due")
+"""Notices that only announce a task. They are no news, also after it is done."""
+STEP_KINDS = (
+    "thread.moved",
+    "review.changes_requested",
+    "review.withdrawn",
+    "review.restarted",
+    "review.escalated",
+    "revision.approved",
+    "integration.retirement_requested",
+)
+"""Notices that a task or a later notice about the same page replaces."""
 MAX_URGENT_SOURCES = 5
 REVIEW_FIELDS = ("version", "due_at", "integration__name", "integration__slug")
 SIZE_FIELDS = ("change_note", "changed_fields", "is_breaking", "is_fully_compared", "dispute", "revision__based_on")
@@ -68,7 +84,7 @@ def inbox(request: PageRequest) -> HttpResponse:
     waiting = {
         "to_sign": _load_reviews_to_sign(by),
         "to_second": _load_redrives_to_approve(by, granted),
-        "to_answer": _load_first(Thread.objects.waiting_for(by), "path", *REVISION_FIELDS)
+        "to_answer": _load_first(Thread.objects.waiting_for(by), "path", "revision__state", *REVISION_FIELDS)
         if present.has_threads
         else NO_ROWS,
         "changed": _load_first(
@@ -80,6 +96,7 @@ def inbox(request: PageRequest) -> HttpResponse:
     urgent_sources = (
         waiting_sources.list_longest_waiting(by, limit=MAX_URGENT_SOURCES) if present.has_dead_letters else []
     )
+    works_alone = present.is_alone and "approve_revision" in granted
     tasks = [
         *(_build_outage_tasks() if "override_settings" in granted else ()),
         *problem_rows.describe_dead_letters(
@@ -87,7 +104,11 @@ def inbox(request: PageRequest) -> HttpResponse:
         ),
         *_build_signature_tasks(waiting["to_sign"].rows),
         *_build_redrive_tasks(waiting["to_second"].rows),
-        *(_build_override_tasks(by) if granted & {"override_settings", "approve_revision"} else ()),
+        *(
+            _build_override_tasks(by, works_alone=works_alone)
+            if granted & {"override_settings", "approve_revision"}
+            else ()
+        ),
         *(
             _build_retirement_tasks(Integration.objects.awaiting_retirement(by)[:MAX_ROWS])
             if "approve_revision" in granted
@@ -96,18 +117,23 @@ def inbox(request: PageRequest) -> HttpResponse:
         *(_build_confirmation_tasks(by) if present.has_due_reviews else ()),
         *_build_revision_tasks(drafts[:MAX_ROWS]),
         *_build_comment_tasks(waiting["to_answer"].rows),
-        *_build_change_tasks(waiting["changed"].rows),
     ]
-    unread = notices.list_unread(by, limit=MAX_ROWS) if present.has_notices else []
-    rows = _merge_rows(sorted(tasks, key=lambda task: (task.urgency, task.moment)), unread)
-    listed_pages = {_get_page(row.url) for row in rows}
+    tasks.sort(key=lambda task: (task.urgency, task.moment))
+    listed_pages = {_get_page(task.url) for task in tasks}
+    changes = list(_describe_changes(waiting["changed"].rows))
+    rows = _merge_rows([*tasks, *(change for change in changes if _get_page(change.url) in listed_pages)])
+    latest_notices = list(Notice.objects.filter(person=by)[:MAX_NOTICES]) if present.has_notices else []
+    news = _list_news(latest_notices, changes, listed_pages)
+    if request.method == "GET" and present.has_unread and latest_notices:
+        mark_seen(by, latest_notices[0])
+    review_urls = review_links.build_for_integrations({_get_reviewed_slug(row) for row in (*rows, *news)} - {""}, by)
 
     def list_others(integrations: Iterable[Any]) -> PendingRows:
         return _truncate(row for row in integrations if reverse("review", args=[row.slug]) not in listed_pages)
 
     context = waiting | {
-        "tasks": rows,
-        "has_unread": present.has_notices,
+        "tasks": [_name_rounds(row, review_urls) for row in rows],
+        "news": [_name_rounds(row, review_urls) for row in news],
         "is_cut": any(pending.count.endswith("+") for pending in waiting.values()),
         "submitted": list_others(queries.list_submitted(by, limit=MAX_ROWS + 1)),
         "drafts": list_others(drafts),
@@ -116,31 +142,64 @@ def inbox(request: PageRequest) -> HttpResponse:
         "may_edit": "write_record" in granted,
         "organisation_name": present.set_up_name,
         "set_up_steps": steps.list_steps(has_integrations=present.has_integrations) if shows_steps else [],
-        "is_empty": not (present.has_integrations or rows),
+        "is_empty": not (present.has_integrations or rows or news),
     }
     return render(request, "console/inbox.html", context)
 
 
-def _merge_rows(tasks: list[ActionRow], unread: list[Notice]) -> list[ActionRow]:
-    """Return one row for each page: its most urgent task, or else its newest notice."""
+def _merge_rows(tasks: list[ActionRow]) -> list[ActionRow]:
+    """Return one row for each page: its most urgent task."""
     rows: dict[str, ActionRow] = {}
     for task in tasks:
         page = _get_page(task.url)
         rows[page] = _join_tasks(rows[page], task) if page in rows else task
-    for notice in unread:
-        rows.setdefault(_get_page(notice.url), notices.describe(notice))
     return list(rows.values())
 
 
+def _list_news(latest_notices: list[Notice], changes: list[ActionRow], task_pages: set[str]) -> list[ActionRow]:
+    """Return what is unread and the latest of the rest. Of the steps of a review, only the last is news."""
+    covered_pages = set(task_pages)
+    rows: list[ActionRow] = []
+    for notice in sorted(latest_notices, key=lambda notice: notice.at, reverse=True):
+        page = _get_page(notice.url)
+        is_outdated = notice.kind in STEP_KINDS and page in covered_pages
+        is_old = notice.read_at is not None and len(rows) >= MAX_RECENT
+        if notice.kind in REQUEST_KINDS or is_outdated or is_old:
+            continue
+        rows.append(notices.describe(notice))
+        covered_pages.add(page)
+    return [*rows[:MAX_ROWS], *(change for change in changes if _get_page(change.url) not in covered_pages)]
+
+
+def _get_reviewed_slug(row: ActionRow) -> str:
+    slug = find_integration_slug(row.url)
+    if slug and urlsplit(row.url).path == build_path("review", slug):
+        return slug
+    return ""
+
+
+def _name_rounds(row: ActionRow, review_urls: dict[str, str]) -> ActionRow:
+    review_url = review_urls.get(_get_reviewed_slug(row))
+    if review_url is None:
+        return row
+    _, separator, fragment = row.url.partition("#")
+    return replace(row, url=review_url + separator + fragment)
+
+
 def _join_tasks(first: ActionRow, other: ActionRow) -> ActionRow:
-    """Add the other task's text. Its link is taken if only it leads to a place on the page."""
+    """Add the other task's text. A link to a thread is taken, except for signing, which begins at the top."""
     detail = f"{other.detail} " if "#thread" in other.url else ""
-    url = other.url if first.url == _get_page(first.url) else first.url
+    url = other.url if "#thread" in other.url and "#" not in first.url and first.action != "Sign" else first.url
     return replace(first, text=f"{first.text} · {detail}{other.text}", url=url)
 
 
 def _get_page(url: str) -> str:
-    return urlsplit(url).path
+    """The document of a version and its review are one subject."""
+    path = urlsplit(url).path
+    slug = find_integration_slug(path)
+    if slug and path == build_path("design", slug):
+        return build_path("review", slug)
+    return path
 
 
 def _build_outage_tasks() -> Iterator[ActionRow]:
@@ -222,8 +281,10 @@ def _build_redrive_tasks(jobs: Iterable[Any]) -> Iterator[ActionRow]:
         )
 
 
-def _build_override_tasks(by: Person) -> Iterator[ActionRow]:
-    ended = Override.objects.to_review().exclude(begun_by=by).order_by("ended_at")
+def _build_override_tasks(by: Person, *, works_alone: bool) -> Iterator[ActionRow]:
+    ended = Override.objects.to_review().order_by("ended_at")
+    if not works_alone:
+        ended = ended.exclude(begun_by=by)
     overrides = load_only(ended, "ended_at", "reason", *OVERRIDE_FIELDS, *_list_name_fields("begun_by"))[:MAX_ROWS]
     return (replace(row, urgency=DUE) for row in problem_rows.describe_overrides(overrides))
 
@@ -285,6 +346,7 @@ def _build_comment_tasks(threads: Iterable[Any]) -> Iterator[ActionRow]:
     for thread in threads:
         last = comments[thread.last]
         integration = thread.revision.integration
+        page = "design" if thread.revision.state == Revision.State.DRAFT else "review"
         text = last.text or f"proposes “{as_text(last.proposal)}”"
         yield ActionRow(
             DISCUSSION,
@@ -294,12 +356,12 @@ def _build_comment_tasks(threads: Iterable[Any]) -> Iterator[ActionRow]:
             integration.name,
             discussion.format_path(thread.path),
             f"{last.by.name}: {text}",
-            f"{reverse('review', args=[integration.slug])}#thread-{thread.pk}",
+            f"{reverse(page, args=[integration.slug])}#thread-{thread.pk}",
             "Reply",
         )
 
 
-def _build_change_tasks(visits: Iterable[Any]) -> Iterator[ActionRow]:
+def _describe_changes(visits: Iterable[Any]) -> Iterator[ActionRow]:
     for visit in visits:
         news = []
         if visit.newer:
@@ -309,9 +371,7 @@ def _build_change_tasks(visits: Iterable[Any]) -> Iterator[ActionRow]:
         if visit.comments:
             news.append(format_count(visit.comments, "comment"))
         url = reverse("review", args=[visit.revision.integration.slug])
-        if visit.newer:
-            url += "?since=seen"
-        elif visit.comments:
+        if visit.comments and not visit.newer:
             url += "#discussion"
         yield ActionRow(
             NEWS,

@@ -1,6 +1,5 @@
 """Notices and their delivery by e-mail."""
 
-from dataclasses import replace
 from typing import Any
 
 from django.contrib import messages
@@ -15,7 +14,7 @@ from console.current_user import get_user
 from console.listings import read_cursor
 from console.numbers import parse_number
 from console.requests import PageRequest
-from registry.models import Notice, Person, paginate
+from registry.models import Notice, paginate
 from registry.services.accounts import preferences
 from registry.services.notifications import notices as notice_service
 
@@ -24,17 +23,10 @@ STOP_POLLING = 286
 """The HTTP status that tells htmx to insert the response and stop polling."""
 
 
-def list_unread(by: Person, *, limit: int) -> list[Notice]:
-    return list(Notice.objects.filter(person=by, read_at=None)[:limit])
-
-
 def describe(notice: Notice) -> ActionRow:
-    """Return the notice as a row of the inbox."""
+    """Return the notice as a row of the news."""
     url = reverse("notice", args=[notice.pk])
-    row = ActionRow(NEWS, notice.at, "", "bell", notice.title, "", notice.text, url, "Open")
-    if notice.read_at:
-        return row
-    return replace(row, action="Dismiss", action_url=reverse("notices"), posts=("notice", notice.pk))
+    return ActionRow(NEWS, notice.at, "", "bell", notice.title, "", notice.text, url, "Open", is_new=not notice.read_at)
 
 
 def build_history_context(request: PageRequest) -> dict[str, Any]:

@@ -12,7 +12,7 @@ from .authoring.revisions import Contribution, Revision
 from .dead_letters.sources import DeadLetterSource
 from .live.schedules import ScheduledRelease
 from .notices import Notice
-from .organisation import Organisation
+from .organisation import Organisation, ReviewMode
 from .review.reviews import Review, SignOff
 from .review.threads import Thread, Visit
 from .sql import Sql, build_condition
@@ -22,7 +22,7 @@ _REQUIRED_SIGNATURES = "SELECT sum(value::integer) FROM jsonb_each_text({} -> 'm
 
 
 def check_presence(person: Person) -> Any:
-    """Return whether the user has threads, visits and unread notices, and whether there are any dead letters and
+    """Return whether the user has threads, visits and notices, and whether there are any dead letters and
     integrations. `set_up_name` is the organisation's name while its set-up list is shown.
 
     This is much cheaper than building and planning queries that find nothing.
@@ -31,16 +31,19 @@ def check_presence(person: Person) -> Any:
     on_own_drafts = open_threads.filter(revision__in=Contribution.objects.filter(person=person).values("revision"))
     visits = Visit.objects.filter(person=person, revision__state__in=(Revision.State.DRAFT, Revision.State.IN_REVIEW))
     row = Person.objects.filter(pk=person.pk).annotate(
-        has_threads=Q(Exists(open_threads.filter(opened_by=person))) | Exists(on_own_drafts),
+        has_threads=Q(Exists(open_threads.filter(Q(opened_by=person) | Q(revision__created_by=person))))
+        | Exists(on_own_drafts),
         has_visits=Exists(visits),
-        has_notices=Exists(Notice.objects.filter(person=person, read_at=None)),
+        has_notices=Exists(Notice.objects.filter(person=person)),
+        has_unread=Exists(Notice.objects.filter(person=person, read_at=None)),
         has_dead_letters=Exists(DeadLetterSource.objects.filter(open_since__isnull=False)),
         has_due_reviews=Exists(Integration.objects.awaiting_confirmation(person)),
         has_integrations=Exists(Integration.objects.all()),
+        is_alone=Exists(Organisation.objects.filter(review_mode=ReviewMode.ALONE)),
         set_up_name=Subquery(Organisation.objects.filter(shows_set_up_list=True).values("name")),
     )
     flags = ("has_threads", "has_visits", "has_notices", "has_dead_letters", "has_due_reviews", "has_integrations")
-    return row.values_list(*flags, "set_up_name", named=True).get()
+    return row.values_list(*flags, "has_unread", "is_alone", "set_up_name", named=True).get()
 
 
 def list_drafts(person: Person, *, limit: int) -> list[Any]:

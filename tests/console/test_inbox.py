@@ -49,12 +49,13 @@ def rewrite(review: Review, by: Person) -> Revision:
 
 @pytest.mark.slow
 def test_thread_waits_for_the_author_then_for_the_asker(
-    review: Review, ann: Person, cora: Person, paul: Person
+    review: Review, ann: Person, cora: Person, paul: Person, sign: Callable[..., None]
 ) -> None:
+    sign(review, "author")
     thread = threads.open_thread(review.revision, path=RETRIES, text="Why so few?", by=cora)
     assert [count_inbox_rows(person)["to_answer"] for person in (ann, cora, paul)] == [1, 0, 0]
     page = get_home_page(ann)
-    assert f'href="{REVIEW_URL}#thread-{thread.pk}"' in page.content.decode()
+    assert f'href="{REVIEW_URL}?version=0.1&amp;round=1&amp;since=0#thread-{thread.pk}"' in page.content.decode()
     assert "Contracts › payments-api › Policy › Retry › Max retries Cora Cole: Why so few?" in text(page)
     threads.reply(thread, text="It is a pilot.", by=ann)
     assert [count_inbox_rows(person)["to_answer"] for person in (ann, cora, paul)] == [0, 1, 0]
@@ -102,14 +103,14 @@ def test_seen_or_signed_review_reappears_after_changes_by_others(
     assert [count_inbox_rows(person)["changed"] for person in (cora, paul, ivy)] == [0, 0, 0]
     fresh = rewrite(review, ann)
     assert [count_inbox_rows(person)["changed"] for person in (ann, cora, paul, ivy)] == [0, 1, 1, 0]
-    assert "Withdrawn by Ann Archer" in text(get_home_page(cora))
+    assert "Ann Archer withdrew Orders to payments 0.1" in text(get_home_page(cora))
     second = submitting.submit(fresh, by=ann, if_match=fresh.etag, change_note="Second")
     threads.open_thread(second.revision, path="sla", text="See?", by=ann)
     page = get_home_page(cora)
     [row] = page.context["tasks"]
     assert (row.title, row.detail, row.action) == ("Orders to payments", "0.2", "Sign")
     assert row.text.endswith("Submitted again since you saw it; 1 comment")
-    assert f'href="{REVIEW_URL}?since=seen"' in page.content.decode()
+    assert f'href="{REVIEW_URL}?version=0.2&amp;round=2&amp;since=0"' in page.content.decode()
     visit_review(cora)
     assert [count_inbox_rows(person)["changed"] for person in (cora, paul)] == [0, 1]
 
@@ -128,16 +129,18 @@ def test_requested_changes_are_one_row_with_their_comments_and_notices(
 
 
 @pytest.mark.slow
-def test_news_are_one_row_until_they_are_dismissed(
+def test_news_is_no_task_and_needs_no_dismissing(
     review: Review, sign: Callable[..., None], ann: Person, cora: Person
 ) -> None:
     threads.open_thread(review.revision, path="sla", text="Why?", by=cora)
     threads.resolve(Thread.objects.get(), by=cora)
     sign(review)
-    [row] = get_home_page(ann).context["tasks"]
-    assert (row.title, row.action) == ("Approved: Orders to payments 1.0", "Dismiss")
-    browse(ann).post(row.action_url, dict([row.posts]))
-    assert get_home_page(ann).context["tasks"] == []
+    for is_new in (True, False):
+        assert ("unread" in browse(ann).get("/notices/count/").content.decode()) == is_new
+        page = get_home_page(ann)
+        [row] = page.context["news"]
+        assert (row.title, row.is_new, page.context["tasks"]) == ("Approved: Orders to payments 1.0", is_new, [])
+        assert "Dismiss" not in text(page)
     assert row.title in text(browse(ann).get("/?show=earlier"))
 
 
@@ -173,7 +176,7 @@ def test_inbox_is_truncated_with_a_constant_query_count(review: Review, ann: Per
 
 def test_empty_inbox_shows_an_empty_state(review: Review, mallory: Person) -> None:
     page = text(get_home_page(mallory))
-    assert "All done. Reviews to sign, replies and approvals appear here." in page
+    assert "All done. Reviews to sign and comments to answer appear here." in page
 
 
 def list_urgent_sources(person: Person) -> list[tuple[str, int, bool]]:

@@ -54,7 +54,7 @@ ROLE_SECTIONS: dict[str, tuple[str, ...]] = {
 """Every role also signs the notes and attachments."""
 
 MEANINGS: dict[str, str] = {
-    Role.AUTHOR: "I wrote this design record or answer for it, and it is complete and true as far as I know.",
+    Role.AUTHOR: "I am responsible for this design, and it is complete and true as far as I know.",
     Role.CONSUMER_LEAD: "My team accepts the consumer's obligations in overview, parties, contracts, events, "
     "deduplication and testing.",
     Role.PROVIDER_LEAD: "My team accepts the provider's obligations in service levels, parties, contracts, events, "
@@ -69,6 +69,8 @@ ALONE_MEANING = (
     "I wrote this design record and approve it alone; no second person has reviewed it. "
     "Its settings may be served to running services."
 )
+WITHDRAWN_PREFIX = "Signature withdrawn by "
+"""Begins the stored reason of a signature that its signer took back. The end of a round gives other reasons."""
 
 ALL_FIVE: dict[str, Any] = {
     "rule": "",
@@ -86,11 +88,13 @@ _WAITS_FOR_TEAMS = """SELECT CASE WHEN asked.groups IS NULL THEN ARRAY(
     ) && asked.teams ELSE (
         SELECT bool_or(is_own AND NOT is_signed) OR bool_or(is_own) AND asked.minimum > count(*) FILTER (
             WHERE NOT is_signed
-        ) + (SELECT count(*) FROM registry_signoff WHERE review_id = asked.id AND role = asked.role)
+        ) + (
+            SELECT count(*) FROM registry_signoff WHERE review_id = asked.id AND role = asked.role AND voided_at IS NULL
+        )
         FROM (
             SELECT team_group -> 'teams' ?| asked.teams AS is_own, team_group -> 'teams' ?| ARRAY(
                 SELECT jsonb_array_elements_text(saw -> 'teams') FROM registry_signoff
-                WHERE review_id = asked.id AND role = asked.role
+                WHERE review_id = asked.id AND role = asked.role AND voided_at IS NULL
             ) AS is_signed FROM jsonb_array_elements(asked.groups) team_group
         ) team_groups
     ) END
@@ -436,7 +440,9 @@ class Review(models.Model):
         return set().union(*(group for group in consumer_groups if len(group) == 1 and group in provider_groups))
 
     def _list_sign_offs(self, role: Role) -> list["SignOff"]:
-        return [sign_off for sign_off in self.sign_offs.all() if sign_off.role == role] if self.pk else []
+        if not self.pk:
+            return []
+        return [sign_off for sign_off in self.sign_offs.all() if sign_off.role == role and not sign_off.is_withdrawn]
 
     @property
     def record(self) -> DesignRecord:
@@ -496,6 +502,10 @@ class SignOff(models.Model):
     def is_alone(self) -> bool:
         """Whether this signature approved the version without a second person. The mark is part of what is signed."""
         return bool(self.saw.get("alone"))
+
+    @property
+    def is_withdrawn(self) -> bool:
+        return (self.void_reason or "").startswith(WITHDRAWN_PREFIX)
 
     @property
     def full_name(self) -> str:

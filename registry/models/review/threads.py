@@ -25,16 +25,19 @@ class ThreadQuerySet(models.QuerySet["Thread"]):
         """
         newest = Comment.objects.filter(thread=OuterRef("pk")).order_by("-at", "-id")
         edited_revisions = Contribution.objects.filter(person=person, revision__state__in=OPEN).values("revision")
-        last_is_by_author = Exists(
+        last_is_by_author = Q(last_by=F("revision__created_by")) | Exists(
             Contribution.objects.filter(revision=OuterRef("revision"), person=OuterRef("last_by"))
         )
         open_threads = self.filter(resolved_at__isnull=True, revision__state__in=OPEN).annotate(
             last=Subquery(newest.values("pk")[:1]), last_by=Subquery(newest.values("by")[:1])
         )
-        # Two lists of keys are faster than a condition on each thread: they only contain the user's threads.
+        # Lists of keys are faster than a condition on each thread: they only contain the user's threads.
         on_own_revisions = self.filter(revision__in=edited_revisions).order_by().values("pk")
+        on_started_revisions = self.filter(resolved_at=None, revision__created_by=person).order_by().values("pk")
         started_by_user = self.filter(opened_by=person).order_by().values("pk")
-        threads = open_threads.filter(pk__in=on_own_revisions.union(started_by_user)).exclude(last_by=person)
+        threads = open_threads.filter(pk__in=on_own_revisions.union(on_started_revisions, started_by_user)).exclude(
+            last_by=person
+        )
         threads = threads.filter(Q(opened_by=person) | ~last_is_by_author | Q(last_by=F("opened_by")))
         return threads.select_related("revision__integration").defer("revision__document").order_by("updated_at", "id")
 

@@ -32,12 +32,13 @@ from registry.models import (
     filter_by_permission,
 )
 from registry.services import outbox
+from registry.services.notifications import mentions, review_links
 from registry.services.signers import find_deputies, get_signed_ids, list_signers
 from registry.support.page_paths import build_path, find_integration_slug
 
 MAX_LISTED_CHANGES = 10
-PAGE = Func("url", Value("#"), Value(1), function="split_part", output_field=CharField())
-"""The address of a notice without its fragment."""
+PAGE = Func("url", Value("^[^?#]*"), function="substring", output_field=CharField())
+"""The address of a notice without its query and fragment."""
 
 
 def notify_review_opened(review: Review) -> None:
@@ -48,12 +49,12 @@ def notify_review_opened(review: Review) -> None:
     )
 
 
-def _build_sign_request(review: Review) -> tuple[str, str, str, str]:
+def _build_sign_request(review: Review) -> tuple[str, str, str, Review]:
     return (
         "review.opened",
         f"To sign: {_format_name(review)}",
         f"{review.submitted_by.name} asks for sign-offs on {_format_name(review)}.\n\n{review.change_note}",
-        _build_review_url(review.integration),
+        review,
     )
 
 
@@ -65,7 +66,7 @@ def send_reminder(review: Review, people: Iterable[Person]) -> None:
         "review.reminded",
         f"Still to sign: {_format_name(review)}",
         f"{_format_name(review)} has been waiting for your signature since {since}; it is due {review.due_at:%d %B}.",
-        _build_review_url(review.integration),
+        review,
     )
 
 
@@ -76,7 +77,7 @@ def send_escalation(review: Review, people: Iterable[Person], missing: str) -> N
         "review.escalated",
         f"Overdue: {_format_name(review)}",
         f"{_format_name(review)} was due {review.due_at:%d %B} and still needs: {missing}.",
-        _build_review_url(review.integration),
+        review,
     )
 
 
@@ -96,7 +97,7 @@ def notify_approved(review: Review, *, held_environments: list[Environment]) -> 
         "revision.approved",
         f"Approved: {name}",
         f"{name} is approved and its settings are served{exception}.",
-        _build_review_url(review.integration),
+        review,
     )
 
 
@@ -119,7 +120,7 @@ def _notify_round_ended(review: Review, people: Iterable[Person], kind: str, out
         kind,
         f"{outcome}: {_format_name(review)}",
         f"{review.ended_by.name} {action}\n\n{review.outcome_note}",
-        _build_review_url(review.integration),
+        review,
     )
 
 
@@ -263,7 +264,9 @@ def close_sign_request(review: Review, by: Person) -> None:
 
 def _select_sign_requests(review: Review) -> QuerySet[Notice]:
     kinds = ("review.opened", "review.reminded", "review.escalated")
-    return Notice.objects.filter(kind__in=kinds, url=_build_review_url(review.integration), read_at__isnull=True)
+    return Notice.objects.filter(
+        kind__in=kinds, url__startswith=build_path("review", review.integration.slug), read_at__isnull=True
+    )
 
 
 def notify_delegated(delegation: Delegation, *, has_started: bool) -> None:
@@ -282,17 +285,28 @@ def notify_delegation_used(review: Review, sign_off: SignOff) -> None:
     """Notify both users that a delegation was used."""
     holder = sign_off.authority
     role = sign_off.get_role_display().lower()
-    page = _build_review_url(review.integration)
     text = f"{sign_off.printed_name} signed {_format_name(review)} as {role} on your behalf."
-    _notify([holder], "delegation.used", f"Signed for you: {_format_name(review)}", text, page)
+    _notify([holder], "delegation.used", f"Signed for you: {_format_name(review)}", text, review)
     text = f"You signed {_format_name(review)} as {role} on behalf of {holder.name}."
-    _notify([sign_off.person], "delegation.used", f"Signed for {holder.name}: {_format_name(review)}", text, page)
+    _notify([sign_off.person], "delegation.used", f"Signed for {holder.name}: {_format_name(review)}", text, review)
+
+
+def notify_signature_withdrawn(review: Review, sign_off: SignOff, reason: str) -> None:
+    """Notify the authors, and the absent user for whom it was given."""
+    role = sign_off.get_role_display().lower()
+    _notify(
+        {*_select_authors(review), sign_off.authority} - {sign_off.person},
+        "review.signature_withdrawn",
+        f"Signature withdrawn: {_format_name(review)}",
+        f"{sign_off.person.name} withdrew their signature as {role}.\n\n{reason}".strip(),
+        review,
+    )
 
 
 def notify_comment(thread: Thread, comment: Comment) -> None:
     comment_text = comment.text or "A value is proposed."
     text = f"{comment.by.name} wrote about {thread.path or 'the whole record'}:\n\n{comment_text}"
-    _notify_participants(thread.revision, [thread.pk], text, by=comment.by)
+    _notify_participants(thread.revision, [comment], text, by=comment.by)
 
 
 def notify_comments(revision: Revision, comments: list[Comment], *, by: Person) -> None:
@@ -301,21 +315,27 @@ def notify_comments(revision: Revision, comments: list[Comment], *, by: Person) 
     comment_text = "\n\n".join(
         f"{comment.thread.path or 'The whole record'}: {comment.text or 'A value is proposed.'}" for comment in comments
     )
+    _notify_participants(revision, comments, f"{by.name} sent {count_text}:\n\n{comment_text}", by=by)
+
+
+def _notify_participants(revision: Revision, comments: list[Comment], text: str, *, by: Person) -> None:
+    """Notify those who are mentioned, the participants of these threads and the authors, each once."""
+    review = revision.reviews.open().defer("document").first()
+    target = review or build_path("design", revision.integration.slug)
+    version_name = f"{revision.integration.name} {revision.version}"
+    informed_people = {by}
+    for comment in comments:
+        mentioned_people = mentions.find_people(comment.text) - informed_people
+        title = f"{by.name} mentioned you on {version_name}"
+        _notify(mentioned_people, "thread.mentioned", title, text, target, fragment=f"#thread-{comment.thread_id}")
+        informed_people |= mentioned_people
     thread_ids = [comment.thread_id for comment in comments]
-    _notify_participants(revision, thread_ids, f"{by.name} sent {count_text}:\n\n{comment_text}", by=by)
-
-
-def _notify_participants(revision: Revision, thread_ids: list[int], text: str, *, by: Person) -> None:
-    """Notify all participants of these threads and all authors of the record, except the writer."""
     is_participant = Q(pk__in=Comment.objects.filter(thread__in=thread_ids).values("by"))
-    is_author = Q(pk__in=Contribution.objects.filter(revision=revision).values("person"))
-    _notify(
-        Person.objects.filter(is_participant | is_author).exclude(pk=by.pk),
-        "thread.moved",
-        f"{by.name} on {revision.integration.name} {revision.version}",
-        text,
-        f"{_build_review_url(revision.integration)}#thread-{thread_ids[0]}",
-    )
+    is_author = Q(pk__in=Contribution.objects.filter(revision=revision).values("person")) | Q(pk=revision.created_by_id)
+    if review:
+        is_author |= Q(pk=review.submitted_by_id)
+    people = set(Person.objects.filter(is_participant | is_author)) - informed_people
+    _notify(people, "thread.moved", f"{by.name} on {version_name}", text, target, fragment=f"#thread-{thread_ids[0]}")
 
 
 def notify_comments_unsent(revision: Revision, comments: list[PendingComment], *, writer: Person) -> None:
@@ -326,7 +346,7 @@ def notify_comments_unsent(revision: Revision, comments: list[PendingComment], *
         proposal = f" (proposed: {json.dumps(comment.proposal, ensure_ascii=False)})" if comment.proposes else ""
         paragraphs.append(f"{comment.path or 'The whole record'}: {comment.text}{proposal}")
     title = f"Not sent: your comments on {version_name}"
-    _notify([writer], "thread.moved", title, "\n\n".join(paragraphs), _build_review_url(revision.integration))
+    _notify([writer], "thread.moved", title, "\n\n".join(paragraphs), revision.reviews.latest("round"))
 
 
 def mark_read(person: Person, keys: Iterable[int] | None = None) -> int:
@@ -338,6 +358,11 @@ def mark_read(person: Person, keys: Iterable[int] | None = None) -> int:
         pages = Notice.objects.filter(person=person, pk__in=list(keys)).values(page=PAGE)
         unread = unread.alias(page=PAGE).filter(page__in=pages)
     return unread.update(read_at=timezone.now())
+
+
+def mark_seen(person: Person, newest: Notice) -> None:
+    """Mark a user's notices as read, except those that arrived after their inbox was loaded."""
+    Notice.objects.filter(person=person, read_at=None, pk__lte=newest.pk).update(read_at=timezone.now())
 
 
 def list_requested_signers(review: Review) -> list[Person]:
@@ -368,7 +393,7 @@ def notify_consumer_affected(review: Review, slug: str, teams: Iterable[str], se
         more = [f"And {len(sentences) - MAX_LISTED_CHANGES:,} more."] if sentences[MAX_LISTED_CHANGES:] else []
         text = "\n".join([f"{integration.name} uses what changes:\n", *sentences[:MAX_LISTED_CHANGES], *more])
         external = {person for person in people if person.is_restricted}
-        _notify(people - external, "consumer.affected", title, text, _build_review_url(review.integration))
+        _notify(people - external, "consumer.affected", title, text, review)
         _notify(external, "consumer.affected", title, text, build_path("integration", slug))
 
 
@@ -424,19 +449,30 @@ def notify_submitted_for_author(review: Review) -> None:
     """Ask the author to sign a review that a machine account has opened."""
     text = f"{_format_name(review)} was submitted with you as its author.\n\n{review.change_note}"
     title = f"To sign: {_format_name(review)}"
-    _notify([review.submitted_by], "review.opened", title, text, _build_review_url(review.integration))
+    _notify([review.submitted_by], "review.opened", title, text, review)
 
 
-def _notify(people: Iterable[Person], kind: str, title: str, text: str, url: str) -> None:
-    recipients = sorted({person for person in people if _may_open(person, url)}, key=lambda person: person.pk)
+def _notify(
+    people: Iterable[Person], kind: str, title: str, text: str, target: str | Review, *, fragment: str = ""
+) -> None:
+    """`target` is the address of a page, or a round, to which each recipient has a link of their own."""
+    candidates = sorted(set(people), key=lambda person: person.pk)
+    if not candidates:
+        return
+    if isinstance(target, Review):
+        urls = review_links.build_for_people(target, candidates)
+    else:
+        urls = dict.fromkeys(candidates, target)
+    urls = {person: url + fragment for person, url in urls.items() if _may_open(person, url)}
     now = timezone.now()
     Notice.objects.bulk_create(
-        Notice(person=person, kind=kind, title=title[:300], text=text, url=url, at=now) for person in recipients
+        Notice(person=person, kind=kind, title=title[:300], text=text, url=url, at=now) for person, url in urls.items()
     )
-    addresses = sorted({person.email for person in recipients if person.email and person.wants_mail})
-    if addresses:
-        mail_text = f"{text}\n\n{settings.PUBLIC_URL.rstrip('/')}{url}"
-        outbox.put("mail", *({"to": address, "subject": title, "text": mail_text} for address in addresses))
+    links = sorted({(person.email, url) for person, url in urls.items() if person.email and person.wants_mail})
+    if links:
+        origin = settings.PUBLIC_URL.rstrip("/")
+        mails = ({"to": address, "subject": title, "text": f"{text}\n\n{origin}{url}"} for address, url in links)
+        outbox.put("mail", *mails)
 
 
 def _may_open(person: Person, url: str) -> bool:
@@ -444,7 +480,3 @@ def _may_open(person: Person, url: str) -> bool:
     if person.is_active and person.is_restricted and (slug := find_integration_slug(url)):
         return Integration.objects.filter(slug=slug, pk__in=scoping.select_own_integrations(person)).exists()
     return person.is_active and not person.is_machine
-
-
-def _build_review_url(integration: Integration) -> str:
-    return build_path("review", integration.slug)

@@ -45,7 +45,10 @@ def test_notice_redirects_to_its_subject_and_is_marked_read(review: Review, by_c
     by_cora.post("/notices/", {"notice": [str(other.pk), "x", "9" * 30]})
     assert Notice.objects.filter(read_at__isnull=False).count() == 0
     assert by_cora.get(f"/notices/{other.pk}/").status_code == 404
-    assert by_cora.get(f"/notices/{own_notice.pk}/")["Location"] == "/integrations/orders-to-payments/review/"
+    assert (
+        by_cora.get(f"/notices/{own_notice.pk}/")["Location"]
+        == "/integrations/orders-to-payments/review/?version=0.1&round=1&since=0"
+    )
     assert get_html(by_cora.get("/notices/count/")).strip() == ""
     assert Notice.objects.filter(person=paul, read_at__isnull=True).exists()
 

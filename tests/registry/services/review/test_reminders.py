@@ -33,7 +33,7 @@ def test_reviewers_get_a_notice_and_an_email_for_a_new_review(review: Review, zo
     notice = Notice.objects.filter(person__username="cora").get()
     assert (notice.title, notice.url) == (
         "To sign: Orders to payments 0.1",
-        "/integrations/orders-to-payments/review/",
+        "/integrations/orders-to-payments/review/?version=0.1&round=1&since=0",
     )
     mail = OutboxMessage.objects.filter(kind="mail").values_list("payload__to", flat=True)
     assert sorted(mail) == ["cora@example.com", "ivy@example.com", "paul@example.com"]
