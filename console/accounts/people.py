@@ -54,7 +54,7 @@ def invite(request: PageRequest) -> HttpResponse:
     def submit(cleaned: FormData) -> HttpResponse:
         rights = people_forms.parse_access(cleaned)
         people.invite(username=cleaned["username"], name=cleaned["name"], email=cleaned["email"], access=rights, by=by)
-        messages.success(request, _describe_invitation(cleaned["email"]))
+        messages.success(request, describe_invitation(cleaned["email"]))
         return redirect("people")
 
     context = {
@@ -76,7 +76,7 @@ def person(request: PageRequest, key: int) -> HttpResponse:
         if is_invited:
             people.change_profile(user, name=cleaned["name"], email=cleaned["email"], by=get_user(request))
             if user.is_active and cleaned["email"] != user.email:
-                messages.success(request, _describe_invitation(cleaned["email"]))
+                messages.success(request, describe_invitation(cleaned["email"]))
         messages.success(request, f"The access of {cleaned.get('name', user.name)} is saved.")
         return redirect("people")
 
@@ -112,7 +112,7 @@ def set_active(request: PageRequest, key: int) -> HttpResponse:
 def invite_again(request: PageRequest, key: int) -> HttpResponse:
     user = get_object_or_404(_select_manageable_people(request), pk=key)
     people.invite_again(user, by=get_user(request))
-    messages.success(request, _describe_invitation(user.email))
+    messages.success(request, describe_invitation(user.email))
     return redirect("person", key)
 
 
@@ -124,7 +124,7 @@ def _paginate_people(search: str, cursor: str) -> Page[Any]:
     return paginate(users, order="username", cursor=cursor, size=PAGE_SIZE)
 
 
-def _describe_invitation(email: str) -> str:
+def describe_invitation(email: str) -> str:
     if settings.EMAIL_BACKEND.endswith("filebased.EmailBackend"):
         folder = settings.EMAIL_FILE_PATH
         return f"No mail server is set up (EMAIL_URL), so the invitation is written to a file in {folder}."

@@ -52,7 +52,7 @@ class AccessForm(forms.Form):
         )
 
 
-class InvitedPersonForm(AccessForm):
+class ProfileForm(forms.Form):
     name = forms.CharField(label="Full name", max_length=150, help_text="Shown on signatures.")
     email = forms.EmailField(label="E-mail address", max_length=254)
     shares_email = forms.BooleanField(
@@ -71,6 +71,10 @@ class InvitedPersonForm(AccessForm):
         if not self.cleaned_data["shares_email"]:
             account = holder.username if holder.is_active else f"{holder.username}, deactivated"
             self.add_error("email", f"{holder.name} ({account}) already has this address.")
+
+
+class InvitedPersonForm(ProfileForm, AccessForm):
+    pass
 
 
 class InvitationForm(InvitedPersonForm):

@@ -121,6 +121,7 @@ def _render_page(
         signers = list_signers(preview.review, preview.review.minimums)
         shortages = coverage.assess(preview.review, signers).shortages
         context |= {"preview": preview, "signers": signers, "shortages": shortages}
+        context["may_fix"] = bool(shortages) and permissions.may_manage_approval_rules(by)
         context["forecast"] = forecast_approval(integration, record)
     return render(request, TEMPLATE, context, status=get_status(refusal) if refusal else 200)
 
