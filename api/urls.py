@@ -21,7 +21,7 @@ from api.dead_letters import letters
 from api.live import instances, ofrep, release_checks, releases, renderings, rollouts, signed_settings, spring, xds
 from api.monitoring import alerts, badge, health, metrics, pacts, rendered_files, scenario_results, synthetic_checks
 from api.observations import observations
-from api.review import threads, verification
+from api.review import signatures, threads, verification
 
 register_converter(converters.SlugConverter, "name")
 register_converter(converters.VersionConverter, "version")
@@ -70,6 +70,7 @@ urlpatterns = [
         f"{INTEGRATION}/sources/<int:key>/read", followed_sources.ReadFollowedSource.as_view(), name="api-read-source"
     ),
     path(f"{INTEGRATION}/reviews", records.ReviewList.as_view(), name="api-reviews"),
+    path(f"{REVISION}/signature/withdraw", signatures.Withdraw.as_view(), name="api-signature-withdraw"),
     path(f"{REVISION}/threads", threads.ThreadList.as_view(), name="api-threads"),
     path(f"{INTEGRATION}/threads/<int:key>/comments", threads.Reply.as_view(), name="api-thread-comments"),
     path(f"{INTEGRATION}/threads/<int:key>/resolve", threads.Resolve.as_view(), name="api-thread-resolve"),

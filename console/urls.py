@@ -62,7 +62,7 @@ from console.observations import actions as observation_actions
 from console.observations import calls as observed_calls
 from console.observations import telemetry
 from console.problems import page as problems
-from console.review import approval_rules, quick_change, review, signing, submit, threads, verification
+from console.review import approval_rules, invitations, quick_change, review, signing, submit, threads, verification
 from console.set_up import connect, connections, organisation, reviews
 from registry.design.record.base import SLUG_PATTERN
 
@@ -208,6 +208,8 @@ urlpatterns = [
     protected_path("integrations/<plain:slug>/threads/<int:key>/", threads.thread, "thread"),
     protected_path("integrations/<plain:slug>/proposals/<int:key>/", threads.proposal, "proposal"),
     protected_path("integrations/<plain:slug>/review/sign/<str:role>/", signing.sign, "sign"),
+    protected_path("integrations/<plain:slug>/review/withdraw-signature/", signing.withdraw, "signature-withdraw"),
+    protected_path("integrations/<plain:slug>/review/invite/", invitations.invite, "reviewer-invite"),
     protected_path("integrations/<plain:slug>/rename/", corrections.rename, "rename"),
     protected_path("integrations/<plain:slug>/discard/", corrections.discard, "discard"),
     protected_path("integrations/<plain:slug>/deprecate/", lifecycle.deprecate, "deprecate"),

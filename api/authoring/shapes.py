@@ -238,6 +238,8 @@ class Signature(Shape):
     """When the signature became void. Null if it is valid."""
     void_reason: str | None
     """Why it is void."""
+    is_withdrawn: bool = False
+    """Whether it is void because its signer took it back."""
 
 
 class Review(Shape):

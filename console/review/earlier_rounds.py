@@ -58,7 +58,7 @@ def _list_own_actions(rounds: list[Review], visit: Visit | None, by: Person) -> 
     for review in rounds:
         if review.state == Review.State.CHANGES_REQUESTED and review.ended_by_id == by.pk:
             answers[review] = "returned"
-        elif any(sign_off.person_id == by.pk for sign_off in review.sign_offs.all()):
+        elif any(sign_off.person_id == by.pk and not sign_off.is_withdrawn for sign_off in review.sign_offs.all()):
             answers[review] = "signed"
         elif visit and review.round in (visit.review.round, visit.earlier_round):
             visits[review] = "opened"

@@ -6,7 +6,7 @@ from django.contrib import messages
 from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
-from django.views.decorators.http import require_http_methods
+from django.views.decorators.http import require_http_methods, require_POST
 
 from console import subject
 from console.accounts import single_sign_on
@@ -24,7 +24,7 @@ from registry.services.live.forecasts import forecast_approval
 from registry.services.review import reviews
 from registry.support.errors import Conflict, DomainError, NotAllowed
 
-FORM_FIELDS = ("review", "seen", "forecast")
+FORM_FIELDS = ("review", "seen", "forecast", "resolve_own")
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
@@ -39,6 +39,17 @@ def carry(request: PageRequest, slug: str, role: str) -> HttpResponse:
     return _handle(request, slug, role, carried=True)
 
 
+@require_POST
+def withdraw(request: PageRequest, slug: str) -> HttpResponse:
+    """Take the user's own signature back."""
+    review = _find_review(subject.find(slug), request.POST.get("review", ""))
+    if review is None:
+        raise Http404("nothing is under review")
+    reviews.withdraw_signature(review, by=get_user(request), reason=request.POST.get("reason", ""))
+    messages.success(request, "Your signature is withdrawn. You can sign again, or request changes.")
+    return redirect("review", slug)
+
+
 def _handle(request: PageRequest, slug: str, role: str, *, carried: bool) -> HttpResponse:
     if role not in Role.values:
         raise Http404(role)
@@ -51,16 +62,13 @@ def _handle(request: PageRequest, slug: str, role: str, *, carried: bool) -> Htt
         raise Http404("nothing is under review")
     by = get_user(request)
     seen = form["seen"] if is_sent else request.GET.get("seen", review.content_hash)
-    seen_forecast = form.get("forecast", "")
     offer = next((candidate for candidate in permissions.list_role_offers(by, review) if candidate.role == role), None)
     if offer is None:
         raise Http404(f"this review asks for no {role}")
     if confirmation:
-        return _sign(
-            request, integration, review, offer, seen, seen_forecast, carried=carried, identity=confirmation.identity
-        )
+        return _sign(request, integration, review, offer, form, carried=carried, identity=confirmation.identity)
     if is_sent and not single_sign_on.is_needed_to_sign(by):
-        return _sign(request, integration, review, offer, seen, seen_forecast, carried=carried)
+        return _sign(request, integration, review, offer, form, carried=carried)
     if own_sign_off := _find_own_sign_off(review, role, by):
         return _render_not_signed(request, integration, review, seen, own_sign_off=own_sign_off, status=200)
     if seen != review.content_hash or not review.is_open:
@@ -68,7 +76,7 @@ def _handle(request: PageRequest, slug: str, role: str, *, carried: bool) -> Htt
     if not offer.allowed:
         raise NotAllowed(offer.reason, "See the review page for who may sign.")
     if is_sent:
-        return single_sign_on.confirm(request, {"review": str(review.pk), "seen": seen, "forecast": seen_forecast})
+        return single_sign_on.confirm(request, form | {"review": str(review.pk)})
     return _render_page(request, integration, review, offer, carried=carried and offer.carries is not None)
 
 
@@ -90,14 +98,15 @@ def _sign(
     integration: Integration,
     review: Review,
     offer: RoleOffer,
-    seen: str,
-    seen_forecast: str,
+    form: dict[str, str],
     *,
     carried: bool,
     identity: Identity | None = None,
 ) -> HttpResponse:
     by = get_user(request)
     password = request.POST.get("password", "")
+    seen = form["seen"]
+    resolve_own = bool(form.get("resolve_own"))
     try:
         sign_off = reviews.sign(
             review,
@@ -106,11 +115,14 @@ def _sign(
             password=password,
             identity=identity,
             seen_hash=seen,
-            seen_forecast=seen_forecast,
+            seen_forecast=form.get("forecast", ""),
+            resolve_own=resolve_own,
             carry_over=carried,
         )
     except reviews.StaleForecast as error:
-        return _render_page(request, integration, review, offer, carried=carried, error=error, status=409)
+        return _render_page(
+            request, integration, review, offer, carried=carried, resolve_own=resolve_own, error=error, status=409
+        )
     except Conflict as error:
         fresh_review = select_rounds(integration).get(pk=review.pk)
         return _render_not_signed(
@@ -124,7 +136,9 @@ def _sign(
     except NotAllowed as error:
         if not offer.allowed:
             raise
-        return _render_page(request, integration, review, offer, carried=carried, error=error, status=403)
+        return _render_page(
+            request, integration, review, offer, carried=carried, resolve_own=resolve_own, error=error, status=403
+        )
     signed_review = Review.objects.select_related("revision").filter(pk=review.pk).first()
     if signed_review is None:
         # An external user approved the change that removes their team, and no longer sees the integration.
@@ -157,6 +171,7 @@ def _render_page(
     offer: RoleOffer,
     *,
     carried: bool,
+    resolve_own: bool = False,
     error: DomainError | None = None,
     status: int = 200,
 ) -> HttpResponse:
@@ -172,6 +187,7 @@ def _render_page(
         "review": review,
         "offer": offer,
         "carried": carried,
+        "resolve_own": resolve_own,
         "meanings": [review.get_meaning(part.role) for part in offer.parts],
         "sections": [(name, name in changed) for name in sections],
         "base": base,

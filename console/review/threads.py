@@ -18,6 +18,7 @@ from console.document.version_sheet import VersionSheet
 from console.document.wording import format_value
 from console.numbers import parse_number
 from console.requests import PageRequest
+from console.templatetags.signing import render_own_points
 from registry.design.quantities.plurals import format_count
 from registry.design.record import documents
 from registry.design.record.findings import Problem
@@ -119,6 +120,7 @@ def _respond(sheet: VersionSheet, path: str, anchor: str = "") -> HttpResponse:
     answer = {
         "threads": rendering.render_threads(sheet, block),
         "open_points": render_to_string("console/document/open_points.html", sheet.page_context | {"sheet": sheet}),
+        "own_points": render_own_points(sheet.version.revision.pk, sheet.user),
         "anchor": anchor,
     }
     return JsonResponse(answer)

@@ -190,7 +190,7 @@ def test_three_people_of_one_team_approve_an_outside_provider(
     eve = join(live_server.url, invite(ada, "Eve Evans", "[name=roles][value=approvers]"))
 
     assert list_layout_problems(ada, f"{ADDRESS}/submit/", "first-shortage") == {}
-    expect(ada.get_by_text("Platform/infra: no one is left who can sign.")).to_be_visible()
+    expect(ada.get_by_text("Platform/infra: no one can sign this yet.")).to_be_visible()
     ada.get_by_role("link", name="add a rule that these people can meet").click()
     ada.get_by_role("button", name="Save").click()
     ada.get_by_label("Keep the remaining defaults").check()

@@ -238,13 +238,13 @@ class _Eligibility:
 
     def _find_sign_off_to_carry(self, role: Role, authority: Person) -> SignOff | None:
         """Return the user's latest signature in this role in an earlier round, if the role's sections, the API
-        descriptions and the author's dispute are the same.
+        descriptions and the author's dispute are the same. A withdrawal also rules out the signatures before it.
         """
         earlier = SignOff.objects.filter(review__revision=self.review.revision_id, role=role, person=self.person)
-        sign_off = (
-            earlier.exclude(review=self.review).filter(authority=authority).order_by("-review__round", "-id").first()
-        )
-        if sign_off is None or not sign_off.section_hashes or sign_off.saw.get("dispute", "") != self.review.dispute:
+        sign_off = earlier.filter(authority=authority).order_by("-review__round", "-id").first()
+        if sign_off is None or sign_off.is_withdrawn or sign_off.review_id == self.review.pk:
+            return None
+        if not sign_off.section_hashes or sign_off.saw.get("dispute", "") != self.review.dispute:
             return None
         if Description.objects.filter(revision=self.review.revision_id, saved_at__gt=sign_off.signed_at).exists():
             return None

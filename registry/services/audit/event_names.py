@@ -26,6 +26,7 @@ LABELS: dict[str, str] = {
     "description.followed": "Source followed",
     "description.unfollowed": "Source no longer followed",
     "review.signed": "Review signed",
+    "review.signature_withdrawn": "Signature withdrawn",
     "review.password_refused": "Wrong password when signing",
     "review.changes_requested": "Changes requested",
     "review.withdrawn": "Review withdrawn",

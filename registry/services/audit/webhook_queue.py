@@ -21,6 +21,7 @@ KINDS: dict[str, str] = {
     for kind in (
         "revision.submitted",
         "review.signed",
+        "review.signature_withdrawn",
         "review.changes_requested",
         "review.withdrawn",
         "review.restarted",

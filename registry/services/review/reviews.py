@@ -26,6 +26,7 @@ from registry.models import (
     Visit,
     to_version,
 )
+from registry.models.review.reviews import WITHDRAWN_PREFIX
 from registry.services import locks, requirements
 from registry.services.accounts import passwords, single_sign_on
 from registry.services.accounts.identities import Identity
@@ -35,7 +36,7 @@ from registry.services.authoring.revisions import format_subject
 from registry.services.live import releases, schedules
 from registry.services.live.forecasts import Forecast, forecast_approval
 from registry.services.notifications import notices
-from registry.services.review import pending, submitting
+from registry.services.review import pending, submitting, threads
 from registry.services.validation import clean_text
 from registry.support import signing
 from registry.support.errors import Conflict, Invalid, NotAllowed, Stale
@@ -67,12 +68,14 @@ def sign(
     identity: Identity | None = None,
     seen_forecast: str | None = None,
     carry_over: bool = False,
+    resolve_own: bool = False,
 ) -> SignOff:
     """Sign the reviewed version in a role, as the user saw it. The last required signature approves and releases it.
 
     The user proves who they are with their `password`, or with the `identity` from a new single sign-on.
     `seen_forecast` is the digest of the forecast that a page showed. If it is outdated, the call fails.
     `carry_over` applies their signature of an earlier round. All sections of the role must be unchanged.
+    `resolve_own` resolves the threads that they opened, except those whose comments are only sent now.
     """
     if role not in Role.values:
         raise Invalid([Problem("role", "is not a role of a review", f"Choose from {', '.join(Role.values)}.")])
@@ -80,7 +83,14 @@ def sign(
     role = Role(role)
     try:
         return sign_confirmed(
-            review.pk, role, by=by, proof=proof, seen_hash=seen_hash, seen_forecast=seen_forecast, carry_over=carry_over
+            review.pk,
+            role,
+            by=by,
+            proof=proof,
+            seen_hash=seen_hash,
+            seen_forecast=seen_forecast,
+            carry_over=carry_over,
+            resolve_own=resolve_own,
         )
     except UnresolvedThreads as error:
         # The signer's pending comments go out anyway, because they have to be resolved too.
@@ -88,6 +98,34 @@ def sign(
         if not sent_count:
             raise
         raise Conflict(f"{format_count(sent_count, 'comment')} sent. {error.message}", error.fix) from None
+
+
+@transaction.atomic
+def withdraw_signature(review: Review, *, by: Person, reason: str = "") -> Review:
+    """Take the user's signature back, in both roles if they signed for both sides. The round stays open."""
+    reason = clean_text("reason", reason, max_length=2_000, required=False)
+    integration, revision, locked_review = locks.lock_review(review.pk)
+    _require_open(locked_review)
+    own_sign_offs = locked_review.sign_offs.filter(person=by, voided_at=None)
+    sign_offs = list(own_sign_offs)
+    if not sign_offs:
+        raise Conflict("You have no signature in this round.", "Only the person who signed can withdraw a signature.")
+    void_reason = WITHDRAWN_PREFIX + by.name
+    if reason:
+        void_reason += f": {reason}"
+    own_sign_offs.update(voided_at=timezone.now(), void_reason=void_reason)
+    event_data = {
+        "round": locked_review.round,
+        "roles": [sign_off.role for sign_off in sign_offs],
+        "signatures": [sign_off.signature for sign_off in sign_offs],
+        "content_hash": locked_review.content_hash,
+        "reason": reason,
+    }
+    events.record(
+        "review.signature_withdrawn", by=by, integration=integration, subject=format_subject(revision), data=event_data
+    )
+    notices.notify_signature_withdrawn(locked_review, sign_offs[0], reason)
+    return locked_review
 
 
 @transaction.atomic
@@ -188,6 +226,7 @@ def sign_confirmed(
     seen_hash: str,
     seen_forecast: str | None,
     carry_over: bool = False,
+    resolve_own: bool = False,
 ) -> SignOff:
     """Sign the review with this key. `proof` comes from `confirm_signer`."""
     integration, revision, review = locks.lock_review(key)
@@ -205,6 +244,9 @@ def sign_confirmed(
         raise StaleForecast(
             "What the environments serve has changed since you opened the page.", "Check it below, then sign again."
         )
+    if resolve_own:
+        for thread in threads.select_own_open(revision.pk, by):
+            threads.resolve(thread, by=by)
     pending.send(revision, by=by)
     now = timezone.now()
     sign_offs = [
@@ -252,9 +294,9 @@ def count_blocking_threads(review: Review) -> int:
 def _require_threads_resolved(review: Review) -> None:
     count = count_blocking_threads(review)
     if count:
-        threads = "1 thread is" if count == 1 else f"{count} threads are"
+        subject = "1 thread is" if count == 1 else f"{count} threads are"
         raise UnresolvedThreads(
-            f"{threads} still unresolved, and yours is the last signature.",
+            f"{subject} still unresolved, and yours is the last signature.",
             "Whoever opened a thread can resolve it, and so can an approver who is not an author. Then sign.",
         )
 

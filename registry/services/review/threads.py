@@ -4,6 +4,7 @@ from datetime import datetime
 from typing import Any
 
 from django.db import transaction
+from django.db.models import QuerySet
 from django.utils import timezone
 
 from registry.access import permissions
@@ -73,6 +74,10 @@ def resolve(thread: Thread, *, by: Person, text: str = "") -> Thread:
     mark_resolved(locked_thread, by=by, at=timezone.now())
     record_event("thread.resolved", integration, locked_thread, None, by=by)
     return locked_thread
+
+
+def select_own_open(revision_id: int, person: Person) -> QuerySet[Thread]:
+    return Thread.objects.filter(revision=revision_id, opened_by=person, resolved_at=None)
 
 
 def lock_thread(thread: Thread) -> tuple[Integration, Thread]:

@@ -52,6 +52,7 @@
     form.reset();
     if (form.matches(".comment-form")) form.remove();
     document.getElementById("discussion").innerHTML = reply.open_points;
+    for (const tick of document.querySelectorAll(".own-points")) tick.innerHTML = reply.own_points;
     if (threads) documentPage.morph(threads, Object.assign(threads.cloneNode(), { innerHTML: reply.threads }));
     else await documentPage.redraw();
     document.getElementById(reply.anchor)?.firstElementChild.focus();

@@ -15,7 +15,7 @@ from model_bakery import baker
 from registry.models import Environment, Integration, Person, SignOff
 from registry.services.accounts import people
 from registry.services.accounts.people import Access
-from registry.services.review import reviews
+from registry.services.review import reviews, threads
 from server.config.single_sign_on import parse_group_mapping
 from server.places import PROJECT
 from tests import landscape, letters
@@ -191,6 +191,16 @@ def test_a_signature_records_the_new_authentication(provider, review):
     proof = json.loads(SignOff.objects.get().signed_bytes)["saw"]["authentication"]
     assert (proof["method"], proof["issuer"], proof["subject"]) == ("sso", provider.issuer, "s-1")
     assert provider.issuer in text(client.get(f"/verify/{review.content_hash}/"))
+
+
+def test_the_last_signer_resolves_own_points_after_the_visit_to_the_provider(provider, review, sign):
+    sign(review, "author", "consumer_lead", "provider_lead", "platform")
+    client = sign_in_with_sso()
+    thread = threads.open_thread(review.revision, path="sla", text="Why?", by=Person.objects.get(username="sam"))
+    url = get_redirect_url(client.post(SIGN, form(client.get(SIGN)) | {"resolve_own": "on"}))
+    thread.refresh_from_db()
+    assert not thread.is_resolved
+    assert "is approved" in text(client.get(sign_in_at_provider(url), follow=True))
 
 
 def test_an_author_submits_and_signs_with_one_visit_to_the_provider(provider, draft):

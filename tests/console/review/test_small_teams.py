@@ -87,7 +87,7 @@ def test_the_submit_page_says_that_a_review_cannot_finish(draft, ann, cora, ivy,
 @pytest.mark.slow
 def test_an_administrator_restarts_a_stuck_review_for_all_to_see(review, ann, ivy, ada):
     ivy.memberships.all().delete()
-    assert "Platform/infra: no one is left who can sign." in text(browse(ann).get(REVIEW))
+    assert "Platform/infra: no one can sign this yet." in text(browse(ann).get(REVIEW))
     restart = {"review": review.pk, "act": "restart", "words": "No platform team."}
     assert browse(ann).post(REVIEW, restart).status_code == 403
     organisation.change(name="", review_mode="one_approver", by=ada)

@@ -1,0 +1,26 @@
+"""What the forms for signing need to know about the signer."""
+
+from django import template
+from django.template.loader import render_to_string
+
+from registry.access import permissions
+from registry.models import Person, Review
+from registry.services.review import threads
+
+register = template.Library()
+register.filter("works_alone", permissions.works_alone)
+
+
+@register.simple_tag
+def count_own_points(revision_id: int, person: Person) -> int:
+    return threads.select_own_open(revision_id, person).count()
+
+
+@register.filter
+def is_signed_by(review: Review, person: Person) -> bool:
+    return any(sign_off.person_id == person.pk and sign_off.voided_at is None for sign_off in review.sign_offs.all())
+
+
+def render_own_points(revision_id: int, person: Person) -> str:
+    """Return the tick for the signing form of a page that stays open while comments are sent."""
+    return render_to_string("console/review/own_points.html", {"own_points": count_own_points(revision_id, person)})

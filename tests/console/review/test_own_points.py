@@ -1,0 +1,43 @@
+"""Signing resolves the signer's open points if they ask for it, and only together with the signature."""
+
+from registry.models import Review, Thread
+from registry.services.review import pending, threads
+from tests.console.browsing import browse, form, text
+from tests.console.review.test_rounds import REVIEW
+
+SIGN = f"{REVIEW}sign/approver/"
+OTHER_ROLES = ("author", "consumer_lead", "provider_lead", "platform")
+
+
+def list_open_paths():
+    return list(Thread.objects.filter(resolved_at=None).values_list("path", flat=True))
+
+
+def test_the_last_signer_approves_with_the_tick(review, sign, zoe):
+    sign(review, *OTHER_ROLES)
+    threads.open_thread(review.revision, path="sla", text="Why?", by=zoe)
+    browser = browse(zoe)
+    for url in (REVIEW, SIGN):
+        assert "Resolve my 1 open point" in text(browser.get(url))
+    fields = form(browser.get(SIGN))
+    assert browser.post(SIGN, fields | {"password": "zoe"}).status_code == 409
+    refusal = browser.post(SIGN, fields | {"password": "wrong", "resolve_own": "on"})
+    assert list_open_paths() == ["sla"]
+    browser.post(SIGN, form(refusal) | {"password": "zoe"})
+    assert (list_open_paths(), Review.objects.get().state) == ([], "approved")
+
+
+def test_a_refused_signature_resolves_nothing(review, sign, zoe, cora):
+    sign(review, *OTHER_ROLES)
+    threads.open_thread(review.revision, path="sla", text="Why?", by=zoe)
+    fields = form(browse(zoe).get(SIGN)) | {"password": "zoe", "resolve_own": "on"}
+    threads.open_thread(review.revision, path="overview", text="Wait.", by=cora)
+    assert browse(zoe).post(SIGN, fields).status_code == 409
+    assert list_open_paths() == ["sla", "overview"]
+
+
+def test_a_comment_that_goes_out_with_the_signature_stays_open(review, zoe):
+    threads.open_thread(review.revision, path="sla", text="Why?", by=zoe)
+    pending.add(review.revision, path="overview", text="One more thing.", by=zoe)
+    browse(zoe).post(SIGN, form(browse(zoe).get(SIGN)) | {"password": "zoe", "resolve_own": "on"})
+    assert list_open_paths() == ["overview"]
