@@ -1,0 +1,22 @@
+"""A posted name that the block doesn't have changes nothing."""
+
+from registry.design.record.documents import replace_value
+from tests.console.document.blocks import OpenBlock, load_revision
+
+UNKNOWN_NAMES = (
+    "overview",
+    "overview.colour",
+    "overview.purpose.",
+    "overview.purpose.first",
+    "overview..purpose",
+    "overview.custom_fields.².name",
+    "overview.custom_fields.99999999999999.name",
+    "contracts.0.name",
+)
+
+
+def test_unknown_field_names_are_ignored(draft, ann):
+    expected = replace_value(draft.record, "overview.purpose", "Take payments.")
+    texts = {"overview.purpose": "Take payments."} | dict.fromkeys(UNKNOWN_NAMES, "unexpected")
+    assert OpenBlock(ann, "overview").save(texts).status == 200
+    assert load_revision().record == expected
