@@ -68,7 +68,7 @@ def test_list_view_matches_the_map(mapped_integration: Integration, by_ann: Clie
     page_text = text(by_ann.get(PAGE))
     assert "The map as a list: 3 lines" in page_text
     assert "Order Service Payment Service REST, not live yet Orders to payments" in page_text
-    assert "orders.events mail-service message, proposed Orders to mail" in page_text
+    assert "orders.events mail-service message, not live yet Orders to mail" in page_text
 
 
 def test_system_focus_lists_direct_and_indirect_dependents(mapped_integration: Integration, by_ann: Client) -> None:
