@@ -24,7 +24,7 @@ PAGES = {
     "overview": f"{BASE}/",
     "design": f"{BASE}/design/",
     "live settings": f"{BASE}/live/",
-    "editor of contracts": "{draft}/edit/contracts/",
+    "design of a draft": "{draft}/design/",
     "review": "{review}/review/",
     "map": "/landscape/",
     "dead letters": "/dead-letters/",
@@ -58,12 +58,13 @@ for url in sys.stdin:
     print(measure(url.strip().format(**bases)), flush=True)
 """
 WARM_UP_ROUNDS = 5
+Visit = Callable[[str], float]
 
 
 @contextmanager
-def start_visitor(site: Deployment, code: Path) -> Iterator[Callable[[str], float]]:
+def start_visitor(site: Deployment, code: Path, script: str) -> Iterator[Visit]:
     """Yield a function that opens a page in this checkout, and returns the processor time."""
-    command = [sys.executable, "manage.py", "shell", "--no-imports", "-c", MEASURE]
+    command = [sys.executable, "manage.py", "shell", "--no-imports", "-c", script]
     with subprocess.Popen(command, cwd=code, env=site.environment, stdin=PIPE, stdout=PIPE, text=True) as process:
 
         def visit(url: str) -> float:
@@ -76,6 +77,20 @@ def start_visitor(site: Deployment, code: Path) -> Iterator[Callable[[str], floa
 
 def compare(commit: str, rounds: int) -> dict[str, tuple[float, float]]:
     """Return the processor time of each page in seconds, and as a multiple of that in the commit."""
+    with start_visitors(commit, MEASURE) as (visit_old, visit_new):
+        return {name: measure_in_turns((visit_old, url), (visit_new, url), rounds) for name, url in PAGES.items()}
+
+
+def measure_in_turns(first: tuple[Visit, str], second: tuple[Visit, str], rounds: int) -> tuple[float, float]:
+    """Return the second's time, and its ratio to the first's. The machine's speed changes within seconds."""
+    pairs = [[visit(task) for visit, task in (first, second)] for _ in range(WARM_UP_ROUNDS + rounds)]
+    del pairs[:WARM_UP_ROUNDS]
+    return median(new for _, new in pairs), median(new / old for old, new in pairs)
+
+
+@contextmanager
+def start_visitors(commit: str, script: str) -> Iterator[tuple[Visit, Visit]]:
+    """Run the script in the commit and in this checkout, on one database with the commit's demo."""
     with deploy() as site:
         released = site.home / "old"
         archive = subprocess.check_output(["git", "archive", "--prefix=old/", commit], cwd=PROJECT)
@@ -84,14 +99,8 @@ def compare(commit: str, rounds: int) -> dict[str, tuple[float, float]]:
         site.run("-m", "server", "migrate")
         for code in (released, PROJECT):
             site.run("manage.py", "collectstatic", "--no-input", code=code)
-        costs = {}
-        with start_visitor(site, released) as visit_old, start_visitor(site, PROJECT) as visit_new:
-            for name, url in PAGES.items():
-                # The machine's speed changes within seconds, so the two take turns at each request.
-                pairs = [(visit_old(url), visit_new(url)) for _ in range(WARM_UP_ROUNDS + rounds)]
-                del pairs[:WARM_UP_ROUNDS]
-                costs[name] = median(new for _, new in pairs), median(new / old for old, new in pairs)
-    return costs
+        with start_visitor(site, released, script) as visit_old, start_visitor(site, PROJECT, script) as visit_new:
+            yield visit_old, visit_new
 
 
 def main() -> int:

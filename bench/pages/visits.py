@@ -69,7 +69,7 @@ def list_visits() -> list[Visit]:
         Visit("review, open", _lazy_url("review", _make_slug(IN_REVIEW))),
         Visit("live settings", _lazy_url("live", full_slug)),
         Visit("change a setting", _lazy_url("live-change", full_slug, environment="production")),
-        Visit("editor, contracts", _lazy_url("edit", _make_slug(WITH_DRAFT), "contracts")),
+        Visit("design of a draft", _lazy_url("design", _make_slug(WITH_DRAFT))),
         Visit("new integration", _lazy_url("integration-new")),
         Visit("systems", _lazy_url("systems")),
         Visit("one system", _lazy_url("system", records.make_system_slug(5))),
