@@ -33,7 +33,7 @@ class Picture:
 PICTURES = (
     Picture("overview", "ann", f"{PAYMENTS}/", height=860),
     Picture("map", "ann", "/landscape/", height=900),
-    Picture("editor", "ann", "/integrations/delivery-slots/edit/contracts/"),
+    Picture("editor", "ann", "/integrations/delivery-slots/design/?edit=overview"),
     Picture("history", "ann", f"{PAYMENTS}/changes/"),
     Picture("review", "ivy", "/integrations/shop-to-catalogue/review/"),
     Picture("teams", "ivy", "/teams/", height=600),

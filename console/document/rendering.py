@@ -41,7 +41,8 @@ def render_block(sheet: Sheet, node: Node) -> SafeString:
     threads = render_threads(sheet, node)
     if not body and not margin and not threads:
         return SafeString()
-    if sheet.is_for_review and sheet.before is None and not threads and folding.has_only_standard_rows(node):
+    is_first_version = sheet.is_for_review and sheet.before is None
+    if is_first_version and not threads and folding.has_only_standard_rows(node):
         fold = '<details class="standard-rows"><summary>{}: the template\'s standard rows</summary>{}</details>'
         body = format_html(fold, drawing.title, body)
     classes = "doc-block"
@@ -54,7 +55,7 @@ def render_block(sheet: Sheet, node: Node) -> SafeString:
         classes=classes,
         id=drawing.id,
         pointer=node.pointer,
-        change=SafeString(' tabindex="-1" data-change' if has_changes(node) else ""),
+        change=SafeString(' tabindex="-1" data-change' if is_first_version or has_changes(node) else ""),
         body=body,
         margin=margin,
         threads=threads,

@@ -35,12 +35,12 @@ def test_a_change_is_commented_on_and_its_section_marked_by_keys(visit):
     page = visit("zoe")
     page.goto("/integrations/shop-to-catalogue/review/")
     press(page, "n", "r")
-    expect(page.locator("#say textarea")).to_be_focused()
+    expect(page.locator(".comment-form [name=text]")).to_be_focused()
     page.keyboard.type("Why this project?")
-    page.locator("#say").get_by_role("button", name="Comment").press("Enter")
+    page.keyboard.press("Control+Enter")
     expect(page.locator(".doc-block .thread").first).to_contain_text("Why this project?")
     press(page, "v")
-    expect(page.locator("#overview ~ .viewed button")).to_have_attribute("aria-pressed", "true")
+    expect(page.locator(".viewed button").first).to_have_attribute("aria-pressed", "true")
 
 
 def test_palette_opens_pages_and_runs_page_actions(visit):

@@ -7,9 +7,10 @@ from django.utils import timezone
 from playwright.sync_api import expect
 
 from registry.models import Environment, HealthPoint, Integration
+from tests.e2e.writing import Author
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
-DRAFT = "/integrations/delivery-slots/edit/contracts/"
+DRAFT = "/integrations/delivery-slots/design/"
 
 
 def test_charts_show_the_latest_value_or_how_to_get_data(visit, live_server, list_page_problems):
@@ -40,24 +41,23 @@ def test_an_old_link_to_a_section_leads_to_the_document(visit, live_server):
 def test_the_editor_follows_the_protocol_and_draws_the_policy_while_typing(visit, live_server):
     page = visit("ann")
     page.goto(live_server.url + DRAFT)
-    page.locator("[name='contracts.0.policy.timeouts.total_ms']").fill("123456")
-    expect(page.locator("#f-contracts-0-policy-picture")).to_contain_text("Total timeout 123,456 ms")
-    file_pattern = page.locator("[name='contracts.0.definition.file_pattern']")
-    expect(file_pattern).to_be_hidden()
-    page.locator("[name='contracts.0.protocol']").select_option("file")
-    page.evaluate("document.getElementById('f-contracts-0-definition').open = true")
-    file_pattern.fill("orders.csv")
-    page.locator("[name='contracts.0.protocol']").select_option("grpc")
-    expect(file_pattern).to_be_visible()
+    author = Author(page)
+    author.write("contracts.0.policy.timeouts.total_ms", "123456")
+    expect(page.locator(".is-open .policy-picture")).to_contain_text("Total timeout 123,456 ms")
+    file_pattern = page.locator("[data-address='contracts.0.definition.file_pattern']")
+    expect(file_pattern).to_have_count(0)
+    author.write("contracts.0.protocol", "file")
+    author.write("contracts.0.definition.file_pattern", "orders.csv")
+    author.write("contracts.0.protocol", "grpc")
+    author.finish()
+    expect(file_pattern).to_have_text("orders.csv")
 
 
 def test_the_code_editor_saves_its_text_and_marks_the_line_of_a_finding(visit, live_server, list_page_problems):
     page = visit("ann")
     page.goto(live_server.url + DRAFT)
-    page.locator("[name='contracts.0.protocol']").select_option("grpc")
-    page.evaluate("document.getElementById('f-contracts-0-definition').open = true")
-    source = page.locator("[name='contracts.0.definition.proto']")
-    source.scroll_into_view_if_needed()
+    Author(page).write("contracts.0.protocol", "grpc")
+    Author(page).open("contracts.0.definition.proto")
     editor = page.locator("[name='contracts.0.definition.proto'] + .CodeMirror")
     editor.click()
     page.keyboard.press("Control+A")
@@ -65,6 +65,8 @@ def test_the_code_editor_saves_its_text_and_marks_the_line_of_a_finding(visit, l
     expect(editor.locator(".has-error")).to_contain_text("Missing")
     page.keyboard.press("Tab")
     expect(page.locator(".CodeMirror-focused")).to_have_count(0)
+    Author(page).wait()
+    page.evaluate("scrollTo(0, 0)")
     assert list_page_problems(page) == []
     page.reload()
-    assert "Missing b = 1" in source.input_value()
+    expect(page.locator("#contract-1-proto")).to_contain_text("Missing b = 1")
