@@ -411,7 +411,7 @@ def test_concurrent_saves_are_merged_or_raise_a_conflict(
     fields = ("purpose", "purpose" if together else "impact_if_down")
     for turn in range(ROUNDS):
         draft = Revision.objects.select_related("integration").get(integration=integration)
-        base = saving.Base.from_draft(draft, ["overview"])
+        base = saving.Base.from_draft(draft)
         first_save, second_save = (
             make_save(draft, base, name, f"{by} {turn}", by) for name, by in zip(fields, (ann, zoe), strict=True)
         )
@@ -428,11 +428,11 @@ def test_concurrent_saves_are_merged_or_raise_a_conflict(
 
 
 def make_save(draft: Revision, base: saving.Base, name: str, text: str, by: Person) -> Action:
-    document = {"overview": base.document["overview"] | {name: text}}
+    document = base.document | {"overview": base.document["overview"] | {name: text}}
 
     def act() -> object:
         try:
-            return saving.save(saving.SaveRequest(draft, ("overview",), base, document, by))
+            return saving.save(saving.SaveRequest(draft, base, document, by))
         except saving.EditConflict as error:
             return error
 
