@@ -1,209 +1,88 @@
-"""The comparison of two records for a page: its consequences, and the changes grouped by section and part."""
+"""The comparison of two records for a page: the document with its changes, and their consequences."""
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Iterable
+from functools import cached_property
+from typing import Any, NamedTuple
 
 from console import policy_picture
-from console.changes import Cells, Marker
-from console.changes.html import format_value
-from registry.design.diff import Change, Consequence, Verdict, assess, compare, judge_records
-from registry.design.diff.changes import list_fields
-from registry.design.record import SECTIONS, DesignRecord, labels, pointers
-from registry.design.record.base import Part, holds_parts
-from registry.design.record.documents import dump
+from console.document.assembling import draw_document
+from console.document.change_list import ListedChange, list_changes
+from console.document.sheet import Sheet
+from registry.design.diff import Consequence, Verdict, assess, compare, judge_records
+from registry.design.record import DesignRecord, labels
 from registry.services.authoring.verdicts import apply_enum_rule
 
-MAX_CHANGES = 100
-"""The maximum number of changes on a page."""
 MAX_CONSEQUENCES = 24
-"""The number of consequences shown at first. Up to 20 times as many can be expanded."""
-SIGNS = {"added": "+", "removed": "−", "moved": "⇅", "renamed": "→", "reformatted": "≈"}
+"""The number of consequences shown at first."""
+MAX_FOLDED_CONSEQUENCES = 480
+BySubject = list[tuple[str, list[Consequence]]]
 
 
-@dataclass(frozen=True, slots=True)
-class Row:
-    """One change."""
-
-    change: Change
-    name: str
-    breaks: bool
-    cells: Cells
-    is_compared: bool
-
-    @property
-    def sign(self) -> str:
-        """The sign in front of the change."""
-        return SIGNS.get(self.change.kind, "~")
-
-
-@dataclass(frozen=True, slots=True)
-class Group:
-    """The changes of one part or of one list's items, and the unchanged values next to them."""
-
-    title: str
-    rows: tuple[Row, ...]
-    unchanged: tuple[tuple[str, str], ...]
-
-
-@dataclass(frozen=True, slots=True)
-class Section:
-    """The number of changes in a section, and those that are shown."""
-
+class Section(NamedTuple):
     name: str
     title: str
-    count: int
-    breaking: int
-    groups: tuple[Group, ...] = ()
+    change_count: int
 
 
-@dataclass(frozen=True, slots=True)
 class Comparison:
-    """The differences between two records, as shown on a page."""
+    """A page that shows a `verdict` passes it. Otherwise the effects of changed schemas count as consequences."""
 
-    changes: tuple[Change, ...]
-    """All changes, including those on other pages."""
-    total: int
-    """The number of changes, not counting those that only affect formatting."""
-    breaking: int
-    contents: tuple[Section, ...]
-    sections: tuple[Section, ...]
-    rest: tuple[Section, ...]
-    """The number of changes by section on the following pages."""
-    consequences: tuple[tuple[str, tuple[Consequence, ...]], ...]
-    more_consequences: tuple[tuple[str, tuple[Consequence, ...]], ...]
-    left_out: int
-    worse: int
-    better: int
-    section: str = ""
-    only_breaking: bool = False
-    page: int = 1
-    pages: int = 1
-    is_apart: bool = False
-    pictures: tuple[policy_picture.Picture, ...] = ()
+    def __init__(self, before: DesignRecord | None, after: DesignRecord, *, verdict: Verdict | None = None) -> None:
+        self.changes = compare(before, after)
+        self.total = len(self.changes)
+        self.verdict = verdict or apply_enum_rule(judge_records(before, after, changes=self.changes))
+        self.sheet = Sheet(after, before, self.verdict)
+        self._unlisted_effects = () if verdict else self.verdict.definition_effects
+
+    @cached_property
+    def document(self) -> dict[str, Any]:
+        return draw_document(self.sheet)
 
     @property
-    def has_notes(self) -> bool:
-        return any(section.name == "notes" for section in self.sections)
+    def listed_changes(self) -> list[ListedChange]:
+        return list_changes(self.sheet)
 
     @property
-    def previous(self) -> int | None:
-        """The number of the previous page."""
-        return self.page - 1 if self.page > 1 else None
+    def sections(self) -> list[Section]:
+        counts = Counter(change.section for change in self.changes)
+        return [Section(name, labels.format_field(name), count) for name, count in counts.items()]
 
     @property
-    def next(self) -> int | None:
-        """The number of the next page."""
-        return self.page + 1 if self.page < self.pages else None
+    def breaking(self) -> int:
+        return sum(self.verdict.get_for_change(change) == "breaking" for change in self.changes)
+
+    @cached_property
+    def _all_consequences(self) -> list[Consequence]:
+        return assess(self.sheet.before, self.sheet.record, self._unlisted_effects)
+
+    @property
+    def consequences(self) -> BySubject:
+        return _group_by_subject(self._all_consequences[:MAX_CONSEQUENCES])
+
+    @property
+    def more_consequences(self) -> BySubject:
+        return _group_by_subject(self._all_consequences[MAX_CONSEQUENCES:MAX_FOLDED_CONSEQUENCES])
+
+    @property
+    def left_out(self) -> int:
+        return len(self._all_consequences[MAX_FOLDED_CONSEQUENCES:])
+
+    @property
+    def worse(self) -> int:
+        return sum(consequence.verdict == "worse" for consequence in self._all_consequences)
+
+    @property
+    def better(self) -> int:
+        return sum(consequence.verdict == "better" for consequence in self._all_consequences)
+
+    @property
+    def pictures(self) -> list[policy_picture.Picture]:
+        return list(policy_picture.draw_changes(self.sheet.before, self.sheet.record))
 
 
-def build_comparison(
-    before: DesignRecord | None,
-    after: DesignRecord,
-    *,
-    section: str = "",
-    only_breaking: bool = False,
-    page: int = 1,
-    side_by_side: bool = False,
-    limit: int = MAX_CHANGES,
-    verdict: Verdict | None = None,
-    are_files_stored: bool = True,
-) -> Comparison:
-    """Compare two records, optionally only one section or only breaking changes. `page` selects the page of changes.
-
-    A page that shows a `verdict` passes it. Otherwise the effects of changed schemas are listed among the consequences.
-    """
-    changes = compare(before, after)
-    judged = verdict or apply_enum_rule(judge_records(before, after, changes=changes))
-    breaking = {id(change) for change in changes if judged.get_for_change(change) == "breaking"}
-    matching = [
-        change
-        for change in changes
-        if section in ("", change.section) and (not only_breaking or id(change) in breaking)
-    ]
-    pages = max(1, -(-len(matching) // limit))
-    page = min(max(page, 1), pages)
-    page_changes = matching[(page - 1) * limit : page * limit]
-    consequences = assess(before, after, () if verdict else judged.definition_effects)
-    visible, folded = consequences[:MAX_CONSEQUENCES], consequences[MAX_CONSEQUENCES : 20 * MAX_CONSEQUENCES]
-    marker = Marker(side_by_side=side_by_side, attachments=after.attachments if are_files_stored else ())
-    return Comparison(
-        changes=tuple(changes),
-        total=sum(change.kind != "reformatted" for change in changes),
-        breaking=len(breaking),
-        contents=tuple(_count_by_section(changes, breaking)),
-        sections=tuple(_build_sections(page_changes, after, breaking, judged, marker)),
-        rest=tuple(_count_by_section(matching[page * limit :], breaking)),
-        consequences=_group_by_subject(visible),
-        more_consequences=_group_by_subject(folded),
-        left_out=len(consequences) - len(visible) - len(folded),
-        worse=sum(consequence.verdict == "worse" for consequence in consequences),
-        better=sum(consequence.verdict == "better" for consequence in consequences),
-        section=section,
-        only_breaking=only_breaking,
-        page=page,
-        pages=pages,
-        is_apart=side_by_side,
-        pictures=tuple(policy_picture.draw_changes(before, after)),
-    )
-
-
-def _group_by_subject(consequences: Iterable[Consequence]) -> tuple[tuple[str, tuple[Consequence, ...]], ...]:
+def _group_by_subject(consequences: Iterable[Consequence]) -> BySubject:
     groups: defaultdict[str, list[Consequence]] = defaultdict(list)
     for consequence in consequences:
         groups[consequence.about].append(consequence)
-    return tuple((about, tuple(group)) for about, group in groups.items())
-
-
-def _count_by_section(changes: Iterable[Change], breaking: set[int]) -> Iterator[Section]:
-    counts: Counter[str] = Counter()
-    breaking_counts: Counter[str] = Counter()
-    for change in changes:
-        counts[change.section] += change.kind != "reformatted"
-        breaking_counts[change.section] += id(change) in breaking
-    for name in SECTIONS:
-        if name in counts:
-            yield Section(name, labels.format_field(name), counts[name], breaking_counts[name])
-
-
-def _build_sections(
-    changes: Sequence[Change], after: DesignRecord, breaking: set[int], verdict: Verdict, marker: Marker
-) -> Iterator[Section]:
-    for section in _count_by_section(changes, breaking):
-        by_parent: defaultdict[str, list[Change]] = defaultdict(list)
-        for change in changes:
-            if change.section == section.name:
-                by_parent[_get_parent_path(change)].append(change)
-        groups = (_build_group(path, siblings, after, verdict, marker) for path, siblings in by_parent.items())
-        yield replace(section, groups=tuple(groups))
-
-
-def _get_parent_path(change: Change) -> str:
-    """Return the path of the part or the list that the change belongs to."""
-    last = pointers.split(change.path)[-1]
-    return change.path.removesuffix(last).removesuffix(".")
-
-
-def _build_group(path: str, changes: Sequence[Change], after: DesignRecord, verdict: Verdict, marker: Marker) -> Group:
-    parent_labels = changes[0].label.split(" › ")[1:-1]
-    rows = []
-    for change in changes:
-        name = change.label.split(" › ")[-1]
-        judged = verdict.get_for_change(change)
-        rows.append(Row(change, name, judged == "breaking", marker.render_cells(change), judged != "not_compared"))
-    return Group(
-        " › ".join(parent_labels), tuple(rows), tuple(_list_unchanged(path, {change.path for change in changes}, after))
-    )
-
-
-def _list_unchanged(path: str, changed: set[str], record: DesignRecord) -> Iterator[tuple[str, str]]:
-    """Yield the unchanged values next to the changed ones."""
-    try:
-        part = pointers.resolve(record, path) if path else None
-    except KeyError:
-        return
-    if isinstance(part, Part):
-        for field in list_fields(type(part)):
-            value = getattr(part, field.name)
-            if pointers.join(path, field.name) not in changed and value not in (None, ()) and not holds_parts(value):
-                yield field.title, format_value(dump(value), field.unit, field.widget)
+    return list(groups.items())

@@ -4,6 +4,7 @@ from django.http import HttpResponse
 
 from console import subject
 from console.comparison_page import render_comparison
+from console.document.description_changes import list_description_changes
 from console.requests import PageRequest
 from registry.models import Version, to_version
 from registry.services.authoring import verdicts
@@ -15,7 +16,9 @@ def difference(request: PageRequest, slug: str) -> HttpResponse:
     params = request.GET
     new = subject.get_version(integration, params.get("to", ""))
     old = subject.get_version(integration, params["from"]) if params.get("from") else _get_base_version(new)
-    context = {"old": old, "new": new, "verdict": verdicts.judge(old, new)}
+    verdict = verdicts.judge(old, new)
+    description_changes = list_description_changes(old.revision if old else None, new, verdict)
+    context = {"old": old, "new": new, "verdict": verdict, "description_changes": description_changes}
     return render_comparison(request, integration, old.record if old else None, new.record, context)
 
 

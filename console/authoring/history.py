@@ -11,7 +11,7 @@ from django.views.decorators.http import require_http_methods
 from console import subject
 from console.authoring import timeline
 from console.authoring.drafts import render_no_draft
-from console.comparison import build_comparison
+from console.comparison import Comparison
 from console.current_user import get_user
 from console.requests import PageRequest
 from registry.access import permissions
@@ -102,14 +102,14 @@ def _render_restore_page(
     draft = integration.current if integration.current_id != integration.in_force_id else None
     target = draft or integration.in_force
     assert target is not None
-    comparison = build_comparison(target.record, version.record)
+    comparison = Comparison(target.record, version.record)
     checked = request.POST.getlist("section") if request.method == "POST" else None
     context = subject.build_head_context(integration, by=get_user(request), tab="changes") | {
         "version": version,
         "draft": draft,
         "target": target,
         "comparison": comparison,
-        "sections": [(section, checked is None or section.name in checked) for section in comparison.contents],
+        "sections": [(section, checked is None or section.name in checked) for section in comparison.sections],
         "notice": notice,
     }
     return render(request, "console/authoring/restore.html", context, status=status)

@@ -2,12 +2,9 @@
 
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import Any
 
 from django.utils.html import format_html
 from django.utils.safestring import SafeString, mark_safe
-
-from registry.design.record import base, labels
 
 
 @dataclass(slots=True)
@@ -15,20 +12,6 @@ class LineBudget:
     """The number of lines that still fit on the page."""
 
     left: int = 3_000
-
-
-def format_value(value: Any, unit: str = "", widget: str = "") -> str:
-    """Format a value or a list of values for display, with labels for choices and words for durations."""
-    if isinstance(value, bool):
-        return "yes" if value else "no"
-    if isinstance(value, list):
-        return ", ".join(format_value(element, unit, widget) for element in value)
-    if widget == "choice":
-        return labels.format_choice(value)
-    if widget == "duration":
-        return base.format_duration(value)
-    text = f"{value:,}" if isinstance(value, int) else str(value)
-    return f"{text}\N{NO-BREAK SPACE}{unit}" if unit else text
 
 
 def wrap_in(tag: str, text: str) -> SafeString:

@@ -109,8 +109,7 @@ def _fold(lines: list[Line]) -> Iterator[Hunk]:
 # --- as HTML ----------------------------------------------------------------------------------------------------------
 
 
-def render(hunks: Sequence[Hunk], *, side_by_side: bool, budget: Budget, room: LineBudget) -> SafeString:
-    """Render the stretches, either with both texts side by side (`side_by_side`) or in one column."""
+def render(hunks: Sequence[Hunk], *, budget: Budget, room: LineBudget) -> SafeString:
     pieces = []
     omitted_count = 0
     for hunk in hunks:
@@ -118,27 +117,20 @@ def render(hunks: Sequence[Hunk], *, side_by_side: bool, budget: Budget, room: L
         room.left -= len(fitting)
         omitted_count += len(hunk.lines) - len(fitting)
         if fitting:
-            rows = join_html(_render_side_by_side(fitting, budget) if side_by_side else _render_inline(fitting, budget))
+            rows = join_html(_render_inline(fitting, budget))
             pieces.append(_render_folded(len(fitting), rows) if hunk.is_folded else rows)
     if omitted_count:
-        pieces.append(format_html('<p class="more">{} more lines in the document.</p>', f"{omitted_count:,}"))
-    layout = mark_safe("is-apart" if side_by_side else "is-within")  # noqa: S308 - our own words
-    return format_html('<div class="lines {}">{}</div>', layout, join_html(pieces))
+        pieces.append(
+            format_html(
+                '<p class="more">{} more lines are not shown. Download both versions to see them.</p>',
+                f"{omitted_count:,}",
+            )
+        )
+    return format_html('<div class="lines">{}</div>', join_html(pieces))
 
 
 def _render_folded(count: int, rows: SafeString) -> SafeString:
     return format_html("<details><summary>{} unchanged lines</summary>{}</details>", f"{count:,}", rows)
-
-
-def _render_side_by_side(lines: Sequence[Line], budget: Budget) -> Iterator[SafeString]:
-    for line in lines:
-        if line.is_same:
-            sides = (line.old_number, line.old, line.new_number, line.new)
-            yield format_html(
-                '<div class="line is-same"><i>{}</i><code>{}</code><i>{}</i><code>{}</code></div>', *sides
-            )
-        else:
-            yield format_html('<div class="line">{}{}</div>', *_mark_line(line, budget))
 
 
 def _render_inline(lines: Sequence[Line], budget: Budget) -> Iterator[SafeString]:
@@ -167,5 +159,5 @@ def _mark_line(line: Line, budget: Budget) -> tuple[SafeString, SafeString]:
 
 def _render_side(mark: str, number: int | None, text: SafeString) -> SafeString:
     if number is None:
-        return mark_safe('<i class="is-none"></i><code class="is-none"></code>')
+        return SafeString()
     return format_html("<i>{1}</i><code><{0}>{2}</{0}></code>", mark_safe(mark), number, text)  # noqa: S308 - ours

@@ -109,7 +109,7 @@ def _mark_body(diff: EditDiff, budget: Budget) -> SafeString:
     if all(line.is_same for hunk in hunks for line in hunk.lines):
         return escape("Only the end of the last line changed.")
     return visible_text.add_badges(
-        lines.render(hunks, side_by_side=False, budget=budget, room=LineBudget(sum(len(hunk.lines) for hunk in hunks)))
+        lines.render(hunks, budget=budget, room=LineBudget(sum(len(hunk.lines) for hunk in hunks)))
     )
 
 

@@ -68,7 +68,7 @@ class Drawing:
         items = self.node.parent
         if self.form or not items or items.pattern not in _FOLDED_LISTS or len(items.children) <= MAX_OPEN_ITEMS:
             return False
-        if self.node.change or self.node.moved_from or not self.sheet.own_url:
+        if self.node.change or self.node.moved_from:
             return False
         return not any(pointer == "all" or pointer.startswith(self.node.pointer) for pointer in self.sheet.unfolded)
 

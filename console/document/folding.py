@@ -61,8 +61,9 @@ def join_placeholders(html: str, sheet: Sheet, chapter: Chapter) -> SafeString:
 
 
 def draw_line(sheet: Sheet, chapter: Chapter, titles: str) -> SafeString:
+    """A comparison inside another page has only its changes."""
     if not sheet.own_url:
-        return format_html('<p class="unchanged-line">{}: unchanged</p>', titles)
+        return SafeString()
     line = '<p class="unchanged-line"><a href="{0}&amp;show={1}#{1}" data-shows="{1}">{2}: unchanged</a></p>'
     return format_html(line, sheet.own_url, chapter.name, titles)
 

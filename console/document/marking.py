@@ -54,4 +54,4 @@ def _mark_code(old: str, new: str, language: str, sheet: Sheet) -> SafeString:
         # Only the layout or the order of keys differs, so the texts are compared as they were typed.
         language = ""
     hunks = lines.build_hunks(old, new, language, sheet.comparing_budget)
-    return lines.render(hunks, side_by_side=False, budget=sheet.comparing_budget, room=LineBudget(sys.maxsize))
+    return lines.render(hunks, budget=sheet.comparing_budget, room=LineBudget(sys.maxsize))

@@ -106,6 +106,8 @@ def _build_context(drawing: Drawing) -> dict[str, Any]:
 
 def _render_line(drawing: Drawing) -> SafeString:
     """A template would take longer for 200 of these than for the rest of the page."""
+    if not drawing.sheet.own_url:
+        return format_html('<p class="folded-line" id="{}">{}</p>', drawing.anchor, drawing.title)
     return format_html(
         '<p class="folded-line" id="{0}"><a href="{1}&amp;show={2}#{0}" data-unfolds>{3}</a> '
         '<span class="soft">{4}</span></p>',

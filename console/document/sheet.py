@@ -47,6 +47,8 @@ class Sheet:
         self.record = record
         self.before = before
         self.verdict = verdict
+        self.stored_files = record.attachments
+        """The attachments that can be opened. Those of an import's preview aren't stored yet."""
         self.names = Names(record, before)
         self.comparing_budget = Budget()
         self.refused_line: dict[str, str] = {}

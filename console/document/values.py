@@ -69,18 +69,18 @@ def _draw_change(drawing: Drawing, node: Node) -> SafeString:
     if node.spec.language == "markdown":
         fold = '{}<details class="fold"><summary>As it reads</summary>{}</details>'
         return format_html(fold, marks, _draw_content(drawing, node))
-    if node.pattern == "attachments.*.name" and (url := _find_link(node)):
+    if node.pattern == "attachments.*.name" and (url := _find_link(drawing, node)):
         return format_html('{} <a href="{}">Open the file</a>', marks, url)
     return marks
 
 
 def _draw_content(drawing: Drawing, node: Node) -> SafeString:
     if node.spec.language == "markdown":
-        return format_html('<div class="free-text">{}</div>', note_html(node.stored, drawing.sheet.record.attachments))
+        return format_html('<div class="free-text">{}</div>', note_html(node.stored, drawing.sheet.stored_files))
     if node.spec.kind == "code":
         return render_to_string("console/document/code.html", {"node": node, "record": drawing.sheet.record})
     text = format_value(node, drawing.sheet.names)
-    url = _find_link(node)
+    url = _find_link(drawing, node)
     if not url:
         return escape(text)
     if drawing.sheet.is_editable:
@@ -89,13 +89,13 @@ def _draw_content(drawing: Drawing, node: Node) -> SafeString:
     return format_html('<a href="{}" rel="noreferrer">{}</a>', url, text)
 
 
-def _find_link(node: Node) -> str:
+def _find_link(drawing: Drawing, node: Node) -> str:
     if node.pattern in _WEB_PAGES and node.stored.startswith(("https://", "http://")) and " " not in node.stored:
         return str(node.stored)
     try:
         if node.pattern in _PAGES:
             return reverse(_PAGES[node.pattern], args=[node.stored])
-        if node.pattern == "attachments.*.name" and node.parent and node.parent.stored.sha256:
+        if node.pattern == "attachments.*.name" and node.parent and node.parent.stored in drawing.sheet.stored_files:
             return reverse("attachment", args=[node.parent.stored.sha256, node.stored])
     except NoReverseMatch:
         pass

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from console.comparison import Comparison, build_comparison
+from console.comparison import Comparison
 from registry.delivery.document import extract_served_part
 from registry.delivery.overrides import apply_patch
 from registry.design.record import DesignRecord
@@ -27,13 +27,13 @@ class Difference:
 
     @property
     def is_empty(self) -> bool:
-        return not self.comparison.contents and not self.forced
+        return not self.comparison.sections and not self.forced
 
 
 def compare_releases(old: Release | None, new: Release) -> Difference:
     """Compare the settings of two releases."""
     before, after, forced = build_sides(old, new)
-    return Difference(build_comparison(before, after), forced)
+    return Difference(Comparison(before, after), forced)
 
 
 def build_sides(

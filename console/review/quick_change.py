@@ -9,7 +9,7 @@ from django.views.decorators.http import require_http_methods
 
 from console import subject
 from console.accounts import single_sign_on
-from console.comparison import build_comparison
+from console.comparison import Comparison
 from console.current_user import get_user
 from console.error_pages import get_status, list_problems
 from console.listings import clean_param
@@ -113,7 +113,7 @@ def _render_page(
         **form.build_context(list_problems(refusal) if refusal else [], ("change_note",)),
         "picture": form.draw(record, "With the change"),
         "scopes": _describe_scopes(form),
-        "comparison": build_comparison(current.record, record),
+        "comparison": Comparison(current.record, record),
         "impact": across.compute_impact(current, current.record, record) if record != current.record else [],
     }
     if current == integration.in_force:

@@ -10,7 +10,7 @@ from django.views.decorators.http import require_http_methods, require_POST
 
 from console import subject
 from console.accounts import single_sign_on
-from console.comparison import build_comparison
+from console.comparison import Comparison
 from console.current_user import get_user
 from console.numbers import parse_number
 from console.requests import PageRequest
@@ -179,7 +179,7 @@ def _render_page(
     still_missing = review.required_signature_count - len(valid) - len(offer.parts)
     base = review.revision.based_on
     verdict = judge_review(review)
-    comparison = build_comparison(base.record if base else None, review.record, verdict=verdict)
+    comparison = Comparison(base.record if base else None, review.record, verdict=verdict)
     sections = dict.fromkeys(name for part in offer.parts for name in review.get_hashes_to_sign(part.role))
     forecast = forecast_approval(integration, review.record)
     changed = {change.section for change in comparison.changes}
@@ -220,7 +220,7 @@ def _render_not_signed(
         "own": own_sign_off,
         "refused": error,
         "seen": before,
-        "comparison": build_comparison(before.record, record) if before else None,
+        "comparison": Comparison(before.record, record) if before else None,
         "ended": not review.is_open,
     }
     return render(request, "console/review/sign_stale.html", context, status=status)

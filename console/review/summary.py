@@ -7,6 +7,7 @@ from django.urls import reverse
 from console import discussion
 from console.document import change_list
 from console.document.assembling import draw_document
+from console.document.description_changes import list_description_changes
 from console.document.sheet import Sheet
 from console.document.version_sheet import DiscussedSheet
 from console.requests import PageRequest
@@ -44,6 +45,7 @@ def build_context(
     return {
         **draw_document(sheet),
         **_list_warnings(sheet, review, compared_round or approval),
+        "description_changes": list_description_changes(base, version, verdict),
         "round_url": round_url,
         "newer_round": own_rounds[0] if own_rounds[0] != review else None,
         "returned_rounds": _list_returned_rounds(earlier_rounds, sheet.user.pk),

@@ -31,7 +31,6 @@ from registry.services.authoring import starting, uploads
 from registry.support import names
 from registry.support.errors import Invalid
 
-MAX_CHANGES = 300
 MAX_ITEMS = 12
 MAX_PARTS = 20
 MAX_NAME_LENGTH = 200

@@ -18,7 +18,7 @@ from console.authoring.descriptions import build_list_url
 from console.authoring.drafts import load_draft, render_no_draft
 from console.authoring.importing import import_preview
 from console.authoring.importing.import_preview import Answers, FileLines, Preview
-from console.comparison import build_comparison
+from console.comparison import Comparison
 from console.current_user import get_user
 from console.document.links import build_field_url
 from console.form_pages import Link
@@ -280,6 +280,8 @@ def _render_preview(request: PageRequest, preview: Preview, draft: Revision | No
     pending |= {f"parties{format_key_step(slug)}.system" for slug in new_systems}
     findings = [finding for finding in findings if not {finding.path, *finding.further_paths} <= pending]
     verdict = verdicts.judge_import(draft, preview.record, preview.descriptions) if draft else None
+    comparison = Comparison(preview.before, preview.record, verdict=verdict)
+    comparison.sheet.stored_files = preview.before.attachments if preview.before else ()
     context: dict[str, Any] = {
         "preview": preview,
         "verdict": verdict,
@@ -288,9 +290,7 @@ def _render_preview(request: PageRequest, preview: Preview, draft: Revision | No
         "left": [reason for reason in reasons if reason.kind == "left"],
         "passed": [reason for reason in reasons if reason.kind == "passed"],
         "guesses": [note for note in preview.parsed.understood if note.kind == "guessed" and not note.target_pointer],
-        "comparison": build_comparison(
-            preview.before, preview.record, limit=import_preview.MAX_CHANGES, verdict=verdict, are_files_stored=False
-        ),
+        "comparison": comparison,
         "conflicts": [
             (conflict, preview.answers.take.get(conflict.path) == "theirs") for conflict in preview.conflicts
         ],

@@ -91,11 +91,15 @@ def _clean(text: str) -> str:
 
 
 def _read_again(description: Description) -> importers.Description | None:
-    content = bytes(description.content)
     main = description.paths[0]
     try:
-        files = archives.unpack(content) if len(description.paths) > 1 else {main: content}
+        files = read_files(description)
         imported = importers.read_folder(Folder(files, main=main), None, get_import_options(description))
     except InvalidRecord:
         return None
     return next(iter(imported.descriptions), None)
+
+
+def read_files(description: Description) -> dict[str, bytes]:
+    content = bytes(description.content)
+    return archives.unpack(content) if len(description.paths) > 1 else {description.paths[0]: content}
