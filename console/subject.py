@@ -95,6 +95,7 @@ def build_head_context(integration: Integration, *, by: Person, tab: str) -> dic
         "tabs": _build_tabs(integration, tab),
         "integration_status": status.decide(integration),
         "version_states": status.render_versions(integration),
+        "signed_overview": record.get("overview", {}),
         "has_topics": bool(record.get("topics")),
         "may_edit": permissions.may_edit(by, integration),
         # Each costs a query, and most pages only need them in an outage.

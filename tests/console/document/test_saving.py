@@ -172,3 +172,9 @@ def test_a_long_list_has_a_line_for_each_item_until_it_is_opened(draft, ann):
     assert len(page.select(".folded-line")) == 199
     assert page.find(id="contracts[api].operations[get-7].path").text == "/things/7"
     assert "more than 200 items" in run_command(browse(ann), "add", "contracts[api].operations", "GET /x")["message"]
+
+
+def test_a_draft_leaves_the_header_of_a_live_integration_as_it_is(approved, ann):
+    block = OpenBlock(ann, "overview").save({"overview.project": "Unsigned", "overview.criticality": "critical"})
+    header = parse(block.client.get(DESIGN).content).select_one(".page-head").text
+    assert ("Checkout renewal" in header, "Low" in header, "Unsigned" in header) == (True, True, False)
