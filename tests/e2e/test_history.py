@@ -1,6 +1,5 @@
 """History, comparison and restoring in a real browser: by keyboard, without scripts, and in all layouts."""
 
-import re
 from collections.abc import Callable
 from typing import Any
 
@@ -19,7 +18,7 @@ BASE = "/integrations/orders-to-payments"
 PAGES = {
     "history": f"{BASE}/changes/",
     "difference": f"{BASE}/diff/",
-    "side by side": f"{BASE}/diff/?view=side",
+    "whole document": f"{BASE}/diff/?show=all",
     "restore": f"{BASE}/restore/?from=1.0",
     "old document": f"{BASE}/?revision=1.0",
 }
@@ -51,19 +50,16 @@ def test_keyboard_moves_between_changes(
     page = context.new_page()
     sign_in(page, live_server.url, ann)
     page.goto(f"{live_server.url}{BASE}/diff/")
-    current_change = page.locator(".change.is-at")
-    for name in ("Purpose", "payments", "Request schema", "Open"):
+    current_change = page.locator(".doc-block.is-at")
+    for name in ("twice", "payments-api", "integer", "Stop calling"):
         page.keyboard.press("n")
         expect(current_change).to_contain_text(name)
         expect(current_change).to_be_focused()
         expect(current_change).to_be_in_viewport()
     page.keyboard.press("p")
-    expect(current_change).to_contain_text("Request schema")
-    page.get_by_role("link", name="Side by side").click()
-    page.wait_for_url(re.compile("view=side"))
-    page.goto(f"{live_server.url}{BASE}/diff/?section=overview")
-    expect(page.locator(".differences.is-apart")).to_be_visible()
-    expect(page.locator(".change")).to_have_count(1)
+    expect(current_change).to_contain_text("integer")
+    page.get_by_role("link", name="2 Topology: unchanged").click()
+    expect(page.get_by_role("group", name="Topology diagram")).to_be_visible()
 
 
 def test_versions_are_compared_and_restored_without_javascript(
@@ -76,9 +72,9 @@ def test_versions_are_compared_and_restored_without_javascript(
         page.get_by_label("From", exact=True).select_option("1.1")
         page.get_by_label("to", exact=True).select_option("1.2")
         page.get_by_role("button", name="Compare").click()
-        expect(page.locator(".change").first).to_contain_text("Request schema")
-        page.locator("details.unchanged summary").first.click()
-        expect(page.locator("details.unchanged dd").first).to_be_visible()
+        expect(page.locator(".change-list").first).to_contain_text("Request schema")
+        page.locator(".unchanged-line a").first.click()
+        expect(page.locator(".purpose")).to_be_visible()
         page.goto(f"{live_server.url}{BASE}/changes/")
         page.locator(".entry", has=page.get_by_role("link", name="1.0", exact=True)).get_by_text("Restore…").click()
         page.get_by_role("checkbox", name="Overview").uncheck()

@@ -25,7 +25,7 @@ PAGES = {
     "live-overridden": "/integrations/orders-to-stock/live/",
     "changes": "/integrations/orders-to-payments/changes/",
     "release-diff": f"{LIVE}diff/?environment=production&to=3",
-    "release-diff-side": f"{LIVE}diff/?environment=production&to=3&view=side",
+    "release-diff-whole": f"{LIVE}diff/?environment=production&to=3&show=all",
     "release": f"{LIVE}release/?environment=belgium",
     "roll-back": f"{LIVE}roll-back/?environment=production&to=2",
     "override": "/integrations/orders-to-stock/live/overrides/{running}/",

@@ -93,7 +93,7 @@
         event.preventDefault();
         event.stopPropagation();
         send(form, event.submitter);
-      } else if (form.closest(".side")) {
+      } else if (form.matches(".side form:not(.viewed)")) {
         // Signing and the other answers end the user's turn.
         const unsentForm = [...document.querySelectorAll("[data-comments]")].find(hasText);
         if (

@@ -1,0 +1,109 @@
+"""Nothing that is signed is hidden: the review marks each change, unfolded and in the document's words."""
+
+import copy
+
+import pytest
+from django.template.loader import render_to_string
+
+from console.document.assembling import draw_document
+from console.document.sheet import Sheet
+from registry.design.diff.wording import is_wording_change
+from registry.design.record import SECTIONS, documents
+from tests.console.document.blocks import parse, read_text
+from tests.record_fields import list_cases
+
+pytestmark = pytest.mark.django_db
+PROSE = {
+    "overview.purpose",
+    "overview.impact_if_down",
+    "contracts.0.fallback",
+    "contracts.0.authentication.rotation_process",
+    "contracts.0.operations.0.summary",
+    "contracts.0.operations.0.parameters.0.description",
+    "contracts.0.definition.columns.0.description",
+    "contracts.0.errors.0.notes",
+    "consistency.notes",
+    "saga.steps.0.notes",
+    "testing.environments.0.purpose",
+    "testing.scenarios.0.how_verified",
+    "notes.0.text",
+}
+
+
+def remove_folded(page):
+    """Leave what a reviewer sees without opening anything."""
+    for hidden in page.select("details:not([open]) > :not(summary), [hidden], .visually-hidden, .block-margin"):
+        hidden.extract()
+    return page
+
+
+def compare(before, after):
+    sheet = Sheet(documents.parse(after), documents.parse(before))
+    sheet.own_url = "?since=0"
+    context = draw_document(sheet)
+    page = remove_folded(parse(render_to_string("console/document/compared.html", context)))
+    assert context["listed_changes"]
+    for change in context["listed_changes"]:
+        assert page.find(id=change.anchor), change
+    return page
+
+
+def read_marks(page, tag):
+    return " ".join(map(read_text, page.find_all(tag)))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("section", SECTIONS)
+def test_each_field_is_marked_when_it_is_changed_added_or_removed(section):
+    for case in list_cases():
+        if case.address.partition(".")[0] != section:
+            continue
+        old, new, without = (case.build_document(content) for content in (case.old, case.new, None))
+        for other in (old, without, {}):
+            assert case.words in read_marks(compare(other, new), "ins"), case
+            assert case.words in read_marks(compare(new, other), "del"), case
+        assert is_wording_change(documents.parse(old), documents.parse(new)) == (case.address in PROSE), case
+
+
+def test_a_moved_item_of_each_list_is_named():
+    first_fields = {}
+    for case in list_cases():
+        if ".0." in case.address:
+            first_fields.setdefault(case.address.rpartition(".0.")[0], case)
+    for address, case in first_fields.items():
+        before = case.build_document(case.old)
+        find_list(before, address).extend(find_list(case.build_document(case.new), address))
+        after = copy.deepcopy(before)
+        find_list(after, address).reverse()
+        assert "moved from place" in read_text(compare(before, after)), address
+        assert not is_wording_change(documents.parse(before), documents.parse(after)), address
+
+
+def find_list(document, address):
+    for step in address.split("."):
+        document = document[int(step) if step.isdigit() else step]
+    return document
+
+
+def test_a_changed_operation_of_a_long_list_is_unfolded():
+    operations = [{"name": f"get-{number}", "method": "GET", "path": f"/things/{number}"} for number in range(200)]
+    before = {"contracts": [{"name": "api", "operations": operations}]}
+    after = copy.deepcopy(before)
+    after["contracts"][0]["operations"][150]["method"] = "DELETE"
+    page = compare(before, after)
+    assert (read_marks(page, "del"), read_marks(page, "ins")) == ("GET", "DELETE")
+    assert "and 145 more: unchanged" in read_text(page)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "marked"),
+    [
+        ({"sla": {"rto": "PT90M"}}, {"sla": {"rto": "PT1H30M"}}, "1 hour 30 minutes (PT1H30M)"),
+        ({"events": [{"example": '{"a":1,"b":2}'}]}, {"events": [{"example": '{"b":2,"a":1}'}]}, '{"b":2,"a":1}'),
+        ({"notes": [{"text": "[a](https://a.example)"}]}, {"notes": [{"text": "[a](https://b.example)"}]}, "b.example"),
+        ({"notes": [{"text": "same\n" * 4_000 + "old"}]}, {"notes": [{"text": "same\n" * 4_000 + "new"}]}, "new"),
+    ],
+    ids=["spelling", "order of keys", "target of a link", "end of a long text"],
+)
+def test_a_change_that_reads_alike_is_marked(old, new, marked):
+    assert marked in read_marks(compare(old, new), "ins")
