@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
+from urllib.parse import urlencode
 
 from django.http import Http404
 
@@ -13,7 +14,7 @@ from console.fields.text import parse_control
 from registry.delivery.overrides import FIELDS
 from registry.design.record import DesignRecord
 from registry.design.record.contracts import Contract
-from registry.design.record.findings import Problem
+from registry.design.record.findings import Problem, Repair
 from registry.design.record.operation_policies import narrow_to_operation
 from registry.design.record.policy import LIVE_PARTS, OPERATION_PARTS
 from registry.models import Environment
@@ -111,6 +112,22 @@ class PolicyForm:
             "other_problems": list(problems_by_control.values()),
             "is_refused": bool(problems),
         }
+
+    def encode_repair(self, repair: Repair | None) -> str:
+        """Return a repair as a query of controls and their texts, or "" if this form can't make it."""
+        if repair is None:
+            return ""
+        specs = {f"{part}.{spec.name}": spec for part, spec in self._iter_specs()}
+        plain_values = {self._get_control_name(Problem(pointer, "")): plain for pointer, plain in repair.values}
+        if not plain_values.keys() <= specs.keys():
+            return ""
+        return urlencode({name: format_for_control(specs[name], plain) for name, plain in plain_values.items()})
+
+    def find_followed_timeout(self, changed: DesignRecord) -> int | None:
+        """Return the attempt timeout of the changed record, if it has followed the read timeout."""
+        contract = next(contract for contract in changed.contracts if contract.name == self.contract.name)
+        before, after = (self._narrow(side).policy.retry.attempt_timeout_ms for side in (self.contract, contract))
+        return after if before != after and self._get_typed("retry.attempt_timeout_ms") is None else None
 
     def _iter_specs(self) -> Iterator[tuple[str, Spec]]:
         for part in dict.fromkeys(("timeouts", *(OPERATION_PARTS if self.operation else FIELDS))):

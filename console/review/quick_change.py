@@ -1,6 +1,7 @@
 """The form that changes a policy for good: it drafts, submits and signs, or adds to the open draft."""
 
 from typing import Any
+from urllib.parse import parse_qsl
 
 from django.contrib import messages
 from django.http import Http404, HttpResponse
@@ -38,6 +39,8 @@ def change(request: PageRequest, slug: str) -> HttpResponse:
     query = {name: clean_param(request.GET.get(name, "")) for name in TARGET_PARAMS}
     # After a new sign-in, the address has lost its query.
     params = confirmation.form if confirmation else request.POST.dict() | query
+    # The button of a repair asks for a preview with its values.
+    params = params | dict(parse_qsl(params.get("preview", "")))
     integration, form = _load_form(request, slug, params)
     if "etag" not in params or "preview" in params:
         return _render_page(request, integration, form)
@@ -121,6 +124,8 @@ def _render_page(
         signers = list_signers(preview.review, preview.review.minimums)
         shortages = coverage.assess(preview.review, signers).shortages
         context |= {"preview": preview, "signers": signers, "shortages": shortages}
+        context["errors"] = [(error, form.encode_repair(error.repair)) for error in preview.errors]
+        context["followed_timeout"] = form.find_followed_timeout(record)
         context["may_fix"] = bool(shortages) and permissions.may_manage_approval_rules(by)
         context["forecast"] = forecast_approval(integration, record)
     return render(request, TEMPLATE, context, status=get_status(refusal) if refusal else 200)

@@ -17,6 +17,7 @@ from registry.support.errors import Conflict
 
 @dataclass(frozen=True, slots=True)
 class Preview:
+    errors: list[Finding]
     new_warnings: list[Finding]
     meaning: str
     review: Review
@@ -84,7 +85,8 @@ def preview(base: Revision, record: DesignRecord, *, by: Person) -> Preview:
         submitted_by=by,
     )
     new_warnings = [warning for warning in warnings if warning.key not in accepted_keys]
-    return Preview(new_warnings, review.get_meaning(Role.AUTHOR), review)
+    errors = [finding for finding in findings if finding.severity == Severity.ERROR]
+    return Preview(errors, new_warnings, review.get_meaning(Role.AUTHOR), review)
 
 
 def _get_approval(base: Revision) -> Review:

@@ -132,3 +132,16 @@ def test_a_value_is_found_by_its_label(client, ann, words, answer):
     results = parse(client.get("/search/", {"q": words}).content).select("main li")
     link = next(result for result in results if answer in read_text(result)).find("a")["href"]
     assert "value" in parse(client.get(DESIGN).content).find(id=link.partition("#")[2])["class"]
+
+
+def test_the_short_form_offers_the_total_before_anything_is_signed(approved, ann):
+    client, url = browse(ann), f"/integrations/{SLUG}/live/change/?environment=production"
+    fields = form(client.get(url)) | {"timeouts.read_ms": "9000", "change_note": "The bank is slow."}
+    statement = parse(client.post(url, fields | {"preview": "1"}).content).find(id="statement")
+    assert "The attempt timeout follows: 9,000 ms" in read_text(statement)
+    repaired = client.post(url, fields | {"preview": statement.button["value"]})
+    client.post(url, form(repaired) | {"password": "ann"})
+    assert (load_revision().state, load_revision().record.contracts[0].policy.timeouts.total_ms) == (
+        "in_review",
+        28_000,
+    )
