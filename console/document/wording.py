@@ -14,8 +14,7 @@ def format_value(node: Node, names: Names) -> str:
     if spec.suggestions in MODELS:
         return ", ".join(names.list_names(node))
     if spec.kind == "choice":
-        # Whether it is HTTPS is for the base URL to say.
-        return "REST" if stored == "rest" else labels.format_choice(stored)
+        return labels.format_choice(stored)
     if spec.kind == "yesno":
         return "Yes" if stored else "No"
     if spec.is_duration:

@@ -9,7 +9,9 @@ from console.document.nodes import Node
 from console.document.sheet import Sheet
 from registry.design.custom_values import Definition
 from registry.design.definitions import bodies
+from registry.design.record.events import Event
 from registry.design.writing.new_items import METHODS_WITH_BODY
+from registry.formats.exporters.event_examples import format_example
 
 MAX_LISTED_URLS = 6
 register = template.Library()
@@ -104,3 +106,8 @@ def get_body(node: Node) -> bodies.Body:
 def fits_schema(body: bodies.Body) -> bool:
     comparison = bodies.validate_example(body)
     return comparison is not None and comparison.fits
+
+
+@register.filter
+def has_unsent_envelope(event: Event) -> bool:
+    return format_example(event) != event.example
