@@ -14,6 +14,7 @@ from api.authoring import (
     plans,
     records,
     schemas,
+    signatures,
 )
 from api.catalog import topics
 from api.configuration import entries, files
@@ -21,7 +22,7 @@ from api.dead_letters import letters
 from api.live import instances, ofrep, release_checks, releases, renderings, rollouts, signed_settings, spring, xds
 from api.monitoring import alerts, badge, health, metrics, pacts, rendered_files, scenario_results, synthetic_checks
 from api.observations import observations
-from api.review import signatures, threads, verification
+from api.review import threads, verification
 
 register_converter(converters.SlugConverter, "name")
 register_converter(converters.VersionConverter, "version")
