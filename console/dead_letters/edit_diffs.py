@@ -11,13 +11,13 @@ from console import visible_text
 from console.changes import lines, words
 from console.changes.alignment import Budget
 from console.changes.html import LineBudget, wrap_in
-from console.comparison import SIGNS
 from registry.dead_letters.content import payloads
 from registry.dead_letters.content.hidden_values import HiddenValues
 from registry.dead_letters.edits.edit_diff import EditDiff, HeaderChange
 from registry.models import DeadLetter, PayloadEdit
 from registry.support.errors import Conflict
 
+SIGNS = {"added": "+", "removed": "−", "moved": "⇅", "renamed": "→", "reformatted": "≈"}
 MAX_MARKED_LENGTH = 2_000
 """The maximum length, in characters, of a header value that is compared word by word."""
 BODY_CHANGE_TEXTS = {
