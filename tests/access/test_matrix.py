@@ -32,8 +32,8 @@ QUERIES = (
     "/lists/integrations/labels/?act=owner&all=1",
     "/systems/order-service/",
     "/teams/checkout/",
-    "/integrations/orders-to-loyalty/edit/parties/",
-    "/integrations/orders-to-loyalty/edit/topics/",
+    "/integrations/orders-to-loyalty/design/open/?block=parties",
+    "/integrations/orders-to-loyalty/design/?edit=topics",
 )
 
 

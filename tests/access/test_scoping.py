@@ -14,7 +14,8 @@ from registry.models import Integration, Membership, Notice, Person, Revision
 from registry.services.authoring import integrations, labels
 from registry.services.review import threads
 from tests import landscape
-from tests.console.browsing import browse, form
+from tests.console.browsing import browse
+from tests.console.document.blocks import DESIGN, SCRIPT, OpenBlock
 
 
 @pytest.fixture
@@ -142,14 +143,21 @@ def test_after_leaving_the_team_an_external_user_gets_no_notices(review, erik, a
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("way", ["", "autosave/"])
-def test_external_architect_removing_own_team_saves_edit_and_loses_access(erik, way):
-    client, page = browse(erik), "/integrations/orders-to-payments/edit/parties/"
-    values = form(client.get(page), "sheet")
-    values = {name: "payments" if value == "checkout" else value for name, value in values.items()}
-    assert client.post(page + way, values).status_code in (200, 302)
+@pytest.mark.parametrize("headers", [{}, SCRIPT])
+def test_external_architect_removing_own_team_saves_edit_and_loses_access(erik, headers):
+    block = OpenBlock(erik, "parties")
+    fields = block.fields | {"parties.0.team": block.fields["parties.1.team"]}
+    assert block.client.post(f"{DESIGN}save/", fields, headers=headers).status_code in (200, 302)
     assert [party.team for party in Revision.objects.get().record.parties] == ["payments", "payments"]
-    assert client.get(page).status_code == 404
+    assert block.client.get(DESIGN).status_code == 404
+
+
+def test_a_script_of_an_external_architect_reaches_no_foreign_block(erik, foreign):
+    client, url = browse(erik), "/integrations/payroll/design/"
+    for action in ("open", "comment"):
+        assert client.get(f"{url}{action}/", headers=SCRIPT).status_code == 404
+    for action in ("save", "add", "keep", "repair", "undo"):
+        assert client.post(f"{url}{action}/", headers=SCRIPT).status_code == 404
 
 
 def test_an_external_architect_cannot_copy_a_foreign_record(erik, foreign):

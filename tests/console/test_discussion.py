@@ -15,6 +15,7 @@ from registry.services.authoring import revisions
 from registry.services.review import approvals, reviews, submitting, threads
 from tests import landscape
 from tests.console.browsing import markup
+from tests.console.document.blocks import parse
 
 REVIEW_URL = "/integrations/orders-to-payments/review/"
 RETRIES = "contracts[payments-api].policy.retry.max_retries"
@@ -51,8 +52,8 @@ def test_field_thread_is_opened_answered_and_resolved(by_cora: Client, review: R
     thread = Thread.objects.get()
     assert response["Location"] == f"{REVIEW_URL}#thread-{thread.pk}"
     html = get_html(by_cora.get(REVIEW_URL))
-    assert "Contracts › payments-api › Policy › Retry › Max retries" in html
-    assert "Approval is blocked until every comment is resolved." in html
+    assert "Max retries" in parse(html).select_one(".thread summary").text
+    assert "1 open point" in html
     by_ann = sign_in(ann)
     assert 'name="resolve"' in html
     assert 'name="resolve"' not in get_html(by_ann.get(REVIEW_URL))
@@ -72,12 +73,12 @@ def test_proposed_value_is_parsed_and_accepted_into_a_new_round(
     assert (comment.proposes, comment.proposal) == (True, 1)
     by_ann = sign_in(ann)
     html = markup(by_ann.get(REVIEW_URL))
-    assert "<del>2</del> → <ins>1</ins>" in html
+    assert "<del>2</del> <ins>1</ins>" in html
     accepted = by_ann.post(f"/integrations/orders-to-payments/proposals/{comment.pk}/", {"take": "1"}, follow=True)
-    assert "A new review round has started" in get_html(accepted)
+    assert "A new round has started" in get_html(accepted)
     following = Review.objects.open().get()
     assert (following.round, following.record.contracts[0].policy.retry.max_retries) == (2, 1)
-    assert "Accepted by Ann Archer" in get_html(by_ann.get(REVIEW_URL))
+    assert "Applied by Ann Archer" in get_html(by_ann.get(REVIEW_URL))
 
 
 def test_a_list_is_proposed_as_it_is_typed(by_cora: Client, review: Review) -> None:
@@ -89,11 +90,11 @@ def test_a_list_is_proposed_as_it_is_typed(by_cora: Client, review: Review) -> N
 @pytest.mark.parametrize(
     ("fields", "message"),
     [
-        ({"propose": "on", "value": "many"}, "The proposal is not a whole number"),
-        ({"propose": "on", "value": "99"}, "The proposal is more than 10"),
+        ({"propose": "on", "value": "many"}, "The suggested value is not a whole number"),
+        ({"propose": "on", "value": "99"}, "The suggested value is more than 10"),
         ({"propose": "on", "value": "2"}, "is the current value"),
-        ({"propose": "on", "path": "contracts", "value": "x"}, "proposed for a single field"),
-        ({"propose": "on", "path": "nonsense", "value": "x"}, "proposed for a single field"),
+        ({"propose": "on", "path": "contracts", "value": "x"}, "has to be about one value"),
+        ({"propose": "on", "path": "nonsense", "value": "x"}, "has to be about one value"),
         ({"path": "nonsense"}, "is not a field of this record"),
         ({"text": "  "}, "The text is missing"),
         ({"text": "a\x00b"}, "cannot be displayed"),
@@ -148,21 +149,19 @@ def start_next_round(review: Review, ann: Person) -> Review:
 
 @pytest.mark.slow
 def test_review_can_show_only_changes_since_the_last_visit(by_cora: Client, review: Review, ann: Person) -> None:
-    assert "since your last visit" not in get_html(by_cora.get(REVIEW_URL))
-    assert "No changes since your last visit" in get_html(by_cora.get(REVIEW_URL))
+    assert "since round" not in get_html(by_cora.get(REVIEW_URL))
     start_next_round(review, ann)
     threads.open_thread(review.revision, path="sla", text="See?", by=ann)
     alone = get_html(by_cora.get(f"{REVIEW_URL}?since=seen"))
-    assert "Showing only the changes since round 1, which you opened" in " ".join(alone.split())
-    assert "since 0.1" in " ".join(alone.split())
+    assert "1 change since round 1, which you opened" in " ".join(alone.split())
     assert Visit.objects.get().review.round == 2
 
 
 def test_new_comments_are_marked_until_seen(by_cora: Client, review: Review, ann: Person) -> None:
     by_cora.get(REVIEW_URL)
     threads.open_thread(review.revision, path="sla", text="See?", by=ann)
-    assert "1 new comment since your last visit" in get_html(by_cora.get(REVIEW_URL))
-    assert "No changes since your last visit" in get_html(by_cora.get(REVIEW_URL))
+    assert ">New</span>" in get_html(by_cora.get(REVIEW_URL))
+    assert ">New</span>" not in get_html(by_cora.get(REVIEW_URL))
 
 
 # --- signatures -----------------------------------------------------------------------------------------------------
@@ -220,9 +219,9 @@ def test_review_page_names_the_person_a_delegate_signs_for(review: Review, cora:
 
 
 def test_the_fields_under_discussion_can_be_linked_to(by_cora: Client, review: Review) -> None:
-    html = get_html(by_cora.get(f"{REVIEW_URL}?on={landscape.DOCUMENT['contracts'][0]['name']}"))
+    html = get_html(by_cora.get(f"{REVIEW_URL}?on={landscape.DOCUMENT['contracts'][0]['name']}", follow=True))
     assert "Comment" in html
-    assert f'<option value="{RETRIES}" selected>' in get_html(by_cora.get(REVIEW_URL, {"on": RETRIES}))
+    assert f'<option value="{RETRIES}" selected>' in get_html(by_cora.get(REVIEW_URL, {"on": RETRIES}, follow=True))
 
 
 def test_value_is_proposed_even_without_the_checkbox(by_cora: Client, review: Review) -> None:

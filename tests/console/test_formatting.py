@@ -7,12 +7,13 @@ from django.utils import timezone
 from django.utils.html import strip_tags
 
 from console import highlight
-from console.changes import Marker
+from console.document.marking import mark_change
+from console.document.sheet import Sheet
 from console.live import settings_table
 from console.templatetags import formatting
 from console.templatetags.definitions import schema_rows
 from registry.design.definitions import properties
-from registry.design.diff import Change
+from registry.design.record import documents
 from tests import states
 
 
@@ -74,30 +75,27 @@ def test_json_is_laid_out_and_coloured() -> None:
     )
 
 
-def render_change(change: Change) -> str:
-    return Marker().render_cells(change).combined
+def render_change(address: str, before: object, after: object) -> str:
+    section, field = address.split(".")
+    sheet = Sheet(documents.parse({section: {field: after}}), documents.parse({section: {field: before}}))
+    return mark_change(sheet.root.descend(address), sheet)
 
 
 @pytest.mark.parametrize(
-    ("before", "after"), [(None, HOSTILE), (HOSTILE, None), (HOSTILE, "a b c d e f"), ([HOSTILE], ["x"])]
+    ("before", "after"),
+    [(None, HOSTILE), (HOSTILE, None), (HOSTILE, "a b c d e f"), (f"a b c d {HOSTILE} e", f"a b c d {HOSTILE} f")],
 )
 def test_marked_changes_are_escaped(before: object, after: object) -> None:
-    assert "<img" not in render_change(Change("overview.purpose", "Purpose", "changed", before, after))
+    assert "<img" not in render_change("overview.purpose", before, after)
 
 
 def test_prose_is_marked_word_by_word() -> None:
-    change = Change(
-        "overview.purpose", "Purpose", "changed", "Take the money once, always.", "Take the money twice, always."
-    )
-    assert render_change(change) == '<div class="text">Take the money <del>once</del><ins>twice</ins>, always.</div>'
+    html = render_change("overview.purpose", "Take the money once, always.", "Take the money twice, always.")
+    assert html == "Take the money <del>once</del><ins>twice</ins>, always."
 
 
 def test_numbers_are_marked_with_units() -> None:
-    change = Change("x", "Read", "changed", 2000, 3000, "ms")
-    assert (
-        render_change(change)
-        == '<del>2,000\xa0ms</del> <span class="arrow">→</span> <ins>3,000\xa0ms</ins> <span class="ratio">+50 %</span>'
-    )
+    assert render_change("sla.latency_p99_ms", 2000, 3000) == "<del>2,000\xa0ms</del> <ins>3,000\xa0ms</ins>"
 
 
 def test_settings_are_read_in_the_order_of_the_document() -> None:

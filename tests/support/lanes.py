@@ -30,9 +30,9 @@ GATE_PATTERNS = (
     "tests/sdk/",
     "tests/server/",
     "tests/support/",
-    "tests/console/authoring/test_autosave.py",
-    "tests/console/authoring/test_editor.py",
-    "tests/console/authoring/test_fields.py",
+    "tests/console/authoring/test_new_integration.py",
+    "tests/console/authoring/test_presence.py",
+    "tests/console/authoring/test_yaml_editor.py",
 )
 LONG_GROUPS = {
     "accessibility": ("tests/e2e/*::*accessible_and_fit",),

@@ -207,7 +207,7 @@ def test_an_author_submits_and_signs_with_one_visit_to_the_provider(provider, dr
     client = sign_in_with_sso()
     Person.objects.get(username="sam").groups.add(landscape.get_group("lead-architects"))
     submit_url = "/integrations/orders-to-payments/submit/"
-    leaving = client.post(submit_url, form(client.get(submit_url)) | {"change_note": "First"}, follow=True)
+    leaving = client.post(submit_url, form(client.get(submit_url), "submit") | {"change_note": "First"}, follow=True)
     client.get(sign_in_at_provider(get_redirect_url(leaving)), follow=True)
     assert SignOff.objects.get().role == "author"
 
@@ -273,7 +273,7 @@ def test_setup_from_the_guide_gives_each_group_its_access(running, settings, db)
 
     def get_visibility(client):
         slugs = [row["slug"] for row in client.get("/api/v1/integrations").json()["items"]]
-        pages = ("/integrations/ledger/", "/integrations/orders/edit/overview/", "/trail/")
+        pages = ("/integrations/ledger/", "/integrations/orders/edit/yaml/", "/trail/")
         statuses = [client.get(url).status_code for url in (*pages, f"/dead-letters/letters/{letter.pk}/")]
         return slugs, statuses, "Last sign-in" in client.get("/people/").text
 

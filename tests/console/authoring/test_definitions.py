@@ -2,7 +2,6 @@
 
 import json
 import re
-from html import unescape
 from typing import Any
 
 import pytest
@@ -11,11 +10,10 @@ from django.test import Client
 from registry.models import Integration, Person, Revision
 from registry.services.authoring import revisions
 from tests.console import browsing
+from tests.console.document.blocks import SCRIPT, OpenBlock, load_revision
 from tests.registry.design.definitions import test_graphql, test_proto
 
 DOCUMENT = "/integrations/orders-to-payments/design/"
-CONTRACTS = "/integrations/orders-to-payments/edit/contracts/"
-EVENTS = "/integrations/orders-to-payments/edit/events/"
 PROTO = """syntax = "proto3";
 package stock.v1;
 import "google/protobuf/timestamp.proto";
@@ -88,7 +86,7 @@ def test_graphql_is_shown_as_operations_and_types(browser: Client, write: Any) -
     assert "type Article What is sold. id ID! variants [Article!]! Takes first: Int = 3" in page_text
 
 
-def test_frames_are_grouped_by_sender(browser: Client, write: Any) -> None:
+def test_frames_name_their_sender(browser: Client, write: Any) -> None:
     frames = [
         {"name": "moved", "sent_by": "provider", "body_schema": SCHEMA, "example": '{"id": 3}'},
         {"name": "watch", "sent_by": "consumer"},
@@ -97,9 +95,9 @@ def test_frames_are_grouped_by_sender(browser: Client, write: Any) -> None:
     write({"protocol": "websocket", "consumer": "web-shop", "definition": {"frames": frames}})
     page_text = read(browser)
     assert re.search(
-        "Sent by the consumer, web-shop watch .*Sent by the provider moved .*Sender not stated odd", page_text
+        "Frame moved Sent by Provider .*Frame watch Sent by Consumer .*Frame odd Sent by which side", page_text
     )
-    assert "id required integer At least 3 Example" in page_text
+    assert "id required integer At least 3" in page_text
     assert 'id="contract-1-frame-1"' in browser.get(DOCUMENT).content.decode()
 
 
@@ -117,9 +115,9 @@ def test_file_definition_shows_example_names_and_next_runs(browser: Client, writ
                   "delimiter": "tab", "schedule": "30 2 * * * Europe/Amsterdam"}  # fmt: skip
     write({"protocol": "file", "definition": definition})
     page_text = read(browser)
-    assert "Such as settlement-0001.csv , settlement-0002.csv" in page_text
+    assert "Such as settlement-0001.csv, settlement-0002.csv" in page_text
     assert "CSV, UTF-8, fields separated by tabs" in page_text
-    assert "At 02:30, every day ( 30 2 * * * Europe/Amsterdam )" in page_text
+    assert "30 2 * * * Europe/Amsterdam At 02:30, every day" in page_text
     assert re.search(r"Next, in UTC: (\w{3} \d+ \w{3}, 0[01]:30 ?;? ?){3}", page_text)
 
 
@@ -152,15 +150,11 @@ HOSTILE: dict[str, dict[str, Any]] = {
 
 
 @pytest.mark.long("sweeps")
-@pytest.mark.long("sweeps")
 @pytest.mark.parametrize("name", HOSTILE)
-def test_hostile_definitions_break_no_page(browser: Client, write: Any, name: str) -> None:
+def test_hostile_definitions_break_no_page(browser: Client, ann: Person, write: Any, name: str) -> None:
     texts = {field: text for field, text in HOSTILE[name].items() if isinstance(text, str)}
     fields = {f"contracts.0.definition.{field}": text for field, text in texts.items()}
-    form = browsing.form(browser.get(CONTRACTS), "sheet")
-    for url, extra_fields in ((CONTRACTS, {"check": "1"}), (f"{CONTRACTS}autosave/", {}), (CONTRACTS, {})):
-        checked = browser.post(url, form | fields | extra_fields)
-        assert checked.status_code in (200, 302, 422)
+    assert OpenBlock(ann, "contracts[payments-api].definition").save(fields).status in (200, 422)
     if all(0 < len(text) <= 200_000 and text.isascii() and "\x00" not in text for text in texts.values()):
         write({"protocol": "grpc", "definition": HOSTILE[name]})
         page = browser.get(DOCUMENT)
@@ -172,75 +166,43 @@ def test_hostile_definitions_break_no_page(browser: Client, write: Any, name: st
 # --- the editor -------------------------------------------------------------------------------------------------------
 
 
-def list_notes(page: Any) -> list[str]:
-    """Return the notes beside the fields, as text."""
-    matches = re.findall(r'<p class="note is-[a-z]+">(.*?)</p>', page.content.decode(), re.S)
-    return [" ".join(unescape(re.sub("<[^>]+>", " ", markup)).split()) for markup in matches]
-
-
-def test_syntax_problem_appears_beside_the_field_with_a_position_link(browser: Client, write: Any) -> None:
+def test_syntax_problem_appears_beside_the_field_with_a_position_link(ann: Person, write: Any) -> None:
     write({"protocol": "grpc"})
-    form = browsing.form(browser.get(CONTRACTS), "sheet")
-    typed = form | {"contracts.0.definition.proto": PROTO.replace("uint32 count", "Uint count")}
-    page = browser.post(CONTRACTS, typed | {"check": "1"})
-    expected = "Error: Line 9, column 70 : “Uint” is not declared. Declare it, or correct the name. Why?"
-    assert expected in list_notes(page)
-    assert '<a href="#f-contracts-0-definition-proto" data-at="9:70">Line 9, column 70</a>' in page.content.decode()
+    block = OpenBlock(ann, "contracts[api].definition")
+    block.save({"contracts.0.definition.proto": PROTO.replace("uint32 count", "Uint count")})
+    assert "Line 9, column 70: “Uint” is not declared. Declare it, or correct the name. Why?" in block.margin
+    assert 'data-at="9:70">Line 9, column 70</a>' in block.reply["margin"]
 
 
 @pytest.mark.slow
-def test_example_is_validated_when_example_or_schema_changes(browser: Client, write: Any) -> None:
+def test_example_is_validated_when_example_or_schema_changes(ann: Person, write: Any) -> None:
     write({"protocol": "rest", "operations": [{"name": "a", "request_schema": SCHEMA, "request_example": '{"id": 3}'}]})
-    page = browser.get(CONTRACTS)
-    assert "Valid against its schema." in list_notes(page)
-    form = browsing.form(page, "sheet")
-    for typed in ({"contracts.0.operations.0.request_example": '{"id": 2}'},
-                  {"contracts.0.operations.0.request_schema": SCHEMA.replace("3", "4")}):  # fmt: skip
-        messages = list_notes(browser.post(CONTRACTS, form | typed | {"check": "1"}))
-        assert any("$.id: " in message and "is less than the minimum of" in message for message in messages), messages
-        assert "Valid against its schema." not in messages
-    messages = list_notes(browser.post(CONTRACTS, form | {"check": "1"}))
-    assert "Valid against its schema." in messages
+    block = OpenBlock(ann, "contracts[api].operations[a]")
+    for field, typed in (("request_example", '{"id": 2}'), ("request_schema", SCHEMA.replace("3", "4"))):
+        address = f"contracts.0.operations.0.{field}"
+        valid_text = block.fields[address]
+        assert "is less than the minimum of" in block.save({address: typed}).margin
+        assert "is less than the minimum of" not in block.save({address: valid_text}).margin
 
 
-def test_an_example_is_made_from_the_schema_with_and_without_javascript(browser: Client, write: Any) -> None:
+@pytest.mark.parametrize("headers", [{}, SCRIPT])
+def test_an_example_is_made_from_the_schema_with_and_without_javascript(ann, write, headers):
     write({"protocol": "rest"}, [{"name": "order.PLACED", "type": "com.example.a.b", "data_schema": SCHEMA}])
-    page = browser.get(EVENTS)
-    assert 'value="example:events.0.example"' in page.content.decode()
-    form_data = browsing.form(page, "sheet") | {"act": "example:events.0.example"}
-    example = json.loads(browsing.form(browser.post(EVENTS, form_data), "sheet")["events.0.example"])
+    block = OpenBlock(ann, "events[order.PLACED]")
+    assert block.html.find("button", value="example:events.0")
+    response = block.client.post(f"{DOCUMENT}save/", block.fields | {"act": "example:events.0"}, headers=headers)
+    example = json.loads(load_revision().record.events[0].example)
     assert (example["type"], example["data"]) == ("com.example.a.b", {"id": 3})
-    part = browser.post(EVENTS, form_data, headers={"HX-Request": "true"}).content.decode()
-    assert part.lstrip().startswith('<div class="field is-code')
-    assert "Valid against its schema." in part
-    assert "example:events.0.example" not in part
-    assert 'id="rail"' in part
+    assert "example:events.0" not in response.text
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("typed", "act", "notice"),
-    [
-        ({"events.0.example": "mine"}, "example:events.0.example", "The field already has an example"),
-        (
-            {"events.0.data_schema": "{"},
-            "example:events.0.example",
-            "An example can only be generated from a valid schema",
-        ),
-        ({}, "example:events.7.example", "no longer exists"),
-        ({}, "example:events.0.name", "no longer exists"),
-        ({}, "example:events.0", "no longer exists"),
-        ({}, "example:", "no longer exists"),
-        ({}, "example:events.x.y.z", "no longer exists"),
-    ],
-)
-def test_failed_example_generation_keeps_the_input(
-    browser: Client, write: Any, typed: dict[str, str], act: str, notice: str
-) -> None:
+def test_failed_example_generation_keeps_the_input(ann: Person, write: Any) -> None:
     write({"protocol": "rest"}, [{"name": "order.PLACED", "data_schema": SCHEMA}])
-    form = browsing.form(browser.get(EVENTS), "sheet") | typed
-    page = browser.post(EVENTS, form | {"act": act})
-    assert page.status_code == 422
-    assert notice in page.content.decode()
-    after = browsing.form(page, "sheet")
-    assert {name: after[name] for name in typed} == typed
+    block = OpenBlock(ann, "events[order.PLACED]")
+    for address in ("events.7", "events.0.name", "", "events.x.y.z"):
+        assert block.save(act=f"example:{address}").fields["events.0.example"] == ""
+    assert block.save({"events.0.example": "mine"}, act="example:events.0").fields["events.0.example"] == "mine"
+    block.save({"events.0.example": "", "events.0.data_schema": "{"}, act="example:events.0")
+    assert "The schema has to be valid first" in block.text
+    assert block.fields["events.0.data_schema"] == "{"

@@ -1,6 +1,5 @@
-"""Comparison of any two versions in the console: complete, limited in size, and in the selected layout."""
+"""Comparison of any two versions in the console."""
 
-import re
 from typing import Any
 
 import pytest
@@ -11,6 +10,7 @@ from registry.services.authoring import integrations, revisions
 from registry.services.review import reviews, submitting
 from tests import landscape
 from tests.console.browsing import text
+from tests.console.document.blocks import parse, read_text
 from tests.queries import QueryLimit
 
 BASE = "/integrations/orders-to-payments"
@@ -35,8 +35,7 @@ def by_ann(client: Client, ann: Person) -> Client:
 
 
 def list_changes(page: Any) -> list[str]:
-    matches = re.findall(r'<li class="change.*?</li>', page.content.decode(), re.DOTALL)
-    return [" ".join(re.sub("<[^>]+>", " ", markup).split()) for markup in matches]
+    return [read_text(change) for change in parse(page.content).select(".change-list li")]
 
 
 def test_draft_is_compared_with_its_base_version(drafted: Revision, by_ann: Client) -> None:
@@ -50,41 +49,9 @@ def test_draft_is_compared_with_its_base_version(drafted: Revision, by_ann: Clie
     assert "worst-case time per call 6.6 s → 10 s +52 % worse" in text(page)
 
 
-def test_the_fields_beside_a_changed_one_can_be_unfolded(drafted: Revision, by_ann: Client) -> None:
-    page = text(by_ann.get(DIFF))
-    assert "Show 8 unchanged fields Retry on statuses 500, 429 Retry on network errors yes Strategy Exponential" in page
-
-
-def test_side_by_side_layout_is_remembered(drafted: Revision, by_ann: Client) -> None:
-    assert 'class="differences is-apart"' not in by_ann.get(DIFF).content.decode()
-    beside = by_ann.get(f"{DIFF}?view=side")
-    assert 'class="differences is-apart"' in beside.content.decode()
-    assert beside.cookies["diff"].value == "side"
-    again = by_ann.get(DIFF).content.decode()
-    assert '<div class="old"><del>2</del></div><div class="new"><ins>5</ins>' in again
-    assert "is-apart" not in by_ann.get(f"{DIFF}?view=inline").content.decode()
-    assert "is-apart" not in by_ann.get(f"{DIFF}?view=upside-down").content.decode()
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("query", "expected"),
-    [
-        ("section=overview", ["Purpose"]),
-        ("section=contracts", ["payments", "Max retries"]),
-        ("only=breaking", ["payments"]),
-        ("section=overview&only=breaking", []),
-        ("section=nothing", ["Purpose", "payments", "Max retries"]),
-        ("page=99", ["Purpose", "payments", "Max retries"]),
-        ("page=-1&only=odd", ["Purpose", "payments", "Max retries"]),
-    ],
-)
-def test_changes_are_filtered_by_section_and_breaking(
-    drafted: Revision, by_ann: Client, query: str, expected: list[str]
-) -> None:
-    page = by_ann.get(f"{DIFF}?from=1.0&to=1.1&{query}")
-    matches = [re.search(r": (payments|Purpose|Max retries)", row) for row in list_changes(page)]
-    assert [match[1] for match in matches if match] == expected
+def test_unchanged_blocks_can_be_unfolded(drafted: Revision, by_ann: Client) -> None:
+    assert "checkout@example.com" not in text(by_ann.get(DIFF))
+    assert "checkout@example.com" in text(by_ann.get(DIFF, {"show": "all"}))
 
 
 def test_two_rounds_of_one_revision_are_compared(review: Review, ann: Person, by_ann: Client) -> None:
@@ -117,21 +84,6 @@ def test_formatting_only_difference_counts_as_no_change(approved: Integration, a
 
 def test_identical_versions_show_no_differences(approved: Integration, by_ann: Client) -> None:
     assert "No differences" in text(by_ann.get(f"{DIFF}?from=1.0&to=1.0"))
-
-
-@pytest.mark.slow
-def test_a_large_difference_is_shown_a_page_at_a_time(approved: Integration, ann: Person, by_ann: Client) -> None:
-    steps = [{"name": f"step {number}", "action": "POST /"} for number in range(200)]
-    scenarios = [{"title": f"case {number}", "expected": "Fine."} for number in range(60)]
-    draft = revisions.start_draft(approved, by=ann)
-    document = landscape.build_document(saga={"steps": steps}, testing={"scenarios": scenarios})
-    revisions.save(draft, document, by=ann, if_match=draft.etag)
-    first = by_ann.get(DIFF)
-    assert len(list_changes(first)) == 100
-    assert "Continued on the next page: Saga 100, Testing 60." in text(first)
-    assert "Page 1 of 3" in text(first)
-    assert [len(list_changes(by_ann.get(f"{DIFF}?page={page}"))) for page in (2, 3, 4)] == [100, 60, 60]
-    assert len(list_changes(by_ann.get(f"{DIFF}?section=testing"))) == 60
 
 
 def test_diff_page_query_counts(drafted: Revision, by_ann: Client) -> None:

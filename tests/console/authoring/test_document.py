@@ -1,14 +1,19 @@
 """The document page has the structure and wording of the template."""
 
 import re
+from typing import get_args
 
 from django.test import Client
 from django.urls import reverse
 
+from console.document.chapters import CHAPTERS
+from registry.design.record import SECTIONS
+from registry.design.record.notes import NoteSection
 from registry.models import Integration, Person, Release, Revision, System
 from registry.services.authoring import revisions
 from registry.services.catalog import entries as catalogs
 from tests.console.browsing import browse, text
+from tests.console.document.blocks import DESIGN, parse, run_command
 
 HEADINGS = """
 Document history
@@ -59,23 +64,20 @@ def test_headings_follow_the_template_order_and_numbering(client: Client, ann: P
     assert list_headings(get_document_page(client, ann)) == HEADINGS.strip().splitlines() + ["Keyboard"]
 
 
-def test_design_and_the_editor_list_the_same_chapters(client: Client, ann: Person, draft: Revision) -> None:
-    contents = re.findall(r'<a href="#\w+">\d (.*?)</a>', get_document_page(client, ann))
-    editor = client.get(reverse("edit", args=["orders-to-payments", "overview"])).text
-    assert len(contents) == 7
-    assert re.findall('<span class="name">(.*?)</span>', editor) == contents
+def test_chapters_cover_the_record_and_are_those_that_notes_name() -> None:
+    assert sorted(section for chapter in CHAPTERS for section in chapter.sections) == sorted(SECTIONS)
+    assert tuple(chapter.name for chapter in CHAPTERS) == get_args(NoteSection)
 
 
 def test_only_editors_can_add_what_is_unused(ann: Person, mallory: Person, approved: Integration) -> None:
-    url = reverse("design", args=["orders-to-payments"])
-    assert "Events Not used" in text(browse(mallory).get(url))
-    assert "/edit/" not in browse(mallory).get(url).text
+    add_line = "[data-command] [name=at][value=events]"
+    page = browse(mallory).get(DESIGN)
+    assert "Events Not used" in text(page)
+    assert not parse(page.content).select(add_line)
     client = browse(ann)
-    assert "Events Add events" in text(client.get(url))
-    offer = client.get(reverse("edit", args=["orders-to-payments", "events"]))
-    [action] = re.findall(r'action="([^"]*/draft/[^"]*)"', offer.text)
-    assert client.post(action)["Location"].endswith("/edit/events/")
-    assert "Add events" not in text(client.get(f"{url}?revision=1.0"))
+    assert parse(client.get(DESIGN).content).select(add_line)
+    assert run_command(client, "add", "events", "paid")["opens"] == "events[paid]"
+    assert not parse(client.get(DESIGN, {"revision": "1.0"}).content).select(add_line)
 
 
 def test_systems_appear_by_their_current_names(client: Client, ann: Person, draft: Revision) -> None:
@@ -106,22 +108,22 @@ def test_approved_document_names_all_five_signers(client: Client, ann: Person, a
 
 def test_draft_marks_missing_values_and_signatures(client: Client, ann: Person, draft: Revision) -> None:
     page = get_document_page(client, ann)
-    assert 'Not stated<span class="yet"> yet</span>' in page
+    assert parse(page).select(".is-blank")
     assert page.count("Not signed yet") == 5
-    assert "finding" in page
+    assert parse(page).select(".remark")
 
 
 def test_edit_button_is_shown_only_to_editors(client: Client, ann: Person, mallory: Person, draft: Revision) -> None:
-    assert "Edit draft" in get_document_page(client, ann)
-    assert "Edit draft" not in get_document_page(client, mallory)
+    assert "?edit=" in get_document_page(client, ann)
+    assert "?edit=" not in get_document_page(client, mallory)
 
 
 def test_a_draft_is_started_from_the_page_of_an_approved_revision(
     client: Client, ann: Person, approved: Integration
 ) -> None:
-    assert "Start draft" in get_document_page(client, ann)
+    assert "Your first edit starts a draft" in get_document_page(client, ann)
     response = client.post(reverse("draft-new", args=["orders-to-payments"]))
-    assert response["Location"] == reverse("edit", args=["orders-to-payments", "overview"])
+    assert response["Location"] == DESIGN
     assert "Document history" in get_document_page(client, ann)
 
 

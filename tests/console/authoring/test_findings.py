@@ -81,12 +81,12 @@ def test_long_lists_of_findings_go_page_by_page(by_ann: Client, catalog: landsca
     assert (len(first.rows), len(second.rows), second.next) == (50, 2, "")
 
 
-def test_cross_integration_finding_appears_in_document_editor_submission_and_review(
+def test_cross_integration_finding_appears_in_document_submission_and_review(
     by_ann: Client, pair: Integration, ann: Person
 ) -> None:
     link = 'href="/integrations/shop-to-orders/design/?revision=0.1#contracts">draft 0.1 of shop-to-orders</a>'
     base = "/integrations/orders-to-payments"
-    for path in (f"{base}/design/", f"{base}/submit/", f"{base}/edit/contracts/"):
+    for path in (f"{base}/design/", f"{base}/submit/"):
         page = by_ann.get(path)
         assert "= 15 calls reach payment-service" in text(page), path
         assert link in markup(page), path
@@ -106,7 +106,7 @@ def test_cross_integration_finding_appears_in_document_editor_submission_and_rev
 def test_review_with_legacy_findings_is_rendered(
     by_ann: Client, review: Review, without_triggers: Callable[[str], None]
 ) -> None:
-    old = {"key": "a b", "code": "retry-many", "severity": "hint", "path": "sla", "message": "Old.", "mend": "So."}
+    old = {"key": "a b", "code": "retry-many", "severity": "warning", "path": "sla", "message": "Old.", "mend": "So."}
     without_triggers(f"UPDATE registry_review SET findings = '{json.dumps([old])}'")
     assert "Old." in text(by_ann.get("/integrations/orders-to-payments/review/"))
 

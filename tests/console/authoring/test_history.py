@@ -11,7 +11,8 @@ from registry.services.authoring import revisions
 from registry.services.live import overrides, releases
 from registry.services.review import reviews, submitting
 from tests import landscape
-from tests.console.browsing import form, text
+from tests.console.browsing import browse, form, text
+from tests.console.document.blocks import DESIGN, parse, read_text
 from tests.queries import QueryLimit
 from tests.registry.services.live.test_overrides import PATCH
 from tests.states import shared_fixture
@@ -141,14 +142,14 @@ def test_history_query_count_is_constant(second: Integration, ann: Person, by_an
 def test_restore_shows_a_preview_first(second: Integration, by_ann: Client) -> None:
     page = by_ann.get(f"{RESTORE}?from=1.0")
     assert "A new draft is created from 1.2, which is in force" in text(page)
-    assert "− Removed: RTO (acceptable downtime) 4 hours" in text(page)
+    assert {read_text(mark) for mark in parse(page.content).select("del")} == {"4 hours"}
     assert Revision.objects.filter(integration=second).count() == 2
 
 
 def test_restore_creates_a_draft_and_opens_the_editor(second: Integration, by_ann: Client) -> None:
     page = by_ann.get(f"{RESTORE}?from=1.0")
     response = by_ann.post(f"{RESTORE}?from=1.0", form(page), follow=True)
-    assert response.redirect_chain == [(f"{BASE}/edit/sla/", 302)]
+    assert response.redirect_chain == [(f"{BASE}/design/#sla", 302)]
     assert "Restored from 1.0: service levels. This is draft 1.3." in text(response)
     assert Integration.objects.get(pk=second.pk).current.document == landscape.build_document()  # type: ignore[union-attr]
 
@@ -206,7 +207,8 @@ def test_old_revision_is_marked_as_not_in_force(second: Integration, by_ann: Cli
     assert "not in force" not in text(by_ann.get(f"{BASE}/design/"))
 
 
-def test_draft_page_names_the_version_in_force(second: Integration, ann: Person, by_ann: Client) -> None:
+def test_draft_page_names_the_version_in_force(second: Integration, ann: Person, cora: Person, by_ann: Client) -> None:
     revisions.start_draft(second, by=ann)
-    assert "1.3 is not in force. It is a draft; 1.2 is what services use." in text(by_ann.get(f"{BASE}/design/"))
+    assert "Your edits go into draft 1.3. 1.2 stays live." in text(by_ann.get(DESIGN))
+    assert "1.3 is not in force. It is a draft; 1.2 is what services use." in text(browse(cora).get(DESIGN))
     assert "1.2 is in force. 1.3 is a draft: what it would change" in text(by_ann.get(f"{BASE}/?revision=1.2"))

@@ -12,8 +12,7 @@ from registry.models import CustomField, System
 from registry.services.authoring import integrations, revisions
 from registry.services.catalog import custom_fields
 from tests.console.browsing import browse, form, text
-
-EDITOR = "/integrations/orders-to-payments/edit/overview/"
+from tests.console.document.blocks import DESIGN, OpenBlock
 
 
 @pytest.fixture
@@ -22,10 +21,9 @@ def budget(catalog, ada):
 
 
 def type_budget(person, value):
-    browser = browse(person)
-    values = form(browser.get(EDITOR), "sheet")
-    [name] = [name for name, slug in values.items() if slug == "budget"]
-    return browser.post(EDITOR, values | {name.replace(".name", ".value"): value}, follow=True)
+    block = OpenBlock(person, "overview.custom_fields")
+    control = block.html.select_one(".entry[aria-label$='budget' i]")
+    return block.client.post(f"{DESIGN}save/", block.fields | {control["name"]: value})
 
 
 @pytest.mark.parametrize(
@@ -124,7 +122,8 @@ def test_a_draft_keeps_a_choice_that_was_removed(draft, ada, ann):
     type_budget(ann, "large")
     save_budget(choices=["small"])
     browser = browse(ann)
-    browser.post(EDITOR, form(browser.get(EDITOR), "sheet") | {"overview.purpose": "Pays."})
+    OpenBlock(ann, "overview.custom_fields").save()
+    OpenBlock(ann, "overview").save({"overview.purpose": "Pays."})
     draft.refresh_from_db()
     assert (draft.record.overview.purpose, draft.record.overview.custom_values) == ("Pays.", {"budget": "large"})
     assert "large: 1 integration" in text(browse(ada).get(f"/custom-fields/{field.pk}/"))

@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-from console.changes import Marker
 from console.changes.alignment import Budget
-from console.changes.lines import build_hunks, format_json_pair
-from registry.design.diff import Change, compare
+from console.changes.html import LineBudget
+from console.changes.lines import build_hunks, format_json_pair, render
+from registry.design.diff import compare
 from registry.design.record import documents
 
 
@@ -15,9 +15,8 @@ def build_schema(**properties: str) -> str:
     return json.dumps({"type": "object", "properties": {name: {"type": kind} for name, kind in properties.items()}})
 
 
-def render_cells(before: str | None, after: str | None, *, language: str = "json", apart: bool = False) -> str:
-    change = Change("events[e].data_schema", "Schema", "changed", before, after, widget="code", language=language)
-    return Marker(side_by_side=apart).render_cells(change).combined
+def render_lines(before: str, after: str, *, language: str = "json") -> str:
+    return render(build_hunks(before, after, language, Budget()), budget=Budget(), room=LineBudget())
 
 
 def test_json_keys_are_ordered_alike_on_both_sides() -> None:
@@ -39,31 +38,27 @@ def test_unchanged_lines_are_folded_except_around_changes() -> None:
 
 
 def test_changed_line_highlights_the_changed_words() -> None:
-    html = render_cells(build_schema(id="string", count="string"), build_schema(id="string", count="integer"))
+    html = render_lines(build_schema(id="string", count="string"), build_schema(id="string", count="integer"))
     assert "<del>      &quot;type&quot;: &quot;<b>string</b>&quot;</del>" in html
     assert "<ins>      &quot;type&quot;: &quot;<b>integer</b>&quot;</ins>" in html
     assert html.count("<ins>") == 1
 
 
-def test_diff_renders_inline_or_side_by_side() -> None:
-    old, new = "a\nb\nc", "a\nc\nd"
-    within, apart = (render_cells(old, new, language="proto", apart=is_apart) for is_apart in (False, True))
-    assert within.index("<del>b</del>") < within.index("<ins>d</ins>")
-    assert within.count("<code>c</code>") == 1
-    assert apart.count("<code>c</code>") == 2
-    assert apart.count('class="is-none"') == 4
+def test_lines_keep_their_order() -> None:
+    html = render_lines("a\nb\nc", "a\nc\nd", language="proto")
+    assert html.index("<del>b</del>") < html.index("<ins>d</ins>")
+    assert html.count("<code>c</code>") == 1
 
 
 def test_markup_in_source_text_is_escaped() -> None:
     hostile = '<script>alert("x")</script>\n'
-    for apart in (False, True):
-        for before, after in ((hostile, hostile * 2), (None, hostile), (hostile, None)):
-            assert "<script" not in render_cells(before, after, language="proto", apart=apart)
+    for before, after in ((hostile, hostile * 2), ("", hostile), (hostile, "")):
+        assert "<script" not in render_lines(before, after, language="proto")
 
 
 def test_long_text_is_truncated_with_a_line_count() -> None:
-    html = render_cells(None, "\n".join(str(n) for n in range(5_000)), language="proto")
-    assert "2,000 more lines in the document." in html
+    html = render_lines("", "\n".join(str(n) for n in range(5_000)), language="proto")
+    assert "2,000 more lines are not shown." in html
 
 
 @pytest.mark.parametrize("numbers", [("49.90", "49.9"), ("0.123456789012345678", "0.123456789012345679")])

@@ -1,5 +1,8 @@
 """Saving one block: what can't be read stays, and two people can work at once."""
 
+from unittest import mock
+from urllib.parse import urlencode
+
 import pytest
 
 from registry.models import Event
@@ -178,3 +181,51 @@ def test_a_draft_leaves_the_header_of_a_live_integration_as_it_is(approved, ann)
     block = OpenBlock(ann, "overview").save({"overview.project": "Unsigned", "overview.criticality": "critical"})
     header = parse(block.client.get(DESIGN).content).select_one(".page-head").text
     assert ("Checkout renewal" in header, "Low" in header, "Unsigned" in header) == (True, True, False)
+
+
+def test_a_finding_comes_and_goes_with_a_save_that_runs_the_rules_once(draft, ann):
+    block = OpenBlock(ann, "overview")
+    with mock.patch.object(revisions, "check", wraps=revisions.check) as check:
+        assert "Purpose" in block.save({"overview.purpose": ""}).margin
+    assert check.call_count == 1
+    assert "Purpose" not in block.save({"overview.purpose": "Pay."}).margin
+
+
+def test_a_plain_form_keeps_an_unreadable_value_and_saves_the_others(draft, ann):
+    block = OpenBlock(ann, "sla")
+    page = block.client.post(f"{DESIGN}save/", block.fields | {"sla.rto": "soon", "sla.rpo": "1 day", "act": "done"})
+    assert (page.status_code, form(page, "form-sla")["sla.rto"]) == (422, "soon")
+    assert load_revision().document["sla"] == {"rpo": "P1D"}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("pointer", ["", "nonsense[", "contracts", "contracts[gone].policy"])
+def test_a_link_to_no_value_shows_the_document(draft, ann, pointer):
+    assert browse(ann).get(DESIGN, {"edit": pointer}).status_code == 200
+
+
+def test_a_script_is_told_that_the_session_has_ended(client, draft):
+    assert client.post(f"{DESIGN}save/", headers=SCRIPT).status_code == 401
+    for url in (f"{DESIGN}open/", "/integrations/orders-to-payments/edit/overview/here/"):
+        assert client.get(url, headers=SCRIPT).status_code == 401
+    assert client.post(f"{DESIGN}save/").status_code == 302
+
+
+def test_a_chapter_form_from_before_an_upgrade_is_told_that_nothing_was_saved(draft, ann):
+    client, url = browse(ann), "/integrations/orders-to-payments/edit/sla/"
+    assert client.post(f"{url}autosave/", {"sla.rto": "1h"}).json()["state"] == "refused"
+    assert "Nothing was saved" in client.post(url, {"sla.rto": "1h"}, follow=True).text
+    assert load_revision().etag == draft.etag
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("url", [f"{DESIGN}save/", "/integrations/orders-to-payments/edit/yaml/"])
+def test_oversized_form_returns_413_with_a_message(draft, ann, url):
+    browser = browse(ann)
+    for typed in ({"overview.purpose": "x" * 2_100_000}, {f"overview.{place}": "" for place in range(20_001)}):
+        page = browser.post(url, typed)
+        assert page.status_code == 413
+        assert "larger than the limit of 2 MB" in page.content.decode()
+        response = browser.post(url, urlencode(typed), "application/x-www-form-urlencoded", headers=SCRIPT)
+        assert (response.status_code, response["Content-Type"]) == (413, "text/plain")
+    assert load_revision().etag == draft.etag

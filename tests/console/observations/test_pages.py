@@ -7,7 +7,8 @@ from registry.services.authoring import corrections, revisions
 from registry.services.observations import comparing, name_rules
 from registry.services.review import submitting
 from tests import landscape
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import browse, text
+from tests.console.document.blocks import OpenBlock
 from tests.queries import QueryLimit
 from tests.telemetry import SLOW, Calls, answer_with, observe, run_canned_server
 
@@ -158,8 +159,10 @@ def test_a_proposed_fix_has_its_measurements_in_the_editor_and_the_review(observ
         "In 7 minutes of traffic: p99 about 3,300 ms (between 2,500 and 5,000). Would have cut off no calls."
         in text(editor)
     )
-    typed = form(editor, "sheet") | {"contracts.0.policy.timeouts.read_ms": "2500", "check": ""}
-    assert "Would have cut off about 1.5 % of calls." in text(browse(ann).post(f"{PAYMENTS}/edit/contracts/", typed))
+    block, address = OpenBlock(ann, "contracts[payments-api].policy.timeouts"), "contracts.0.policy.timeouts.read_ms"
+    proposed = block.fields[address]
+    assert "Would have cut off about 1.5 % of calls." in block.save({address: "2500"}).margin
+    block.save({address: proposed})
     draft = Revision.objects.latest("number")
     assert not [finding for finding in revisions.list_findings(draft) if finding.severity == "error"]
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note=draft.change_note, justification="Measured")

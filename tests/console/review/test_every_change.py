@@ -9,7 +9,11 @@ from console.document.assembling import draw_document
 from console.document.sheet import Sheet
 from registry.design.diff.wording import is_wording_change
 from registry.design.record import SECTIONS, documents
-from tests.console.document.blocks import parse, read_text
+from registry.formats.importers import Folder
+from registry.services.authoring import description_updates, descriptions, revisions
+from registry.services.review import submitting
+from tests.console.browsing import browse
+from tests.console.document.blocks import load_revision, parse, read_text
 from tests.record_fields import list_cases
 
 pytestmark = pytest.mark.django_db
@@ -107,3 +111,74 @@ def test_a_changed_operation_of_a_long_list_is_unfolded():
 )
 def test_a_change_that_reads_alike_is_marked(old, new, marked):
     assert marked in read_marks(compare(old, new), "ins")
+
+
+DESCRIPTION = """openapi: 3.0.3
+info:
+  title: Payments
+  version: '1'
+  description: Refunds are free.
+paths:
+  /ping:
+    get:
+      parameters:
+        - {name: depth, in: query, required: false, schema: {type: integer}}
+"""
+
+
+def import_description(content, author):
+    integration, folder = load_revision().integration, Folder({"api.yaml": content.encode()})
+    incoming = description_updates.read(integration, folder, description_updates.Selection("payments-api"))
+    description_updates.apply(integration, incoming, by=author)
+
+
+def submit(author):
+    draft = load_revision()
+    return submitting.submit(draft, by=author, if_match=draft.etag, change_note="The API.", justification="As agreed.")
+
+
+def read_description_changes(reviewer):
+    page = parse(browse(reviewer).get("/integrations/orders-to-payments/review/").content)
+    return remove_folded(page).find(id="description-changes").parent
+
+
+@pytest.fixture
+def _described(draft, ann, sign):
+    import_description(DESCRIPTION, ann)
+    sign(submit(ann))
+    revisions.start_draft(load_revision().integration, by=ann)
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("_described")
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [("required: false", "required: true"), ("are free", "cost <b>5</b> euros")],
+    ids=["contract", "documentation"],
+)
+def test_the_changed_lines_of_an_api_description_are_marked(ann, cora, old, new):
+    import_description(DESCRIPTION.replace(old, new), ann)
+    submit(ann)
+    section = read_description_changes(cora)
+    [line] = [line.strip() for line in DESCRIPTION.splitlines() if old in line]
+    assert (read_marks(section, "del"), read_marks(section, "ins")) == (line, line.replace(old, new))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_first_version", [True, False])
+def test_an_added_api_description_is_linked(draft, ann, cora, sign, is_first_version):
+    if not is_first_version:
+        sign(submit(ann))
+    import_description(DESCRIPTION, ann)
+    submit(ann)
+    section = read_description_changes(cora)
+    assert "payments-api was added" in read_text(section)
+    assert "/ping" in browse(cora).get(section.a["href"]).text
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("_described")
+def test_a_removed_api_description_is_marked(ann, cora):
+    descriptions.remove(load_revision(), "payments-api", by=ann)
+    submit(ann)
+    assert read_marks(read_description_changes(cora), "del") == "payments-api"

@@ -1,6 +1,5 @@
 """Comments that are collected and sent together, viewed sections, and the next review to sign."""
 
-import re
 from typing import Any
 
 import pytest
@@ -34,7 +33,7 @@ def post_pending_comment(client: Client, path: str = RETRIES, **fields: str) -> 
 def test_pending_comments_are_sent_together_with_a_single_notice(review: Review, cora: Person, ann: Person) -> None:
     thread = threads.open_thread(review.revision, path="", text="Why now?", by=ann)
     client = sign_in(cora)
-    assert post_pending_comment(client)["Location"] == f"{REVIEW_URL}#contracts"
+    assert post_pending_comment(client)["Location"] == f"{REVIEW_URL}#block-contracts.0.policy.retry"
     assert post_pending_comment(client, "sla", text="", value="").status_code == 422
     post_pending_comment(client, text="Make it one.", value="1")
     client.post(f"{THREADS}{thread.pk}/", {"text": "I wonder, too.", "later": "1"})
@@ -71,25 +70,12 @@ def test_invalid_pending_comment_blocks_sending_and_keeps_all(review: Review, co
     contracts = landscape.build_document()["contracts"]
     contracts[0]["policy"]["retry"] |= {"max_retries": 1}
     revisions.save_section(draft, "contracts", contracts, by=ann, if_match=draft.etag)
-    response = client.post(COMMENTS)
-    assert response.status_code == 422
+    response = client.post(COMMENTS, follow=True)
     assert RETRIES in text(response)
     assert (PendingComment.objects.count(), Thread.objects.count()) == (2, 0)
 
 
-def test_a_comment_is_written_and_read_beside_its_change(review: Review, cora: Person) -> None:
-    client = sign_in(cora)
-    page = client.get(REVIEW_URL, {"on": "overview.purpose"}).content.decode()
-    beside = re.search(r'title="overview\.purpose".*?</li>', page, re.DOTALL)
-    assert beside
-    assert 'id="say"' in beside[0]
-    html = client.post(THREADS, {"path": "overview.purpose", "text": "Whose money?"}, follow=True).content.decode()
-    beside = re.search(r'title="overview\.purpose".*?</article>', html, re.DOTALL)
-    assert beside
-    assert "Whose money?" in beside[0]
-
-
-def test_a_viewed_section_stays_folded_until_it_changes(review: Review, cora: Person, ann: Person) -> None:
+def test_a_viewed_section_stays_ticked_until_it_changes(review: Review, cora: Person, ann: Person) -> None:
     client = sign_in(cora)
     mark = {"review": str(review.pk), "section": "overview", "viewed": "1"}
     assert client.post(f"{REVIEW_URL}viewed/", mark).status_code == 302

@@ -262,13 +262,6 @@ def test_the_diagram_shows_what_a_rolled_back_environment_serves(approved, ann, 
     assert ">1 retry<" in browse(ann).get(f"{overview}staging").text
 
 
-def test_without_javascript_submit_saves_the_chapter_first(draft, ann):
-    client, url = browse(ann), "/integrations/orders-to-payments/edit/contracts/"
-    typed = form(client.get(url), "sheet") | {"contracts.0.policy.timeouts.connect_ms": "800", "next": "submit"}
-    assert client.post(url, typed)["Location"] == "/integrations/orders-to-payments/submit/"
-    assert load_newest_policy().timeouts.connect_ms == 800
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize("is_published", [False, True])
 def test_a_roll_back_is_shown_after_an_override_until_it_is_undone(approved, ann, zoe, oncall, sign, is_published):

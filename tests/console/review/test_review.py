@@ -13,7 +13,7 @@ from registry.models import Integration, Person, Release, Review, Revision, Sign
 from registry.services.authoring import integrations, revisions
 from registry.services.review import reviews, submitting, threads
 from tests import landscape
-from tests.console.browsing import form, markup, text
+from tests.console.browsing import form, text
 from tests.queries import QueryLimit
 
 BASE = "/integrations/orders-to-payments"
@@ -53,7 +53,7 @@ def test_submit_page_lists_the_required_signers(as_: SignInAs, draft: Revision, 
     with QueryLimit(20):
         page = browser.get(SUBMIT)
     assert page.status_code == 200
-    seats = text(page).split("Required signatures ")[1]
+    seats = text(page).split("Required signatures: ")[1].partition(" approver ")[2]
     assert seats.startswith(
         "Author You, Ann Archer Consumer team lead Cora Cole Provider team lead Paul Pratt "
         "Platform/infra Ivy Ives Approver Zoe Zimmer You sign as author"
@@ -66,7 +66,7 @@ def test_a_role_nobody_can_sign_is_named_before_submission(as_: SignInAs, draft:
 
 def test_submitting_freezes_the_draft_and_leads_to_the_review(as_: SignInAs, draft: Revision, ann: Person) -> None:
     browser = as_(ann)
-    response = browser.post(SUBMIT, form(browser.get(SUBMIT)) | {"change_note": "First version"}, follow=True)
+    response = browser.post(SUBMIT, form(browser.get(SUBMIT), "submit") | {"change_note": "First version"}, follow=True)
     assert response.redirect_chain == [(REVIEW, 302)]
     assert "Submitted. Waiting for signatures: Cora Cole, Paul Pratt, Ivy Ives" in text(response)
     assert Revision.objects.get(pk=draft.pk).state == "in_review"
@@ -76,10 +76,10 @@ def test_errors_lead_to_their_field_and_stop_submission(as_: SignInAs, draft: Re
     save_section(draft, "overview", {}, by=ann)
     browser = as_(ann)
     page = browser.get(SUBMIT)
-    assert f'href="{BASE}/edit/overview/?at=overview.purpose"' in page.content.decode()
-    response = browser.post(SUBMIT, form(page) | {"change_note": "Try"})
+    assert f'href="{BASE}/design/?edit=overview.purpose"' in page.content.decode()
+    response = browser.post(SUBMIT, form(page, "submit") | {"change_note": "Try"})
     assert response.status_code == 422
-    assert form(response)["change_note"] == "Try"
+    assert form(response, "submit")["change_note"] == "Try"
     assert Revision.objects.get(pk=draft.pk).state == "draft"
 
 
@@ -97,32 +97,32 @@ def test_each_warning_asks_for_a_justification_that_reviewers_read(
 ) -> None:
     browser = as_(ann)
     page = browser.get(SUBMIT)
-    justification_fields = [name for name in form(page) if name.startswith("why:")]
+    justification_fields = [name for name in form(page, "submit") if name.startswith("why:")]
     assert len(justification_fields) == 1
-    response = browser.post(SUBMIT, form(page) | {"change_note": "First"})
+    response = browser.post(SUBMIT, form(page, "submit") | {"change_note": "First"})
     assert response.status_code == 422
     assert "A justification is missing." in text(response)
-    assert form(response)["change_note"] == "First"
-    browser.post(SUBMIT, form(response) | {justification_fields[0]: "The network is closed."})
+    assert form(response, "submit")["change_note"] == "First"
+    browser.post(SUBMIT, form(response, "submit") | {justification_fields[0]: "The network is closed."})
     assert "The network is closed." in text(as_(cora).get(REVIEW))
 
 
 def test_submission_requires_a_change_note(as_: SignInAs, draft: Revision, ann: Person) -> None:
     browser = as_(ann)
-    response = browser.post(SUBMIT, form(browser.get(SUBMIT)) | {"change_note": "  "})
+    response = browser.post(SUBMIT, form(browser.get(SUBMIT), "submit") | {"change_note": "  "})
     assert response.status_code == 422
     assert "The note is missing. Write a few words." in text(response)
 
 
 def test_a_draft_saved_meanwhile_is_not_submitted_unread(as_: SignInAs, draft: Revision, ann: Person) -> None:
     browser = as_(ann)
-    typed = form(browser.get(SUBMIT)) | {"change_note": "First"}
+    typed = form(browser.get(SUBMIT), "submit") | {"change_note": "First"}
     save_section(draft, "sla", {"rto": "PT2H"}, by=ann)
     stale = browser.post(SUBMIT, typed)
     assert stale.status_code == 409
-    assert form(stale)["change_note"] == "First"
+    assert form(stale, "submit")["change_note"] == "First"
     assert "has changed since you opened this page" in text(stale)
-    assert browser.post(SUBMIT, form(stale)).status_code == 302
+    assert browser.post(SUBMIT, form(stale, "submit")).status_code == 302
 
 
 @pytest.mark.slow
@@ -244,7 +244,7 @@ def test_older_rounds_stay_visible_with_their_void_signatures(
     second = submitting.submit(fresh, by=ann, if_match=fresh.etag, change_note="Second try")
     browser = as_(ann)
     newest = text(browser.get(REVIEW))
-    assert f"Review of {second.version}" in newest
+    assert f"submitted {second.version}" in newest
     assert "Signatures 0 of 5" in newest
     older = text(browser.get(REVIEW, {"version": review.version}))
     assert "Again, better" in older
@@ -253,15 +253,14 @@ def test_older_rounds_stay_visible_with_their_void_signatures(
     assert browser.get(REVIEW, {"version": "\x00"}).status_code == 404
 
 
-def test_full_document_link_shows_the_reviewed_version(
+def test_an_ended_round_shows_the_reviewed_version(
     as_: SignInAs, review: Review, draft: Revision, ann: Person, sign: Signs
 ) -> None:
     sign(review, "author")
     reviews.withdraw(review, by=ann, reason="Again, better")
     save_section(draft, "overview", landscape.build_document()["overview"] | {"purpose": "Something else."}, by=ann)
     browser = as_(ann)
-    link = f'{BASE}/design/?revision={review.version}">Full document</a>'
-    assert link in markup(browser.get(REVIEW))
+    assert "Take the customer's money once" in text(browser.get(REVIEW))
     page = browser.get(f"{BASE}/?revision={review.version}")
     assert "Take the customer's money once" in text(page)
     assert "Something else." not in text(page)
@@ -297,7 +296,7 @@ def test_changes_are_shown_against_the_revision_in_force(
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="One retry less")
     page = text(as_(cora).get(REVIEW))
     assert "1 change since 1.0" in page
-    assert "calls to the provider at worst 3 → 2" in page
+    assert "Calls to the provider at worst 3 → 2" in page
     assert "Effects on other integrations" not in page
 
 
@@ -317,9 +316,12 @@ def test_submit_and_review_pages_show_effects_on_other_integrations(
     )
     browser = as_(ann)
     submit_page = browser.get(SUBMIT)
-    justifications = {name: "As before." for name in form(submit_page) if name.startswith("why:")}
+    justifications = {name: "As before." for name in form(submit_page, "submit") if name.startswith("why:")}
     assert (
-        browser.post(SUBMIT, form(submit_page) | justifications | {"change_note": "One retry less"}).status_code == 302
+        browser.post(
+            SUBMIT, form(submit_page, "submit") | justifications | {"change_note": "One retry less"}
+        ).status_code
+        == 302
     )
     for page in (submit_page, as_(cora).get(REVIEW)):
         assert effect in text(page)

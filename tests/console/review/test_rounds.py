@@ -10,6 +10,7 @@ from registry.models import Revision
 from registry.services.authoring import description_updates, revisions
 from registry.services.review import reviews, submitting
 from tests.console.browsing import browse, markup, text
+from tests.console.document.blocks import parse, read_text
 
 REVIEW = "/integrations/orders-to-payments/review/"
 
@@ -25,12 +26,12 @@ def submit_again(review, by, **overview):
 
 
 def find_changes_url(page):
-    [query] = re.findall(r'href="([^"]*)"> ?Show only changes', markup(page))
-    return REVIEW + html.unescape(query)
+    [url] = re.findall(r'href="([^"]*)"> ?Link to this view', markup(page))
+    return html.unescape(url)
 
 
 def list_new_values(page):
-    return {change.after for change in page.context["comparison"].changes}
+    return {read_text(mark) for mark in parse(page.content).select("#document ins")}
 
 
 @pytest.mark.slow
@@ -70,7 +71,7 @@ def test_without_such_an_earlier_round_everything_is_shown(review, ann, cora, si
     submit_again(review, ann, purpose="Pay the drivers.")
     browser = browse(cora)
     browser.get(REVIEW)
-    assert '<h2 id="changes">First version</h2>' in markup(browser.get(REVIEW, {"since": since}))
+    assert read_text(parse(browser.get(REVIEW, {"since": since}).content).find(id="changes")) == "First version"
 
 
 @pytest.mark.slow

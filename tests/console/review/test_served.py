@@ -190,7 +190,7 @@ def test_the_forms_of_the_submit_and_review_pages_sign_after_a_roll_back(client,
     roll_back(zoe)
     start_draft(ann)
     client.force_login(ann)
-    fields = form(client.get(SUBMIT))
+    fields = form(client.get(SUBMIT), "submit")
     reasons = {name: "It is a test." for name in fields if name.startswith("why:")}
     client.post(SUBMIT, fields | reasons | {"change_note": "Typo", "password": "ann"}, follow=True)
     client.force_login(cora)

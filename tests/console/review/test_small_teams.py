@@ -24,7 +24,7 @@ MARK = "alone, without a second person"
 
 
 def send_submit_form(browser, **fields):
-    return browser.post(SUBMIT, form(browser.get(SUBMIT)) | {"change_note": "First"} | fields, follow=True)
+    return browser.post(SUBMIT, form(browser.get(SUBMIT), "submit") | {"change_note": "First"} | fields, follow=True)
 
 
 @pytest.mark.slow
@@ -59,7 +59,7 @@ def test_a_missing_address_in_production_is_said_before_the_first_approval(draft
 
 def test_nothing_is_approved_alone_from_a_page_that_did_not_say_so(draft, ann, ada):
     browser = browse(ann)
-    fields = form(browser.get(SUBMIT)) | {"change_note": "First", "password": "ann"}
+    fields = form(browser.get(SUBMIT), "submit") | {"change_note": "First", "password": "ann"}
     ann.groups.add(landscape.get_group("approvers"))
     organisation.change(name="", review_mode="alone", by=ada)
     browser.post(SUBMIT, fields, follow=True)

@@ -221,7 +221,7 @@ def test_form_answers_are_saved_in_the_record_and_audit_log(browser: Client) -> 
 def test_import_redirects_to_the_first_missing_field(browser: Client) -> None:
     page = upload_file(browser, read_sample("stock.proto"), "stock.proto")
     response = resubmit(browser, page, name="Shop to stock", create="1", usual="1")
-    assert response["Location"].startswith("/integrations/shop-to-stock/edit/overview/?at=overview.")
+    assert response["Location"].startswith("/integrations/shop-to-stock/design/?edit=overview.")
     landed = browser.get(response["Location"])
     assert "errors before you submit it for review." in text(landed)
 
@@ -392,7 +392,7 @@ def test_import_is_refused_during_review(
 @pytest.mark.parametrize("name", ["rest", "events", "files"])
 def test_a_template_begins_a_draft(browser: Client, name: str) -> None:
     response = browser.post(NEW, {"name": "Shop to stock", "start": name})
-    assert response["Location"] == "/integrations/shop-to-stock/edit/overview/"
+    assert response["Location"] == "/integrations/shop-to-stock/design/"
     document = get_current_draft("shop-to-stock").document
     assert (document.get("contracts") or document["topics"])[0]["name"].startswith("shop-to-stock")
 

@@ -143,7 +143,7 @@ def test_services_without_the_sdk_are_found_get_a_draft_and_raise_its_alert(
     )
     comparing.compare()
     for entry in Observation.objects.current():
-        assert browser.post("/observations/decide/", {"draft": entry.pk})["Location"].endswith("/edit/overview/")
+        assert browser.post("/observations/decide/", {"draft": entry.pk})["Location"].endswith("/design/")
     for integration in Integration.objects.all():
         assert integration.current
         assert integration.current.record.sla.latency_p99_ms

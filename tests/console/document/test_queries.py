@@ -1,0 +1,54 @@
+"""The queries of the document don't grow with its rows and comments."""
+
+import pytest
+from model_bakery import baker
+
+from registry.models import System, Team
+from registry.services.authoring import integrations
+from registry.services.review import submitting, threads
+from tests import landscape
+from tests.console.browsing import browse
+from tests.console.document.blocks import SCRIPT, OpenBlock
+from tests.queries import QueryLimit
+
+pytestmark = pytest.mark.slow
+
+
+def create_draft(row_count, author, reviewer):
+    document = landscape.build_document()
+    contract = document["contracts"][0]
+    names = [f"row-{row_count}-{number}" for number in range(row_count)]
+    for name in names:
+        baker.make(System, slug=name, name=name.upper(), team=baker.make(Team, slug=name, name=name.upper()))
+        document["parties"].append({"role": "consumer", "system": name, "team": name, "contact": "a@example.com"})
+        contract["operations"].append(contract["operations"][0] | {"name": name, "path": f"/{name}"})
+    draft = integrations.create(
+        name=f"{row_count} rows", slug=f"rows-{row_count}", document=document, by=author
+    ).current
+    for name in names:
+        thread = threads.open_thread(
+            draft, path=f"parties[{name}].team", text="Ours?", proposal="checkout", by=reviewer
+        )
+        threads.reply(thread, text="Perhaps.", by=author)
+    return draft
+
+
+def test_design_and_its_blocks(draft, ann, cora):
+    reading, opening, saving = QueryLimit(40), QueryLimit(15), QueryLimit(50)
+    for row_count in (1, 8):
+        block = OpenBlock(ann, "parties", create_draft(row_count, ann, cora).integration.slug)
+        with reading:
+            assert block.client.get(block.url).status_code == 200
+        with opening:
+            assert block.client.get(f"{block.url}open/", {"block": "parties"}, headers=SCRIPT).status_code == 200
+        with saving:
+            assert block.save({"parties.0.contact": "b@example.com"}).reply["state"] == "saved"
+
+
+def test_review(draft, ann, cora):
+    client, limit = browse(cora), QueryLimit(45)
+    for row_count in (1, 8):
+        revision = create_draft(row_count, ann, cora)
+        submitting.submit(revision, by=ann, if_match=revision.etag, change_note="First.", justification="As agreed.")
+        with limit:
+            assert client.get(f"/integrations/{revision.integration.slug}/review/").status_code == 200
