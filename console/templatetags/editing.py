@@ -1,6 +1,5 @@
 """Template tags for the fields of the editor and for values in Design and in comparisons."""
 
-from collections.abc import Mapping
 from typing import Any
 from urllib.parse import quote
 
@@ -34,11 +33,3 @@ def as_text(value: Any) -> str:
             return ", ".join(str(element) for element in value)
         return str(yaml.safe_dump(value, sort_keys=False, allow_unicode=True, width=100)).rstrip()
     return str(value)
-
-
-@register.filter
-def name_in(slugs: str | tuple[str, ...] | None, names: Mapping[str, str]) -> str | tuple[str, ...] | None:
-    """Return the name of a slug, or of each of several. What isn't in the catalog stays as it is."""
-    if isinstance(slugs, tuple):
-        return tuple(names.get(slug, slug) for slug in slugs)
-    return names.get(slugs, slugs) if slugs else slugs

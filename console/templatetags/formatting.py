@@ -15,7 +15,6 @@ from console import highlight, icons, verdicts, visible_text
 from console.dead_letters import redrive_progress, statuses
 from registry.design.compatibility import Effect
 from registry.design.record import base, labels
-from registry.design.record.monitoring import Metric
 from registry.models import DeadLetter, Integration
 from registry.models.topics import Declaration
 from registry.services.audit import event_names
@@ -285,17 +284,6 @@ def anchor(path: str) -> str:
 
 
 @register.filter
-def alert_condition(metric: Metric) -> str | SafeString:
-    """Describe when a metric triggers an alert, such as "> 5 % for 5 minutes" for an error rate."""
-    if metric.threshold is None or metric.condition is None:
-        return "—" if metric.type == "counter" else not_stated()
-    sign = {"above": ">", "below": "<", "equals": "="}[metric.condition]
-    unit = f"\N{NO-BREAK SPACE}{metric.unit}" if metric.unit else ""
-    lasting = f" for {base.format_duration(metric.lasting)}" if metric.lasting else ""
-    return f"{sign} {metric.threshold}{unit}{lasting}"
-
-
-@register.filter
 def section_title(section: str) -> str:
     return labels.format_field(section)
 
@@ -318,17 +306,6 @@ def verdict(value: str) -> SafeString:
     """Show whether something gets better or worse, with a shape, a word and a color."""
     color, shape = {"better": ("is-good", "done"), "worse": ("is-warn", "triangle")}.get(value, ("is-even", "outline"))
     return format_html('<span class="badge {}">{}{}</span>', color, icons.render_icon(shape), value)
-
-
-@register.filter
-def is_blank(part: base.Part) -> bool:
-    """Whether a part of the record has no values."""
-    return not part.model_fields_set or part == _build_empty(type(part))
-
-
-@functools.cache
-def _build_empty(kind: type[base.Part]) -> base.Part:
-    return kind()
 
 
 @register.filter

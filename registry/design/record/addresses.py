@@ -14,10 +14,6 @@ def join(address: str, step: str | int) -> str:
     return f"{address}.{step}" if address else str(step)
 
 
-def is_within(address: str, outer_address: str) -> bool:
-    return f"{address}.".startswith(f"{outer_address}.")
-
-
 def iter_stated(content: Any, address: str = "") -> Iterator[str]:
     """Yield the address of each stated value in a part or a list of parts."""
     if isinstance(content, Part):

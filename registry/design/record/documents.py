@@ -24,13 +24,13 @@ MAX_PROBLEMS = 100
 """The maximum number of problems reported at once."""
 
 
-def parse(document: Mapping[str, Any], *, max_problems: int = MAX_PROBLEMS) -> DesignRecord:
+def parse(document: Mapping[str, Any]) -> DesignRecord:
     """Parse a document. Raises InvalidRecord with one problem for each invalid value."""
     if not isinstance(document, Mapping):
         raise InvalidRecord(
             [Problem("", "is not a design record", f"Write sections such as {', '.join(SECTIONS[:3])}.")]
         )
-    record = parse_stored(document, max_problems=max_problems)
+    record = parse_stored(document)
     size = len(to_canonical_bytes(dump(record)))
     if size > MAX_DOCUMENT_SIZE:
         message = f"is {size:,} bytes long; the limit is {MAX_DOCUMENT_SIZE:,}"
@@ -38,12 +38,12 @@ def parse(document: Mapping[str, Any], *, max_problems: int = MAX_PROBLEMS) -> D
     return record
 
 
-def parse_stored(document: Mapping[str, Any], *, max_problems: int = MAX_PROBLEMS) -> DesignRecord:
+def parse_stored(document: Mapping[str, Any]) -> DesignRecord:
     """Parse a document whose size was checked when it was saved. That check takes longer than parsing."""
     try:
         return DesignRecord.model_validate(upgrade(dict(document)))
     except ValidationError as error:
-        raise InvalidRecord(_list_problems(error, document, max_problems)) from None
+        raise InvalidRecord(_list_problems(error, document)) from None
 
 
 def replace_value(record: DesignRecord, pointer: str, value: Any) -> DesignRecord:
@@ -62,11 +62,6 @@ def replace_value(record: DesignRecord, pointer: str, value: Any) -> DesignRecor
     else:
         node[last] = value
     return parse(document)
-
-
-def parse_section(section: str, value: Any, *, max_problems: int = MAX_PROBLEMS) -> Any:
-    """Parse one section to its part, or to a tuple of parts. Raises InvalidRecord like `parse`."""
-    return getattr(parse({section: value}, max_problems=max_problems), section)
 
 
 def dump(value: Any) -> Any:
@@ -121,8 +116,8 @@ def _reject_floats(value: Any) -> None:
             _reject_floats(child)
 
 
-def _list_problems(error: ValidationError, document: Mapping[str, Any], limit: int) -> list[Problem]:
-    error_details = error.errors(include_url=False, include_input=False)[:limit]
+def _list_problems(error: ValidationError, document: Mapping[str, Any]) -> list[Problem]:
+    error_details = error.errors(include_url=False, include_input=False)[:MAX_PROBLEMS]
     return [replace(_build_problem(details, document), location=details["loc"]) for details in error_details]
 
 
