@@ -24,6 +24,8 @@ _WEB_PAGES = (
     "monitoring.tracing.dashboard_url",
 )
 
+MAX_CONTRACTS_WITH_COLORED_SCHEMAS = 20
+
 
 def draw_value(drawing: Drawing, node: Node, question: str = "", derived: str = "") -> SafeString:
     """`question` makes a missing value a blank of a draft. `derived` is what applies while it is missing."""
@@ -78,7 +80,9 @@ def _draw_content(drawing: Drawing, node: Node) -> SafeString:
     if node.spec.language == "markdown":
         return format_html('<div class="free-text">{}</div>', note_html(node.stored, drawing.sheet.stored_files))
     if node.spec.kind == "code":
-        return render_to_string("console/document/code.html", {"node": node, "record": drawing.sheet.record})
+        record = drawing.sheet.record
+        is_large = len(record.contracts) > MAX_CONTRACTS_WITH_COLORED_SCHEMAS
+        return render_to_string("console/document/code.html", {"node": node, "record": record, "is_large": is_large})
     text = format_value(node, drawing.sheet.names)
     url = _find_link(drawing, node)
     if not url:

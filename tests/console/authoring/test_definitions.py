@@ -107,7 +107,7 @@ def test_exchange_explains_its_routing_pattern(browser: Client, write: Any) -> N
     write({"protocol": "amqp", "definition": definition})
     page_text = read(browser)
     assert "order.* matches keys of the form order.<one word> Matches: order.a" in page_text
-    assert "Message header Value Required x-region eu Yes" in page_text
+    assert "Message headers Name Value Required x-region eu Yes" in page_text
 
 
 def test_file_definition_shows_example_names_and_next_runs(browser: Client, write: Any) -> None:
@@ -116,7 +116,8 @@ def test_file_definition_shows_example_names_and_next_runs(browser: Client, writ
     write({"protocol": "file", "definition": definition})
     page_text = read(browser)
     assert "Such as settlement-0001.csv, settlement-0002.csv" in page_text
-    assert "CSV, UTF-8, fields separated by tabs" in page_text
+    assert "Format CSV" in page_text
+    assert "File encoding UTF-8 Delimiter Tab" in page_text
     assert "30 2 * * * Europe/Amsterdam At 02:30, every day" in page_text
     assert re.search(r"Next, in UTC: (\w{3} \d+ \w{3}, 0[01]:30 ?;? ?){3}", page_text)
 

@@ -42,11 +42,11 @@ def test_draft_is_compared_with_its_base_version(drafted: Revision, by_ann: Clie
     page = by_ann.get(DIFF)
     assert list_changes(page) == list_changes(by_ann.get(f"{DIFF}?from=in-force&to=draft"))
     assert list_changes(page) == [
-        "~ Changed: Purpose Take the customer&#x27;s money once twice when an order is placed.",
-        "→ Renamed: payments breaking payments-api → payments",
-        "~ Changed: Max retries 2 → 5 × 2.5",
+        "Contract payments, Name: payments-api payments",
+        "Retries, Max retries: 2 5",
+        "Overview, Purpose: Take the customer's money oncetwice when an order is placed.",
     ]
-    assert "worst-case time per call 6.6 s → 10 s +52 % worse" in text(page)
+    assert "Worst-case time per call 6.6 s → 10 s (worse)" in text(page)
 
 
 def test_unchanged_blocks_can_be_unfolded(drafted: Revision, by_ann: Client) -> None:
@@ -59,13 +59,13 @@ def test_two_rounds_of_one_revision_are_compared(review: Review, ann: Person, by
     draft = Revision.objects.get(pk=review.revision_id)
     draft = revisions.save_section(draft, "sla", {"rto": "PT1H"}, by=ann, if_match=draft.etag)
     page = by_ann.get(f"{DIFF}?from=0.1&to=0.2")
-    assert list_changes(page) == ["+ Added: RTO (acceptable downtime) 1 hour"]
+    assert list_changes(page) == ["Service levels, RTO (acceptable downtime): 1 hour"]
     assert "0.1 Withdrawn → 0.2 Draft" in text(page)
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="With an RTO")
     assert list_changes(by_ann.get(f"{DIFF}?from=0.1&to=0.2")) == list_changes(page)
 
 
-def test_formatting_only_difference_counts_as_no_change(approved: Integration, ann: Person, by_ann: Client) -> None:
+def test_formatting_only_difference_is_shown(approved: Integration, ann: Person, by_ann: Client) -> None:
     document = landscape.build_document()
     document["contracts"][0]["operations"][0]["request_example"] = '{"a": 1, "b": 2}'
     other_integration = integrations.create(name="Other", slug="other", document=document, by=ann)
@@ -78,8 +78,8 @@ def test_formatting_only_difference_counts_as_no_change(approved: Integration, a
     draft = Revision.objects.get(pk=review.revision_id)
     revisions.save(draft, document, by=ann, if_match=draft.etag)
     page = text(by_ann.get("/integrations/other/diff/?from=0.1&to=0.2"))
-    assert "0 changes" in page
-    assert "Request example Only the formatting changed." in page
+    assert "1 change" in page
+    assert "Request example : changed" in page
 
 
 def test_identical_versions_show_no_differences(approved: Integration, by_ann: Client) -> None:

@@ -18,25 +18,30 @@ from tests.console.document.blocks import DESIGN, parse, run_command
 HEADINGS = """
 Document history
 1 Overview and context
-Parties
 2 Topology
 3 Service contracts
 3.1 payments-api
-Retry policy
-Circuit breaker configuration
-Rate limiting
-Timeout configuration
+POST /payments
 Authentication
-Request contract
 Error handling
+Retries
+Circuit breaker
+Rate limits
+Timeouts
 4 Events
-4.2 Topics / queues
+Topics and queues
+Ordering guarantees
+Idempotency strategy
 5 Data consistency
-5.1 Consistency model
+Consistency model
 6 Testing
-6.2 Integration test environments
+Contract testing (Pact)
+Test environments
+Test scenarios
 7 Monitoring and alerting
-7.1 Key metrics
+Key metrics
+Distributed tracing
+Alert routing
 Approval
 """
 
@@ -61,7 +66,10 @@ def test_headings_follow_the_template_order_and_numbering(client: Client, ann: P
     }
     for section, value in sections.items():
         draft = revisions.save_section(draft, section, value, by=ann, if_match=draft.etag)
-    assert list_headings(get_document_page(client, ann)) == HEADINGS.strip().splitlines() + ["Keyboard"]
+    assert list_headings(get_document_page(client, ann)) == HEADINGS.strip().splitlines() + [
+        "Keyboard",
+        "In the document",
+    ]
 
 
 def test_chapters_cover_the_record_and_are_those_that_notes_name() -> None:
@@ -88,7 +96,7 @@ def test_systems_appear_by_their_current_names(client: Client, ann: Person, draf
     get_document_page(client, ann)
     System.objects.filter(slug="order-service").update(name="Till")
     page_text = text(client.get(reverse("design", args=["orders-to-payments"])))
-    document_text = page_text[page_text.index("Parties") :]
+    document_text = page_text[page_text.index("Document history") :]
     assert "Till → Payment Service" in document_text
     assert "Till, stranger" in document_text
     assert re.findall(".{0,40}order-service.{0,20}", document_text) == []

@@ -146,10 +146,10 @@ def test_restore_shows_a_preview_first(second: Integration, by_ann: Client) -> N
     assert Revision.objects.filter(integration=second).count() == 2
 
 
-def test_restore_creates_a_draft_and_opens_the_editor(second: Integration, by_ann: Client) -> None:
+def test_restore_creates_a_draft_and_opens_it(second: Integration, by_ann: Client) -> None:
     page = by_ann.get(f"{RESTORE}?from=1.0")
     response = by_ann.post(f"{RESTORE}?from=1.0", form(page), follow=True)
-    assert response.redirect_chain == [(f"{BASE}/design/#sla", 302)]
+    assert response.redirect_chain == [(DESIGN, 302)]
     assert "Restored from 1.0: service levels. This is draft 1.3." in text(response)
     assert Integration.objects.get(pk=second.pk).current.document == landscape.build_document()  # type: ignore[union-attr]
 

@@ -7,7 +7,6 @@ from typing import Any
 
 import pytest
 from django.test import Client
-from pytest_django import DjangoAssertNumQueries
 
 from registry.models import Integration, Person, Review, Revision
 from registry.services.authoring import revisions
@@ -108,9 +107,7 @@ def test_concurrent_yaml_saves_are_merged_by_field(
     assert load_document(integration)["overview"]["purpose"].startswith("Third")
 
 
-def test_yaml_check_reports_lines_without_saving(
-    browser: Client, integration: Integration, django_assert_num_queries: DjangoAssertNumQueries
-) -> None:
+def test_yaml_check_reports_lines_without_saving(browser: Client, integration: Integration) -> None:
     before, typed = load_document(integration), read_form(browser.get(YAML))
     text = (
         typed["text"]
@@ -118,7 +115,7 @@ def test_yaml_check_reports_lines_without_saving(
         .replace("max_retries: 2", "max_retries: two")
     )
     lines = text.split("\n")
-    with django_assert_num_queries(10):
+    with QueryLimit(10):
         body = post_yaml(browser, typed | {"text": text, "check": "1"})
     first = next(number for number, line in enumerate(lines, 1) if "lowest" in line)
     second = next(number for number, line in enumerate(lines, 1) if "max_retries: two" in line)

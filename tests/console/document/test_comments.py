@@ -25,6 +25,8 @@ def comment_on(review, cora):
 
 def send_comment(client, pointer, page="design", **typed):
     html = parse(client.get(f"{DESIGN}comment/", {"on": pointer, "page": page}, headers=SCRIPT).json()["form"])
+    for first_option in html.select("select option:first-child"):
+        first_option["selected"] = ""
     fields = browsing.read_fragment_form(html.form.decode_contents())
     return client.post(html.form["action"], fields | typed, headers=SCRIPT)
 
@@ -98,7 +100,7 @@ def test_a_comment_is_markdown_and_otherwise_text(draft, cora):
         comment = html.select_one(".comment .free-text")
         assert (comment.strong.text, comment.code.text) == ("Why", "a<b")
         assert "<script>alert(1)</script>" in comment.text
-        assert not html.select("script, img, [onerror], [href^=javascript]")
+        assert not html.select("script, [src], [onerror], [href^=javascript]")
 
 
 @pytest.mark.parametrize(

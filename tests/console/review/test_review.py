@@ -56,7 +56,7 @@ def test_submit_page_lists_the_required_signers(as_: SignInAs, draft: Revision, 
     seats = text(page).split("Required signatures: ")[1].partition(" approver ")[2]
     assert seats.startswith(
         "Author You, Ann Archer Consumer team lead Cora Cole Provider team lead Paul Pratt "
-        "Platform/infra Ivy Ives Approver Zoe Zimmer You sign as author"
+        "Platform/infra Ivy Ives Approver Zoe Zimmer Required by: default rule"
     )
 
 
