@@ -1,4 +1,4 @@
-"""Section 6.3 of the document shows the last result of each test scenario."""
+"""The document shows the last result of each test scenario."""
 
 import re
 from typing import Any
@@ -25,7 +25,7 @@ def design_document() -> dict[str, Any]:
 def list_result_html(client: Client, by: Person, query: str = "") -> list[str]:
     """Return the HTML of the result of each scenario."""
     page = get_document_page(client, by, query)
-    return re.findall(r'<li id="scenario-\d+">.*?<p class="small">(.*?)</p>', page, re.DOTALL)
+    return re.findall(r'<tr id="scenario-\d+".*?data-label="Last result">\s*<p class="small">(.*?)</p>', page, re.DOTALL)
 
 
 def strip_tags(html: str) -> str:
@@ -45,5 +45,5 @@ def test_each_scenario_shows_its_result_for_the_version_on_the_page(
     assert "<a" not in paid and 'href="https://ci.example.com/run?a=1&amp;b=2"' in failed
     assert "<script>" not in failed and "&lt;script&gt;alert(1)" in failed
     revisions.start_draft(approved, by=ann)
-    assert [strip_tags(html) for html in list_result_html(client, ann)] == ["Not checked", "Not checked"]
+    assert list_result_html(client, ann) == []
     assert strip_tags(list_result_html(client, ann, "?revision=1.0")[0]).startswith("Passed")

@@ -5,16 +5,17 @@ from typing import Any
 import pytest
 
 from registry.design.diff import compare
-from registry.design.record import documents
+from registry.design.record import addresses, documents
 from registry.design.record.findings import Severity
 from registry.design.rules import RULES, check
 from registry.design.rules.completeness import REQUIREMENTS
-from registry.design.skeletons import TEMPLATES, Template, apply_defaults, find_template
+from registry.design.skeletons import TEMPLATES, Template, apply_defaults, find_template, list_default_addresses
 from registry.formats.importers import read
 from registry.formats.importers.defaults import remove_contradictions
 from tests.registry.formats.importers.corpus import read_sample
 
-MISSING_FIELD_CODES = {needed.code for needed in REQUIREMENTS}
+MISSING_FIELD_CODES = {needed.code for needed in REQUIREMENTS} | {"happy-scenario-missing"}
+"""The standard scenarios are failures. The success scenario is a blank for the author."""
 NAMES = [entry.name for entry in TEMPLATES]
 COMMON = {
     "overview.criticality",
@@ -53,25 +54,25 @@ def test_templates_leave_the_expected_fields_open(name: str) -> None:
     topics = {f"topics[{topic['name']}].producer" for topic in document.get("topics", [])}
     routes = document.get("monitoring", {}).get("alert_routes", [])
     rows = {f"monitoring.alert_routes[{route['condition']} by {route['channel']}].target" for route in routes}
-    if name == "complete":
-        rows.add("contracts[orders-to-stock-api].operations[#1].path")
     assert errors == COMMON | contracts | topics | rows
 
 
 def test_names_in_a_template_follow_the_integration() -> None:
     document = get_template("bidirectional").build_document("orders.to-stock")
     assert document["contracts"][0]["name"] == "orders.to-stock-api"
-    assert [topic["name"] for topic in document["topics"]] == ["orders.to-stock.events", "orders.to-stock.events.dlq"]
+    [topic] = document["topics"]
+    assert (topic["name"], topic["dead_letter"]) == ("orders.to-stock.events", "orders.to-stock.events.dlq")
 
 
 @pytest.mark.parametrize("name", NAMES)
 def test_a_template_promises_nothing_and_marks_its_defaults(name: str) -> None:
     record = documents.parse(get_template(name).build_document("a"))
-    assert not {"testing", "deduplication", "consistency"} & documents.dump(record).keys()
-    assert (record.monitoring.metrics, record.monitoring.tracing.sampling) == ((), ())
+    assert not {"sla", "consistency", "notes"} & documents.dump(record).keys()
     assert not any(contract.authentication.rotation_period or contract.base_urls for contract in record.contracts)
-    chapters = ["contracts"] * bool(record.contracts) + ["events"] * bool(record.topics)
-    assert [note.section for note in record.notes if "template's defaults" in str(note.text)] == chapters
+    offered_parts = {"testing", "monitoring", "deduplication", "policy", "errors"}
+    offered = {address for address in addresses.iter_stated(record) if offered_parts & set(address.split("."))}
+    assert offered
+    assert offered <= set(list_default_addresses(record))
 
 
 def test_defaults_fill_open_fields_and_keep_set_values() -> None:
