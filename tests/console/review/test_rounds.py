@@ -1,15 +1,12 @@
 """A later round shows what changed since a reviewer's answer, whatever they have looked at."""
 
-import html
-import re
-
 import pytest
 
 from registry.formats.importers import Folder
 from registry.models import Revision
 from registry.services.authoring import description_updates, revisions
 from registry.services.review import reviews, submitting
-from tests.console.browsing import browse, markup, text
+from tests.console.browsing import browse, text
 from tests.console.document.blocks import parse, read_text
 
 REVIEW = "/integrations/orders-to-payments/review/"
@@ -25,9 +22,10 @@ def submit_again(review, by, **overview):
     return submitting.submit(draft, by=by, if_match=draft.etag, change_note="Again", justifications=reasons)
 
 
-def find_changes_url(page):
-    [url] = re.findall(r'href="([^"]*)"> ?Link to this view', markup(page))
-    return html.unescape(url)
+def find_changes_url(page, answer):
+    """After a decision, the page already shows only the changes."""
+    label = "Show only changes" if answer == "opened" else "Link to this view"
+    return parse(page.content).find("a", string=label)["href"]
 
 
 def list_new_values(page):
@@ -45,14 +43,14 @@ def test_looking_never_changes_the_comparison(review, ann, cora, sign, answer):
     else:
         browser.get(REVIEW)
     submit_again(review, ann, purpose="Pay the drivers.")
-    changes_url = find_changes_url(browser.get(REVIEW))
+    changes_url = find_changes_url(browser.get(REVIEW), answer)
     for other_url in (REVIEW, f"{REVIEW}?round=1", f"{REVIEW}sign/consumer_lead/"):
         browser.get(other_url)
         for url in (changes_url, f"{REVIEW}?since=seen"):
             page = browser.get(url)
             assert list_new_values(page) == {"Pay the drivers."}
             assert f"since round 1, which you {answer}" in text(page)
-    assert find_changes_url(browser.get(REVIEW)) == changes_url
+    assert find_changes_url(browser.get(REVIEW), answer) == changes_url
     assert list_new_values(browse(ann).get(changes_url)) == {"Pay the drivers."}
 
 
