@@ -84,10 +84,8 @@ def _list_warnings(sheet: Sheet, review: Review, earlier_round: Review | None) -
     if earlier_round:
         reasons = earlier_round.justifications
         known = {(stored["key"], stored["message"], reasons.get(stored["key"])) for stored in earlier_round.findings}
-    groups: dict[str, list[dict[str, Any]]] = {"accepted_warnings": [], "known_warnings": []}
+    groups: dict[str, list[dict[str, Any]]] = {"accepted_warnings": [], "known_warnings": [], "hints": []}
     for stored in scoping.redact_stored(review.findings):
-        if stored["severity"] == Severity.HINT:
-            continue
         justification = review.justifications.get(stored["key"])
         warning = {
             "place": discussion.name_subject(sheet, stored["path"]),
@@ -95,6 +93,9 @@ def _list_warnings(sheet: Sheet, review: Review, earlier_round: Review | None) -
             "justification": justification,
             "others": [RelatedPlace(**other) for other in stored.get("others", [])],
         }
+        if stored["severity"] == Severity.HINT:
+            groups["hints"].append(warning)
+            continue
         is_known = (stored["key"], stored["message"], justification) in known
         groups["known_warnings" if is_known else "accepted_warnings"].append(warning)
     return groups

@@ -97,7 +97,7 @@ def test_systems_appear_by_their_current_names(client: Client, ann: Person, draf
     System.objects.filter(slug="order-service").update(name="Till")
     page_text = text(client.get(reverse("design", args=["orders-to-payments"])))
     document_text = page_text[page_text.index("Document history") :]
-    assert "Till → Payment Service" in document_text
+    assert "Till calls Payment Service over" in document_text
     assert "Till, stranger" in document_text
     assert re.findall(".{0,40}order-service.{0,20}", document_text) == []
 

@@ -106,7 +106,7 @@ def test_cross_integration_finding_appears_in_document_submission_and_review(
 def test_review_with_legacy_findings_is_rendered(
     by_ann: Client, review: Review, without_triggers: Callable[[str], None]
 ) -> None:
-    old = {"key": "a b", "code": "retry-many", "severity": "warning", "path": "sla", "message": "Old.", "mend": "So."}
+    old = {"key": "a b", "code": "retry-many", "severity": "hint", "path": "sla", "message": "Old.", "mend": "So."}
     without_triggers(f"UPDATE registry_review SET findings = '{json.dumps([old])}'")
     assert "Old." in text(by_ann.get("/integrations/orders-to-payments/review/"))
 

@@ -19,8 +19,8 @@ def rule(draft, ada, ann, client):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("page", ["edit/contracts/?at=contracts", "submit/"])
-def test_the_editor_and_the_submit_page_show_the_finding_with_a_link(rule, client, page):
+@pytest.mark.parametrize("page", ["design/", "submit/"])
+def test_the_document_and_the_submit_page_show_the_finding_with_a_link(rule, client, page):
     response = client.get(f"/integrations/orders-to-payments/{page}")
     assert "policy.retry.max_retries is 2, but must be at most 1." in text(response)
     assert f'href="{PAGE}"' in markup(response)

@@ -25,7 +25,7 @@ def design_document() -> dict[str, Any]:
 def list_result_html(client: Client, by: Person, query: str = "") -> list[str]:
     """Return the HTML of the result of each scenario."""
     page = get_document_page(client, by, query)
-    return re.findall(r'<tr id="scenario-\d+".*?data-label="Last result">\s*<p class="small">(.*?)</p>', page, re.DOTALL)
+    return re.findall(r'<tr id="scenario-\d+".*?"Last result">\s*<p class="small">(.*?)</p>', page, re.DOTALL)
 
 
 def strip_tags(html: str) -> str:

@@ -30,7 +30,7 @@ def test_the_pages_say_that_the_rule_for_wording_applied(approved, ada, ann):
     browser = browse(ann)
     page = browser.get(SUBMIT)
     assert "rule for wording" in text(page)
-    browser.post(SUBMIT, form(page) | LATER | {"justification": "Agreed."})
+    browser.post(SUBMIT, form(page, "submit") | LATER | {"justification": "Agreed."})
     assert "rule for wording" in text(browser.get(REVIEW))
 
 
@@ -40,9 +40,9 @@ def test_one_reason_submits_all_warnings_and_reviewers_see_the_checklist(draft, 
     save(draft, build_record_with_warnings(), ann)
     browser = browse(ann)
     page = browser.get(SUBMIT)
-    assert "not stated yet" in text(page)
-    assert browser.post(SUBMIT, form(page) | LATER).status_code == 422
-    browser.post(SUBMIT, form(page) | LATER | {"justification": "A closed network."})
+    assert "Some blanks are left" in text(page)
+    assert browser.post(SUBMIT, form(page, "submit") | LATER).status_code == 422
+    browser.post(SUBMIT, form(page, "submit") | LATER | {"justification": "A closed network."})
     assert list(Review.objects.get().justifications.values()).count("A closed network.") > 1
     assert "RTO (acceptable downtime) is not stated." in text(browse(zoe).get(REVIEW))
 
@@ -55,7 +55,7 @@ def test_someone_who_works_alone_is_asked_for_no_reason(draft, ada, ann):
     organisation.set_rules(**organisation.FIRST_RULES, by=ada)
     page = browse(ann).get(SUBMIT)
     assert "Calls are not authenticated." in text(page)
-    assert [name for name in form(page) if name.startswith(("why:", "justification"))] == []
+    assert [name for name in form(page, "submit") if name.startswith(("why:", "justification"))] == []
 
 
 def test_each_code_of_a_merged_rule_has_its_page_and_finds_the_rule(catalog, ann):

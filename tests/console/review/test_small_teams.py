@@ -42,7 +42,7 @@ def test_the_author_can_sign_later(draft, ann, fields):
 
 def test_a_wrong_password_submits_nothing_and_keeps_the_note(draft, ann):
     page = send_submit_form(browse(ann), password="wrong")
-    assert "Not submitted. Wrong password." in text(page) and form(page)["change_note"] == "First"
+    assert "Not submitted. Wrong password." in text(page) and form(page, "submit")["change_note"] == "First"
     assert not Review.objects.exists()
     assert Event.objects.filter(kind="review.password_refused").count() == 1
 
@@ -71,7 +71,7 @@ def test_justifications_of_the_last_review_are_filled_in(draft, ann):
     parties = [party | {"team": "checkout"} for party in landscape.DOCUMENT["parties"]]
     reviews.withdraw(submit(ann, parties=parties), by=ann, reason="Typo")
     page = browse(ann).get(SUBMIT)
-    assert [answer.strip() for name, answer in form(page).items() if name.startswith("why:")] == ["Agreed."]
+    assert [answer.strip() for name, answer in form(page, "submit").items() if name.startswith("why:")] == ["Agreed."]
     assert "from the last review" in text(page)
 
 
