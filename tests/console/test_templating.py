@@ -20,7 +20,7 @@ def test_pages_show_invisible_characters_in_stored_data(client: Client, draft: R
     Person.objects.filter(pk=ann.pk).update(first_name="Ann\u200b")
     Revision.objects.filter(pk=draft.pk).update(document={**draft.document, "overview": {"purpose": BIDI_TEXT}})
     client.force_login(ann)
-    for path in ("", "edit/overview/", "exports/"):
+    for path in ("", "design/", "exports/"):
         page = client.get(f"/integrations/orders-to-payments/{path}", follow=True)
         assert page.status_code == 200
         text = page.content.decode()

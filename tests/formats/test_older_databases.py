@@ -45,7 +45,7 @@ print(f"{SignOff.objects.count()} signatures, {Release.objects.count()} releases
 integration = Integration.objects.get()
 client = Client()
 client.force_login(Person.objects.get(username="ann"))
-for page in ("", "review/", "changes/", "live/", "dead-letters/", "edit/overview/", "evidence/"):
+for page in ("", "review/", "changes/", "live/", "dead-letters/", "design/", "evidence/"):
     answer = client.get(f"/integrations/{integration.slug}/{page}")
     assert answer.status_code == 200, (page, answer.status_code)
 print("all pages open")
