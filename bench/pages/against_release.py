@@ -10,6 +10,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from statistics import median
 from subprocess import PIPE
+from tempfile import mkdtemp
 
 from bench import machine, performance
 from bench.deployment import Deployment, deploy
@@ -64,8 +65,11 @@ Visit = Callable[[str], float]
 @contextmanager
 def start_visitor(site: Deployment, code: Path, script: str) -> Iterator[Visit]:
     """Yield a function that opens a page in this checkout, and returns the processor time."""
+    static_root = mkdtemp(dir=site.home)
+    site.run("manage.py", "collectstatic", "--no-input", code=code, STATIC_ROOT=static_root)
+    environment = site.environment | {"STATIC_ROOT": static_root}
     command = [sys.executable, "manage.py", "shell", "--no-imports", "-c", script]
-    with subprocess.Popen(command, cwd=code, env=site.environment, stdin=PIPE, stdout=PIPE, text=True) as process:
+    with subprocess.Popen(command, cwd=code, env=environment, stdin=PIPE, stdout=PIPE, text=True) as process:
 
         def visit(url: str) -> float:
             assert process.stdout
@@ -97,8 +101,6 @@ def start_visitors(commit: str, script: str) -> Iterator[tuple[Visit, Visit]]:
         subprocess.run(["tar", "x"], input=archive, cwd=site.home, check=True)
         site.fill(released)
         site.run("-m", "server", "migrate")
-        for code in (released, PROJECT):
-            site.run("manage.py", "collectstatic", "--no-input", code=code)
         with start_visitor(site, released, script) as visit_old, start_visitor(site, PROJECT, script) as visit_new:
             yield visit_old, visit_new
 

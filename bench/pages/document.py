@@ -25,7 +25,9 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=21)
     parser.add_argument("--write", action="store_true", help="write the results to the docs")
     options = parser.parse_args()
-    script = f"import runpy; runpy.run_path({str(Path(__file__).with_name('document_visitor.py'))!r})['main']()"
+    script = (
+        f"import runpy; runpy.run_path({str(Path(__file__).with_name('document_visitor.py'))!r}, run_name='__main__')"
+    )
     with start_visitors(WITH_FORMS, script) as (visit_old, visit_new):
         costs = {
             name: measure_in_turns((visit_old, task), (visit_new, task), options.rounds) for name, task in TASKS.items()

@@ -84,3 +84,7 @@ def main() -> None:
         assert response.status_code == 200, line
         assert task != "save" or response.json()["state"] == "saved"
         print(seconds, flush=True)
+
+
+if __name__ == "__main__":
+    main()
