@@ -369,7 +369,7 @@ def test_concurrent_draft_save_requires_a_new_preview(
 
 def test_importing_identical_content_changes_nothing(browser: Client, integration: Integration) -> None:
     page = upload_file(browser, json.dumps(landscape.build_document()), "record.json", IMPORT_INTO_DRAFT)
-    assert page.context["comparison"].changes == ()
+    assert page.context["comparison"].changes == []
     response = browser.post(page.request["PATH_INFO"], form(page) | {"create": "1"}, follow=True)
     assert "The draft already contains everything from record.json. Nothing changed." in text(response)
     assert not Event.objects.filter(kind__startswith="revision.").exists()
@@ -489,7 +489,7 @@ def test_answers_and_ticked_suggestions_make_a_record_whose_page_begins_with_its
     assert [(operation.method, operation.path) for operation in contract.operations] == [("POST", "/slots")]
     design = text(browser.get(reverse("design", args=["slot-booking"])))
     assert design.count("Lorries book a dock") == 1
-    assert design.index("Lorries book a dock") < design.index("Business purpose")
+    assert design.index("Lorries book a dock") < design.rindex("Overview and context")
 
 
 def test_contradicting_suggestions_are_not_saved(browser: Client) -> None:
