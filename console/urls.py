@@ -63,7 +63,7 @@ from console.observations import calls as observed_calls
 from console.observations import telemetry
 from console.problems import page as problems
 from console.review import approval_rules, invitations, quick_change, review, signing, submit, threads, verification
-from console.set_up import connect, connections, organisation, reviews
+from console.set_up import connect, connections, invitation, organisation, reviews
 from registry.design.record.base import SLUG_PATTERN
 
 View = Callable[..., HttpResponseBase]
@@ -102,7 +102,7 @@ urlpatterns = [
     path("sign-in/new-password/", sign_in.new_password, name="sign-in-new-password"),
     path("sign-in/forgot/", links.forgot, name="password-forgot"),
     path("sign-in/reset/", links.reset, name="password-reset"),
-    path("sign-in/invitation/", links.invitation, name="invitation"),
+    path("sign-in/invitation/", invitation.accept, name="invitation"),
     path("sign-in/sso/", single_sign_on.start, name="sso"),
     path("sign-in/sso/callback/", single_sign_on.callback, name="sso-callback"),
     path("sign-out/", single_sign_on.sign_out, name="sign-out"),

@@ -1,4 +1,4 @@
-"""The pages for a forgotten password and for accepting an invitation."""
+"""The pages for a forgotten password."""
 
 from http import HTTPStatus
 
@@ -9,15 +9,10 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 
 from console import form_pages
-from console.accounts import session, single_sign_on
 from console.accounts.sign_in_forms import EmailForm, NewPasswordForm
 from console.form_pages import FormData, Link
 from console.requests import PageRequest
-from console.set_up.organisation import set_up_with_first_account
-from registry.access import permissions
-from registry.models import SignIn
 from registry.services.accounts import links, passwords
-from registry.services.set_up import organisation
 from registry.support.errors import Conflict, NotAllowed
 
 
@@ -43,7 +38,7 @@ def reset(request: PageRequest) -> HttpResponse:
     try:
         owner = links.RESET.find_owner(token)
     except NotAllowed as error:
-        return _render_expired(request, error)
+        return render_expired(request, error)
 
     def submit(cleaned: FormData) -> HttpResponse:
         passwords.reset(token, cleaned["new_password"])
@@ -59,29 +54,7 @@ def reset(request: PageRequest) -> HttpResponse:
     return form_pages.handle(request, "registration/step.html", NewPasswordForm, submit, lambda: context)
 
 
-def invitation(request: PageRequest) -> HttpResponse:
-    token = request.GET.get("token", "")
-    try:
-        owner = links.INVITATION.find_owner(token)
-    except NotAllowed as error:
-        return _render_expired(request, error)
-    if "sso" in request.POST:
-        return single_sign_on.connect(request, invitation=token)
-    context = {"person": owner, "provider": session.get_provider_name()}
-    is_first_account = permissions.may_manage_catalog(owner) and organisation.needs_set_up()
-    # A form with only the two passwords sets up the account alone.
-    if is_first_account and not context["provider"] and "repeated" not in request.POST:
-        return set_up_with_first_account(request, owner, token)
-
-    def submit(cleaned: FormData) -> HttpResponse:
-        session.begin(request, passwords.accept_invitation(token, cleaned["new_password"]), SignIn.Method.PASSWORD)
-        messages.success(request, "Your account is ready. You can add a second factor under Account.")
-        return redirect("home")
-
-    return form_pages.handle(request, "registration/invitation.html", NewPasswordForm, submit, lambda: context)
-
-
-def _render_expired(request: PageRequest, error: NotAllowed) -> HttpResponse:
+def render_expired(request: PageRequest, error: NotAllowed) -> HttpResponse:
     context = {
         "title": "This link doesn't work",
         "lead": f"{error.message} {error.fix}",

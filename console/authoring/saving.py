@@ -4,8 +4,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from django.core import signing
-
+from console.sealing import seal, unseal
 from registry.design.merge import MergeResult, Side, merge
 from registry.design.record import documents
 from registry.models import Person, Revision
@@ -14,20 +13,6 @@ from registry.support.errors import Conflict, Stale
 
 MAX_MERGES = 5
 """How often a save is merged and retried while others keep saving."""
-_SALT = "console.saving"
-
-
-def seal(value: Any) -> str:
-    """Serialize plain data as signed text for a form field, so that changes to it are detected."""
-    return signing.dumps(value, salt=_SALT, compress=True)
-
-
-def unseal(text: str) -> Any:
-    """Return the data in sealed text, or None if its signature is invalid."""
-    try:
-        return signing.loads(text, salt=_SALT)
-    except signing.BadSignature:
-        return None
 
 
 @dataclass(frozen=True, slots=True)

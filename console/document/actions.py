@@ -3,7 +3,7 @@
 from collections.abc import Callable, Mapping
 from typing import TypeVar
 
-from console.authoring import saving
+from console import sealing
 from console.document import pasting, typed_values
 from console.document.block_form import BlockForm
 from console.document.nodes import Node
@@ -85,11 +85,11 @@ def _paste(form: BlockForm, address: str, text: str, names: Names) -> None:
 
 
 def _seal_rows(items: Node) -> str:
-    return saving.seal([items.address, documents.dump(items.collect())])
+    return sealing.seal([items.address, documents.dump(items.collect())])
 
 
 def _undo(form: BlockForm, sealed: str) -> None:
-    match saving.unseal(sealed):
+    match sealing.unseal(sealed):
         case [str(address), list(rows)] if items := form.find(address):
             typed_values.fill(items, rows)
             form.focus = items

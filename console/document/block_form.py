@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from console.authoring import saving
+from console import sealing
 from console.document import typed_values
 from console.document.nodes import Node
 from console.document.pickers import Names
@@ -61,7 +61,7 @@ class BlockForm:
     @classmethod
     def read(cls, post: Mapping[str, str], revision: Revision, names: Names) -> "BlockForm | None":
         """Return the form as typed, or None if it arrived incomplete. Its base is its last field."""
-        match saving.unseal(post.get("base", "")):
+        match sealing.unseal(post.get("base", "")):
             case [revision.integration_id, str(etag), str(address), list(steps), plain]:
                 place = Place(address, [Step(*step) for step in steps])
             case _:
@@ -83,7 +83,9 @@ class BlockForm:
         return self.seal(self.base)
 
     def seal(self, base: Any) -> str:
-        return saving.seal([self.integration_id, self.etag, self.place.address, self.place.steps, documents.dump(base)])
+        return sealing.seal(
+            [self.integration_id, self.etag, self.place.address, self.place.steps, documents.dump(base)]
+        )
 
     @property
     def unread_nodes(self) -> list[Node]:
