@@ -67,7 +67,7 @@ def choose_values(part, name, is_list):
 
 def build_full_document():
     """Return a document in which every field has its old value."""
-    document = {}
+    document: dict[str, Any] = {}
     for case in list_cases():
         case.build_document(case.old, document)
     return document

@@ -121,12 +121,12 @@ def test_a_click_opens_a_value_where_it_stands(visit: Callable[..., Page]) -> No
     address = "contracts.0.policy.retry.attempt_timeout_ms"
     value = page.locator(f"[data-address='{address}']")
     value.evaluate("value => value.scrollIntoView({block: 'center'})")
-    top = value.bounding_box()["y"]
+    top = value.evaluate("element => element.getBoundingClientRect().y")
     value.click()
     page.keyboard.type("9 s")
     Author(page).wait()
     expect(find_field(page, address)).to_have_value("9 s")
-    assert abs(find_field(page, address).bounding_box()["y"] - top) < 4
+    assert abs(find_field(page, address).evaluate("element => element.getBoundingClientRect().y") - top) < 4
     page.locator(".is-open").get_by_role("button", name=re.compile("^Set the total")).first.click()
     Author(page).wait()
     assert load_document()["contracts"][0]["policy"]["timeouts"]["total_ms"] >= 27_600

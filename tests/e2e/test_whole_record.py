@@ -53,7 +53,7 @@ def write_first_version(author, picture):
     page = author.page
     screens, refusals = [], []
     page.on("load", lambda: screens.append(urlsplit(page.url).path))
-    page.on("response", lambda response: response.status in (400, 409, 422) and refusals.append(response.url))
+    page.on("response", lambda response: refusals.append(response.url) if response.status in (400, 409, 422) else None)
     whole_record.start(author, "Checkout", "Payments")
     picture(page, "new-record")
     whole_record.write(author)

@@ -122,7 +122,9 @@ def test_a_suggestion_is_typed_in_the_documents_words_and_applied_with_one_click
     assert "Apply" not in answer["threads"]
     client = browse(ann)
     apply_form = parse(client.get(DESIGN).content).find("button", string="Apply").find_parent("form")
-    assert client.post(apply_form["action"], {"page": "design", "take": "1"}).url == f"{DESIGN}#{answer['anchor']}"
+    assert (
+        client.post(apply_form["action"], {"page": "design", "take": "1"})["Location"] == f"{DESIGN}#{answer['anchor']}"
+    )
     assert Node.from_record(load_revision().record).find_nearest(pointer).stored == stored
     assert Thread.objects.get().is_resolved
 
@@ -136,7 +138,7 @@ def test_a_script_is_told_why_a_suggestion_is_refused(draft, cora):
 def test_a_plain_reply_goes_back_to_its_thread(comment_on, ann):
     thread, client = comment_on(TIMEOUT), browse(ann)
     fields = form(client.get(DESIGN), f"reply-to-{thread.pk}") | {"text": "Lowered."}
-    assert client.post(f"{THREADS}{thread.pk}/", fields).url == f"{DESIGN}#thread-{thread.pk}"
+    assert client.post(f"{THREADS}{thread.pk}/", fields)["Location"] == f"{DESIGN}#thread-{thread.pk}"
     assert thread.comments.get(by=ann).text == "Lowered."
 
 

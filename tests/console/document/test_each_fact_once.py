@@ -15,7 +15,7 @@ def start(person, kind="complete"):
     Organisation.objects.update_or_create(pk=1, defaults={"requires_completeness": False, "requires_details": False})
     client = browse(person)
     answers = {"consumer": "order-service", "provider": "payment-service", "slug": SLUG, "criticality": "high"}
-    assert client.post("/integrations/new/", answers | {"start": kind, "purpose": "Pay."}).url == DESIGN
+    assert client.post("/integrations/new/", answers | {"start": kind, "purpose": "Pay."})["Location"] == DESIGN
     return client
 
 

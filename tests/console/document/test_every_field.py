@@ -1,5 +1,7 @@
 """The document shows each field of the record, and can edit it."""
 
+from typing import get_args
+
 import pytest
 from model_bakery import baker
 
@@ -66,7 +68,7 @@ def open_block_with(address, page, person):
     return OpenBlock(person, block["data-pointer"])
 
 
-@pytest.mark.parametrize("protocol", Protocol.__args__)
+@pytest.mark.parametrize("protocol", get_args(Protocol))
 def test_no_protocol_hides_a_value_from_a_reader(protocol, draft, ann, cora):
     cases = [case for case in list_cases() if case.address != "contracts.0.protocol"]
     document = {"contracts": [{"protocol": protocol}]}

@@ -25,6 +25,7 @@ def create_draft(row_count, author, reviewer):
     draft = integrations.create(
         name=f"{row_count} rows", slug=f"rows-{row_count}", document=document, by=author
     ).current
+    assert draft
     for name in names:
         thread = threads.open_thread(
             draft, path=f"parties[{name}].team", text="Ours?", proposal="checkout", by=reviewer

@@ -5,6 +5,7 @@ from urllib.parse import urlencode
 
 import pytest
 
+from registry.design import rules
 from registry.models import Event
 from registry.services.authoring import integrations, revisions
 from registry.services.review import submitting
@@ -157,7 +158,7 @@ def test_a_plain_form_goes_back_to_its_block(draft, ann):
     page = client.get(DESIGN, {"edit": "sla.support_hours"})
     assert parse(page.content).select_one("details[open] [autofocus]")["name"] == "sla.support_hours"
     response = client.post(f"{DESIGN}save/", form(page, "form-sla") | {"sla.rto": "1h", "act": "done"})
-    assert (response.url, load_revision().record.sla.rto) == (f"{DESIGN}#block-sla", "PT1H")
+    assert (response["Location"], load_revision().record.sla.rto) == (f"{DESIGN}#block-sla", "PT1H")
 
 
 @pytest.mark.parametrize(
@@ -165,7 +166,7 @@ def test_a_plain_form_goes_back_to_its_block(draft, ann):
     [("", ""), ("contracts/", "#contracts"), ("sla/?at=sla.rto", "?edit=sla.rto"), ("rename/", "")],
 )
 def test_the_addresses_of_the_chapter_forms_redirect(draft, ann, address, target):
-    assert browse(ann).get(f"/integrations/orders-to-payments/edit/{address}").url == DESIGN + target
+    assert browse(ann).get(f"/integrations/orders-to-payments/edit/{address}")["Location"] == DESIGN + target
 
 
 def test_a_long_list_has_a_line_for_each_item_until_it_is_opened(draft, ann):
@@ -185,7 +186,7 @@ def test_a_draft_leaves_the_header_of_a_live_integration_as_it_is(approved, ann)
 
 def test_a_finding_comes_and_goes_with_a_save_that_runs_the_rules_once(draft, ann):
     block = OpenBlock(ann, "overview")
-    with mock.patch.object(revisions, "check", wraps=revisions.check) as check:
+    with mock.patch.object(revisions, "check", wraps=rules.check) as check:
         assert "Purpose" in block.save({"overview.purpose": ""}).margin
     assert check.call_count == 1
     assert "Purpose" not in block.save({"overview.purpose": "Pay."}).margin

@@ -155,7 +155,7 @@ def test_rollback_shows_the_values_that_an_override_hides(second, browse, zoe, o
     patch = {"contracts": {"payments-api": {"timeouts": {"total_ms": 8_000}}}}
     overrides.begin(approved, Environment.objects.get(slug="staging"), patch=patch, reason="x", by=oncall)
     page = text(browse(zoe).get(f"{LIVE}roll-back/?environment=staging&to=1"))
-    assert "time limit for the whole call 9 s → 10 s" in page
+    assert "Time limit for the whole call 9 s → 10 s" in page
     assert "The values of the active override stay until it ends." in page
 
 
@@ -166,7 +166,7 @@ def test_rollback_requires_a_reason(second: Revision, browse: Any, zoe: Person, 
     for start in (f"{LIVE}?environment=staging", reverse("changes", args=[SLUG])):
         assert f'href="{escape(address)}"' in client.get(start).content.decode()
     page = client.get(address)
-    assert "time limit for the whole call 9 s → 10 s +11 %" in text(page)
+    assert "Time limit for the whole call 9 s → 10 s" in text(page)
     form_data = form(page, "roll-back")
     assert form_data == {"seen": "2", "reason": ""}
     without_reason = client.post(address, form_data)
@@ -243,7 +243,7 @@ def test_on_call_override_is_shown_on_every_page(
     assert again.status_code == 409
     page = client.get(f"{LIVE}overrides/{override.pk}/")
     assert "is forced open" in text(page)
-    assert "calls to the provider at worst" in text(page)
+    assert "Calls to the provider at worst 3 → 1" in text(page)
     client.post(f"{LIVE}overrides/{override.pk}/", {"act": "end", "note": "Back"})
     override.refresh_from_db()
     assert override.end_note == "Back"

@@ -1,6 +1,7 @@
 """Nothing that is signed is hidden: the review marks each change, unfolded and in the document's words."""
 
 import copy
+from typing import Any
 
 import pytest
 from django.template.loader import render_to_string
@@ -44,7 +45,7 @@ def remove_folded(page):
 def compare(before, after):
     sheet = Sheet(documents.parse(after), documents.parse(before))
     sheet.own_url = "?since=0"
-    context = draw_document(sheet)
+    context: dict[str, Any] = draw_document(sheet)
     page = remove_folded(parse(render_to_string("console/document/compared.html", context)))
     assert context["listed_changes"]
     for change in context["listed_changes"]:
@@ -63,14 +64,14 @@ def test_each_field_is_marked_when_it_is_changed_added_or_removed(section):
         if case.address.partition(".")[0] != section:
             continue
         old, new, without = (case.build_document(content) for content in (case.old, case.new, None))
-        for other in (old, without, {}):
+        for other in (old, without, dict[str, Any]()):
             assert case.words in read_marks(compare(other, new), "ins"), case
             assert case.words in read_marks(compare(new, other), "del"), case
         assert is_wording_change(documents.parse(old), documents.parse(new)) == (case.address in PROSE), case
 
 
 def test_a_moved_item_of_each_list_is_named():
-    first_fields = {}
+    first_fields: dict[str, Any] = {}
     for case in list_cases():
         if ".0." in case.address:
             first_fields.setdefault(case.address.rpartition(".0.")[0], case)
@@ -91,7 +92,7 @@ def find_list(document, address):
 
 def test_a_changed_operation_of_a_long_list_is_unfolded():
     operations = [{"name": f"get-{number}", "method": "GET", "path": f"/things/{number}"} for number in range(200)]
-    before = {"contracts": [{"name": "api", "operations": operations}]}
+    before: dict[str, Any] = {"contracts": [{"name": "api", "operations": operations}]}
     after = copy.deepcopy(before)
     after["contracts"][0]["operations"][150]["method"] = "DELETE"
     page = compare(before, after)
