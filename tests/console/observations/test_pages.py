@@ -29,7 +29,7 @@ def observed(approved):
 
 def test_without_telemetry_the_pages_say_not_observed(ann):
     assert "Calls are not observed" in text(browse(ann).get("/problems/"))
-    assert "no connected telemetry had any" in text(browse(ann).get(f"{PAYMENTS}/observations/", follow=True))
+    assert "to connect telemetry" in text(browse(ann).get(f"{PAYMENTS}/observations/", follow=True))
 
 
 @pytest.mark.slow
