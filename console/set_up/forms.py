@@ -46,6 +46,11 @@ class RulesForm(forms.Form):
         label="Completeness includes details beyond the template",
         help_text="Such as availability, latency, support hours, the expected load and the schemas of events.",
     )
+    requires_second_person = forms.BooleanField(
+        required=False,
+        label="Overrides and retiring need a second person, also when working alone",
+        help_text="Another person then reviews an ended override, and agrees to retire a critical integration.",
+    )
     has_open_enums = forms.BooleanField(
         required=False,
         label="Enums are open",

@@ -39,7 +39,7 @@ def check_presence(person: Person) -> Any:
         has_dead_letters=Exists(DeadLetterSource.objects.filter(open_since__isnull=False)),
         has_due_reviews=Exists(Integration.objects.awaiting_confirmation(person)),
         has_integrations=Exists(Integration.objects.all()),
-        is_alone=Exists(Organisation.objects.filter(review_mode=ReviewMode.ALONE)),
+        is_alone=Exists(Organisation.objects.filter(review_mode=ReviewMode.ALONE, requires_second_person=False)),
         set_up_name=Subquery(Organisation.objects.filter(shows_set_up_list=True).values("name")),
     )
     flags = ("has_threads", "has_visits", "has_notices", "has_dead_letters", "has_due_reviews", "has_integrations")

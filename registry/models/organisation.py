@@ -25,6 +25,10 @@ class Organisation(models.Model):
     """
     requires_details = models.BooleanField(default=True, db_default=True)
     """Whether required completeness goes beyond the template's blanks, such as to availability and event schemas."""
+    requires_second_person = models.BooleanField(default=False, db_default=False)
+    """Whether someone who works alone still needs another person to review an override or to retire a critical
+    integration. It is on where the organisation worked alone under 0.4.0, which had no exception.
+    """
     has_open_enums = models.BooleanField(default=False, db_default=False)
     """Whether consumers have to accept values of an enum that they don't know."""
     shows_set_up_list = models.BooleanField(default=False)

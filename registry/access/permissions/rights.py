@@ -118,7 +118,8 @@ def _is_second_person(person: Person, first_person_id: int | None) -> bool:
 
 def works_alone(person: Person) -> bool:
     """Whether the user needs no second person: an approver of an organisation that has chosen to work alone."""
-    if person.is_machine or Organisation.load_review_mode() != ReviewMode.ALONE:
+    organisations = Organisation.objects.filter(review_mode=ReviewMode.ALONE, requires_second_person=False)
+    if person.is_machine or not organisations.exists():
         return False
     return has_permission(person, "approve_revision")
 

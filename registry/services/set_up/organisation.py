@@ -108,16 +108,18 @@ def set_rules(
     has_wording_rule: bool,
     requires_completeness: bool,
     requires_details: bool = False,
+    requires_second_person: bool = False,
     has_open_enums: bool = False,
     by: Person,
 ) -> None:
-    """Turn the rules for wording, completeness and enums on or off. Open reviews keep signers, findings and verdict."""
+    """Turn the organisation's rules on or off. Open reviews keep signers, findings and verdict."""
     permissions.require_organisation_editor(by)
     organisation, _ = Organisation.objects.select_for_update().get_or_create(pk=1)
     after = {
         "has_wording_rule": has_wording_rule,
         "requires_completeness": requires_completeness,
         "requires_details": requires_details,
+        "requires_second_person": requires_second_person,
         "has_open_enums": has_open_enums,
     }
     before = {name: getattr(organisation, name) for name in after}

@@ -60,13 +60,20 @@ def test_only_administrators_invite_and_only_for_this_review(review, ann, ada):
 
 
 @pytest.mark.parametrize(
-    ("mode", "group", "is_alone"),
-    [("alone", "approvers", True), ("alone", "on-call", False), ("one_approver", "approvers", False)],
+    ("mode", "group", "is_strict", "is_alone"),
+    [
+        ("alone", "approvers", False, True),
+        ("alone", "approvers", True, False),
+        ("alone", "on-call", False, False),
+        ("one_approver", "approvers", False, False),
+    ],
 )
 def test_only_someone_alone_reviews_their_override_and_retires_a_critical_integration(
-    draft, sign, ann, ada, mode, group, is_alone
+    draft, sign, ann, ada, mode, group, is_strict, is_alone
 ):
-    Organisation.objects.update_or_create(id=1, defaults={"requires_completeness": False})
+    Organisation.objects.update_or_create(
+        id=1, defaults={"requires_completeness": False, "requires_second_person": is_strict}
+    )
     sign(submit(ann, overview=landscape.DOCUMENT["overview"] | {"criticality": "critical"}))
     ann.groups.add(landscape.get_group(group), landscape.get_group("on-call"))
     organisation.change(name="", review_mode=mode, by=ada)

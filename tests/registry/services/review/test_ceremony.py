@@ -171,12 +171,14 @@ def test_changing_the_rules_is_an_event_and_needs_an_administrator(ann, ada):
         "has_wording_rule": False,
         "requires_completeness": True,
         "requires_details": True,
+        "requires_second_person": False,
         "has_open_enums": False,
     }
     assert event_data["after"] == {
         "has_wording_rule": True,
         "requires_completeness": False,
         "requires_details": False,
+        "requires_second_person": False,
         "has_open_enums": False,
     }
 
