@@ -1,10 +1,12 @@
 """The changes of a compared document in a few words each, the riskiest first."""
 
+import itertools
+import operator
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from django.utils.html import escape
+from django.utils.html import escape, format_html
 from django.utils.safestring import SafeString
 from django.utils.text import Truncator
 
@@ -13,7 +15,7 @@ from console.document.compared_nodes import iter_changes
 from console.document.nodes import Node
 from console.document.sheet import Sheet
 from console.document.wording import format_value
-from registry.design.diff.wording import WORDING
+from registry.design.diff.wording import WORDING, list_links
 
 MAX_TEXT_LENGTH = 120
 _RISKS = (
@@ -23,8 +25,8 @@ _RISKS = (
     ("Live settings", re.compile(r"topics|ordering|deduplication")),
     ("Operations and events", re.compile(r"contracts|events")),
 )
-_OTHER, _WORDING = "Other values", "Wording"
-_ORDER = [*(title for title, _ in _RISKS), _OTHER, _WORDING]
+_LINKS, _OTHER, _WORDING = "Links in texts", "Other values", "Wording"
+_ORDER = [*(title for title, _ in _RISKS), _LINKS, _OTHER, _WORDING]
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +39,7 @@ class ListedChange:
 
 def list_changes(sheet: Sheet) -> list[ListedChange]:
     changes = [
-        ListedChange(_classify(node), name_place(node, sheet), _find_anchor(node), _describe(node, sheet))
+        ListedChange(_classify(node, sheet), name_place(node, sheet), _find_anchor(node), _describe(node, sheet))
         for node in _iter_listed(sheet.root)
     ]
     return sorted(changes, key=lambda change: (_ORDER.index(change.group), "prod" not in change.place.lower()))
@@ -66,9 +68,10 @@ def name_place(node: Node, sheet: Sheet) -> str:
     return f"{node.block_path}, {custom_field.name if custom_field else node.label_in_block}"
 
 
-def _classify(node: Node) -> str:
+def _classify(node: Node, sheet: Sheet) -> str:
     if node.is_value and node.parent and node.spec.name in WORDING.get(node.parent.spec.inner, ()):
-        return _WORDING
+        old, new = marking.format_sides(node, sheet)
+        return _WORDING if list_links(old) == list_links(new) else _LINKS
     return next((title for title, pattern in _RISKS if pattern.match(node.pattern)), _OTHER)
 
 
@@ -90,5 +93,21 @@ def _describe(node: Node, sheet: Sheet) -> SafeString:
     if node.spec.kind != "code" and (is_url or max(len(old), len(new)) <= MAX_TEXT_LENGTH):
         return marking.mark_change(node, sheet)
     if old and new:
-        return escape("changed")
+        return _quote_changed_words(old, new)
     return marking.mark_texts(Truncator(old).chars(60), Truncator(new).chars(60))
+
+
+def _quote_changed_words(old: str, new: str) -> SafeString:
+    """Quote a long text only where it differs, if that is one short passage."""
+    old_words, new_words = old.split(), new.split()
+    start = _count_equal(old_words, new_words)
+    end = _count_equal(old_words[start:][::-1], new_words[start:][::-1])
+    removed, added = (" ".join(words[start : len(words) - end]) for words in (old_words, new_words))
+    if not 0 < max(len(removed), len(added)) <= MAX_TEXT_LENGTH:
+        return escape("changed")
+    lead = " ".join(new_words[:start][-3:])
+    return format_html("… {} {} …", lead[-40:], marking.mark_texts(removed, added))
+
+
+def _count_equal(old_words: list[str], new_words: list[str]) -> int:
+    return sum(itertools.takewhile(bool, map(operator.eq, old_words, new_words)))

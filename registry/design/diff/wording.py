@@ -49,6 +49,10 @@ def _drop_wording(node: Any) -> Any:
     wording = WORDING.get(type(node), ())
     design = {name: _drop_wording(field) for name, field in node}
     for name in wording:
-        text = design[name] or ""
-        design[name] = (list_link_targets(text), _ADDRESS.findall(text))
+        design[name] = list_links(design[name] or "")
     return design
+
+
+def list_links(text: str) -> tuple[list[str], list[str]]:
+    """Return the targets of a text's links, and the addresses that it shows."""
+    return list(list_link_targets(text)), _ADDRESS.findall(text)
