@@ -1,4 +1,4 @@
-"""Renders the Markdown in API descriptions."""
+"""Renders the Markdown in API descriptions and comments."""
 
 from django import template
 from django.utils.safestring import SafeString
@@ -6,14 +6,25 @@ from markdown_it import MarkdownIt
 
 register = template.Library()
 _MARKDOWN = MarkdownIt("js-default").disable("image")
+_COMMENT_MARKDOWN = MarkdownIt("js-default", {"breaks": True}).disable("image")
 
 
 @register.filter
 def commonmark(text: str) -> SafeString:
-    """HTML is escaped, images are not loaded, and headings stay below those of the page."""
-    tokens = _MARKDOWN.parse(text)
+    return _render(_MARKDOWN, text, heading_tag="h3")
+
+
+@register.filter
+def comment_html(text: str) -> SafeString:
+    """A comment keeps its line breaks, and adds nothing to the page's outline."""
+    return _render(_COMMENT_MARKDOWN, text, heading_tag="p")
+
+
+def _render(markdown: MarkdownIt, text: str, *, heading_tag: str) -> SafeString:
+    """HTML is escaped, and images are not loaded."""
+    tokens = markdown.parse(text)
     for token in tokens:
         token.attrs.pop("style", None)
         if token.type in ("heading_open", "heading_close"):
-            token.tag = "h3"
-    return SafeString(_MARKDOWN.renderer.render(tokens, _MARKDOWN.options, {}))
+            token.tag = heading_tag
+    return SafeString(markdown.renderer.render(tokens, markdown.options, {}))

@@ -92,14 +92,16 @@ def test_a_comment_is_markdown_and_otherwise_text(draft, cora):
     hostile = (
         "<script>alert(1)</script> <img src=x onerror=alert(1)> [a](javascript:alert(1)) ![b](https://b.example/b.png)"
     )
-    answer = send_comment(client, "overview.purpose", text=f"**Why** `a<b`? {hostile}", value=hostile).json()
+    answer = send_comment(
+        client, "overview.purpose", text=f"**Why** `a<b`? List<b> <!-- c --> {hostile}", value=hostile
+    ).json()
     for html in (
         parse(answer["threads"] + answer["open_points"]),
         parse(client.get(DESIGN).content).find(id="document"),
     ):
         comment = html.select_one(".comment .free-text")
         assert (comment.strong.text, comment.code.text) == ("Why", "a<b")
-        assert "<script>alert(1)</script>" in comment.text
+        assert "List<b> <!-- c --> <script>alert(1)</script>" in comment.text
         assert not html.select("script, [src], [onerror], [href^=javascript]")
 
 
