@@ -72,7 +72,7 @@ def accept_proposal(page: Page, picture: Picture) -> None:
     picture(page, "five-people-2-inbox")
     waiting = page.get_by_role("region", name="Waiting for you").get_by_role("listitem").filter(has_text="850 ms")
     waiting.get_by_role("link", name="Orders to payments").click()
-    expect(page).to_have_url(re.compile(rf"{ADDRESS}/review/#thread-\d+$"))
+    expect(page).to_have_url(re.compile(rf"{ADDRESS}/design/#thread-\d+$"))
     picture(page, "five-people-2-sent-back")
     page.get_by_role("button", name="Apply").click()
     expect(page.locator("[data-address='sla.latency_p99_ms']")).to_have_text("850 ms")

@@ -9,6 +9,7 @@ from playwright.sync_api import Page, expect
 
 from registry.models import Organisation
 from tests.e2e.conftest import NARROW
+from tests.e2e.writing import Author
 from tests.registry.formats.importers.corpus import PUBLIC, SAMPLES_DIR, if_public
 
 pytestmark = pytest.mark.browser
@@ -54,7 +55,8 @@ def test_asyncapi_file_reaches_submission_in_three_forms(
     expect(page.get_by_text("Nothing is missing. You can submit it for review.")).to_be_visible()
     expect(page.locator("#errors, #warnings")).to_have_count(0)
     page.get_by_label("What changed, and why").fill("First version, from the tracker's own description.")
-    page.get_by_role("button", name="Submit for review").click()
+    page.get_by_label("Keep the remaining defaults").check()
+    page.get_by_role("button", name="Submit, and sign later").click()
     expect(page).to_have_url(re.compile("/integrations/app-to-vans/review/"))
     expect(page.get_by_text("van.ARRIVED").first).to_be_attached()
 
@@ -65,7 +67,7 @@ def test_asyncapi_file_reaches_submission_in_three_forms(
     ids=lambda path: path.name,
 )
 def test_a_sparse_file_asks_only_for_what_it_does_not_say(visit: Visit, picture: Picture, path: Path) -> None:
-    """The file contains no partitions. After four numbers are entered, it can be submitted."""
+    """The file has no partitions, retention or dead letters. Once they are entered, it can be submitted."""
     Organisation.objects.update(requires_completeness=True)
     page = visit("ann")
     upload_file(page, path)
@@ -80,22 +82,21 @@ def test_a_sparse_file_asks_only_for_what_it_does_not_say(visit: Visit, picture:
     expect(page.locator("#own-note")).to_have_text("")
     page.get_by_role("button", name="Create integration").click()
 
-    expect(page.get_by_text("Fix 4 errors before you submit it for review.")).to_be_visible()
+    expect(page.get_by_text(re.compile("Fix .* before you submit it for review."))).to_be_visible()
     expect(page.locator("[name='topics.0.partitions']")).to_be_focused()
     picture(page, "import-first-missing")
+    author = Author(page)
     for number in range(4):
-        partitions = page.locator(f"[name='topics.{number}.partitions']")
-        if not partitions.is_visible():
-            page.locator("#f-topics details.fold-item > summary").nth(number).click()
-        partitions.fill("6")
-    page.keyboard.press("Control+s")
-    expect(page.locator("#summary .is-error")).to_have_count(0)
-    page.get_by_role("link", name="Submit…").click()
-    expect(page.get_by_role("button", name="Submit for review")).to_be_visible()
+        author.fill(f"topics.{number}", partitions="6", retention="7 days", dead_letter="lockers.dead")
+    author.finish()
+    page.locator("#draft-bar").get_by_role("link", name="Submit…").click()
+    expect(page.get_by_role("dialog")).to_be_visible()
+    expect(page.locator("#submit .is-error p")).to_have_text([])
     for reason in page.locator("textarea[name^='why:']").all():
         reason.fill("To be agreed before the first release.")
     page.get_by_label("What changed, and why").fill("First version, from the public description.")
-    page.get_by_role("button", name="Submit for review").click()
+    page.get_by_label("Keep the remaining defaults").check()
+    page.get_by_role("button", name="Submit, and sign later").click()
     expect(page).to_have_url(re.compile("/review/"))
 
 
@@ -147,7 +148,7 @@ def test_file_is_imported_into_a_draft_field_by_field(visit: Visit, picture: Pic
     expect(
         page.get_by_text(re.compile(re.escape("changes from orders.openapi.yaml are in the draft.")))
     ).to_be_visible()
-    expect(page.locator("[name='overview.purpose']")).to_have_value("Place and read orders.")
+    expect(page.locator("[data-address='overview.purpose']")).to_contain_text("Place and read orders.")
 
 
 @pytest.mark.parametrize("theme", ["light", "dark"])

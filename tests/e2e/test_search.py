@@ -34,6 +34,8 @@ def test_search_dialog_works_by_keyboard(
     assert violations(page) == []
     picture(page, "search-dialog")
     page.keyboard.press("ArrowDown")
+    expect(selected_option).to_contain_text("Rate limits")
+    page.keyboard.press("ArrowDown")
     expect(selected_option).to_have_text("All results")
     page.keyboard.press("ArrowDown")
     expect(selected_option).to_contain_text("429 RATE_LIMITED")
