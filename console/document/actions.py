@@ -1,6 +1,6 @@
 """The buttons of an open block. Each changes the form, which is then saved like typed text."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Set
 from typing import TypeVar
 
 from console import sealing
@@ -20,12 +20,12 @@ Row = TypeVar("Row")
 ROW_ACTIONS = ("up", "down", "copy", "insert", "delete")
 
 
-def apply(form: BlockForm, post: Mapping[str, str], names: Names) -> None:
+def apply(form: BlockForm, post: Mapping[str, str], names: Names, defaults: Set[str]) -> None:
     """Run the action in `act`, such as `delete:topics.1`, if it is about something inside the block."""
     verb, _, address = post.get("act", "").partition(":")
     node = form.find(address)
     if verb == "paste":
-        _paste(form, address, post.get("pasted") or post.get(f"pasted.{address}", ""), names)
+        _paste(form, address, post.get("pasted") or post.get(f"pasted.{address}", ""), names, defaults)
     elif verb == "undo":
         _undo(form, post.get("undo", ""))
     elif node is None:
@@ -73,11 +73,11 @@ def _rearrange_row(form: BlockForm, verb: str, row: Node) -> None:
         form.focus = rows[index] if rows else items
 
 
-def _paste(form: BlockForm, address: str, text: str, names: Names) -> None:
+def _paste(form: BlockForm, address: str, text: str, names: Names, defaults: Set[str]) -> None:
     for items in form.node.walk_block():
         if start := pasting.find_start(items, address):
             undo = _seal_rows(items)
-            form.focus, remarks = pasting.paste(start, text, names)
+            form.focus, remarks = pasting.paste(start, text, names, defaults)
             form.remarks += remarks
             form.undo = undo if form.focus else ""
             return

@@ -110,8 +110,8 @@ def _save(sheet: VersionSheet, form: BlockForm) -> HttpResponse:
         _add_to_catalog(sheet, form, address)
     # If more was typed meanwhile, the page goes on from what it sent, and its next save merges again.
     sent_base = form.seal(form.node.collect(keeps_blank_rows=True))
-    actions.apply(form, request.POST, sheet.names)
-    shortcuts.complete(form, sheet.record)
+    actions.apply(form, request.POST, sheet.names, sheet.defaults)
+    shortcuts.complete(form, sheet.record, sheet.names)
     is_about_block = address == form.node.address and form.node.index is not None and verb in actions.ROW_ACTIONS
     edit = _BlockEdit(form, request, verb if is_about_block else "")
     sheet = page.continue_with(sheet, editing.apply(sheet.integration, edit, by=get_user(request)))

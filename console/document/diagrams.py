@@ -10,7 +10,7 @@ from registry.design.writing.renames import replace_names
 from registry.formats.exporters.saga import render_saga_svg
 from registry.formats.exporters.topology import render_topology_svg
 
-MAX_SHRUNK_WIDTH = 1_450
+MAX_SHRUNK_WIDTH = 1_600
 """The maximum width of a diagram that stays legible when scaled to fit the page. Wider diagrams scroll."""
 
 

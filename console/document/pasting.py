@@ -2,7 +2,7 @@
 
 import itertools
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Sequence, Set
 from dataclasses import dataclass, replace
 
 from console.document import table_layouts, typed_values
@@ -22,6 +22,7 @@ _SHORT_CHOICES = {
     "retry": "retry_with_backoff",
     "donotretry": "escalate",
     "dontretry": "escalate",
+    "logdonotretry": "escalate",
     "noretry": "escalate",
     "alertdonotretry": "alert_and_stop",
     "happypath": "happy",
@@ -51,7 +52,7 @@ def find_start(items: Node, address: str) -> Start | None:
     return Start(items, row, names.index(name))
 
 
-def paste(start: Start, text: str, names: Names) -> tuple[Node | None, list[str]]:
+def paste(start: Start, text: str, names: Names, defaults: Set[str]) -> tuple[Node | None, list[str]]:
     """Change the table completely or not at all. Return the first pasted row, and what there is to say."""
     items = start.items
     table = parse_table(items.spec, text)
@@ -59,7 +60,7 @@ def paste(start: Start, text: str, names: Names) -> tuple[Node | None, list[str]
         table = replace(table, header=parse_header(items.spec, ("Metric", "Type", "Alert Condition", "Severity")))
     if not table.rows:
         return None, ["The clipboard is empty."]
-    row_indexes = _choose_rows(start, table)
+    row_indexes = _choose_rows(start, table, defaults)
     if max(row_indexes) >= MAX_LIST_LENGTH:
         return None, [f"Nothing was pasted: {len(table.rows):,} rows exceed the limit of {MAX_LIST_LENGTH} per list."]
     columns = table.header.columns if table.header else _list_columns(start)
@@ -92,7 +93,7 @@ def _list_columns(start: Start) -> list[Column]:
     return [columns[spec.name] for spec in (first, *others)]
 
 
-def _choose_rows(start: Start, table: PastedTable) -> list[int]:
+def _choose_rows(start: Start, table: PastedTable, defaults: Set[str]) -> list[int]:
     """Return the index in the list for each pasted row.
 
     Without a header row, these are consecutive. With one, each pasted row replaces the row with the same name. Rows
@@ -106,16 +107,25 @@ def _choose_rows(start: Start, table: PastedTable) -> list[int]:
     unnamed = [index for index, row in enumerate(items) if index >= start.row and not row[key].is_stated]
     if key_index is None:
         unnamed = [index for index in unnamed if not items.children[index].is_stated]
+    pasted_names = [_read_name(items, columns, key_index, cells) for cells in table.rows]
+    if key_index is not None and _is_placeholder(start, defaults) and items.children[0][key].stored not in pasted_names:
+        unnamed = [0]
     free_indexes = itertools.chain(unnamed, itertools.count(len(items.children)))
     indexes_by_name = {row[key].stored: index for index, row in enumerate(items)}
-    row_indexes = []
-    for cells in table.rows:
-        name = ""
-        if key_index is not None and key_index < len(cells) and cells[key_index]:
-            texts = parse_cell(columns[key_index], cells[key_index], get_specs(items.spec.inner))
-            name = texts.get(key, cells[key_index])
-        row_indexes.append(indexes_by_name.pop(name) if name in indexes_by_name else next(free_indexes))
-    return row_indexes
+    return [indexes_by_name.pop(name) if name in indexes_by_name else next(free_indexes) for name in pasted_names]
+
+
+def _read_name(items: Node, columns: Sequence[Column], key_index: int | None, cells: Sequence[str]) -> str:
+    if key_index is None or key_index >= len(cells) or not cells[key_index]:
+        return ""
+    texts = parse_cell(columns[key_index], cells[key_index], get_specs(items.spec.inner))
+    return texts.get(str(items.spec.inner.KEY), cells[key_index])
+
+
+def _is_placeholder(start: Start, defaults: Set[str]) -> bool:
+    """Whether pasting starts in the table's only row, whose name is still our default."""
+    items = start.items
+    return start.row == 0 and len(items.children) == 1 and f"{items.address}.0.{items.spec.inner.KEY}" in defaults
 
 
 def _write_row(row: Node, columns: Sequence[Column], cells: Sequence[str], names: Names) -> Iterator[str]:

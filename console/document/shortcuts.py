@@ -1,18 +1,22 @@
 """Completes a form in which one value says more than its field: a curl command, a CloudEvent, a known system."""
 
+import re
 from typing import Any
 
 from console.document import adding, typed_values
 from console.document.block_form import BlockForm
 from console.document.nodes import Node
+from console.document.pickers import Names
 from registry.design.record import DesignRecord, addresses
 from registry.design.record.findings import InvalidRecord, Problem
 from registry.design.writing.deriving import strip_base_url
 from registry.formats.pasted import UnreadableText, curl, json_bodies
 from registry.models import System
 
+_NUMBER_WITH_UNIT = re.compile(r"(?P<number>[\d.,' ]{0,40}\d)\s*(?P<unit>%|[^\W\d][\w/]{0,20})")
 
-def complete(form: BlockForm, record: DesignRecord) -> None:
+
+def complete(form: BlockForm, record: DesignRecord, names: Names) -> None:
     node = form.node
     if node.pattern == "contracts.*.operations.*":
         _read_request_line(form)
@@ -21,6 +25,25 @@ def complete(form: BlockForm, record: DesignRecord) -> None:
     elif node.pattern == "parties":
         for row in node:
             _follow_system(row, record)
+    elif node.pattern == "monitoring.metrics":
+        for row in node:
+            _read_threshold(row, names)
+
+
+def _read_threshold(metric: Node, names: Names) -> None:
+    """A threshold may be typed with its unit. Another unit than the row's is refused, because it isn't converted."""
+    threshold, unit = metric["threshold"], metric["unit"]
+    typed = threshold.typed or ""
+    match = _NUMBER_WITH_UNIT.fullmatch(typed.strip())
+    if not threshold.problem or not match:
+        return
+    if unit.stored and unit.stored.casefold() != match["unit"].casefold():
+        threshold.problem = Problem("", f"is not in {unit.stored}", "Convert it, or change the row's unit.")
+        return
+    typed_values.read_text(threshold, match["number"], names)
+    threshold.typed = typed
+    if not threshold.problem and not unit.stored:
+        typed_values.read_text(unit, match["unit"], names)
 
 
 def _read_request_line(form: BlockForm) -> None:

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 
 from django.template.loader import render_to_string
-from django.utils.html import format_html, format_html_join
+from django.utils.html import escape, format_html, format_html_join
 from django.utils.safestring import SafeString
 
 from console.document import table_layouts
@@ -69,8 +69,12 @@ def _draw_row(drawing: Drawing, items: Node, row: Node, columns: dict[Spec, str]
 
 
 def draw_row_buttons(row: Node) -> SafeString:
-    return format_html_join(
-        "",
-        '<button class="row-button" name="act" value="{0}:{1}" title="{2}" aria-label="{2}: {3}">{4}</button>',
-        [(verb, row.address, label, row.label, render_icon(icon)) for verb, icon, label in _ROW_BUTTONS],
-    )
+    buttons = []
+    for verb, icon, label in _ROW_BUTTONS:
+        classes, content = "row-button", render_icon(icon)
+        if verb == "delete" and row.is_block:
+            # A cross in the corner of a block would read as "close".
+            classes, content = "button is-small is-quiet", escape(label)
+        buttons.append((classes, verb, row.address, label, row.label, content))
+    button = '<button class="{0}" name="act" value="{1}:{2}" title="{3}" aria-label="{3}: {4}">{5}</button>'
+    return format_html_join("", button, buttons)

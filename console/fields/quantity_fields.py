@@ -51,5 +51,5 @@ def explain_problem(quantity: Quantity, typed: str, problem: Problem) -> Problem
     except UnclearQuantity as error:
         return replace(problem, message=error.message, fix=error.fix)
     if quantity.measure == "duration":
-        return replace(problem, fix="Write 15 minutes, 4 hours or 7 days, or PT15M, PT4H, P7D.")
+        return replace(problem, message="is not a duration", fix="Write 15 minutes, 4 hours or 7 days.")
     return problem

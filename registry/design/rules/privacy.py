@@ -66,7 +66,7 @@ def check_personal_data_unmarked(place: Place[Part]) -> RuleResults:
         yield (
             body.schema_field,
             f"{name[:60]} looks like personal data and is not marked.",
-            "Add x-pii, or send an ID instead.",
+            'Add "x-pii": "masked in logs" or the like to its property, or send an ID instead.',
         )
 
 

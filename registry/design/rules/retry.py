@@ -283,7 +283,11 @@ def check_promised_retry(place: Place[Retry]) -> RuleResults:
         elif not any(row.covers(status) for status in retry.retry_on_statuses):
             message = f"The error table retries {row.status}, but the list does not contain it."
             fix = f"Add {row.status} to the list, or change its action in the error table."
-            yield "retry_on_statuses", message, fix
+            if row.status.isdigit():
+                statuses = sorted([*retry.retry_on_statuses, int(row.status)])
+                yield "retry_on_statuses", message, fix, set_value(f"Retry {row.status}", "retry_on_statuses", statuses)
+            else:
+                yield "retry_on_statuses", message, fix
 
 
 @rule("retry-statuses-without-http", Severity.HINT, "HTTP statuses on a contract without HTTP", on=Retry)

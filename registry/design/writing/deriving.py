@@ -24,11 +24,22 @@ def derive(before: MarkedRecord, edited: MarkedRecord) -> MarkedRecord:
             marked = _provide_topic(marked, event.topic)
     for old_topic, index, _ in _iter_changed(before.record.topics, marked.record.topics):
         marked = _complete_topic(marked, old_topic, index)
-    record = _fill_sides(before.record, marked.record)
-    for old_contract, index, contract in _iter_changed(before.record.contracts, record.contracts):
+    marked = marked.change_to(_fill_sides(before.record, marked.record))
+    for old_contract, index, contract in _iter_changed(before.record.contracts, marked.record.contracts):
         retry = _follow_delays(old_contract.policy.retry, contract.policy.retry)
-        record = addresses.replace(record, f"contracts.{index}.policy.retry", retry)
-    return marked.change_to(record)
+        marked = marked.change_to(addresses.replace(marked.record, f"contracts.{index}.policy.retry", retry))
+        if retry.attempt_timeout_ms != old_contract.policy.retry.attempt_timeout_ms:
+            marked = _follow_attempt_timeout(marked, index)
+    return marked
+
+
+def _follow_attempt_timeout(marked: MarkedRecord, index: int) -> MarkedRecord:
+    """A read timeout that nobody has confirmed follows the timeout per attempt, and stays a default."""
+    policy, address = marked.record.contracts[index].policy, f"contracts.{index}.policy.timeouts.read_ms"
+    attempt_ms = policy.retry.attempt_timeout_ms
+    if address not in marked.defaults or attempt_ms is None or attempt_ms < (policy.timeouts.connect_ms or 1):
+        return marked
+    return MarkedRecord(addresses.replace(marked.record, address, attempt_ms), marked.defaults)
 
 
 def _iter_changed(before: Sequence[Item], after: Sequence[Item]) -> Iterator[tuple[Item, int, Item]]:

@@ -145,3 +145,35 @@ def test_the_short_form_offers_the_total_before_anything_is_signed(approved, ann
         "in_review",
         28_000,
     )
+
+
+def test_a_pasted_topic_takes_the_place_of_the_default_one(client, ann):
+    run_command(client, "add", "events", "order.PAID")
+    OpenBlock(ann, "topics").save(act="paste:topics.0.name", pasted="Topic\tPartitions\norders\t6")
+    record = load_revision().record
+    assert [(topic.name, topic.partitions) for topic in record.topics] == [("orders", 6)]
+    assert {row.topic for row in (*record.events, *record.ordering)} == {"orders"}
+
+
+def test_the_read_timeout_follows_the_attempt_until_it_is_confirmed(client, ann):
+    for attempt in ("1.5 s", "1.2 s"):
+        OpenBlock(ann, f"{CONTRACT}.policy.retry").save({"contracts.0.policy.retry.attempt_timeout_ms": attempt})
+        assert load_revision().record.contracts[0].policy.timeouts.read_ms == 1_500
+        run_command(client, "keep", f"{CONTRACT}.policy.timeouts")
+
+
+@pytest.mark.parametrize(
+    ("typed", "unit", "expected"),
+    [
+        ("2%", "%", ("2", "%")),
+        ("800 MS", "ms", ("800", "ms")),
+        ("1.5 s", "", ("1.5", "s")),
+        ("2 s", "ms", (None, "ms")),
+    ],
+)
+def test_a_threshold_takes_its_own_unit_and_no_other(client, ann, typed, unit, expected):
+    row = "monitoring.metrics.0"
+    block = OpenBlock(ann, "monitoring.metrics").save({f"{row}.threshold": typed, f"{row}.unit": unit})
+    metric = load_revision().record.monitoring.metrics[0]
+    assert (metric.threshold, metric.unit) == expected
+    assert ("is not in ms" in block.text) == (metric.threshold is None)

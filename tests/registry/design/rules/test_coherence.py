@@ -1874,7 +1874,7 @@ CASES: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "personal-data-unmarked",
                 "events[payment.CAPTURED].data_schema",
                 "customerEmail looks like personal data and is not marked.",
-                "Add x-pii, or send an ID instead.",
+                'Add "x-pii": "masked in logs" or the like to its property, or send an ID instead.',
             )
         ],
     ),
