@@ -223,9 +223,10 @@ def _read_part(part: Part, pointer: str, anchor: str, parent: Piece) -> list[Pie
         field_anchor = FIELD_ANCHORS.get(name, "{}").format(anchor)
         if holds_parts(value):
             pieces += _read_field(value, name, field_pointer, field_anchor, parent)
-        elif amount := _describe_amount(part, name):
+            continue
+        if amount := _describe_amount(part, name):
             parent.lines.append(Line("", pointers.to_fragment(field_pointer), amount))
-        elif (text := _extract_text(value)) and text not in (parent.title, *parent.title.split()):
+        if (text := _extract_text(value)) and text not in (parent.title, *parent.title.split()):
             parent.lines.append(_build_line(part, name, field_anchor, text))
     return pieces
 

@@ -33,6 +33,15 @@ def test_each_piece_has_its_kind_title_and_anchor() -> None:
             "alert_routes": [{"condition": "Breaker open", "channel": "slack"}],
         },
     )
+    policy_parts = {
+        "retry": "Retry",
+        "timeouts": "Timeouts",
+        "circuit_breaker": "Circuit breaker",
+        "rate_limit": "Rate limits",
+    }
+    for name, title in policy_parts.items():
+        piece = by_pointer.pop(f"contracts[payments-api].policy.{name}")
+        assert (piece.kind, piece.title, piece.anchor.rpartition(".")[0]) == ("section", title, piece.pointer)
     assert {pointer: (piece.kind, piece.title, piece.anchor) for pointer, piece in by_pointer.items()} == {
         "": ("integration", "Orders to payments", ""),
         "contracts[payments-api]": ("contract", "payments-api", "contract-1"),
