@@ -17,7 +17,7 @@ from console.document.wording import format_value
 from console.templatetags.editing import as_text
 from console.templatetags.notes import note_html
 from registry.access import permissions
-from registry.design.record import addresses, labels, pointers
+from registry.design.record import addresses, labels
 from registry.design.record.findings import InvalidRecord
 from registry.models import Comment, PendingComment, Person, Revision, Thread, Visit
 from registry.support.errors import DomainError
@@ -107,18 +107,7 @@ def list_pending(revision: Revision, sheet: Sheet, *, by: Person) -> list[Pendin
 
 def name_subject(sheet: Sheet, path: str) -> str:
     node = sheet.root.find_nearest(path)
-    return name_place(node, sheet) if node.pointer == path else format_path(path)
-
-
-def format_path(path: str) -> str:
-    """Name a place by the steps of its pointer, where the record isn't at hand or no longer has it."""
-    if not path:
-        return "The whole record"
-    try:
-        steps = pointers.split(path)
-    except ValueError:
-        return path
-    return " › ".join(step[1:-1] if step.startswith("[") else labels.format_field(step) for step in steps)
+    return name_place(node, sheet) if node.pointer == path else labels.format_path(path)
 
 
 def _mark_suggestion(sheet: Sheet, path: str, comment: Comment | PendingComment) -> SafeString:

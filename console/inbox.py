@@ -12,7 +12,6 @@ from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.utils import timezone
 
-from console import discussion
 from console.action_rows import DISCUSSION, DUE, LATE, NEWS, ActionRow
 from console.current_user import get_user
 from console.listings import load_only
@@ -24,6 +23,7 @@ from console.templatetags.editing import as_text
 from registry.access import permissions
 from registry.dead_letters import waiting_sources
 from registry.design.quantities.plurals import format_count
+from registry.design.record.labels import format_path
 from registry.models import Comment, Integration, Notice, Override, Person, RedriveJob, Review, Revision, Thread, Visit
 from registry.models import inbox as queries
 from registry.models.accounts.people import select_display_name
@@ -187,9 +187,11 @@ def _name_rounds(row: ActionRow, review_urls: dict[str, str]) -> ActionRow:
 
 
 def _join_tasks(first: ActionRow, other: ActionRow) -> ActionRow:
-    """Add the other task's text. A link to a thread is taken, except for signing, which begins at the top."""
+    """Add the other task's text. A link to a thread is taken, except where the work begins at the top."""
     detail = f"{other.detail} " if "#thread" in other.url else ""
-    url = other.url if "#thread" in other.url and "#" not in first.url and first.action != "Sign" else first.url
+    url = first.url
+    if "#thread" in other.url and "#" not in url and first.action not in ("Sign", "Revise"):
+        url = other.url
     return replace(first, text=f"{first.text} · {detail}{other.text}", url=url)
 
 
@@ -328,7 +330,7 @@ def _build_revision_tasks(integrations: Iterable[Any]) -> Iterator[ActionRow]:
     for integration in integrations:
         if integration.last_review == Review.State.CHANGES_REQUESTED:
             yield ActionRow(
-                DISCUSSION,
+                DUE,
                 integration.updated_at,
                 "saved",
                 "edit",
@@ -354,7 +356,7 @@ def _build_comment_tasks(threads: Iterable[Any]) -> Iterator[ActionRow]:
             "",
             "hint",
             integration.name,
-            discussion.format_path(thread.path),
+            format_path(thread.path),
             f"{last.by.name}: {text}",
             f"{reverse(page, args=[integration.slug])}#thread-{thread.pk}",
             "Reply",

@@ -123,7 +123,7 @@ def test_requested_changes_are_one_row_with_their_comments_and_notices(
     reviews.request_changes(review, by=cora, comment="Say why.")
     context = get_home_page(ann).context
     [row] = context["tasks"]
-    assert "Changes were requested." in row.text
+    assert row.text.startswith("Changes were requested.")
     assert "Cora Cole: Why?" in row.text
     assert (context["drafts"].rows, context["submitted"].rows) == ((), ())
 

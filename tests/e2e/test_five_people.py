@@ -67,12 +67,12 @@ def ask_for_changes(page: Page, picture: Picture) -> None:
 
 
 def accept_proposal(page: Page, picture: Picture) -> None:
-    """Ann opens the thread from her inbox, and accepts the value with one click."""
+    """Ann opens the returned review from her inbox, and accepts the value with one click."""
     page.goto("/")
     picture(page, "five-people-2-inbox")
     waiting = page.get_by_role("region", name="Waiting for you").get_by_role("listitem").filter(has_text="850 ms")
     waiting.get_by_role("link", name="Orders to payments").click()
-    expect(page).to_have_url(re.compile(rf"{ADDRESS}/design/#thread-\d+$"))
+    expect(page).to_have_url(re.compile(f"{ADDRESS}/review/"))
     picture(page, "five-people-2-sent-back")
     page.get_by_role("button", name="Apply").click()
     expect(page.locator("[data-address='sla.latency_p99_ms']")).to_have_text("850 ms")

@@ -2,6 +2,7 @@
 
 from typing import Any
 
+from . import pointers
 from .base import UNITS
 from .contracts import Contract
 
@@ -74,6 +75,17 @@ def format_field(name: str) -> str:
         name = name.removesuffix(suffix)
     label = " ".join(_ACRONYMS.get(word, word) for word in name.split("_"))
     return label[:1].upper() + label[1:]
+
+
+def format_path(path: str) -> str:
+    """Name a place by the steps of its pointer, where the record isn't at hand or no longer has it."""
+    if not path:
+        return "The whole record"
+    try:
+        steps = pointers.split(path)
+    except ValueError:
+        return path
+    return " › ".join(step[1:-1] if step.startswith("[") else format_field(step) for step in steps)
 
 
 def format_setting(name: str, value: Any) -> str:

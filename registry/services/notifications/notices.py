@@ -10,6 +10,7 @@ from django.utils import timezone
 
 from registry.access import scoping
 from registry.design.record.findings import Finding
+from registry.design.record.labels import format_path
 from registry.models import (
     Comment,
     Contribution,
@@ -305,7 +306,8 @@ def notify_signature_withdrawn(review: Review, sign_off: SignOff, reason: str) -
 
 def notify_comment(thread: Thread, comment: Comment) -> None:
     comment_text = comment.text or "A value is proposed."
-    text = f"{comment.by.name} wrote about {thread.path or 'the whole record'}:\n\n{comment_text}"
+    place = format_path(thread.path) if thread.path else "the whole record"
+    text = f"{comment.by.name} wrote about {place}:\n\n{comment_text}"
     _notify_participants(thread.revision, [comment], text, by=comment.by)
 
 
@@ -313,7 +315,7 @@ def notify_comments(revision: Revision, comments: list[Comment], *, by: Person) 
     """Send one notice about comments that were sent together."""
     count_text = "a comment" if len(comments) == 1 else f"{len(comments)} comments"
     comment_text = "\n\n".join(
-        f"{comment.thread.path or 'The whole record'}: {comment.text or 'A value is proposed.'}" for comment in comments
+        f"{format_path(comment.thread.path)}: {comment.text or 'A value is proposed.'}" for comment in comments
     )
     _notify_participants(revision, comments, f"{by.name} sent {count_text}:\n\n{comment_text}", by=by)
 
@@ -344,7 +346,7 @@ def notify_comments_unsent(revision: Revision, comments: list[PendingComment], *
     paragraphs = [f"{version_name} was approved before you sent these comments. Nobody else has read them."]
     for comment in comments:
         proposal = f" (proposed: {json.dumps(comment.proposal, ensure_ascii=False)})" if comment.proposes else ""
-        paragraphs.append(f"{comment.path or 'The whole record'}: {comment.text}{proposal}")
+        paragraphs.append(f"{format_path(comment.path)}: {comment.text}{proposal}")
     title = f"Not sent: your comments on {version_name}"
     _notify([writer], "thread.moved", title, "\n\n".join(paragraphs), revision.reviews.latest("round"))
 
