@@ -1,7 +1,5 @@
 """The changes of a compared document in a few words each, the riskiest first."""
 
-import itertools
-import operator
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -65,6 +63,8 @@ def name_place(node: Node, sheet: Sheet) -> str:
     if row and node.contract and node.spec.name != "environment":
         return f"{format_value(row['environment'], sheet.names)} URL of {node.contract.short_title}".strip()
     custom_field = sheet.names.find_custom_field(node)
+    if node.pattern == "monitoring.metrics.*.threshold" and node.parent.stored.unit:
+        return f"{node.block_path}, {node.label_in_block} ({node.parent.stored.unit})"
     return f"{node.block_path}, {custom_field.name if custom_field else node.label_in_block}"
 
 
@@ -92,6 +92,8 @@ def _describe(node: Node, sheet: Sheet) -> SafeString:
     is_url = node.spec.name in ("url", "token_endpoint", "location")
     if node.spec.kind != "code" and (is_url or max(len(old), len(new)) <= MAX_TEXT_LENGTH):
         return marking.mark_change(node, sheet)
+    if old and new and node.spec.kind == "code" and node.spec.language != "markdown":
+        return escape("changed")
     if old and new:
         return _quote_changed_words(old, new)
     return marking.mark_texts(Truncator(old).chars(60), Truncator(new).chars(60))
@@ -100,14 +102,9 @@ def _describe(node: Node, sheet: Sheet) -> SafeString:
 def _quote_changed_words(old: str, new: str) -> SafeString:
     """Quote a long text only where it differs, if that is one short passage."""
     old_words, new_words = old.split(), new.split()
-    start = _count_equal(old_words, new_words)
-    end = _count_equal(old_words[start:][::-1], new_words[start:][::-1])
+    start, end = marking.count_equal_ends(old_words, new_words)
     removed, added = (" ".join(words[start : len(words) - end]) for words in (old_words, new_words))
     if not 0 < max(len(removed), len(added)) <= MAX_TEXT_LENGTH:
         return escape("changed")
     lead = " ".join(new_words[:start][-3:])
     return format_html("… {} {} …", lead[-40:], marking.mark_texts(removed, added))
-
-
-def _count_equal(old_words: list[str], new_words: list[str]) -> int:
-    return sum(itertools.takewhile(bool, map(operator.eq, old_words, new_words)))

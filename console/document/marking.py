@@ -1,6 +1,10 @@
 """Marks the change of one value: the old beside the new, words in prose, and lines in source text."""
 
+import itertools
+import operator
+import re
 import sys
+from collections.abc import Sequence
 
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
@@ -14,6 +18,7 @@ from console.document.wording import format_value
 
 MIN_WORDS = 4
 """Shorter texts are shown in full, which is easier to read than marked words."""
+_URL = re.compile(r"\w+://\S+")
 
 
 def format_sides(node: Node, sheet: Sheet) -> tuple[str, str]:
@@ -32,6 +37,8 @@ def mark_change(node: Node, sheet: Sheet) -> SafeString:
     old, new = format_sides(node, sheet)
     if node.spec.kind == "code":
         return _mark_code(old, new, node.spec.language, sheet)
+    if _URL.fullmatch(old) and _URL.fullmatch(new):
+        return _mark_urls(old, new)
     is_prose = node.spec.kind in ("prose", "line") and min(len(old.split()), len(new.split())) >= MIN_WORDS
     if is_prose and not node.spec.is_duration and (runs := words.compare(old, new, sheet.comparing_budget)):
         return words.render(runs, "del", "ins")
@@ -44,9 +51,32 @@ def mark_texts(old: str, new: str) -> SafeString:
     return format_html("<del>{}</del>", old) if old else format_html("<ins>{}</ins>", new)
 
 
+def count_equal_ends(old: Sequence[str], new: Sequence[str]) -> tuple[int, int]:
+    """Return how many letters or words are equal at the start, and how many of the rest at the end."""
+    start = _count_equal(old, new)
+    return start, _count_equal(old[start:][::-1], new[start:][::-1])
+
+
+def _count_equal(old: Sequence[str], new: Sequence[str]) -> int:
+    return sum(itertools.takewhile(bool, map(operator.eq, old, new)))
+
+
+def _mark_urls(old: str, new: str) -> SafeString:
+    """Frame the letters that differ, so that a host can't pass for one that looks like it."""
+    start, end = count_equal_ends(old, new)
+    sides = []
+    for url in (old, new):
+        stop = len(url) - end
+        letters = url[start:stop] and format_html("<b>{}</b>", url[start:stop])
+        sides.append(format_html("{}{}{}", url[:start], letters, url[stop:]))
+    return format_html('<span class="changed-url">{}</span>', mark_texts(*sides))
+
+
 def _mark_code(old: str, new: str, language: str, sheet: Sheet) -> SafeString:
     if not old or not new:
-        code = highlight.highlight_code(old or new, language)
+        code = old or new
+        if language != "markdown":
+            code = highlight.highlight_code(code, language)
         return format_html(
             '<{0}><pre class="code" tabindex="0"><code>{1}</code></pre></{0}>', "del" if old else "ins", code
         )

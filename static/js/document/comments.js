@@ -41,6 +41,16 @@
     return form;
   }
 
+  // The margin begins at the top of the block, which can be screens above the value.
+  function alignWithValue(form) {
+    const values = [...(form.closest(".doc-block")?.querySelectorAll(".value") ?? [])];
+    const value = values.find(({ id }) => decodeURIComponent(id) === form.dataset.about);
+    if (!value) return;
+    form.style.marginTop = "";
+    const distance = value.getBoundingClientRect().top - form.getBoundingClientRect().top;
+    if (distance > 0) form.style.marginTop = `${distance}px`;
+  }
+
   async function send(form, button) {
     if (form.ariaBusy) return;
     form.ariaBusy = "true";
@@ -72,7 +82,9 @@
     const value = isPlainClick && target.closest(".value");
     if (!link && !value) return;
     const form = await openForm(link ? link.dataset.commentsOn : decodeURIComponent(value.id));
-    form?.elements.text.focus();
+    if (!form) return;
+    alignWithValue(form);
+    form.elements.text.focus();
   });
 
   // The field for a suggestion begins with the value that the comment is about.

@@ -123,7 +123,7 @@ def test_non_administrators_cannot_add_teams_or_environments(client: Client, ann
 
 def test_system_page_lists_its_integrations(client: Client, ann: Person, approved: Integration) -> None:
     client.force_login(ann)
-    page = client.get(reverse("system", args=["payment-service"])).content.decode()
+    page = text(client.get(reverse("system", args=["payment-service"])))
     assert "Orders to payments" in page
     assert "payments-api" in page
     assert "Order Service uses Payment Service" in page

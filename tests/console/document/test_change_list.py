@@ -23,3 +23,10 @@ def test_a_change_in_a_long_note_is_quoted_and_a_link_is_no_wording(db, old, new
     [change] = list_changes(Sheet(after, before))
     assert change.group == group
     assert quotation in change.difference
+
+
+def test_the_letters_that_differ_in_an_address_stand_out(db):
+    contracts = [{"authentication": {"token_endpoint": f"https://{host}.example/"}} for host in ("mart", "rnart")]
+    before, after = (revisions.parse({"contracts": [{"name": "shop", **contract}]}) for contract in contracts)
+    [change] = list_changes(Sheet(after, before))
+    assert "<del>https://<b>m</b>art.example/</del> <ins>https://<b>rn</b>art.example/</ins>" in change.difference

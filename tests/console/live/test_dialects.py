@@ -101,7 +101,7 @@ def test_review_page_links_to_library_differences(
 ) -> None:
     client.force_login(cora)
     page = client.get(reverse("review", args=["orders-to-payments"]))
-    assert "Client library support" in text(page)
+    assert "Check whether your library supports these settings" in text(page)
     link = f"{reverse('dialects', args=['orders-to-payments'])}?revision={review.version}"
     assert f'href="{link}"' in page.content.decode()
     assert "Kong Basic At once nothing Retry on statuses, Delays, Attempt timeout" in text(client.get(link))
