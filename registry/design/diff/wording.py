@@ -53,6 +53,6 @@ def _drop_wording(node: Any) -> Any:
     return design
 
 
-def list_links(text: str) -> tuple[list[str], list[str]]:
+def list_links(text: str) -> tuple[list[tuple[str, str]], list[str]]:
     """Return the targets of a text's links, and the addresses that it shows."""
-    return list(list_link_targets(text)), _ADDRESS.findall(text)
+    return list_link_targets(text), _ADDRESS.findall(text)
