@@ -48,6 +48,7 @@ EXPECTED = {
     ("api-restore", "POST"):                    (401, 401, 403, 403, 403, 200),
     ("api-diff", "GET"):                        (401, 401, 403, 403, 200, 200),
     ("api-reviews", "GET"):                     (401, 401, 403, 403, 200, 200),
+    ("api-signature-withdraw", "POST"):         (401, 401, 403, 403, 404, 404),  # the draft has no review
     ("api-releases", "GET"):                    (401, 401, 403, 403, 200, 200),
     ("api-roll-back", "POST"):                  (401, 401, 403, 403, 403, 403),  # approvers only; see test_releases
     ("api-promote", "POST"):                    (401, 401, 403, 403, 403, 403),
@@ -187,6 +188,7 @@ BODIES: dict[tuple[str, str], dict[str, Any]] = {
     ("api-integration", "PATCH"): {"name": "Another name"},
     ("api-submit", "POST"): {"change_note": "Again"},
     ("api-restore", "POST"): {},
+    ("api-signature-withdraw", "POST"): {},
     ("api-roll-back", "POST"): {"environment": "production", "to": 1, "reason": "x"},
     ("api-promote", "POST"): {"environment": "production"},
     ("api-overrides", "POST"): {"environment": "production", "patch": {}, "reason": "x"},
