@@ -111,7 +111,7 @@ def _build_retry(contract: Contract) -> dict[str, str]:
         "context.Response != null",
         " || ".join(f"context.Response.StatusCode == {status}" for status in contract.statuses),
     ]
-    if not contract.is_idempotent(otherwise=ONLY_SAFE):
+    if not contract.are_all_idempotent(otherwise=ONLY_SAFE):
         conditions.append(" || ".join(f'context.Request.Method == "{method}"' for method in SAFE_METHODS))
     waits = [max(1, round(wait_ms / 1_000)) for wait_ms in contract.waits] or [1]
     options = {"count": str(retries), "interval": str(waits[0])}

@@ -206,6 +206,18 @@ class Contract:
             self.assume("idempotent", otherwise, "Not marked as idempotent")
         return bool(self.peek("idempotent"))
 
+    def are_all_idempotent(self, *, otherwise: str) -> bool:
+        """Return the same for a dialect that can't make an exception for an operation."""
+        if self.unrepeatable_paths:
+            self.assume("idempotent", otherwise, f"Must never be repeated: {', '.join(self.unrepeatable_paths)}")
+            return False
+        return self.is_idempotent(otherwise=otherwise)
+
+    @property
+    def unrepeatable_paths(self) -> list[str]:
+        operations = self.peek("operations") or ()
+        return [operation["path"] for operation in operations if operation.get("idempotent") is False]
+
     def get_within_limits(self, path: str, low: int, high: int | None, library: str, *, unit: str = "") -> int | None:
         """Return an integer within the library's limits. A value outside them is replaced by the nearest limit, with an
         error.

@@ -57,7 +57,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
     """Use constant waits, because a resource can't set the first wait or the factor of exponential ones."""
     if not (retries := contract.take_retries()):
         return {"maxRetries": 0}
-    contract.is_idempotent(otherwise="Retries all methods.")
+    contract.are_all_idempotent(otherwise="Retries all methods.")
     if not contract.on_network_errors:
         contract.note_difference("retry.retry_on_network_errors", "Always retries network errors.")
     contract.note_default("retry.retry_on_statuses", "Retries every failed status.")

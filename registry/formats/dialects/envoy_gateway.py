@@ -38,7 +38,7 @@ def _build_policy(contract: Contract) -> dict[str, Any]:
 def _build_retry(contract: Contract) -> dict[str, Any]:
     if not (retries := contract.take_retries()):
         return {}
-    contract.is_idempotent(otherwise="Retries all methods.")
+    contract.are_all_idempotent(otherwise="Retries all methods.")
     errors = ["connect-failure", "refused-stream", "reset"] if contract.on_network_errors else []
     per_retry: dict[str, Any] = {}
     if attempt := contract.take("retry.attempt_timeout_ms"):

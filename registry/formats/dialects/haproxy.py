@@ -51,7 +51,7 @@ def _render_retries(contract: Contract) -> list[str]:
     contract.lose("retry.jitter", "Has no jitter.", Severity.HINT)
     contract.lose("retry.max_retries", "Doesn't resend requests above tune.bufsize, 16 kB by default.", Severity.HINT)
     lines = [f"retries {retries}", f"retry-on {' '.join(reasons) or 'none'}", "option http-buffer-request"]
-    if not contract.is_idempotent(otherwise=ONLY_SAFE):
+    if not contract.are_all_idempotent(otherwise=ONLY_SAFE):
         lines.append(f"http-request disable-l7-retry unless {{ method {' '.join(SAFE_METHODS)} }}")
     return lines
 

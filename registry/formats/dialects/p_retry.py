@@ -21,7 +21,7 @@ def _build_options(contract: Contract) -> dict[str, Any]:
     options: dict[str, Any] = {"retries": contract.take_retries()}
     if not options["retries"]:
         return options
-    contract.is_idempotent(otherwise="Retries every call that you pass to it.")
+    contract.are_all_idempotent(otherwise="Retries every call that you pass to it.")
     contract.lose("retry.retry_on_statuses", "Your function throws an error for these statuses.", Severity.HINT)
     if not contract.on_network_errors:
         contract.note_difference(

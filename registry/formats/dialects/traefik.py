@@ -48,7 +48,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
         contract.lose("retry.max_retries", "Buffers requests up to its maxRequestBodyBytes.", Severity.HINT)
     instead = "Once a request is sent, a network error is retried like 502, and a timeout like 504."
     contract.lose("retry.retry_on_network_errors", instead, Severity.HINT)
-    options["retryNonIdempotentMethod"] = contract.is_idempotent(otherwise="Doesn't retry POST and PATCH.")
+    options["retryNonIdempotentMethod"] = contract.are_all_idempotent(otherwise="Doesn't retry POST and PATCH.")
     contract.note_default("retry.delays_ms", "Retries immediately.")
     if contract.waits:
         options["initialInterval"] = units.format_simple(contract.waits[0])

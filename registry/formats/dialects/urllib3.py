@@ -40,7 +40,7 @@ def _build_retry(contract: Contract) -> dict[str, Any]:
     arguments["status_forcelist"] = statuses
     arguments["respect_retry_after_header"] = _heeds_retry_after(contract, statuses)
     # null allows all methods. Without this argument, POST is never retried.
-    if contract.is_idempotent(otherwise="Retries GET, HEAD, PUT, DELETE, OPTIONS and TRACE only."):
+    if contract.are_all_idempotent(otherwise="Retries GET, HEAD, PUT, DELETE, OPTIONS and TRACE only."):
         arguments["allowed_methods"] = None
     arguments |= _build_backoff(contract)
     return arguments | {"raise_on_status": False}

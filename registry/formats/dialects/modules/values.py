@@ -23,13 +23,14 @@ def read_retries(contract: Contract, *, sees_methods: bool = False) -> Values:
     waits = contract.take("retry.delays_ms") or [0]
     if count:
         contract.note_default("retry.delays_ms", "Retries immediately.")
-        contract.is_idempotent(otherwise=ONLY_SAFE if sees_methods else "Retries every call that you pass to it.")
+        contract.are_all_idempotent(otherwise=ONLY_SAFE if sees_methods else "Retries every call that you pass to it.")
+    may_repeat_all = bool(contract.peek("idempotent")) and not contract.unrepeatable_paths
     return {
         "delaysMs": (waits + waits[-1:] * count)[:count],
         "jitter": RANDOM_SHARES.get(contract.take("retry.jitter"), 0),
         "statuses": contract.statuses,
         "networkErrors": contract.on_network_errors,
-        **({"idempotent": bool(contract.peek("idempotent"))} if sees_methods else {}),
+        **({"idempotent": may_repeat_all} if sees_methods else {}),
     }
 
 

@@ -58,6 +58,15 @@ def test_operations_are_written_or_reported_by_level(dialect: Dialect) -> None:
     assert is_written or get_losses(rendering)["operations"][0] == "All operations get the contract's settings."
 
 
+@pytest.mark.parametrize("name", ["urllib3", "got", "axios-retry", "haproxy", "traefik", "azure-api-management"])
+def test_one_unrepeatable_operation_stops_all_retries_of_writes_in_a_basic_dialect(name: str) -> None:
+    payout = {"operation": "payout", "path": "/payouts", "idempotent": False}
+    rendering = render_sample(name, {"contracts.0.idempotent": True, "contracts.0.policy.operations": [payout]})
+    assert rendering.text == render_sample(name, {"contracts.0.idempotent": None}).text
+    assert rendering.text != render_sample(name, {"contracts.0.idempotent": True}).text
+    assert "Must never be repeated: /payouts" in [loss.stated_value for loss in rendering.losses]
+
+
 @pytest.mark.parametrize("dialect", DIALECTS, ids=lambda dialect: dialect.name)
 def test_limits_that_are_not_shared_are_no_loss(dialect: Dialect) -> None:
     changes = {"contracts.0.policy.rate_limit.shared_by_instances": False}
