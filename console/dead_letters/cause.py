@@ -37,6 +37,9 @@ def cause(request: PageRequest, source: int, group: int) -> HttpResponse:
     )
     if letter_group.merged_into_id:
         return redirect("cause", source, letter_group.merged_into_id)
+    if not letter_group.letters:
+        # Its messages were regrouped. Its title may come from a convention that has been taken back.
+        return redirect("source", source)
     trend = trends.load_group_trends([letter_group.pk])[letter_group.pk]
     route = load_route(letter_source)
     letters: Any = DeadLetter.objects.filter(pk__in=_select_newest_per_state(letter_group)).select_related("source")

@@ -156,3 +156,15 @@ def test_the_time_of_a_failure_is_not_the_producers(source, kind, header, was_re
     message = BrokerMessage("1", b"{}", ((header, b"orders"),), placed_at=now - timedelta(days=3))
     [letter] = letters.collect(source, message)
     assert letter.died_at >= now if is_now else letter.died_at == message.placed_at
+
+
+@pytest.mark.slow
+def test_a_cleared_convention_leaves_no_value_in_a_cause(source, cora, mallory):
+    post(source, cora, error_class_header="Message.topic")
+    source.refresh_from_db()
+    letters.collect(source, build_message(1, topic="Walnut"))
+    client, url = browse(mallory), reverse("cause", args=[source.pk, source.letters.get().group_id])
+    assert "Walnut" in text(client.get(url))
+    post(source, cora, error_class_header="")
+    refreshing.refresh_all()
+    assert "Walnut" not in text(client.get(url, follow=True))
