@@ -111,7 +111,7 @@ def test_an_unreadable_retry_setting_gets_a_fix(name, typed, message, fix):
         ("expected_requests_per_minute", "many", "Expected requests per minute is not a whole number."),
         ("policy.retry.retry_on_statuses", "500, 9", "“9” is less than 100. Write 100 or more."),
         ("policy.retry.multiplier", "1e5", "Multiplier is not a number."),
-        ("authentication.rotation_period", "quarterly", "7 days, or PT15M"),
+        ("authentication.rotation_period", "quarterly", "4 hours or 7 days"),
         (
             "authentication.scopes",
             "a, b\x07",
