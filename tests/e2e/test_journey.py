@@ -164,7 +164,7 @@ def test_without_javascript_a_draft_is_edited_submitted_and_signed(visit: Callab
     page.get_by_role("button", name="Submit for review").click()
     page.get_by_label("Your password").fill("not my password")
     page.get_by_role("button", name=re.compile("^Sign")).click()
-    expect(page.get_by_text("Not signed.")).to_be_visible()
+    expect(page.get_by_role("alert").get_by_text("Not signed.")).to_be_visible()
     page.get_by_label("Your password").fill(files.load_password())
     page.get_by_role("button", name=re.compile("^Sign")).click()
     expect(page.get_by_text("1 of 5", exact=True)).to_be_visible()
