@@ -14,7 +14,12 @@ def convert_integrations(report: report_shapes.InstanceReport) -> dict[str, Inte
 
 def build_answer(allotments: Allotments, interval_s: int) -> dict[str, Any]:
     """Return a `ReportTaken`. An instance with shares reports more often, so that they follow its demand."""
-    answer = {"report_every_seconds": interval_s, "latency_buckets_ms": LATENCY_BUCKETS_MS, "accepts_attempts": True}
+    answer = {
+        "report_every_seconds": interval_s,
+        "latency_buckets_ms": LATENCY_BUCKETS_MS,
+        "accepts_attempts": True,
+        "accepts_caller_timeouts": True,
+    }
     shares: dict[str, dict[str, Any]] = {}
     for slug, by_contract in allotments.items():
         for contract, allotment in by_contract.items():
@@ -29,7 +34,7 @@ def _convert_integration(report: report_shapes.IntegrationReport) -> Integration
         content_hash=report.content_hash or "",
         applied_at=report.applied_at,
         refused=Refusal(report.refused.release, report.refused.reason) if report.refused else None,
-        breakers={name: Breaker(breaker.state, breaker.since) for name, breaker in report.breakers.items()},
+        breakers={name: Breaker(**vars(breaker)) for name, breaker in report.breakers.items()},
         counters={name: _convert_counters(counters) for name, counters in report.counters.items()},
         shares={name: ShareRequest(**vars(share)) for name, share in report.shares.items()},
     )

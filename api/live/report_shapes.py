@@ -26,6 +26,10 @@ class BreakerReport(Shape):
     """The current state."""
     since: Timestamp
     """When it entered this state."""
+    caller_timeout_ms: Total | None = None
+    """After how long the service ends attempts itself, if it has ended many in a row too early for the breaker to
+    count them. Registries that don't return `accepts_caller_timeouts` refuse it.
+    """
 
 
 class LatencyReport(Shape):
@@ -122,5 +126,7 @@ class ReportTaken(Shape):
     """The upper limits of the buckets in which `latency` is reported."""
     accepts_attempts: bool
     """Whether reports may contain `attempts` and `failed_attempts`."""
+    accepts_caller_timeouts: bool
+    """Whether reports may contain `caller_timeout_ms`."""
     shares: dict[str, dict[str, Share]] | None = None
     """The shares by integration and contract. Absent if the report asked for none."""

@@ -92,12 +92,14 @@ def _build_instance_context(integration: Integration, selected: EnvironmentStatu
     """Return what the instances in one environment report, including the results of their calls."""
     environment = selected.environment
     breakers = board.load_breakers(integration, environment)
+    caller_timeouts = board.find_caller_timeouts(breakers)
     for name, contract in selected.release.settings["contracts"].items() if selected.release else ():
         if name in breakers and "circuit_breaker" not in contract:  # The SDKs report these as closed.
             breakers[name] = [breaker for breaker in breakers[name] if breaker.state != "closed"]
     traffic = {row.contract: row for row in board.load_traffic(integration, environment)}
     return {
         "lines": board.list_instance_statuses(integration, environment, selected.release, limit=MAX_INSTANCES),
+        "caller_timeouts": caller_timeouts,
         "ignored_settings": board.count_ignoring_instances(integration, selected.release) if selected.release else [],
         "contracts": [(name, breakers.get(name, []), traffic.get(name)) for name in sorted({*breakers, *traffic})],
     }

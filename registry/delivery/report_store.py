@@ -13,6 +13,7 @@ from .features import GRANTS, ROLLOUTS
 from .reports import (
     COUNTERS,
     SILENT_RETENTION,
+    Breaker,
     Growth,
     IntegrationReport,
     Report,
@@ -246,11 +247,16 @@ def _build_row(reported: IntegrationReport, place: Place) -> dict[str, Any]:
         "applied_at": reported.applied_at and reported.applied_at.astimezone(UTC),
         "refused_number": refused.release if refused else None,
         "refused_reason": shorten_reason(refused.reason) if refused else "",
-        "breakers": {
-            name: {"state": breaker.state, "since": breaker.since.astimezone(UTC).isoformat(timespec="milliseconds")}
-            for name, breaker in reported.breakers.items()
-        },
+        "breakers": {name: _describe_breaker(breaker) for name, breaker in reported.breakers.items()},
     }
+
+
+def _describe_breaker(breaker: Breaker) -> dict[str, Any]:
+    since = breaker.since.astimezone(UTC).isoformat(timespec="milliseconds")
+    description: dict[str, Any] = {"state": breaker.state, "since": since}
+    if breaker.caller_timeout_ms is not None:
+        description["caller_timeout_ms"] = breaker.caller_timeout_ms
+    return description
 
 
 def _select_allotments(

@@ -37,6 +37,7 @@ class Breaker:
 
     state: BreakerState
     since: datetime
+    caller_timeout_ms: int | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -82,6 +82,14 @@ class InstanceStatus:
     """The served settings that its client doesn't know."""
 
     @property
+    def caller_timeouts(self) -> list[tuple[str, int]]:
+        """The contracts whose attempts it ends too early, each with its own timeout in milliseconds."""
+        if self.state == "silent":
+            return []
+        breakers = self.report.breakers.items()
+        return [(name, breaker["caller_timeout_ms"]) for name, breaker in breakers if "caller_timeout_ms" in breaker]
+
+    @property
     def shares(self) -> list[tuple[str, float, float | None]]:
         """Its part of the shared limits of each contract: a percentage, and calls a minute if they have a rate."""
         shares = []
@@ -99,6 +107,8 @@ class Breaker:
     state: str
     instances: int
     since: str
+    caller_timeout_ms: int | None = None
+    """The shortest timeout of a service that ends its attempts too early for the breaker to count them."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -240,7 +250,8 @@ def _list_newer_releases(
 
 
 _BREAKERS = """
-    SELECT breaker.key, breaker.value ->> 'state', count(*), min(breaker.value ->> 'since')
+    SELECT breaker.key, breaker.value ->> 'state', count(*), min(breaker.value ->> 'since'),
+        min((breaker.value ->> 'caller_timeout_ms')::bigint)
     FROM registry_instancereport report, jsonb_each(report.breakers) breaker
     WHERE report.integration_id = %s AND report.environment_id = %s AND report.reported_at >= %s
     GROUP BY 1, 2 ORDER BY 1, 3 DESC, 2
@@ -252,9 +263,19 @@ def load_breakers(integration: Integration, environment: Environment) -> dict[st
     by_contract: dict[str, list[Breaker]] = {}
     with connection.cursor() as cursor:
         cursor.execute(_BREAKERS, [integration.pk, environment.pk, timezone.now() - SILENT_AFTER])
-        for contract, state, count, since in cursor.fetchall():
-            by_contract.setdefault(contract, []).append(Breaker(state, count, since))
+        for contract, *columns in cursor.fetchall():
+            by_contract.setdefault(contract, []).append(Breaker(*columns))
     return by_contract
+
+
+def find_caller_timeouts(breakers: Mapping[str, list[Breaker]]) -> list[tuple[str, int]]:
+    """Return the contracts whose attempts a service ends too early, each with the shortest timeout in milliseconds."""
+    caller_timeouts = []
+    for contract, states in breakers.items():
+        timeouts_ms = [breaker.caller_timeout_ms for breaker in states if breaker.caller_timeout_ms is not None]
+        if timeouts_ms:
+            caller_timeouts.append((contract, min(timeouts_ms)))
+    return caller_timeouts
 
 
 def load_traffic(integration: Integration, environment: Environment) -> list[Traffic]:

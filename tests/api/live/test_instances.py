@@ -33,7 +33,9 @@ def test_report_is_stored_and_returns_the_reporting_interval(approved: Integrati
         "content_hash": "0" * 64,
         "applied_at": "2026-11-24T10:00:00Z",
         "refused": {"release": 2, "reason": "The hash is wrong"},
-        "breakers": {"payments-api": {"state": "half_open", "since": "2026-11-24T10:00:00.123456Z"}},
+        "breakers": {
+            "payments-api": {"state": "half_open", "since": "2026-11-24T10:00:00.123456Z", "caller_timeout_ms": 300}
+        },
         "counters": {
             "payments-api": {
                 "calls": 5,
@@ -50,11 +52,17 @@ def test_report_is_stored_and_returns_the_reporting_interval(approved: Integrati
     )
     assert (response.status_code, response.json()) == (
         200,
-        {"report_every_seconds": 30, "latency_buckets_ms": [*LATENCY_BUCKETS_MS], "accepts_attempts": True},
+        {
+            "report_every_seconds": 30,
+            "latency_buckets_ms": [*LATENCY_BUCKETS_MS],
+            "accepts_attempts": True,
+            "accepts_caller_timeouts": True,
+        },
     )
     report = InstanceReport.objects.select_related("instance__system", "environment").get()
     assert (report.instance.system.slug, report.environment.slug) == ("order-service", "production")
     assert report.counters["payments-api"]["retries"] == 2
+    assert report.breakers["payments-api"]["caller_timeout_ms"] == 300
 
 
 @pytest.mark.slow

@@ -356,3 +356,17 @@ def test_one_operation_is_overridden(with_newer_settings: None, browse: Any, onc
     operations = {"export": {"timeouts": {"total_ms": 90_000}}}
     assert Override.objects.get().patch == {"contracts": {"payments-api": {"operations": operations}}}
     assert "payments-api, export" in text(client.get(reverse("override", args=[SLUG, Override.objects.get().pk])))
+
+
+def test_board_warns_of_a_service_whose_own_timeout_is_too_short(send_report: Any, browse: Any, ann: Person) -> None:
+    def report_timeout(name: str, timeout_ms: int | None, ago: timedelta = timedelta()) -> None:
+        send_report(name, ago, release=1, breakers={"payments-api": Breaker("closed", timezone.now(), timeout_ms)})
+
+    report_timeout("patient", None)
+    report_timeout("hasty", 300)
+    report_timeout("stopped", 100, timedelta(hours=1))
+    page = text(browse(ann).get(LIVE))
+    assert "A service keeps ending its calls to payments-api after 300 ms." in page
+    assert page.count("Ends its calls") == 1
+    report_timeout("hasty", None)
+    assert "its calls to" not in text(browse(ann).get(LIVE))
