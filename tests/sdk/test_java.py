@@ -15,7 +15,8 @@ from server.demo.runtimes import SMALL_JVM, build_java_classpath
 from tests.sdk.languages import list_problems, read_examples, require_java, run_command, select_cases
 
 OTHER_FACES = {
-    "async": "as often|cut short is|dripping|failed trial|limit that waits|credentials|no connection|redirect",
+    "async": "as often|cut short is|dripping|failed trial|limit that waits|credentials|no connection|redirect"
+    "|gives up|most of its time|cancelled|start with the trials",
     "spring": "key of the caller|new endpoint|full limit|total time bounds|redirect",
 }
 """All ways of calling share their decisions, so only the cases about sending and waiting are repeated."""

@@ -41,8 +41,8 @@ final class Backoff {
 
   static Optional<Long> retryAfterMs(HttpHeaders headers) {
     return headers.firstValue("Retry-After").map(text -> {
-      if (text.matches("\\d{1,10}")) {
-        return Long.parseLong(text) * 1_000;
+      if (text.matches("\\d+(\\.\\d*)?|\\.\\d+")) {
+        return (long) Math.min(Math.ceil(Double.parseDouble(text)), Integer.MAX_VALUE) * 1_000;
       }
       return parseDate(text).map(until -> Math.max(0, Duration.between(Instant.now(), until).toMillis())).orElse(null);
     });

@@ -43,7 +43,6 @@ final class Call<T> implements AutoCloseable {
   private boolean isRepeatable;
   private String bearer;
   private boolean wasRefreshed;
-  private volatile boolean hasHeaders;
   private HttpResponse<T> response;
   private IOException error;
 
@@ -111,7 +110,6 @@ final class Call<T> implements AutoCloseable {
 
   HttpRequest startAttempt() {
     discardResponse();
-    hasHeaders = false;
     progress.startAttempt();
     HttpRequest.Builder attempt = HttpRequest.newBuilder(request, (name, value) -> true);
     if (bearer != null) {
@@ -124,7 +122,7 @@ final class Call<T> implements AutoCloseable {
   BodyHandler<T> limitBody(BodyHandler<T> handler) {
     long endsAt = progress.attemptStartedAt() + progress.attemptNanos();
     return info -> {
-      hasHeaders = true;
+      progress.receiveHeaders();
       boolean isSkipped = redirects.shouldFollow(info.statusCode(), info.headers());
       BodySubscriber<T> body = isSkipped ? BodySubscribers.replacing(null) : handler.apply(info);
       return new BoundedBody<>(body, endsAt, Long.MAX_VALUE);
@@ -225,7 +223,7 @@ final class Call<T> implements AutoCloseable {
   /** Returns whether the request's own timeout ended the attempt, before any of the settings did. */
   private boolean isTimeoutCallers() {
     boolean isShorter = headersNanos < Math.min(contract.timeouts().read().toNanos(), progress.attemptNanos());
-    return isShorter && !hasHeaders && measureAttemptNanos() >= headersNanos * 0.9;
+    return isShorter && !progress.hasHeaders() && measureAttemptNanos() >= headersNanos * 0.9;
   }
 
   private boolean wasNotSent(IOException failure) {

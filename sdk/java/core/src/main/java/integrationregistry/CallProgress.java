@@ -19,6 +19,10 @@ final class CallProgress {
       Set.of(ErrorAction.FIX_REQUEST, ErrorAction.ALERT_AND_STOP, ErrorAction.CHECK_RESOURCE, ErrorAction.ESCALATE);
   /** A call that has spent this part of its total time in the queue didn't leave the provider its time. */
   private static final double QUEUED_PART = 0.1;
+  /** An attempt that the caller ends has failed if the provider had this part of its signed time. */
+  private static final double FAIR_PART = 0.8;
+  /** The caller's timer starts a little before the attempt. */
+  private static final long HEAD_START_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   /** Timers can fire a little early, and a gRPC server may notice a deadline first. */
   private static final long SLACK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -31,6 +35,10 @@ final class CallProgress {
   /** The place in the queue of a limit, or null. */
   private CompletableFuture<Void> ticket;
 
+  /** Null unless the call waits for the trials of a half-open breaker. */
+  private Trials.Wait trialWait;
+
+  private volatile boolean hasHeaders;
   private boolean isBehind;
   private long askedAt;
   private long queuedNanos;
@@ -91,6 +99,9 @@ final class CallProgress {
       waitNanos = admission.waitNanos();
       isBehind = !wasFirst;
     } catch (CircuitOpenException | LimitReachedException e) {
+      if (e instanceof CircuitOpenException && planTrialWait()) {
+        return false;
+      }
       leaveQueue();
       if (attempts == 0) {
         gate.countRejection();
@@ -104,17 +115,29 @@ final class CallProgress {
     return permit != null;
   }
 
+  private boolean planTrialWait() {
+    trialWait = gate.planTrialWait(trialWait);
+    if (trialWait == null) {
+      return false;
+    }
+    isBehind = false;
+    waitNanos = trialWait.nanos();
+    return waitNanos < deadline - System.nanoTime();
+  }
+
   private void leaveQueue() {
     if (ticket != null) {
       gate.queue.leave(ticket);
       queuedNanos += System.nanoTime() - askedAt;
     }
     ticket = null;
+    trialWait = null;
     isBehind = false;
   }
 
   void startAttempt() {
     attempts++;
+    hasHeaders = false;
     attemptStartedAt = System.nanoTime();
     attemptNanos = Math.max(1, Math.min(deadline - attemptStartedAt, contract.timeouts().attempt().toNanos()));
   }
@@ -128,19 +151,41 @@ final class CallProgress {
     return attemptStartedAt;
   }
 
-  /** Ends an attempt whose time ran out. It only counts against a provider that had the time of the settings. */
+  void receiveHeaders() {
+    hasHeaders = true;
+  }
+
+  boolean hasHeaders() {
+    return hasHeaders;
+  }
+
+  /** Ends an attempt whose time ran out. It only counts against a provider that had most of its signed time. */
   void endTimedOutAttempt(boolean isTimeoutCallers) {
     boolean hasQueued = queuedNanos > contract.timeouts().total().toNanos() * QUEUED_PART;
     long allowedNanos = Math.min(contract.timeouts().attempt().toNanos(), contract.timeouts().read().toNanos());
     boolean isCutByCaller = isDeadlineCallers && deadline - attemptStartedAt < allowedNanos;
     boolean isAtDeadline = deadline - System.nanoTime() <= SLACK_NANOS;
-    if (!isTimeoutCallers && !(isAtDeadline && (isCutByCaller || hasQueued))) {
+    if (isAtDeadline && hasQueued) {
+      excuseAttempt(Gate.Excuse.QUEUED);
+    } else if ((isTimeoutCallers || (isAtDeadline && isCutByCaller)) && !hasHadFairTime()) {
+      excuseAttempt(Gate.Excuse.CALLER_TIMEOUT);
+    } else {
       endAttempt(true, true);
-      return;
     }
-    gate.cancel(permit, true);
+  }
+
+  private void excuseAttempt(Gate.Excuse excuse) {
+    gate.cancel(permit, excuse, attemptStartedAt);
     permit = null;
     hasFailed = true;
+  }
+
+  private boolean hasHadFairTime() {
+    long signedNanos = Math.min(contract.timeouts().attempt().toNanos(), contract.timeouts().total().toNanos());
+    if (!hasHeaders) {
+      signedNanos = Math.min(signedNanos, contract.timeouts().read().toNanos());
+    }
+    return System.nanoTime() - attemptStartedAt + HEAD_START_NANOS >= signedNanos * FAIR_PART;
   }
 
   void endAttempt(boolean failed, boolean timedOut) {
@@ -188,11 +233,14 @@ final class CallProgress {
   /** Counts a finished call, or gives back the permit of a cancelled one. */
   void close() {
     leaveQueue();
-    if (permit != null) {
-      gate.cancel(permit, false);
-      permit = null;
+    // The timeouts of Reactor, of a future and of an executor all arrive as cancellations.
+    boolean hasTimedOut = permit != null && hasHadFairTime();
+    if (hasTimedOut) {
+      endAttempt(true, true);
+    } else if (permit != null) {
+      excuseAttempt(Gate.Excuse.CANCELLED);
     }
-    if (isDone) {
+    if (isDone || hasTimedOut) {
       gate.countCall(hasFailed, System.nanoTime() - startedAt);
     }
   }

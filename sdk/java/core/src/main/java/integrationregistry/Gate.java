@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /** The state of one contract between calls: its circuit breaker, rate limits and counters. */
 final class Gate {
@@ -14,10 +15,15 @@ final class Gate {
   /** A permit for one attempt, or the time to wait before asking again. */
   record Admission(LiveBreaker.Status permit, long waitNanos) {}
 
+  /** Why an attempt says nothing about the provider. */
+  enum Excuse { CANCELLED, CALLER_TIMEOUT, QUEUED }
+
   final String contract;
   final WaitQueue queue = new WaitQueue(this);
   final RetryDetector retryDetector = new RetryDetector();
   private final LiveBreaker breaker;
+  private final Trials trials = new Trials();
+  private final ShortAttempts shortAttempts;
   private final Map<Duration, SlidingWindow> windows = new HashMap<>();
   private final long[] buckets = new long[LATENCY_BUCKETS_MS.length + 1];
   private final Share share = new Share();
@@ -43,6 +49,7 @@ final class Gate {
     this.reportSoon = reportSoon;
     this.contract = contract;
     this.breaker = breaker;
+    shortAttempts = new ShortAttempts(contract);
   }
 
   /** Applies the contract's settings, or null if it has none. */
@@ -73,6 +80,9 @@ final class Gate {
       reportSoon.run();
     }
     if (shortage == null) {
+      if (breaker.isTrial(permit)) {
+        trials.start(now);
+      }
       return new Admission(permit, 0);
     }
     breaker.cancel(permit);
@@ -83,6 +93,15 @@ final class Gate {
       return new Admission(null, wait);
     }
     throw new LimitReachedException(contract, shortage.limit().name(), Duration.ofNanos(wait));
+  }
+
+  /** Returns how long a call that the breaker didn't admit waits for the trials, or null if it is rejected. */
+  synchronized Trials.Wait planTrialWait(Trials.Wait previous) {
+    return switch (breaker.status().state()) {
+      case HALF_OPEN -> trials.planWait(previous, System.nanoTime());
+      case CLOSED, FORCED_CLOSED -> new Trials.Wait(0, 0); // the last trial has just passed
+      case OPEN, FORCED_OPEN -> null;
+    };
   }
 
   /** Returns what prevents an attempt now, or null. */
@@ -159,16 +178,35 @@ final class Gate {
 
   synchronized void leave(LiveBreaker.Status permit, boolean failed, boolean timedOut, long nanos) {
     openAttempts--;
+    boolean wasTrial = breaker.isTrial(permit);
     breaker.record(permit, failed, nanos);
+    if (wasTrial && !breaker.isTrial(permit)) {
+      trials.finish();
+    }
+    shortAttempts.reset();
     failedAttempts += failed ? 1 : 0;
     timeouts += timedOut ? 1 : 0;
   }
 
   /** Gives back the permit of an attempt that says nothing about the provider. */
-  synchronized void cancel(LiveBreaker.Status permit, boolean timedOut) {
+  synchronized void cancel(LiveBreaker.Status permit, Excuse excuse, long startedAt) {
+    long now = System.nanoTime();
+    boolean isCancelled = excuse == Excuse.CANCELLED;
     openAttempts--;
-    timeouts += timedOut ? 1 : 0;
+    if (!isCancelled) {
+      timeouts++;
+    }
+    if (breaker.isTrial(permit)) {
+      trials.abandon(startedAt, isCancelled, breaker.openSeconds(), now);
+    }
     breaker.cancel(permit);
+    if (excuse != Excuse.QUEUED && shortAttempts.count(now - startedAt, isCancelled, now)) {
+      reportSoon.run();
+    }
+  }
+
+  synchronized OptionalLong reportCallerTimeoutMs() {
+    return shortAttempts.report(System.nanoTime());
   }
 
   synchronized void countRejection() {

@@ -165,9 +165,12 @@ public final class Integration {
     gates.forEach((contract, gate) -> {
       if (settings.contracts().containsKey(contract)) {
         LiveBreaker.Status status = gate.breakerStatus();
-        breakers.putObject(contract)
+        ObjectNode breaker = breakers.putObject(contract)
             .put("state", status.state().name().toLowerCase(Locale.ROOT))
             .put("since", status.since().toString());
+        if (fields.callerTimeouts()) {
+          gate.reportCallerTimeoutMs().ifPresent(ms -> breaker.put("caller_timeout_ms", ms));
+        }
         counters.putPOJO(contract, gate.report(fields));
         if (gate.hasSharedLimits()) {
           report.withObject("/shares").putPOJO(contract, gate.reportShare(isLast));

@@ -54,6 +54,14 @@ final class LiveBreaker {
     return isAdmitted ? current : null;
   }
 
+  boolean isTrial(Status permit) {
+    return permit == status && permit.state == BreakerState.HALF_OPEN;
+  }
+
+  int openSeconds() {
+    return rules.openSeconds();
+  }
+
   void cancel(Status permit) {
     if (breaker != null && permit == status) {
       breaker.releasePermission();

@@ -22,8 +22,8 @@ final class Reporter {
   private static final int LAST_REPORT_MS = 2_000;
 
   /** What the registry accepts in reports. Older ones refuse a report with fields that they don't know. */
-  record OptionalFields(boolean latency, boolean attempts) {
-    static final OptionalFields NONE = new OptionalFields(false, false);
+  record OptionalFields(boolean latency, boolean attempts, boolean callerTimeouts) {
+    static final OptionalFields NONE = new OptionalFields(false, false, false);
   }
 
   final Schedule schedule = new Schedule(this::report, Schedule::nowMs);
@@ -98,7 +98,8 @@ final class Reporter {
       reportResolved(integration);
     }
     boolean acceptsLatency = reply.path("latency_buckets_ms").equals(Field.JSON.valueToTree(Gate.LATENCY_BUCKETS_MS));
-    fields = new OptionalFields(acceptsLatency, reply.path("accepts_attempts").booleanValue());
+    boolean acceptsAttempts = reply.path("accepts_attempts").booleanValue();
+    fields = new OptionalFields(acceptsLatency, acceptsAttempts, reply.path("accepts_caller_timeouts").booleanValue());
     return Math.min(Math.max(reply.path("report_every_seconds").asLong(30), 1), 3_600);
   }
 

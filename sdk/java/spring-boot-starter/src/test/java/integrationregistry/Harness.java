@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.BeansException;
@@ -268,6 +269,9 @@ public final class Harness {
     if (command.has("timeout_ms")) {
       request.timeout(Duration.ofMillis(command.get("timeout_ms").asLong()));
     }
+    if (command.has("cancel_after_ms") && face.equals("sync")) {
+      return sendUntilInterrupted(request.build(), command.get("cancel_after_ms").asLong());
+    }
     if (command.has("cancel_after_ms")) {
       var pending = client.sendAsync(request.build(), BodyHandlers.discarding());
       Thread.sleep(command.get("cancel_after_ms").asLong());
@@ -277,6 +281,17 @@ public final class Harness {
     return face.equals("async")
         ? client.sendAsync(request.build(), BodyHandlers.ofString()).get().statusCode()
         : client.send(request.build(), BodyHandlers.ofString()).statusCode();
+  }
+
+  private int sendUntilInterrupted(HttpRequest request, long afterMs) throws IOException {
+    var timer = Threads.after(afterMs, TimeUnit.MILLISECONDS, Thread.currentThread()::interrupt);
+    try {
+      return client.send(request, BodyHandlers.discarding()).statusCode();
+    } catch (InterruptedException e) {
+      throw new IOException("cancelled");
+    } finally {
+      timer.cancel(false);
+    }
   }
 
   private static Object describeFailure(Throwable error) {
