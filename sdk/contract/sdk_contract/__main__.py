@@ -89,7 +89,8 @@ def print_result(result: Result) -> None:
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m sdk_contract", description=__doc__)
     parser.add_argument(
-        "--only", help="settings, connections, rollouts, reports, calls, shares, events, or a piece of a case's name"
+        "--only",
+        help="settings, connections, rollouts, reports, calls, breakers, shares, events, or part of a case's name",
     )
     parser.add_argument("--option", action="append", default=[], help="name=value, handed to the harness at each start")
     parser.add_argument("--jobs", type=int, default=4, help="how many cases at once")

@@ -11,6 +11,10 @@ const { bufferResponse } = require("./response.js");
 
 const CONNECT_ERRORS = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "UND_ERR_CONNECT_TIMEOUT"];
 const CALLER_ERRORS = ["ERR_INVALID_URL", "UND_ERR_INVALID_ARG", "UND_ERR_NOT_SUPPORTED"];
+// An attempt that the caller ends has failed if the provider had this part of its signed time.
+const FAIR_PART = 0.8;
+// The caller's timer starts a little before the attempt.
+const HEAD_START_MS = 5;
 
 /**
  * @typedef {object} Outcome
@@ -61,6 +65,13 @@ class AttemptTimer {
 
   receiveHeaders() {
     this.#hasHeaders = true;
+  }
+
+  hasHadFairTime() {
+    const { retry, timeouts } = this.#contract;
+    let signedMs = Math.min(timeouts.totalMs, retry.attemptTimeoutMs ?? Infinity);
+    if (!this.#hasHeaders) signedMs = Math.min(signedMs, timeouts.readMs);
+    return performance.now() - this.startedAt + HEAD_START_MS >= signedMs * FAIR_PART;
   }
 
   /** A streamed body stays limited, but doesn't keep the process running. */

@@ -84,6 +84,7 @@ class Call {
   #startedAt;
   #deadline;
   #queuedMs = 0;
+  #wasAbortedLate = false;
   attempts = 0;
   /** @type {Outcome} */
   #outcome = { status: 0 };
@@ -114,7 +115,8 @@ class Call {
       // A caller that runs out of time got a failure. One that cancels for another reason got no outcome.
       const { signal } = this.#request.init;
       const isOwnTimeout = error === signal?.reason && signal?.reason?.name === "TimeoutError";
-      if (isOwnTimeout && this.attempts) this.#gate.countCall(true, performance.now() - this.#startedAt);
+      const hasFailed = this.#wasAbortedLate || (isOwnTimeout && this.attempts > 0);
+      if (hasFailed) this.#gate.countCall(true, performance.now() - this.#startedAt);
       throw error;
     }
   }
@@ -131,6 +133,7 @@ class Call {
       const askedAt = performance.now();
       let permit = this.#gate.queue.enter(this.#deadline, this.attempts > 0, signal);
       if (permit instanceof Promise) permit = await permit;
+      if (permit instanceof CircuitOpenError) permit = await this.#waitForTrials(permit);
       if (permit instanceof Error) return this.#reject(permit);
       if (bearer) headers.authorization = `Bearer ${bearer}`;
       if (this.attempts++) this.#gate.counters.retries++;
@@ -139,7 +142,7 @@ class Call {
       try {
         this.#outcome = await attempt(send, this.#request, timer);
       } catch (error) {
-        this.#gate.leave(permit, undefined, timer.startedAt);
+        this.#recordAbort(permit, timer);
         throw error;
       }
       this.#queuedMs += timer.startedAt - askedAt;
@@ -161,6 +164,44 @@ class Call {
       if (performance.now() + waitMs >= this.#deadline) return this.#finish("time");
       if (!this.#gate.takeRetry()) return this.#finish("budget");
       await sleep(waitMs, signal);
+    }
+  }
+
+  /** Returns a permit, or the reason for a rejection. @param {CircuitOpenError} rejection */
+  async #waitForTrials(rejection) {
+    const { breaker, queue, trials } = this.#gate;
+    const { signal } = this.#request.init;
+    const { round } = trials;
+    if (!trials.letsNewCallWait(performance.now())) return rejection;
+    /** @type {Awaited<ReturnType<typeof queue.enter>>} */
+    let admission = rejection;
+    while (admission instanceof CircuitOpenError && trials.round === round) {
+      const now = performance.now();
+      const waitMs = trials.computeWaitMs(now);
+      if (breaker.state(now) !== "half_open" || now + waitMs >= this.#deadline) break;
+      await sleep(waitMs, signal);
+      admission = await queue.enter(this.#deadline, this.attempts > 0, signal);
+    }
+    return admission;
+  }
+
+  /** The timeout of RxJS, for one, arrives as a cancellation. @param {Period} permit @param {AttemptTimer} timer */
+  #recordAbort(permit, timer) {
+    const gate = this.#gate;
+    const { signal } = this.#request.init;
+    if (!signal?.aborted) {
+      gate.excuse(permit, "invalid", timer.startedAt);
+    } else if (timer.isQueued) {
+      gate.excuse(permit, "queued", timer.startedAt);
+    } else if (timer.hasHadFairTime()) {
+      this.#wasAbortedLate = true;
+      gate.counters.timeouts++;
+      gate.leave(permit, true, timer.startedAt);
+    } else if (signal.reason?.name === "TimeoutError") {
+      gate.counters.timeouts++;
+      gate.excuse(permit, "caller_timeout", timer.startedAt);
+    } else {
+      gate.excuse(permit, "cancelled", timer.startedAt);
     }
   }
 
@@ -187,9 +228,8 @@ class Call {
     this.#row = findErrorRow(this.#contract, outcome);
     const hasQueued = timer.isQueued || this.#queuedMs > this.#contract.timeouts.totalMs * QUEUED_PART;
     const isExcused = hasQueued && !outcome.response && performance.now() >= this.#deadline - TIMER_SLACK_MS;
-    const failed = isExcused ? undefined : isFailure(outcome, this.#row);
-    this.#gate.leave(permit, failed, timer.startedAt);
-    if (failed) counters.failedAttempts++;
+    if (isExcused) this.#gate.excuse(permit, "queued", timer.startedAt);
+    else this.#gate.leave(permit, isFailure(outcome, this.#row), timer.startedAt);
     if (outcome.error instanceof TimeoutError) counters.timeouts++;
   }
 

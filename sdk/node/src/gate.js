@@ -6,13 +6,18 @@
 const { CircuitBreaker } = require("./breaker.js");
 const { CircuitOpenError, LimitReachedError } = require("./errors.js");
 const { Share } = require("./share.js");
+const { ShortAttempts } = require("./short-attempts.js");
+const { Trials } = require("./trials.js");
 const { WaitQueue } = require("./wait-queue.js");
 const { SlidingWindow } = require("./window.js");
 
 const LATENCY_BUCKETS_MS = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000];
 const BUDGET_WINDOW_SECONDS = 10;
 
-/** @typedef {{ latency: boolean, attempts: boolean }} OptionalFields what the registry accepts in reports */
+/**
+ * What the registry accepts in reports.
+ * @typedef {{ latency: boolean, attempts: boolean, callerTimeouts: boolean }} OptionalFields
+ */
 
 /** The state of one contract between calls: its circuit breaker, rate limits and counters. */
 class Gate {
@@ -26,6 +31,8 @@ class Gate {
   #budgetCalls = new SlidingWindow();
   #budgetRetries = new SlidingWindow();
   #onChange;
+  #shortAttempts;
+  trials = new Trials();
   share = new Share();
   queue = new WaitQueue(this);
   /** The limit that last made a call wait. */
@@ -33,8 +40,9 @@ class Gate {
   hasWarnedOfRetries = false;
   counters = { calls: 0, failures: 0, attempts: 0, failedAttempts: 0, retries: 0, rejected: 0, timeouts: 0 };
 
-  /** @param {string} name @param {() => void} onChange */
-  constructor(name, onChange) {
+  /** @param {string} name @param {() => void} onChange @param {(message: string) => void} warn */
+  constructor(name, onChange, warn) {
+    this.#shortAttempts = new ShortAttempts((message) => warn(`${name}: ${message}`));
     this.name = name;
     this.#onChange = onChange;
     this.breaker = new CircuitBreaker(onChange);
@@ -62,7 +70,7 @@ class Gate {
 
   /**
    * Returns a permit for one attempt, the milliseconds to wait before asking again, or the reason for a rejection.
-   * Each permit must be passed to `leave`.
+   * Each permit must be passed to `leave` or `excuse`.
    * @param {number} now @param {number} deadline @param {boolean} isRetry
    */
   enter(now, deadline, isRetry = false) {
@@ -84,6 +92,7 @@ class Gate {
     }
     this.#openAttempts++;
     this.counters.attempts++;
+    if (permit.phase === "half_open") this.trials.start(now);
     return permit;
   }
 
@@ -119,11 +128,40 @@ class Gate {
     return undefined;
   }
 
-  /** @param {Period} permit @param {boolean | undefined} failed undefined if cancelled @param {number} startedAt */
+  /** @param {Period} permit @param {boolean} failed @param {number} startedAt */
   leave(permit, failed, startedAt) {
     const now = performance.now();
     this.#openAttempts--;
     this.breaker.record(permit, failed, now, now - startedAt);
+    this.#shortAttempts.reset();
+    if (failed) this.counters.failedAttempts++;
+    if (permit.phase === "half_open" && this.breaker.state(now) !== "half_open") this.trials.finish();
+  }
+
+  /**
+   * Gives back the permit of an attempt that says nothing about the provider.
+   * @param {Period} permit @param {"cancelled" | "caller_timeout" | "queued" | "invalid"} reason
+   * @param {number} startedAt
+   */
+  excuse(permit, reason, startedAt) {
+    const now = performance.now();
+    const isCancelled = reason === "cancelled";
+    const rules = this.#contract?.breaker;
+    this.#openAttempts--;
+    this.breaker.record(permit, undefined, now);
+    if (rules && permit.phase === "half_open" && this.breaker.state(now) === "half_open") {
+      this.trials.abandon(startedAt, isCancelled, rules.openSeconds, now);
+    }
+    const isShort = isCancelled || reason === "caller_timeout";
+    if (isShort && this.#shortAttempts.count(now - startedAt, isCancelled, now)) this.#onChange();
+  }
+
+  /** @param {OptionalFields} fields */
+  reportBreaker(fields) {
+    const now = performance.now();
+    const breaker = { state: this.breaker.state(now), since: this.breaker.since };
+    if (!fields.callerTimeouts) return breaker;
+    return { ...breaker, caller_timeout_ms: this.#shortAttempts.report(now) };
   }
 
   /** Returns whether the retry budget allows another retry, and counts it if so. */

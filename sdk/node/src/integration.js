@@ -132,7 +132,7 @@ class Integration {
       content_hash: releaseSettings?.contentHash ?? null,
       applied_at: releaseSettings ? this.#appliedAt : null,
       refused: this.#refusal ?? null,
-      breakers: byContract(({ breaker }) => ({ state: breaker.state(performance.now()), since: breaker.since })),
+      breakers: byContract((gate) => gate.reportBreaker(fields)),
       counters: byContract((gate) => gate.report(fields)),
       ...(shares.length > 0 && { shares: Object.fromEntries(shares) }),
     };
@@ -147,7 +147,7 @@ class Integration {
   #getGate(contract) {
     let gate = this.#gates.get(contract);
     if (!gate) {
-      gate = new Gate(contract, this.reportSoon);
+      gate = new Gate(contract, this.reportSoon, (message) => this.warn(message));
       gate.configure(this.#settings?.contracts.get(contract));
       this.#gates.set(contract, gate);
     }

@@ -3,6 +3,7 @@
 /** @import { Follower } from "./follower.js" */
 /** @import { Integration } from "./integration.js" */
 /** @import { Remote } from "./remote.js" */
+const { isDeepStrictEqual } = require("node:util");
 const { describe } = require("./errors.js");
 const { LAST_REPORT_MS } = require("./exit.js");
 const { LATENCY_BUCKETS_MS } = require("./gate.js");
@@ -12,7 +13,7 @@ const { Backoff, pickBetween, waitAtMost } = require("./timing.js");
 const { SDK } = require("./version.js");
 
 const GATHER_MS = 50;
-const NO_OPTIONAL_FIELDS = { latency: false, attempts: false };
+const NO_OPTIONAL_FIELDS = { latency: false, attempts: false, callerTimeouts: false };
 const MAX_ATTEMPTS_PER_REQUEST = 1_000;
 
 /** Tells the registry which releases this process uses, its circuit breakers and its counters. */
@@ -74,10 +75,10 @@ class Reporter {
 
   async #sendLastReport() {
     if (!this.#listServed().length) return;
-    const { latency, attempts } = this.#fields;
+    const oldFields = this.#fields;
     await this.#send(true);
     // A short job only learns from this answer which fields the registry accepts.
-    if (latency !== this.#fields.latency || attempts !== this.#fields.attempts) await this.#send(true);
+    if (!isDeepStrictEqual(oldFields, this.#fields)) await this.#send(true);
   }
 
   async #report() {
@@ -108,6 +109,7 @@ class Reporter {
     this.#fields = {
       latency: String(reply.latency_buckets_ms) === String(LATENCY_BUCKETS_MS),
       attempts: reply.accepts_attempts === true,
+      callerTimeouts: reply.accepts_caller_timeouts === true,
     };
     return Math.min(Math.max(Number(reply.report_every_seconds) || 30, 1), 3_600);
   }

@@ -40,7 +40,8 @@ async function waitAtMost(promise, ms, signal) {
 /** @param {Response} response */
 function parseRetryAfterMs(response) {
   const text = response.headers.get("retry-after") ?? "";
-  if (/^\d{1,10}$/.test(text)) return Number(text) * 1_000;
+  // The standard has no fractions, but providers send them.
+  if (/^(\d+(\.\d*)?|\.\d+)$/.test(text)) return Math.ceil(Number(text)) * 1_000;
   if (!/^[A-Z][a-z]{2}/.test(text)) return undefined;
   // The asctime form ends with the year and names no zone, but it is in UTC too.
   const date = Date.parse(/:\d\d \d{4}$/.test(text) ? `${text} GMT` : text);

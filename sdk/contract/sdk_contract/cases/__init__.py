@@ -2,6 +2,7 @@
 
 from ..bench import CASES, Bench, Case
 from . import (
+    breakers,
     calls,
     connections,
     events,
@@ -19,6 +20,7 @@ __all__ = [
     "CASES",
     "Bench",
     "Case",
+    "breakers",
     "calls",
     "connections",
     "events",

@@ -67,6 +67,14 @@ def retry_after_is_waited_for(bench: Bench) -> None:
     assert 1.0 <= bench.provider.seen[1].at - bench.provider.seen[0].at < 1.0 + LATE_S
 
 
+@case("calls")
+def a_fraction_in_retry_after_is_rounded_up(bench: Bench) -> None:
+    bench.obey()
+    bench.provider.will(Reply(429, {"Retry-After": "0.5"}), 200)
+    assert bench.call()["status"] == 200
+    assert 1.0 <= bench.provider.seen[1].at - bench.provider.seen[0].at < 1.0 + LATE_S
+
+
 @case_per_variant("calls", DATE_FORMS)
 def a_retry_after_date_is_read_as_utc(bench: Bench, form: str) -> None:
     bench.obey()
@@ -83,10 +91,10 @@ def a_slow_failure_does_not_shorten_the_next_attempt(bench: Bench) -> None:
     assert bench.call().get("status") == 200
 
 
-@case("calls")
-def a_retry_after_beyond_the_total_time_ends_the_call(bench: Bench) -> None:
+@case_per_variant("calls", ("3600", "3600.25", "9" * 20))
+def a_retry_after_beyond_the_total_time_ends_the_call(bench: Bench, seconds: str) -> None:
     bench.obey()
-    bench.provider.default_reply = Reply(429, {"Retry-After": "3600"})
+    bench.provider.default_reply = Reply(429, {"Retry-After": seconds})
     began = time.monotonic()
     assert bench.call()["status"] == 429
     assert time.monotonic() - began < LATE_S and len(bench.provider.seen) == 1

@@ -28,19 +28,19 @@ class Breaker:
         self._effective_since = now
         self._generation = 0
         self._trials = self._passed = 0
-        self._trial_at = now
+        self._trials_end_at = now
         self._counts: deque[tuple[float, int, int, int]] = deque()
         self._calls = self._failures = self._slow_calls = self._failures_in_row = 0
 
-    def admit(self, rules: Rules | None, now: float) -> Permit | None:
-        """Return a permit, or None if the call must fail immediately."""
+    def admit(self, rules: Rules | None, now: float, seconds_left: float = 0.0) -> Permit | None:
+        """Return a permit, or None if nothing may be sent now. The attempt may take `seconds_left`."""
         self._update(rules, now)
         if rules is None or rules.forced == "closed" or (self._state == "closed" and rules.forced is None):
             return Permit(self._generation, is_trial=False)
         if rules.forced == "open" or self._state == "open" or self._trials >= rules.half_open_calls:
             return None
         self._trials += 1
-        self._trial_at = now
+        self._trials_end_at = max(self._trials_end_at, now + seconds_left)
         return Permit(self._generation, is_trial=True)
 
     def record(
@@ -84,7 +84,7 @@ class Breaker:
                 self._move_to("closed", now)
         elif self._state == "open" and now - self._changed_at >= rules.open_seconds:
             self._move_to("half_open", now)
-        elif self._state == "half_open" and self._trials and now - self._trial_at >= rules.open_seconds:
+        elif self._state == "half_open" and self._trials and now - self._trials_end_at >= rules.open_seconds:
             self._move_to("half_open", now)  # trial calls without a result must not block the breaker forever
         effective = self._state if rules is None or rules.forced is None else _FORCED[rules.forced]
         if effective != self._effective_state:

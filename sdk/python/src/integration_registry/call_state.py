@@ -6,7 +6,7 @@ from functools import lru_cache
 
 import httpx
 
-from .calls import Answered, Failed, Verdict, counts_as_failure
+from .calls import Answered, Failed, Send, Verdict, counts_as_failure, judge_cancellation
 from .settings import Contract
 
 CALL = "integration_registry.call"
@@ -45,6 +45,10 @@ class CallState:
     def finish(self, verdict: Verdict) -> None:
         self.is_rejected = isinstance(verdict.result, Failed) and verdict.result.problem == "not_sent"
         self.last_result = None if self.is_rejected else verdict.result
+
+    def cancel(self, attempt: Send) -> None:
+        assert self.contract
+        self.last_result = judge_cancellation(self.contract, attempt, time.monotonic())
 
     @property
     def origin(self) -> Origin:

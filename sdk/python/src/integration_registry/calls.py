@@ -25,6 +25,10 @@ SPREAD = 0.1
 
 # A call that has spent this part of its total time in the client's queues didn't leave the provider its time.
 QUEUED_PART = 0.1
+# An attempt that the caller ends has failed if the provider had this part of its signed time.
+FAIR_PART = 0.8
+# The caller's timer starts a little before the attempt.
+HEAD_START_S = 0.005
 
 Problem = Literal["not_sent", "unreachable", "timeout", "broken"]
 """"not_sent": the client had no free connection. "unreachable": no connection could be made, so nothing was sent.
@@ -43,7 +47,8 @@ class Send:
     ends_at: float
     total_ends_at: float
     is_queued: bool = False
-    """Whether the attempt may still be waiting for one of the client's connections."""
+    """Whether the attempt may still be waiting for its credentials, or for one of the client's connections."""
+    has_headers: bool = False
 
     def start(self, now: float) -> None:
         """Begin the attempt anew, because the time until now was the client's own."""
@@ -66,6 +71,8 @@ class Ticket:
     seconds_left: float
     turn: Future[None] | None = None
     """Done once the ticket is the first of the queue. None outside the queue."""
+    trial_round: int | None = None
+    """The round of a half-open breaker's trials for which the attempt waits."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,6 +95,8 @@ class Failed:
     problem: Problem
     is_excused: bool = False
     """Whether the provider didn't get its time, because of the caller's shorter timeout or the client's queue."""
+    has_queued: bool = False
+    """Whether it was the queue."""
 
 
 _NOT_SENT = Failed("not_sent")
@@ -159,8 +168,9 @@ def converse(
             outcome = yield send
             assert isinstance(outcome, (Answered, Failed))
             queued_s += send.started_at - asked_at
-            result = _excuse_queue(contract, outcome, queued_s) if clock() >= ends_at - 0.005 else outcome
+            result = _review_excuse(contract, send, outcome, queued_s, clock())
         finally:
+            result = result or judge_cancellation(contract, send, clock())
             gate.leave(entered, contract, result, clock() - send.started_at)
         # A retry that wasn't sent must not hide that an earlier attempt was.
         last = Failed("timeout", is_excused=True) if last and result == _NOT_SENT else result
@@ -203,12 +213,35 @@ def _plan_attempt(contract: Contract, attempt: int, now: float, total_ends_at: f
     return Send(attempt, connect_s, min(contract.timeouts.read_ms / 1_000, remaining_s), now, ends_at, total_ends_at)
 
 
-def _excuse_queue(contract: Contract, result: Answered | Failed, queued_s: float) -> Answered | Failed:
-    """Return the result of an attempt that lasted until the end of the call's total time."""
+def _review_excuse(
+    contract: Contract, send: Send, outcome: Answered | Failed, queued_s: float, now: float
+) -> Answered | Failed:
+    """Excuse an attempt whose time was spent in the client's queues, but none that had most of its time."""
+    if isinstance(outcome, Answered) or outcome == _NOT_SENT:
+        return outcome
     has_queued = queued_s * 1_000 > contract.timeouts.total_ms * QUEUED_PART
-    if isinstance(result, Failed) and result != _NOT_SENT and has_queued:
-        return replace(result, is_excused=True)
-    return result
+    if has_queued and now >= send.total_ends_at - 0.005:
+        return replace(outcome, is_excused=True, has_queued=True)
+    if _has_had_fair_time(contract, send, outcome.problem, now):
+        return Failed(outcome.problem)
+    return outcome
+
+
+def judge_cancellation(contract: Contract, send: Send, now: float) -> Failed | None:
+    """Return the result of a cancelled attempt, if it has one. `asyncio.timeout` also arrives as a cancellation."""
+    if not send.is_queued and _has_had_fair_time(contract, send, "timeout", now):
+        return Failed("timeout")
+    return None
+
+
+def _has_had_fair_time(contract: Contract, send: Send, problem: Problem, now: float) -> bool:
+    timeouts = contract.timeouts
+    signed_ms = min(timeouts.total_ms, contract.retry.attempt_timeout_ms or timeouts.total_ms)
+    if problem == "unreachable":
+        signed_ms = min(signed_ms, timeouts.connect_ms)
+    elif not send.has_headers:
+        signed_ms = min(signed_ms, timeouts.read_ms)
+    return now - send.started_at + HEAD_START_S >= FAIR_PART * signed_ms / 1_000
 
 
 def _name_rejection(rejection: Exception) -> str:

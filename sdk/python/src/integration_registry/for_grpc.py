@@ -320,7 +320,11 @@ def _plan_call(outlet: Outlet, path: str, timeout: float | None, caller_metadata
         command = next(commands)
         while True:
             if isinstance(command, Send):
-                code, trailers = yield min(command.read_s, caller_ends_at - command.started_at), metadata
+                try:
+                    code, trailers = yield min(command.read_s, caller_ends_at - command.started_at), metadata
+                except GeneratorExit:
+                    call.cancel(command)
+                    raise
                 is_callers = caller_ends_at - command.started_at <= command.read_s + 1e-6
                 is_excused = is_callers and time.monotonic() >= caller_ends_at - DEADLINE_SLACK_S
                 command = commands.send(_read_outcome(code, trailers, is_excused=is_excused))

@@ -186,6 +186,7 @@ class _Exchange(Exchange):
         try:
             response = self._send(self._sign(signed) if signed else self._request, timeout=timer.build_timeout())
             self.response, response.request = response, self._request
+            command.has_headers = True
             timer.is_streamed = self._is_streamed
             # requests follows a redirect even if its body is broken.
             if not self._is_streamed and not response.is_redirect:

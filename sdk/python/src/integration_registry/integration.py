@@ -76,6 +76,14 @@ class Outlet:
         if call.has_unexpected_redirect:
             log.warning("%s answered %s, and the redirect was not followed: the call has failed", self.name, outcome)
 
+    def report_breaker(self, contract: Contract, *, caller_timeouts: bool) -> dict[str, Any]:
+        state, seconds = self.line.breaker(contract)
+        breaker: dict[str, Any] = {"state": state, "since": iso(datetime.now(UTC) - timedelta(seconds=seconds))}
+        timeout_ms = self.line.report_caller_timeout_ms()
+        if caller_timeouts and timeout_ms is not None:
+            breaker["caller_timeout_ms"] = timeout_ms
+        return breaker
+
     def report_counters(self, *, latency: bool, attempts: bool) -> dict[str, Any]:
         counters: dict[str, Any] = self.line.counters()
         if not attempts:
@@ -231,17 +239,18 @@ class Integration:
         """Whether the registry serves this integration to the token. It accepts no reports about others."""
         return self._follower.last_answer_at is not None
 
-    def report(self, *, latency: bool = False, attempts: bool = False, is_last: bool = False) -> dict[str, Any]:
-        """Return this integration's part of the report. Older registries refuse `latency` and `attempts`."""
-        follower, now = self._follower, datetime.now(UTC)
+    def report(
+        self, *, latency: bool = False, attempts: bool = False, caller_timeouts: bool = False, is_last: bool = False
+    ) -> dict[str, Any]:
+        """Return this integration's part of the report. Older registries refuse the optional fields."""
+        follower = self._follower
         current = follower.held
         settings = current.settings if current and current.settings.release else None
         contracts = current.settings.contracts if current else {}
         breakers, shares = {}, {}
         for outlet in self.outlets():
             if outlet.name in contracts:
-                state, seconds = outlet.line.breaker(contracts[outlet.name])
-                breakers[outlet.name] = {"state": state, "since": iso(now - timedelta(seconds=seconds))}
+                breakers[outlet.name] = outlet.report_breaker(contracts[outlet.name], caller_timeouts=caller_timeouts)
                 if contracts[outlet.name].has_shared_limits:
                     shares[outlet.name] = outlet.line.report_share(contracts[outlet.name]) | {"is_last": is_last}
         return {

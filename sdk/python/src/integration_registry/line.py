@@ -14,6 +14,8 @@ from .calls import Answered, Failed, Ticket, Wait, counts_as_failure
 from .errors import CircuitOpen, LimitReached, WaitTooLong
 from .limits import Limiter, RetryAccount
 from .settings import Contract
+from .short_attempts import ShortAttempts
+from .trials import Trials
 
 
 @dataclass(slots=True)
@@ -37,6 +39,8 @@ class Line:
         self._clock, self._changed = clock, changed
         self._lock = threading.Lock()
         self._breaker = Breaker(clock())
+        self._trials = Trials()
+        self._short_attempts = ShortAttempts(name)
         self._limiter = Limiter()
         self._retry_account = RetryAccount()
         self._open_attempts = 0
@@ -59,9 +63,9 @@ class Line:
         return admission
 
     def _admit(self, contract: Contract, ticket: Ticket, now: float, *, is_first: bool) -> Permit | Wait | Exception:
-        permit = self._breaker.admit(contract.breaker, now)
+        permit = self._breaker.admit(contract.breaker, now, ticket.seconds_left)
         if permit is None:
-            return CircuitOpen(self.name, self._breaker.opens_again_in(contract.breaker, now))
+            return self._wait_for_trials(contract, ticket, now)
         if self._queue and self._must_wait(contract, ticket):
             self._breaker.record(permit, None, contract.breaker, now)
             return self._queue_up(ticket, now)
@@ -75,12 +79,19 @@ class Line:
             self._open_attempts += 1
             self._counters.attempts += 1
             self._counters.retries += not is_first
+            if permit.is_trial:
+                self._trials.start(now)
             return permit
         self._breaker.record(permit, None, contract.breaker, now)
         if full.limit.action == "wait":
             self._awaited_limit, self._room_at = full.limit.name, now + full.room_in_s
             return self._queue_up(ticket, now)
         return LimitReached(self.name, full.limit.name, full.limit.action, full.room_in_s)
+
+    def _wait_for_trials(self, contract: Contract, ticket: Ticket, now: float) -> Wait | CircuitOpen:
+        if self._breaker.last_state == "half_open" and (wait := self._trials.plan_wait(ticket, now)):
+            return wait
+        return CircuitOpen(self.name, self._breaker.opens_again_in(contract.breaker, now))
 
     def _must_wait(self, contract: Contract, ticket: Ticket) -> bool:
         if self._queue[0] is ticket:
@@ -118,8 +129,29 @@ class Line:
             self._open_attempts -= 1
             self._counters.failed_attempts += bool(failed)
             self._counters.timeouts += isinstance(result, Failed) and result.problem == "timeout"
-        if before != after:
+            if after != "half_open":
+                self._trials.finish()
+            elif permit.is_trial and failed is None and contract.breaker:
+                self._trials.abandon(now - seconds, contract.breaker.open_seconds, now, is_cancelled=result is None)
+            has_warning = self._count_short_attempt(result, seconds, now)
+        if has_warning:
+            self._short_attempts.warn_once()
+        if before != after or has_warning:
             self._changed()
+
+    def _count_short_attempt(self, outcome: Answered | Failed | None, seconds: float, now: float) -> bool:
+        if outcome is None:
+            return self._short_attempts.count(seconds, now, is_cancelled=True)
+        if isinstance(outcome, Failed) and (outcome.has_queued or outcome.problem == "not_sent"):
+            return False
+        if isinstance(outcome, Failed) and outcome.is_excused:
+            return self._short_attempts.count(seconds, now, is_cancelled=False)
+        self._short_attempts.reset()
+        return False
+
+    def report_caller_timeout_ms(self) -> int | None:
+        with self._lock:
+            return self._short_attempts.report(self._clock())
 
     def take_retry(self, contract: Contract) -> bool:
         """Return whether the retry budget allows another retry, and count it if so."""

@@ -84,10 +84,15 @@ class Policy:
                 result: Result = None
                 if isinstance(command, Send):
                     if credentials:
+                        command.is_queued = True
                         signed = exchange.copy_for_credentials()
                         credentials.apply(signed)
                         command.start(time.monotonic())
-                    result = attempt(command, signed)
+                    try:
+                        result = attempt(command, signed)
+                    except BaseException:
+                        call.cancel(command)
+                        raise
                 elif isinstance(command, Wait):
                     sleep(command)
                 elif credentials and signed:
@@ -109,11 +114,16 @@ class Policy:
                 result: Result = None
                 if isinstance(command, Send):
                     if credentials:
+                        command.is_queued = True
                         signed = exchange.copy_for_credentials()
                         with _limit_credentials_time(call):
                             await credentials.apply_async(signed)
                         command.start(time.monotonic())
-                    result = await attempt(command, signed)
+                    try:
+                        result = await attempt(command, signed)
+                    except BaseException:
+                        call.cancel(command)
+                        raise
                 elif isinstance(command, Wait):
                     await sleep_async(command)
                 elif credentials and signed:

@@ -159,14 +159,14 @@ class Registry(forks.ForkAware):
 
     def report_document(self) -> dict[str, Any]:
         """Return the report about this process."""
-        latency, attempts = self._remote.takes_latency, self._remote.takes_attempts
+        optional_fields = self._get_optional_fields()
         integrations = [integration for integration in self.integrations() if integration.is_served]
         return {
             "instance": self.instance,
             "sdk": SDK,
             "started_at": self.started_at.isoformat(),
             "integrations": {
-                integration.name: integration.report(latency=latency, attempts=attempts, is_last=self._stop.is_set())
+                integration.name: integration.report(**optional_fields, is_last=self._stop.is_set())
                 for integration in integrations
             },
         }
@@ -347,6 +347,13 @@ class Registry(forks.ForkAware):
             self._stop.wait(backoff.record_failure(retry_after_s))
         self._send_last_report()
 
+    def _get_optional_fields(self) -> dict[str, bool]:
+        return {
+            "latency": self._remote.takes_latency,
+            "attempts": self._remote.takes_attempts,
+            "caller_timeouts": self._remote.takes_caller_timeouts,
+        }
+
     def _send_report(self) -> float:
         """Return the seconds until the next report."""
         every_s = self._remote.report(self.report_document())
@@ -358,12 +365,11 @@ class Registry(forks.ForkAware):
     def _send_last_report(self) -> None:
         if not any(integration.is_served for integration in self.integrations()):
             return
-        remote = self._remote
-        optional_fields = (remote.takes_latency, remote.takes_attempts)
+        optional_fields = self._get_optional_fields()
         try:
             self._send_report()
             # A short job only learns from this answer which fields the registry accepts.
-            if (remote.takes_latency, remote.takes_attempts) != optional_fields:
+            if self._get_optional_fields() != optional_fields:
                 self._send_report()
         except Exception as error:
             log.warning("the last report was not taken, so the latest calls are not counted: %s", error)

@@ -84,8 +84,8 @@ class Remote(forks.ForkAware):
         """The seconds that the registry asks this client to wait before it opens the stream again."""
         self.takes_latency = False
         """Whether the registry accepts the duration of calls in reports. Older ones refuse the whole report."""
-        self.takes_attempts = False
-        """The same for the number of attempts."""
+        self.takes_attempts = self.takes_caller_timeouts = False
+        """The same for the number of attempts, and for the timeouts of callers."""
         self.shares: dict[str, Any] = {}
         """The shares of limits in the answer to the last report, by integration and contract."""
         # No compression, because proxies that compress responses remove or change the ETag.
@@ -185,7 +185,7 @@ class Remote(forks.ForkAware):
     def report(self, document: Mapping[str, Any]) -> float:
         """Send a report, and return the seconds until the next one."""
         response = self._post("api/v1/instances", document)
-        self.takes_latency = self.takes_attempts = False
+        self.takes_latency = self.takes_attempts = self.takes_caller_timeouts = False
         self.shares = {}
         if response.status_code != 200:
             raise Away(f"{response.status_code} to a report: {response.text[:300]}")
@@ -193,6 +193,7 @@ class Remote(forks.ForkAware):
             answer = read_object(response.content)
             self.takes_latency = answer.get("latency_buckets_ms") == list(BUCKETS_MS)
             self.takes_attempts = answer.get("accepts_attempts") is True
+            self.takes_caller_timeouts = answer.get("accepts_caller_timeouts") is True
             self.shares = dict(answer.get("shares") or {})
             return min(max(float(answer["report_every_seconds"]), 1.0), 3_600.0)
         except (Unusable, KeyError, TypeError, ValueError):

@@ -135,6 +135,7 @@ class _Exchange(Exchange):
 
     def _limit_body(self) -> None:
         """After the first byte, only the caller's timeout applies to single reads."""
+        self._command.has_headers = True
         ends_at = self._command.total_ends_at if self.call.is_streamed else self._command.ends_at
         self._timeouts["read"] = self._shorten("read", ends_at - time.monotonic())
 
@@ -211,7 +212,8 @@ class _AsyncExchange(_Exchange):
             return self._fail(error)
         finally:
             self._restore_trace()
-        error_class = httpx.PoolTimeout if has_pool and command.is_queued else httpx.ReadTimeout
+            command.is_queued &= has_pool
+        error_class = httpx.PoolTimeout if command.is_queued else httpx.ReadTimeout
         return self._fail(error_class("the time of this attempt is over"))
 
     async def discard(self) -> None:
